@@ -51,6 +51,7 @@ export { specWarnings } from './model/warnings.ts';
 export * from './model-shard.ts';
 export * from './names.ts';
 export * from './network.ts';
+export { OwnReading } from './own-reading.ts';
 export {
   CHARTER_FILE,
   CONFIRMATION_FILE,

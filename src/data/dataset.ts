@@ -26,6 +26,8 @@ export interface Dataset {
   readonly timeUnits?: TimeUnits;
   /** Notes for the user on what was inferred rather than stated in the file. */
   readonly notes?: readonly string[] | undefined;
+  /** For a validator's own table: warnings of cells that were probably misread. */
+  readonly misfits?: readonly string[] | undefined;
   /** A hash of what each row was made of, if its features can differ between machines. Validation rows are chosen by it. */
   readonly identities?: Int32Array | undefined;
   /** The key of each row, if it cannot be computed from the features. See row-keys.ts. */

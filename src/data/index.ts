@@ -22,6 +22,8 @@ export { cubic, type Resampling, resampled } from './images/resample.ts';
 export { type Cell, featuresOf, type Instance, isToken, overflowMessage } from './instances.ts';
 export { concatTables, memoryTable } from './joined-tables.ts';
 export { concatLabels, labelsAt } from './label-arrays.ts';
+export { misfitsOf } from './own/misfits.ts';
+export { ownFingerprint } from './own/own-fingerprint.ts';
 export { Refusal } from './problems.ts';
 export { allRows, keyOfText, keysOf } from './row-keys.ts';
 export { Batches, type Examples, Sample } from './sample.ts';
@@ -45,10 +47,12 @@ export {
 } from './split.ts';
 export { isInheritedSplit, type SplitBasis, type SplitSummary, stableSplit } from './stable-split.ts';
 export {
+  asOwn,
   type DataSpec,
   fileNameOf,
   noOwnData,
   OWN_DATA,
+  ownSpec,
   prepareData,
   readTable,
   type TableSpec,

@@ -1,5 +1,5 @@
 import { tmpdir } from 'node:os';
-import { hasOwnProbe, type ModelData, type TaskName } from '../api/index.ts';
+import { hasOwnProbe, type ModelData, type OwnReading, type TaskName } from '../api/index.ts';
 import { readIdx } from './arrays/idx.ts';
 import { readNpy, readNpz } from './arrays/npz.ts';
 import { BUILTIN_DATASETS } from './builtin.ts';
@@ -15,6 +15,7 @@ import { DEFAULT_DATA_LIMITS } from './files/limits.ts';
 import { redactedUrl } from './files/shown-address.ts';
 import type { ImageSource } from './images/image-files.ts';
 import { readImages } from './images/images.ts';
+import { readOwnCells } from './own/read-own-cells.ts';
 import { joinParts } from './parts/join-parts.ts';
 import { type TableParts, tablePartsIn } from './parts/table-parts.ts';
 import type { TableSchema, TimeUnits } from './schema.ts';
@@ -60,6 +61,7 @@ export interface DataInit {
   /** Name of `data`, for messages. Default: the file of the spec's source. */
   readonly dataName?: string | undefined;
   readonly ownData?: DataFile | undefined;
+  readonly ownReading?: OwnReading | undefined;
   /** Columns and classes of the model's table, if the data are a different table. */
   readonly schema?: TableSchema | undefined;
 }
@@ -82,7 +84,8 @@ export async function prepareData(init: DataInit, context: ReadContext): Promise
   const { data, task } = init.model.spec;
   const facts = data.source?.builtin === undefined ? undefined : BUILTIN_DATASETS[data.source.builtin];
   const spec = tableSpecOf({ ...data, missing: data.missing ?? facts?.missing }, task, init.schema);
-  const shared = await readTable(init.data, init.dataName ?? fileNameOf(data.source), spec, context);
+  const first = hasOwnProbe(data) ? asOwn(spec, init.ownReading) : spec;
+  const shared = await readTable(init.data, init.dataName ?? fileNameOf(data.source), first, context);
   try {
     const defaultScale = shared.scale ?? (shared.kind === 'uint8' ? BYTE_SCALE : Number.NaN);
     const scale = Number(data.scale ?? facts?.scale ?? defaultScale);
@@ -103,7 +106,7 @@ export async function prepareData(init: DataInit, context: ReadContext): Promise
     const own = await readTable(
       init.ownData,
       OWN_DATA,
-      ownSpec({ ...spec, classes: shared.classes, timeUnits: shared.timeUnits }, shared.schema),
+      ownSpec({ ...spec, classes: shared.classes, timeUnits: shared.timeUnits }, shared.schema, init.ownReading),
       context,
     );
     if (own.columns !== shared.columns) {
@@ -144,12 +147,17 @@ export const asDeclared = <T extends Pick<Dataset, 'schema'>>(table: T, { isDecl
     : table;
 };
 
+/** A spec with what an owner says about its own file. The schema stays, since versions describe it and voters compare that. */
+export function asOwn<S extends Pick<TableSpec, 'label' | 'dialect'>>(spec: S, own: OwnReading = {}): S {
+  return { ...spec, own, label: own.label ?? spec.label, dialect: { ...spec.dialect, ...own.dialect } };
+}
+
 /** How the validator's own table is read: its columns and classes are matched with those of the shared table. */
-export function ownSpec(spec: TableSpec, schema: TableSchema | undefined): TableSpec {
-  if (schema === undefined) return spec;
+export function ownSpec(spec: TableSpec, schema: TableSchema | undefined, own?: OwnReading): TableSpec {
+  if (schema === undefined) return asOwn(spec, own);
   const { label, ...rest } = spec;
   // `label` may be a position, which is valid for the shared table only.
-  return schema.label === undefined ? { ...spec, schema } : { ...rest, schema };
+  return asOwn<TableSpec>({ ...(schema.label === undefined ? spec : rest), schema }, own);
 }
 
 /** How to read a file. */
@@ -171,6 +179,8 @@ export interface TableSpec
   readonly timeUnits?: TimeUnits | undefined;
   /** Whether `schema` is that of `data.schema`. Then other columns are left out. */
   readonly isDeclared?: boolean | undefined;
+  /** Present for a validator's own file. */
+  readonly own?: OwnReading | undefined;
 }
 
 const DEFAULT_CONTEXT: ReadContext = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };
@@ -189,8 +199,10 @@ export async function readTable(
   const { columns = [], label = 'last' } = spec.schema ?? {};
   const isListed = spec.isDeclared === true && columns.length > 0;
   const table = await readFile(file, name, spec, context, {
-    isIgnored: isListed ? allBut([...columns.flatMap((column) => column.name ?? []), label]) : undefined,
-    table: (table, wanted) => readCells(table, { ...wanted, text: undefined }, context),
+    isIgnored: isListed
+      ? allBut([...columns.flatMap((column) => column.name ?? []), spec.own?.label ?? label])
+      : undefined,
+    table: (table, wanted) => (spec.own ? readOwnCells : readCells)(table, { ...wanted, text: undefined }, context),
     images: (source, labels) => readImages(source, labels, spec, context),
     arrays: (read) => read(),
   });

@@ -63,6 +63,7 @@ export type {
   TrainingBackend,
   ValidatedSnapshot,
 } from './types.ts';
+export { checkData } from './worker/check-data.ts';
 export { type CheckpointOptions, CheckpointStore } from './worker/checkpoint.ts';
 export { freeSnapshot } from './worker/free-memory.ts';
 export { createLearner } from './worker/learner.ts';

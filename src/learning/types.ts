@@ -1,4 +1,4 @@
-import type { Architecture, Metrics, PinnedFile } from '../api/index.ts';
+import type { Architecture, Metrics, OwnReading, PinnedFile } from '../api/index.ts';
 import type { Claim } from '../audit/index.ts';
 import type { NamedTensor } from '../codec/index.ts';
 import type {
@@ -177,6 +177,8 @@ export interface LearnerInit {
   readonly dataName?: string | undefined;
   /** For partition `own`: the validator's own data file to train on; `data` is then for testing only. */
   readonly ownData?: DataFile | undefined;
+  /** How the validator's own file is written. */
+  readonly ownReading?: OwnReading | undefined;
   /** If the architecture is `from`: the files of that model, as `loadStart` returns them. */
   readonly start?: StartModel | PulledModel | undefined;
   /** Whether the Model has neither a checkpoint nor a certified version, so that refusing its `start` loses nothing. */
@@ -229,6 +231,8 @@ export interface Learner {
   readonly maxMessageBytes: number;
   /** The input of `predict`; undefined before `ready` has resolved. */
   readonly input: ModelInput | undefined;
+  /** Warnings of own data that do not fit the model, once `ready` has resolved. They describe private rows. */
+  readonly misfits?: readonly string[];
   /** Undefined without `learning.audit` or `LearnerInit.audit`, and before `ready` has resolved. */
   readonly audit: Auditability | undefined;
   /** Which rows are held out; undefined before `ready` has resolved. */

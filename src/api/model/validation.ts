@@ -13,6 +13,10 @@ export const hasValidationRows = ({ data, learning }: ValidatedSpec, policy: Ser
 
 export const patienceOf = ({ learning }: ValidatedSpec): number => learning.earlyStopping?.patience ?? DEFAULT_PATIENCE;
 
-/** Whether the newest certified version, of this age, is `patience` updates past the best weights. */
-export const isPlateau = (spec: ValidatedSpec, age: number, best: { readonly updates: number }): boolean =>
-  age - best.updates >= patienceOf(spec);
+/** Whether the newest certified version, of this age, is `patience` updates past the best weights, and past new own data. */
+export const isPlateau = (
+  spec: ValidatedSpec,
+  age: number,
+  best: { readonly updates: number },
+  newRowsAge = 0,
+): boolean => age - Math.max(best.updates, newRowsAge) >= patienceOf(spec);

@@ -1,12 +1,14 @@
 import { type FileHandle, open, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, resolve } from 'node:path';
-import { TrainingSpec } from '../../api/index.ts';
+import { OwnReading, TrainingSpec } from '../../api/index.ts';
 import {
   DataError,
   type DataFile,
   type Dataset,
   DEFAULT_DATA_LIMITS,
+  misfitsOf,
+  ownSpec,
   type RawExamples,
   Refusal,
   readExamples,
@@ -40,6 +42,8 @@ export interface DataFlags extends OutputFlags {
   /** `decimal=comma` and the like. */
   readonly dialect?: readonly string[];
   readonly own?: string;
+  readonly ownLabel?: string;
+  readonly ownDialect?: readonly string[];
   readonly schema?: boolean;
 }
 
@@ -55,6 +59,7 @@ const summaryOf = async (table: Table, spec: TableSpec): Promise<Summary> =>
 /** Shows how validators will read a file, and what to write into the Model. */
 export async function data(flags: DataFlags, io: Io): Promise<void> {
   const spec = specOf(flags);
+  const ownReading = ownReadingOf(flags);
   const shared = await readFile(flags.file, spec, io, flags.labels);
   try {
     if (flags.schema === true) return printSchema(shared, spec, flags, io);
@@ -65,23 +70,30 @@ export async function data(flags: DataFlags, io: Io): Promise<void> {
       ...(spec.text && { architecture: TEXT_ARCHITECTURE }),
       data: specFor(shared, spec, { name: basename(flags.file), size }),
     };
-    const own = flags.own === undefined ? undefined : await readOwn(flags.own, spec, shared, io);
+    const own =
+      flags.own === undefined ? undefined : await readOwn(flags.own, { ...spec, own: ownReading }, shared, io);
+    const validatorNode = ownReading && { data: ownReading };
     if (flags.output === 'json') {
-      printJson(io.out, 'DataReading', { ...reading, ...model, ...(own === undefined ? {} : { own }) });
+      printJson(io.out, 'DataReading', { ...reading, ...model, ...(own === undefined ? {} : { own }), validatorNode });
       return;
     }
     const lines = [
       ...readingText(flags.file, reading),
       ...(own === undefined ? [] : ['', ...readingText(flags.own ?? '', own)]),
-      '',
-      'For the Model:',
-      yamlText(model).trimEnd().replaceAll(/^/gm, '  '),
+      ...section('For the Model:', model),
+      ...(validatorNode === undefined ? [] : section('For the ValidatorNode:', validatorNode)),
     ];
     io.out.write(`${lines.join('\n')}\n`);
   } finally {
     shared.close();
   }
 }
+
+const section = (title: string, fields: object): readonly string[] => [
+  '',
+  title,
+  yamlText(fields).trimEnd().replaceAll(/^/gm, '  '),
+];
 
 /** Prints the fields of a Model without shared data. Warnings can quote rows, so they stay out of the YAML. */
 function printSchema(table: Table, spec: TableSpec, { output }: DataFlags, io: Io): void {
@@ -102,12 +114,15 @@ function printSchema(table: Table, spec: TableSpec, { output }: DataFlags, io: I
       'Leave out columns with --ignore, or use a shared file as data.source.',
     );
   }
+  // The files of other owners may be written differently.
+  const validatorNode = spec.dialect && { data: { dialect: spec.dialect } };
   if (output === 'json') {
-    printJson(io.out, 'DataSchema', { ...model, warnings });
+    printJson(io.out, 'DataSchema', { ...model, validatorNode, warnings });
     return;
   }
   io.out.write(yamlText(model, { isCompact: true }));
   for (const warning of warnings) io.err.write(`! ${printable(warning)}\n`);
+  if (validatorNode) io.err.write(`${section('For the ValidatorNode:', validatorNode).join('\n')}\n`);
 }
 
 /** Adds a warning if a volume cannot have a file of this name. */
@@ -119,13 +134,17 @@ function withName(reading: Summary, name: string): Summary {
 }
 
 async function readOwn(file: string, spec: TableSpec, shared: Table, io: Io): Promise<Summary> {
-  const { label, ...rest } = spec;
-  const { schema, classes } = shared;
-  const timeUnits = 'digests' in shared ? undefined : shared.timeUnits;
-  const isNamed = schema?.label !== undefined;
-  const own = await readFile(file, { ...(isNamed ? rest : { ...rest, label }), classes, schema, timeUnits }, io);
+  const rowsOf = (table: Table): Dataset => ('digests' in table ? table.digests : table);
+  const reference = rowsOf(shared);
+  const { classes, timeUnits } = reference;
+  const wanted = ownSpec({ ...spec, classes, timeUnits }, shared.schema, spec.own);
+  const own = await readFile(file, wanted, io);
   try {
-    if ('digests' in own || 'digests' in shared || own.columns === shared.columns) return await summaryOf(own, spec);
+    if ('digests' in own || 'digests' in shared || own.columns === shared.columns) {
+      const summary = await summaryOf(own, wanted);
+      const kinds = { hasQuantities: spec.text === undefined, isRegression: spec.task === 'regression' };
+      return { ...summary, warnings: [...misfitsOf({ own: rowsOf(own), reference, ...kinds }), ...summary.warnings] };
+    }
     throw failed(
       `${file} has ${own.columns} feature columns, the first file has ${shared.columns}.`,
       'Use the same columns.',
@@ -135,10 +154,29 @@ async function readOwn(file: string, spec: TableSpec, shared: Table, io: Io): Pr
   }
 }
 
+/** @throws CommandError for an unknown field, which validation would drop */
+function dialectOf(pairs: readonly string[] | undefined): object | undefined {
+  const dialect = pairs && Object.fromEntries(pairs.map((pair) => pair.split(/=(.*)/s, 2)));
+  const fields = Object.keys(OwnReading.shape.dialect.unwrap().shape);
+  const wrong = pairs?.find((pair) => !fields.some((field) => pair.startsWith(`${field}=`)));
+  if (wrong === undefined) return dialect;
+  throw usageError(`A dialect cannot have ${wrong}.`, `Give field=value, for the fields ${fields.join(', ')}.`);
+}
+
+function ownReadingOf({ own, ownLabel, ownDialect }: DataFlags): OwnReading | undefined {
+  if ((ownLabel ?? ownDialect) === undefined) return undefined;
+  if (own === undefined)
+    throw usageError('--own-label and --own-dialect describe a second file.', 'Give it with --own.');
+  const parsed = OwnReading.safeParse({ label: ownLabel, dialect: dialectOf(ownDialect) });
+  if (parsed.success) return parsed.data;
+  const [issue] = parsed.error.issues;
+  throw usageError(`--own-${issue?.path.join(' ')}: ${issue?.message}.`, 'See kubectl explain validatornode.spec.data');
+}
+
 /** Builds the data spec from the flags, and validates it as the API server validates a Model. */
 function specOf(flags: DataFlags): TableSpec {
   const { task, label, classes, format = 'auto', labels, ignore, categories, missing, missingValues, text } = flags;
-  const dialect = flags.dialect && Object.fromEntries(flags.dialect.map((pair) => pair.split(/=(.*)/s, 2)));
+  const dialect = dialectOf(flags.dialect);
   const source = { claim: { claimName: 'data', path: 'data' } };
   const given = { text, label, format, ignore, categories, missing, missingValues, dialect };
   const parsed = TrainingSpec.safeParse({
@@ -158,11 +196,11 @@ function specOf(flags: DataFlags): TableSpec {
 }
 
 /** Lists each problem on a line of its own. */
-function refused(error: DataError): Error {
+function refused(error: DataError, { own }: TableSpec): Error {
   if (!(error instanceof Refusal) || error.problems.length === 0) return failed(error.message);
   return failed(
     [error.summary, ...error.problems.map((problem) => `- ${problem}`)].join('\n'),
-    'To try a field of data here, use its flag, such as --missing drop.',
+    `To try a field of data here, use its flag, such as --missing drop.${own ? ' For this file alone, use --own-dialect and --own-label.' : ''}`,
   );
 }
 
@@ -194,7 +232,7 @@ async function readFile(file: string, spec: TableSpec, io: Io, labels?: string):
     if (spec.text === undefined) return await readTable(whole, basename(file), spec);
     return await readExamples(whole, basename(file), spec, { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() });
   } catch (error) {
-    if (error instanceof DataError) throw refused(error);
+    if (error instanceof DataError) throw refused(error, spec);
     throw error;
   } finally {
     for (const handle of opened) await handle.close();

@@ -1,19 +1,35 @@
+import { OwnReading } from '../../api/index.ts';
 import type { ValidatorOptions } from '../../validator/index.ts';
+import { usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
 import { releaseVersion } from '../project.ts';
 import { podLogger } from './pod-logger.ts';
 
 /** Flags of `murmur validator`. The operator writes them into the pod. */
 export interface ValidatorFlags
-  extends Omit<ValidatorOptions, 'env' | 'release' | 'dataDir' | 'log' | 'world' | 'signal'> {
+  extends Omit<ValidatorOptions, 'ownReading' | 'env' | 'release' | 'dataDir' | 'log' | 'world' | 'signal'> {
+  /** JSON. */
+  readonly ownReading?: string;
   readonly debug?: boolean;
 }
 
 /** Runs one validator until it is stopped. */
 export async function validator(flags: ValidatorFlags, io: Io): Promise<void> {
-  const { debug, ...options } = flags;
+  const { debug, ownReading, ...rest } = flags;
+  const options = { ...rest, ownReading: ownReading === undefined ? undefined : readingOf(ownReading) };
   const log = podLogger('validator', debug, io).child({ node: flags.name, network: flags.network });
   const { startValidator } = await import('../../validator/index.ts');
   const running = await startValidator({ ...options, release: releaseVersion(), env: io.env, log, signal: io.signal });
   await running.stopped;
+}
+
+function readingOf(json: string): OwnReading {
+  try {
+    return OwnReading.parse(JSON.parse(json));
+  } catch {
+    throw usageError(
+      `--own-reading cannot be ${json}.`,
+      'Give JSON such as {"label":"y","dialect":{"dates":"dayFirst"}}.',
+    );
+  }
 }

@@ -89,6 +89,8 @@ export function addData(program: Command, io: Io): void {
     )
     .option('--dialect <field=value...>', 'how the table is written, such as decimal=comma')
     .option('--own <file>', 'another table, read by the columns and classes of the first, as data of one validator')
+    .option('--own-label <column>', 'label column of the --own table, if it differs')
+    .option('--own-dialect <field=value...>', 'how the --own table is written, where it differs')
     .addOption(
       new Option('--schema', 'suggest data.schema as YAML, for validators that share no data').conflicts('own'),
     );

@@ -63,7 +63,8 @@ export function addValidator(program: Command, io: Io): void {
       `127.0.0.1:${PORTS.blocks}`,
     )
     .option('--mounts <folder>', 'folder in which training data is mounted', MOUNTS.data)
-    .option('--own-data <file>', "this validator's own data, for models with partition: own");
+    .option('--own-data <file>', "this validator's own data, for models with partition: own")
+    .option('--own-reading <json>', 'label and dialect of that file, as in spec.data of a ValidatorNode');
   withExamples(validator, [
     ['murmur validator --name flock-0 --network default/default --authority 12D3Koo...', 'as the operator runs it'],
     [

@@ -4,6 +4,7 @@ import { DataError } from '../errors.ts';
 import type { DataFile } from '../files/data-file.ts';
 import {
   asDeclared,
+  asOwn,
   type DataInit,
   fileNameOf,
   noOwnData,
@@ -31,14 +32,15 @@ export interface RawExampleSets {
 export async function readRawExamples(init: DataInit, context: ReadContext): Promise<RawExampleSets> {
   const { data, task } = init.model.spec;
   const spec = tableSpecOf(data, task, init.schema);
+  const first = hasOwnProbe(data) ? asOwn(spec, init.ownReading) : spec;
   const shared = asDeclared(
-    await readExamples(init.data, init.dataName ?? fileNameOf(data.source), spec, context),
+    await readExamples(init.data, init.dataName ?? fileNameOf(data.source), first, context),
     spec,
   );
   if (data.partition !== 'own' || hasOwnProbe(data)) return { shared };
   try {
     if (init.ownData === undefined) throw noOwnData();
-    const own = ownSpec({ ...spec, classes: shared.classes }, shared.schema);
+    const own = ownSpec({ ...spec, classes: shared.classes }, shared.schema, init.ownReading);
     return { shared, own: await readExamples(init.ownData, OWN_DATA, own, context) };
   } catch (error) {
     shared.close();

@@ -36,6 +36,7 @@ import { type EngineRows, engineRowsOf } from './engine-rows.ts';
 import { Evaluator } from './evaluator.ts';
 import { LocalTraining } from './local-training.ts';
 import { fullOversight } from './oversight.ts';
+import { ownMisfitsOf } from './own-misfits.ts';
 import { predictionsOf } from './predictions.ts';
 import { prepare } from './prepare.ts';
 import { type AuditsFactory, prepareAudits } from './prepare-audits.ts';
@@ -54,6 +55,7 @@ export class Engine {
   readonly backend: Prepared['backend'];
   readonly audit: Auditability | undefined;
   readonly split: Prepared['split']['summary'];
+  readonly misfits: readonly string[];
   readonly #model: ModelInit;
   readonly #compiled: Compiled;
   readonly #evaluator: Evaluator;
@@ -79,6 +81,7 @@ export class Engine {
     const { oversight = fullOversight(compiled, spec) } = prepared;
     this.backend = prepared.backend;
     this.split = prepared.split.summary;
+    this.misfits = ownMisfitsOf(prepared);
     this.#tables = tables;
     this.#model = model;
     this.#compiled = compiled;
@@ -170,10 +173,10 @@ export class Engine {
     return this.#audits?.stateBytes ?? 0;
   }
 
-  /** What others may see. With `data.probe: own` it has no notes, since they can quote rows. */
+  /** What others may see. It has no notes on own data, since they can quote rows. */
   get input(): ModelInput {
     const { notes, ownNotes, ...input } = this.inputWithNotes;
-    return hasOwnProbe(this.#model.spec.data) ? input : this.inputWithNotes;
+    return notes === undefined || hasOwnProbe(this.#model.spec.data) ? input : { ...input, notes };
   }
 
   get inputWithNotes(): ModelInput {

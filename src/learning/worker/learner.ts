@@ -30,7 +30,7 @@ const START_STALL_MS = 180 * second;
 /** Both times are longer by this factor with a transformer: loading it, an update or an evaluation can take minutes on a busy core. */
 const PRETRAINED_PATIENCE = 15;
 /** Limits the JavaScript heap of the worker. Tables and weights are outside of it. */
-const WORKER_LIMITS = { maxYoungGenerationSizeMb: 8, maxOldGenerationSizeMb: 256 } as const;
+export const WORKER_LIMITS = { maxYoungGenerationSizeMb: 8, maxOldGenerationSizeMb: 256 } as const;
 
 /** Calls whose messages and snapshots are moved to the worker, because copies of a large model need much memory. */
 const MOVED: ReadonlySet<Operation> = new Set(['merge', 'load', 'score', 'validate', 'evaluate']);
@@ -75,6 +75,7 @@ function startWorker(name: string, workerData: WorkerOptions): TrainingThread {
 
 /** Sends calls to the worker, and stops it if it hangs. */
 class WorkerClient implements Omit<Learner, Operation> {
+  misfits: readonly string[] = [];
   readonly #worker: TrainingThread;
   readonly #name: string;
   readonly #log: LearnerLog;
@@ -212,6 +213,7 @@ class WorkerClient implements Omit<Learner, Operation> {
         this.#backend = report.backend;
         this.#maxMessageBytes = report.maxMessageBytes;
         this.#input = report.input;
+        this.misfits = report.misfits ?? [];
         this.#audit = report.audit;
         this.#split = report.split;
         this.#maxStateBytes = report.maxStateBytes;

@@ -15,6 +15,7 @@ export interface EngineOptions
     | 'data'
     | 'dataName'
     | 'ownData'
+    | 'ownReading'
     | 'start'
     | 'isUntrained'
     | 'base'

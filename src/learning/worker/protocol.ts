@@ -63,6 +63,7 @@ export type Report =
       readonly backend: TrainingBackend;
       readonly maxMessageBytes: number;
       readonly input: ModelInput;
+      readonly misfits?: readonly string[];
       readonly audit: Learner['audit'];
       readonly split: Learner['split'];
       readonly maxStateBytes: number;

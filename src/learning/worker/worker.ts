@@ -89,8 +89,8 @@ try {
       answers.flatMap((given) => (given.kind === 'done' ? memoryOf(given.result) : [])),
     );
   });
-  const { backend, maxMessageBytes, input, audit, split, maxStateBytes } = engine;
-  report({ kind: 'ready', backend, maxMessageBytes, input, audit, split, maxStateBytes });
+  const { backend, maxMessageBytes, input, misfits, audit, split, maxStateBytes } = engine;
+  report({ kind: 'ready', backend, maxMessageBytes, input, misfits, audit, split, maxStateBytes });
 } catch (error) {
   report({ kind: 'unready', error: toWire(error) });
   port.close();

@@ -6,6 +6,9 @@ export const POLL_MS = 15 * second;
 /** but at most for this share of the time, because a folder can have many files. */
 const MAX_TIME_SHARE = 0.01;
 
+/** The wait after a poll that took this long. */
+export const nextPollMs = (tookMs: number): number => Math.max(POLL_MS, tookMs / MAX_TIME_SHARE);
+
 export interface DataWatchOptions {
   /** Changes whenever the files may have changed; undefined if they cannot change, or cannot be read now. */
   readonly mark: () => Promise<string | undefined>;
@@ -56,7 +59,7 @@ export class DataWatch {
       }
       if (found !== undefined) this.#read = now;
     }
-    return Math.max(POLL_MS, (monotonic() - started) / MAX_TIME_SHARE);
+    return nextPollMs(monotonic() - started);
   }
 
   /** Undefined if the files cannot be read now. The data that were read stay in use then. */

@@ -8,6 +8,7 @@ import type { TrainingRun } from './training-run.ts';
  * so all validators stop together. After a change of spec or data, training goes on at least until the next version.
  * @param chosen the best version, where manifests do not name it
  * @param isJoint whether other owners propose versions. Nobody can check the updates that they claim for the best one, so its height counts
+ * @param newRowsAge when a validator last got new own data, which no manifest shows
  */
 export function stopsEarly(
   spec: ModelSpec,
@@ -15,9 +16,10 @@ export function stopsEarly(
   newest: Manifest | undefined,
   chosen?: { readonly updates: number; readonly age: number },
   isJoint = false,
+  newRowsAge = 0,
 ): boolean {
   if (spec.learning.earlyStopping === undefined || newest?.v !== 2 || !deepEqual(newest.sha256, run?.sha256))
     return false;
   const best = newest.validationLoss === undefined ? (newest.best ?? chosen) : newest;
-  return best !== undefined && isPlateau(spec, newest.age, isJoint ? { updates: best.age } : best);
+  return best !== undefined && isPlateau(spec, newest.age, isJoint ? { updates: best.age } : best, newRowsAge);
 }

@@ -19,7 +19,8 @@ import { DataWatch } from './data-watch.ts';
 import { fileFetcher } from './fetch-file.ts';
 import type { LoadedData } from './start-learner.ts';
 
-export interface LoadFilesOptions extends Pick<ValidatorOptions, 'mounts' | 'ownData' | 'dataDir' | 'scratch' | 'env'> {
+export interface LoadFilesOptions
+  extends Pick<ValidatorOptions, 'mounts' | 'ownData' | 'ownReading' | 'dataDir' | 'scratch' | 'env'> {
   readonly onProgress?: OnDataProgress | undefined;
   /** For the model of a job. */
   readonly limits?: JobLimits | undefined;
@@ -80,7 +81,7 @@ async function load(
   { fetch, signal }: Pick<SourceContext, 'fetch'> & { readonly signal: AbortSignal },
 ): Promise<LoadedData> {
   const { spec } = model;
-  const { mounts, ownData: ownFile, scratch, onProgress, limits } = options;
+  const { mounts, ownData: ownFile, ownReading, scratch, onProgress, limits } = options;
   const common = { dataDir: dataDirOf(options), fetch, signal, scratch, onProgress, maxBytes: limits?.data.fileBytes };
   const { from } = spec.architecture;
   const startClaim = from?.claim && path.join(mounts, 'claim', from.claim.claimName);
@@ -95,7 +96,7 @@ async function load(
     if (ownFile === undefined) throw noOwnData();
     // Without its digest, which is not compared, and by which others could confirm a guess of the file.
     const { file, release } = await loadOwn(ownFile);
-    return { data: file, release, start };
+    return { data: file, ownReading, release, start };
   }
   const { file: data, digest, release } = await loadData(spec.data, { ...common, mounts: mountsOf(model, options) });
   if (spec.data.partition !== 'own' || ownFile === undefined) return { data, digest, release, start };
@@ -105,7 +106,7 @@ async function load(
       await release();
       await own.release();
     };
-    return { data, digest, ownData: own.file, release: releaseBoth, start };
+    return { data, digest, ownData: own.file, ownReading, release: releaseBoth, start };
   } catch (error) {
     await release();
     throw error;

@@ -19,6 +19,7 @@ export interface LoadedData {
   /** Digest of the shared file, if it can change. */
   readonly digest?: string | undefined;
   readonly ownData?: DataFile | undefined;
+  readonly ownReading?: LearnerInit['ownReading'];
   readonly start?: LearnerInit['start'];
   readonly base?: BaseModel | undefined;
   readonly embeddings?: EmbeddingKeeper | undefined;
@@ -66,6 +67,7 @@ export async function startLearner(
     data: loaded.data,
     dataName: hasOwnProbe(model.spec.data) ? OWN_DATA : undefined,
     ownData: loaded.ownData,
+    ownReading: loaded.ownReading,
     start: loaded.start,
     base: loaded.base,
     embeddings: loaded.embeddings,

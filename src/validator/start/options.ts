@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import type { OwnReading } from '../../api/index.ts';
 import type { World } from '../world.ts';
 
 /** Settings of one validator, from the arguments of `murmur validator`. Paths are files or folders in the pod. */
@@ -29,6 +30,8 @@ export interface ValidatorOptions {
   readonly mounts: string;
   /** File with this validator's local data, for models with `partition: own`. */
   readonly ownData?: string;
+  /** How that file is written, where it differs from what the Models say. */
+  readonly ownReading?: OwnReading | undefined;
   /** Environment: `MURMURATION_BACKEND` chooses the tensor backend, `HTTP_PROXY` and related variables set the proxy for data files. */
   readonly env?: Readonly<Record<string, string | undefined>>;
   /** Release that this process runs, such as `0.1.0`, for its metrics. */

@@ -1,6 +1,7 @@
 import { hasOwnProbe } from '../../../api/index.ts';
 import { TOKENIZATION, type Tokenization } from '../../../base/index.ts';
 import {
+  asOwn,
   BadInputError,
   type Conversation,
   DataError,
@@ -47,16 +48,17 @@ export async function decoderTables(
   context: ReadContext,
 ): Promise<LoraTables> {
   const { data } = options.model.spec;
-  const read = (file: DataFile | undefined, name: string): Promise<InputTable> => {
+  const read = (file: DataFile | undefined, name: string, isOwn: boolean): Promise<InputTable> => {
     if (file === undefined) throw noOwnData();
-    return sequenceTable(model, readConversations(file, name, data, context), name, {
+    const spec = isOwn ? asOwn(data, options.ownReading) : data;
+    return sequenceTable(model, readConversations(file, name, spec, context), name, {
       ...context,
       tokenization: tokenizationFor(options.split),
     });
   };
-  const shared = await read(options.data, options.dataName ?? fileNameOf(data.source));
+  const shared = await read(options.data, options.dataName ?? fileNameOf(data.source), hasOwnProbe(data));
   const hasBoth = data.partition === 'own' && !hasOwnProbe(data);
-  return withOwn(shared, async () => (hasBoth ? read(options.ownData, OWN_DATA) : undefined));
+  return withOwn(shared, async () => (hasBoth ? read(options.ownData, OWN_DATA, true) : undefined));
 }
 
 async function sequenceTable(

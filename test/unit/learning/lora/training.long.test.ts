@@ -82,7 +82,7 @@ describe('LoRA of a language model', () => {
     const ownData = jsonLines([{ text: 'zzzz zzzz' }, { text: '' }]);
     const engine = await start('gpt2', { learning, data: { partition: 'own' } }, { ownData });
     const shared = await start('gpt2', { learning });
-    expect(engine.input.ownNotes).toEqual([expect.stringContaining('left out')]);
+    expect(engine.inputWithNotes.ownNotes).toEqual([expect.stringContaining('left out')]);
     train(engine, 10);
     train(shared, 10);
     expect(shared.evaluate().loss).toBeLessThan(engine.evaluate().loss);
