@@ -22,6 +22,7 @@ import { reportingVotes } from './reporting-votes.ts';
 import { servingCondition, WRONG_SERVING } from './serving-condition.ts';
 import { storedCondition } from './stored-condition.ts';
 import { isTrainingStopped, reachedOf } from './target-progress.ts';
+import { isAnswered, stillLoading } from './working-condition.ts';
 import { counts, currentReports, isScaledToZero, type ModelWorld, recentReports } from './world.ts';
 
 /** Every condition of a Model, Ready first. */
@@ -33,7 +34,7 @@ export function modelConditions(found: Findings, refused: readonly Refusal[]): r
     const ready = failure ?? storedCondition(found, replicated, serving);
     return [ready, replicated, serving, ...kstatusOf(ready)];
   }
-  const ready = failure ?? notStored(found) ?? trainingCondition(found);
+  const ready = failure ?? notStored(found) ?? trainingCondition(found, serving);
   const optional = [found.improving, auditedCondition(found)].filter((one) => one !== undefined);
   return [
     ready,
@@ -73,8 +74,13 @@ function failureOf(
   return reportedProblem(found) ?? (lacksStage ? { ...serving, type: 'Ready' } : undefined);
 }
 
-/** A Model without a Service is ready all the same: it trains, and its validators answer. */
-function trainingCondition(found: Findings): DesiredCondition {
+/** Condition Ready while requests fail. They do not with the last known API key, nor because some validators ignore a part of the spec. */
+function notServing(found: Findings, { status, reason, message }: DesiredCondition): DesiredCondition | undefined {
+  const isHarmless = reason === REASONS.ApiKeyUnreadable || reason === REASONS.ValidatorsOutdated;
+  return status === 'True' || (isHarmless && isAnswered(found)) ? undefined : falseCondition('Ready', reason, message);
+}
+
+function trainingCondition(found: Findings, serving: DesiredCondition): DesiredCondition {
   const { model, isWaiting } = found;
   const reports = currentReports(found);
   const differing = differingData(model, reports);
@@ -92,10 +98,14 @@ function trainingCondition(found: Findings): DesiredCondition {
     );
   }
   if (reports.length > 0 && reportingVotes(found, reports).isEnough)
-    return trueCondition(
-      'Ready',
-      REASONS.Reconciled,
-      `${reports.length} of ${voters} validators are reporting on this model.`,
+    return (
+      stillLoading(found) ??
+      notServing(found, serving) ??
+      trueCondition(
+        'Ready',
+        REASONS.Reconciled,
+        `${reports.length} of ${voters} validators are reporting on this model.`,
+      )
     );
   if (isWaiting) return unchangedCondition(model, 'Ready');
   const isHeard = recentReports(found).length > 0;

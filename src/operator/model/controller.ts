@@ -1,4 +1,4 @@
-import { LABELS, type ModelStatus, modelUid, serviceName } from '../../api/index.ts';
+import { isTrue, LABELS, type ModelStatus, modelUid, NODE_CONDITIONS, serviceName } from '../../api/index.ts';
 import {
   ConfigMap,
   Controller,
@@ -14,6 +14,7 @@ import { readTerms } from '../joint/read-terms.ts';
 import { leftWarning, notAgreed } from '../joint/terms.ts';
 import { Model, ModelShard, Network, ValidatorNode } from '../kinds.ts';
 import { networkKey } from '../network/network-key.ts';
+import { isConvicted } from '../network/weights.ts';
 import { factorOf } from '../node/stake-status.ts';
 import { isStopped } from '../node/stopped.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
@@ -38,6 +39,8 @@ const NEW_LOSS_MS = 60_000;
 
 /** Retry delay after the API server has refused a child, or while a foreign object has its name. */
 const REFUSED_RETRY_MS = 10_000;
+
+const isOutOfService = (node: ValidatorNode): boolean => !isTrue(node, NODE_CONDITIONS.PodReady) || isConvicted(node);
 
 /** Reconciles Models: their ModelShards, Services and API keys. No other controller writes their status. */
 export function modelController(deps: Dependencies): Controller<Model> {
@@ -87,7 +90,10 @@ export function modelController(deps: Dependencies): Controller<Model> {
       .watches(
         ValidatorNode,
         ({ metadata, spec }, stores) => keysOf(lookup.modelsOf(stores, metadata.namespace ?? '', spec.network)),
-        { ...watched.nodes, on: (node) => [node.metadata.deletionTimestamp, node.spec, isStopped(node)] },
+        {
+          ...watched.nodes,
+          on: (node) => [node.metadata.deletionTimestamp, node.spec, isStopped(node), isOutOfService(node)],
+        },
       )
       .watches(
         ConfigMap,
@@ -145,6 +151,7 @@ async function reconcileModel(
       factor: factorOf(node),
       leaving: node.metadata.deletionTimestamp !== undefined,
       stopped: isStopped(node),
+      isOutOfService: isOutOfService(node),
       received: deps.reports.received(overlay, node.metadata.name),
     })),
   };

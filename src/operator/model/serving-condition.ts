@@ -4,6 +4,7 @@ import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import type { Findings } from './findings.ts';
 import { reportedProblem } from './pretrained-condition.ts';
 import { missingStage } from './stages-condition.ts';
+import { isAnswered } from './working-condition.ts';
 import { isScaledToZero, outdatedLearners } from './world.ts';
 
 /** Time that validators get to find a pinned version among their own and those of their neighbours. */
@@ -45,13 +46,20 @@ export function servingCondition(found: Findings): DesiredCondition {
   const missing = missingStage(found);
   if (missing !== undefined && !found.listening && findCondition(model, 'Serving')?.status === 'True')
     return unchangedCondition(model, 'Serving');
-  // Validators up to release 0.2.0 do not say what they serve. They answer once they have measured their weights.
-  if (missing === undefined && reports.some(({ report }) => report.serves !== undefined || report.loss !== null))
+  if (missing === undefined && isAnswered(found))
     return trueCondition('Serving', REASONS.Reconciled, 'Validators answer requests for predictions.');
   const problem = reportedProblem(found);
   return problem !== undefined && isAboutPretrained(found, problem)
     ? { ...problem, type: 'Serving' }
-    : (missing ?? falseCondition('Serving', REASONS.Pending, 'No validator has loaded the model yet.'));
+    : (missing ?? falseCondition('Serving', REASONS.Pending, whyUnanswered(found)));
+}
+
+function whyUnanswered({ model: { spec }, reports, versions }: Findings): string {
+  if (reports.some(({ report }) => report.serves !== undefined))
+    return 'No validator that has loaded the model has a ready pod. See kubectl get vn.';
+  return spec.serving?.receipts === 'always' && versions.version === undefined
+    ? 'No version is certified yet, and only those give the receipts that serving.receipts asks for.'
+    : 'No validator has loaded the model yet.';
 }
 
 const isAboutPretrained = ({ model }: Findings, { reason }: DesiredCondition): boolean =>
@@ -90,11 +98,15 @@ function unknownPin({ model, policy, reports, versions, served, now }: Findings)
   const isOver = isLooking && now - Date.parse(before.lastTransitionTime) >= FIND_VERSION_MS;
   if (!isCurrent || !(isOver || before.reason === REASONS.VersionNotFound))
     return unknownCondition('Serving', REASONS.InProgress, `Validators are looking for version ${cid}.`);
+  const cause =
+    model.spec.architecture.from === undefined
+      ? 'Only the last versions.keep versions and the best one are kept, and none of an earlier Model with this name.'
+      : 'If this Model was restored, the pin belongs to the Model before the restore: the restored weights have a new CID.';
   const known = (served.bestVersion ?? versions.version)?.cid;
   return falseCondition(
     'Serving',
     REASONS.VersionNotFound,
-    `No validator has ${cid} as a certified version of this model. Only the last versions.keep versions and the best one are kept. ` +
+    `No validator has ${cid} as a certified version of this model. ${cause} ` +
       `Set serving.version to best${known === undefined ? '' : `, or to a version that is stored, such as ${known}`}.`,
   );
 }

@@ -3,6 +3,7 @@ import { type DesiredCondition, falseCondition, trueCondition } from '../reconci
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import type { Findings } from './findings.ts';
 import { notStored } from './pretrained-condition.ts';
+import { stillLoading } from './working-condition.ts';
 import { counts } from './world.ts';
 
 /** Reasons of a ModelShard that do not go away by copying. */
@@ -39,5 +40,8 @@ export function storedCondition(
     return falseCondition('Ready', shortage ?? REASONS.InProgress, replicated.message);
   }
   if (serving.status !== 'True') return falseCondition('Ready', serving.reason, serving.message);
-  return trueCondition('Ready', REASONS.Reconciled, 'The pretrained model is stored, replicated and served.');
+  return (
+    stillLoading(found) ??
+    trueCondition('Ready', REASONS.Reconciled, 'The pretrained model is stored, replicated and served.')
+  );
 }

@@ -20,6 +20,8 @@ export interface Learner {
   readonly leaving: boolean;
   /** Its fleet is scaled to zero. It has no pod, but keeps its volume. */
   readonly stopped?: boolean;
+  /** The Service does not reach it: its pod is not ready, or it is convicted. Its last report may still be recent. */
+  readonly isOutOfService?: boolean;
   readonly received: ReceivedReport | undefined;
 }
 

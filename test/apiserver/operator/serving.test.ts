@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Pod, Secret, Service } from '../../../src/kube/index.ts';
 import { apiKeyDigestOf } from '../../../src/membership/index.ts';
-import { Model } from '../../../src/operator/kinds.ts';
+import { Model, ValidatorNode } from '../../../src/operator/kinds.ts';
 import { fleet, has, model, type Stage, setStage, untilSettled } from './stage.ts';
 
 let stage: Stage;
@@ -34,6 +34,31 @@ describe('the Service of a Model', () => {
     await stage.until('the change is reverted', async () => {
       return (await stage.client.get(Service, key)).spec?.selector?.['murmuration.dev/network'] === 'default';
     });
+  });
+
+  it('does not select a convicted validator, whose pod keeps running, nor its next pod', async () => {
+    await stage.apply(fleet('flock', 1));
+    await stage.apply(model('digits'));
+    await untilSettled(stage, 'flock', 1);
+    await untilModel('it is named', hasAddress);
+    const key = stage.key('flock-0');
+    const { selector = {} } = (await stage.client.get(Service, stage.key('digits-serving'))).spec ?? {};
+    const isSelected = ({ metadata }: Pod) =>
+      Object.entries(selector).every(([name, value]) => metadata.labels?.[name] === value);
+    const untilPod = (what: string, check: (pod: Pod) => boolean) =>
+      stage.until(what, async () => {
+        const pod = await stage.get(Pod, 'flock-0');
+        return pod !== undefined && check(pod) && pod;
+      });
+    const { uid } = (await untilPod('it is selected', isSelected)).metadata;
+    await stage.operator.stop();
+    const publicKey = (await stage.client.get(ValidatorNode, key)).status?.stake?.publicKey;
+    const conviction = { id: 'a'.repeat(32), publicKey, reason: 'ForgedAnswer', model: 'digits' };
+    await stage.client.patchStatus(ValidatorNode, key, { conviction });
+    await stage.restart();
+    expect((await untilPod('it is left out', (pod) => !isSelected(pod))).metadata.uid).toBe(uid);
+    await stage.client.delete(Pod, key);
+    expect(isSelected(await untilPod('it is replaced', ({ metadata }) => metadata.uid !== uid))).toBe(false);
   });
 
   it('is not taken over from somebody else', async () => {

@@ -68,6 +68,15 @@ describe('whom to ask', () => {
   });
 
   it('is nobody where nothing runs', () => {
+    const evidence = {
+      type: 'Trusted',
+      status: 'False',
+      reason: 'ForgedAnswer',
+      message: '',
+      lastTransitionTime: '',
+    } as const;
+    const convicted = { ...node('flock-0'), status: { podName: 'flock-0', conditions: [evidence] } };
+    expect(() => chooseValidators(listed([convicted]), 'digits', there)).toThrow('evidence against every');
     expect(() => chooseValidators(listed([node('flock-0')]), 'digits', there)).toThrow(
       expect.objectContaining({
         message: expect.stringContaining('No validator of network default'),

@@ -142,7 +142,7 @@ describe('the base of a pretrained model', () => {
   });
 
   it('is not the version of a Model that is trained', () => {
-    const status = judge(model(STORED, HEAD), all(HOLDING));
+    const status = judge(model(STORED, HEAD), all({ ...HOLDING, loss: 1, serves: 'training' }));
     expect([status.ready, status.version]).toEqual(['yes', undefined]);
   });
 });

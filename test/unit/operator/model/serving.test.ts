@@ -122,6 +122,44 @@ describe('the served version', () => {
   });
 });
 
+describe('condition Ready', () => {
+  const starting = { loss: null };
+  const ready = judge(model(), four(servingBest));
+
+  it.each([
+    ['waits for the server of its data', starting],
+    ['serves an earlier version, but has not trained', { ...servingBest, ...starting }],
+    ['reads new data, and repeats its last loss', { ...servingBest, loading: 'reading rows.csv' }],
+    ['runs an earlier spec', { ...servingBest, generation: 0 }],
+    ['does not know the model', { uid: 'other' }],
+  ])('does not become True while a validator %s, but stays True', (_, last) => {
+    expect(judge(model(), four(servingBest, last)).ready).toBe('no: InProgress');
+    expect(judge(model({}, ready), four(servingBest, last)).ready).toBe('yes');
+  });
+
+  it('does not stay True while all validators restart', () => {
+    expect(judge(model({}, ready), four({ ...servingBest, ...starting })).ready).toBe('no: InProgress');
+  });
+
+  it('waits for all validators again after a change of the spec', () => {
+    const edited = { ...model({}, ready), metadata: { ...model().metadata, generation: 2 } };
+    expect(judge(edited, four({ ...servingBest, generation: 2 }, servingBest)).ready).toBe('no: InProgress');
+  });
+
+  it('needs a validator that answers and that the Service reaches', () => {
+    const unreachable = four(servingBest).map((one) => ({ ...one, isOutOfService: true }));
+    for (const learners of [four({}), unreachable]) expect(judge(model({}, ready), learners).ready).toBe('no: Pending');
+  });
+
+  it('blames the restore for an unknown pin of a restored Model', () => {
+    const from = { url: 'https://files.example/model.json', sha256: 'a'.repeat(64) };
+    const spec = { architecture: { from }, serving: { version: PINNED.cid } };
+    const looking = judge(model(spec), four({}), { now: NOW - 31_000 });
+    const status = judge(model(spec, looking), four({}));
+    expect(findCondition({ status }, 'Ready')?.message).toContain('the Model before the restore');
+  });
+});
+
 describe('condition Serving', () => {
   it('reports a pinned version that no validator finds, after they have had time to look', () => {
     const spec = { serving: { version: PINNED.cid } };
@@ -130,7 +168,7 @@ describe('condition Serving', () => {
       return judge(model(spec, before), learners, { now });
     };
     const looking = at(NOW + 20_000, at(NOW));
-    expect([is(looking, 'Serving'), is(looking, 'Ready')]).toEqual(['Unknown InProgress', 'True Reconciled']);
+    expect([is(looking, 'Serving'), is(looking, 'Ready')]).toEqual(['Unknown InProgress', 'False InProgress']);
     const status = at(NOW + 40_000, at(NOW + 31_000, looking));
     expect([is(status, 'Ready'), is(status, 'Stalled')]).toEqual(['False VersionNotFound', 'True VersionNotFound']);
     expect(findCondition({ status }, 'Serving')?.message).toContain(`such as ${BEST.cid}`);
@@ -142,9 +180,9 @@ describe('condition Serving', () => {
     expect(is(status, 'Serving')).toBe('False ValidatorsOutdated');
   });
 
-  it('reports a missing Service, which leaves the Model ready and without an address', () => {
+  it('reports a missing Service, which leaves the Model not ready and without an address', () => {
     const status = judge(model(), four({}), { serviceRefusal: { reason: 'NameTaken', message: 'Delete it.' } });
-    expect([is(status, 'Serving'), is(status, 'Ready')]).toEqual(['False NameTaken', 'True Reconciled']);
+    expect([is(status, 'Serving'), is(status, 'Ready')]).toEqual(['False NameTaken', 'False NameTaken']);
     expect(status.serving).toEqual({ policy: 'best', defaultVersion: 'best' });
   });
 });

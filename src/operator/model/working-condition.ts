@@ -1,0 +1,51 @@
+import { findCondition, modelUid, REASONS } from '../../api/index.ts';
+import type { ModelReport } from '../../overlay/index.ts';
+import { isFresh, modelReport } from '../network/received-report.ts';
+import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
+import type { Findings } from './findings.ts';
+import { counts, isCurrent } from './world.ts';
+
+/**
+ * Condition Ready while validators still load the model. To become Ready, it must be loaded on all that are reporting: any of them can
+ * get the first request, or fail on its data. To stay Ready one is enough, since those that join or restart forward their requests.
+ */
+export function stillLoading(found: Findings): DesiredCondition | undefined {
+  const { model, learners, now } = found;
+  const states = learners
+    .filter(counts)
+    .flatMap(({ node, received }) =>
+      isFresh(received, now) ? [{ node, step: missingStep(found, modelReport(received, modelUid(model))) }] : [],
+    );
+  const first = states.find(({ step }) => step !== undefined);
+  const loaded = states.filter(({ step }) => step === undefined).length;
+  const before = findCondition(model, 'Ready');
+  const wasReady = before?.status === 'True' && before.observedGeneration === model.metadata.generation;
+  if (first === undefined || (wasReady && loaded > 0)) return undefined;
+  return falseCondition(
+    'Ready',
+    REASONS.InProgress,
+    `${loaded} of ${states.length} validators have loaded the model. ${first.node} ${first.step}.`,
+  );
+}
+
+function missingStep({ model }: Findings, report: ModelReport | undefined): string | undefined {
+  if (report === undefined || !isCurrent(model, report))
+    return 'does not run the current spec yet. If this lasts, see its log: its release may be too old for the spec';
+  if (model.spec.data === undefined) return undefined;
+  if (report.loading !== undefined) return 'is reading the data';
+  // In every release, a loss proves that the data were read and the trainer runs. A closed job has no trainer.
+  return report.loss === null && report.isPaused !== true
+    ? 'has not read the data and evaluated the model yet'
+    : undefined;
+}
+
+/** Whether a validator behind the Service answers requests. The others forward theirs to it. */
+export function isAnswered({ learners, reports }: Findings): boolean {
+  const byNode = new Map(learners.map((learner) => [learner.node, learner]));
+  return reports.some(({ node, report }) => {
+    const { isOutOfService, received } = byNode.get(node) ?? {};
+    if (isOutOfService === true) return false;
+    // Validators up to release 0.2.0 do not say what they serve. They answer once they have measured their weights.
+    return report.serves !== undefined || (received?.report.manifests === undefined && report.loss !== null);
+  });
+}
