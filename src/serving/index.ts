@@ -10,5 +10,5 @@ export type { Sign } from './receipts/answer-twice.ts';
 export { type RepeatedVersion, Repeater } from './receipts/repeat-answer.ts';
 export { signsAlways } from './receipts/signable.ts';
 export { noSuchModel, type RoutesOptions, servePredictions } from './routes.ts';
-export type { Answer, Call, Training, VersionId, VersionStore } from './types.ts';
+export type { Answer, Call, LastWeights, Training, VersionId, VersionStore } from './types.ts';
 export { openAiModelOf } from './verbs.ts';

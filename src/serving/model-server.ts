@@ -1,3 +1,4 @@
+import { servingPolicyOf } from '../api/index.ts';
 import { deadline, sleep } from '../base/index.ts';
 import { BadInputError } from '../data/index.ts';
 import { BaseUnusableError, InferenceUnavailableError } from '../learning/index.ts';
@@ -43,6 +44,8 @@ const NEVER = new AbortController().signal;
 export interface ModelServerOptions extends ServedModelOptions {
   /** The models of the active charter. */
   readonly models: () => readonly CharterModel[];
+  /** Whether a model is known to answer elsewhere or to have answered before a restart, so that a request is worth holding. */
+  readonly isExpected?: (model: CharterModel) => boolean;
   /** The answer of a neighbour; undefined if none can answer. */
   readonly forward: (
     model: CharterModel,
@@ -73,8 +76,10 @@ export class ModelServer {
   serves(uid: string): string | undefined {
     const model = this.#model(uid);
     const selection = model && this.#models.select(model, { verb: 'status' });
-    if (selection?.kind === 'ready') return labelOf(selection.servable.version);
-    return selection?.kind === 'unloaded' ? selection.version.cid : undefined;
+    if (model === undefined || selection === undefined || this.#models.isUnchecked(model)) return undefined;
+    if (selection.kind === 'unloaded') return selection.version.cid;
+    const servable = servableOf(selection);
+    return servable && labelOf(servable.version);
   }
 
   /** For reports: why the base of a pretrained model cannot be loaded here. */
@@ -151,22 +156,42 @@ export class ModelServer {
 
   async #answerSomewhere(asked: CharterModel, call: Call): Promise<Answer> {
     const { clock } = this.#options;
+    if (this.#prefersNeighbours(asked, call)) {
+      const forwarded = await this.#forward(asked, call, { status: 503 }, RETRY_FOR_MS);
+      if (forwarded?.status === 200) return forwarded;
+    }
     const end = clock.monotonic() + RETRY_FOR_MS;
-    for (let model = asked; ; model = this.#latest(model)) {
+    for (let model = this.#latest(asked); ; model = this.#latest(model)) {
       const here = await this.#answerHere(model, call);
       if (!('kind' in here)) return here;
       if (call.signal?.aborted === true) return errorAnswer(here.status, here.message);
       const left = end - clock.monotonic();
       const forwarded = left > 0 ? await this.#forward(model, call, here, left) : undefined;
       if (forwarded !== undefined && forwarded.status !== 429) return forwarded;
-      const isLast = call.verb === 'status' || !here.isTransient || clock.monotonic() + RETRY_MS >= end;
+      const mayHelp = here.status === 503 && here.fallback === undefined && forwarded === undefined;
+      const waits = here.isTransient || (mayHelp && this.#options.isExpected?.(model) === true);
+      const isLast = call.verb === 'status' || !waits || clock.monotonic() + RETRY_MS >= end;
       if (isLast) return this.#giveUp(model, call, here, forwarded);
       await sleep(clock, RETRY_MS, NEVER);
     }
   }
 
+  /** The first load of a base can take minutes, and the last weights of a stopped learner fall behind those of others. */
+  #prefersNeighbours(model: CharterModel, call: Call): boolean {
+    const isUnchecked = this.#models.isUnchecked(model);
+    if (!isUnchecked && this.#options.training(model.uid)?.last === undefined) return false;
+    if (call.version !== undefined || servingPolicyOf(model.spec).kind === 'pinned') return false;
+    const selection = this.#models.select(model, call);
+    return isUnchecked || (selection.kind === 'ready' && 'training' in selection.servable.version);
+  }
+
   /** Asks neighbours, for at most `ms`, and only until the version is loaded here. */
-  async #forward(model: CharterModel, call: Call, here: Unavailable, ms: number): Promise<Answer | undefined> {
+  async #forward(
+    model: CharterModel,
+    call: Call,
+    here: Pick<Unavailable, 'status' | 'cid' | 'loading'>,
+    ms: number,
+  ): Promise<Answer | undefined> {
     const { clock, forward, training } = this.#options;
     // A validator that is training knows the newest age. One that is not may be far behind.
     if (here.status === 404 && training(model.uid)?.learner !== undefined) return undefined;

@@ -8,6 +8,8 @@ import type { Call, Servable, Training, VersionName } from './types.ts';
 export interface ModelWeights {
   /** Why nothing can answer. */
   readonly problem?: ProblemReport | undefined;
+  /** The base has not been loaded yet, so it is not known whether it can answer. */
+  readonly isUnchecked?: boolean | undefined;
   /** Whether it can still be used after the charter or the base may have changed. */
   fits(model: CharterModel, base: BaseModel | undefined): boolean;
   /** The base, if the call or the policy names it. */

@@ -117,6 +117,11 @@ export class ServedModel {
     return this.#weights.problem;
   }
 
+  /** Whether its base has never been loaded. */
+  get isUnchecked(): boolean {
+    return this.#weights.isUnchecked === true;
+  }
+
   get isIdle(): boolean {
     return this.#options.clock.monotonic() - this.#askedAt > IDLE_MS;
   }

@@ -27,6 +27,11 @@ export class ServedModels {
     return (signsAlways(model) ? this.#signing : this.#plain).get(model.uid)?.problem;
   }
 
+  /** Whether the base of a pretrained model is here, but has never been loaded. */
+  isUnchecked(model: CharterModel): boolean {
+    return (signsAlways(model) ? this.#signing : this.#plain).get(model.uid)?.isUnchecked === true;
+  }
+
   select(model: CharterModel, call: Pick<Call, 'verb' | 'version' | 'cid' | 'needsReceipt'>): Selection {
     // Only calls that were checked may be signed, also if the spec has changed while they waited.
     const isSigning = call.needsReceipt === true || (!isReceiptVerb(call.verb) && signsAlways(model));

@@ -10,7 +10,7 @@ import {
 import type { CharterModel } from '../membership/index.ts';
 import type { LoadedVersion, StoredWeights } from './loaded-versions.ts';
 import type { ModelWeights } from './model-weights.ts';
-import type { LayersServable, Training, VersionName } from './types.ts';
+import type { LastWeights, LayersServable, Training, VersionName } from './types.ts';
 
 /** Larger weights are not copied every second: that would cost too much time and memory. The training worker answers with them. */
 const MAX_COPIED_BYTES = 8 * 1024 * 1024;
@@ -26,6 +26,7 @@ export class TrainingWeights implements ModelWeights {
   #copy: { readonly learner: Learner; readonly age: number; readonly predictor: Predictor } | undefined;
   /** The learner whose weights are being copied. */
   #copying: Learner | undefined;
+  #last: { readonly weights: LastWeights; readonly predictor: Promise<Predictor> } | undefined;
 
   constructor(name: string, cache: Pick<ModelCache, 'load'>, log: Log) {
     this.#name = name;
@@ -43,7 +44,7 @@ export class TrainingWeights implements ModelWeights {
 
   servable(training: Training | undefined): LayersServable | undefined {
     const learner = training?.learner;
-    if (training === undefined || learner?.input === undefined) return undefined;
+    if (training === undefined || learner?.input === undefined) return training?.last && this.#ofLast(training.last);
     const description = this.#descriptions.get(learner) ?? describeModel(training.spec, learner.input);
     this.#descriptions.set(learner, description);
     const copy = this.#copy;
@@ -75,6 +76,7 @@ export class TrainingWeights implements ModelWeights {
   async refresh(training: Training | undefined, answering: VersionName | undefined): Promise<void> {
     if (answering === undefined || 'cid' in answering) return this.unload();
     const learner = training?.learner;
+    if (learner === undefined && training?.last !== undefined) return;
     const description = this.description(training);
     if (learner === undefined || description === undefined || learner.maxMessageBytes > MAX_COPIED_BYTES) {
       return this.unload();
@@ -100,5 +102,35 @@ export class TrainingWeights implements ModelWeights {
     this.#copy?.predictor.unload();
     this.#copy = undefined;
     this.#copying = undefined;
+    this.#unloadLast();
+  }
+
+  #ofLast(weights: LastWeights): LayersServable {
+    const { age, description, tensors } = weights;
+    const predict: LayersServable['predict'] = async (rows) => {
+      if (this.#last?.weights !== weights) this.#unloadLast();
+      // Tensors are moved to the worker, and these are needed again after an eviction.
+      this.#last ??= {
+        weights,
+        predictor: this.#cache.load({ name: this.#name, description, tensors: structuredClone(tensors) }),
+      };
+      const last = this.#last;
+      try {
+        return await (await last.predictor).predict(rows);
+      } catch (error) {
+        if (this.#last === last && !(error instanceof BadInputError)) this.#unloadLast();
+        throw error;
+      }
+    };
+    return { version: { training: true, age }, description, predict };
+  }
+
+  #unloadLast(): void {
+    // A failure to load has gone to the request that waited for it.
+    this.#last?.predictor.then(
+      (predictor) => predictor.unload(),
+      () => undefined,
+    );
+    this.#last = undefined;
   }
 }

@@ -3,7 +3,7 @@ import type { Tokenization } from '../base/index.ts';
 import type { Manifest } from '../chunks/index.ts';
 import type { NamedTensor } from '../codec/index.ts';
 import type { Instance } from '../data/index.ts';
-import type { BaseInfo, Learner, ModelDescription, PretrainedPredictor } from '../learning/index.ts';
+import type { BaseInfo, Learner, ModelDescription, PretrainedPredictor, TrainedWeights } from '../learning/index.ts';
 import type { CharterModel } from '../membership/index.ts';
 import type { Verb } from './verbs.ts';
 
@@ -26,6 +26,11 @@ export interface VersionStore {
   ): Promise<{ readonly manifest: Manifest; readonly tensors: readonly NamedTensor[] }>;
 }
 
+/** The weights of a learner that was stopped for a change of spec or data. */
+export interface LastWeights extends TrainedWeights {
+  readonly age: number;
+}
+
 /** The training of a model on this validator. */
 export interface Training {
   readonly age: number;
@@ -33,6 +38,8 @@ export interface Training {
   readonly spec: CharterModel['spec'];
   /** Absent while the model is not loaded. */
   readonly learner: Pick<Learner, 'input' | 'maxMessageBytes' | 'predict' | 'snapshot'> | undefined;
+  /** They answer until the next learner is loaded. */
+  readonly last?: LastWeights | undefined;
   /** Why the model cannot be trained. */
   readonly problem?: string | undefined;
   /** How far its data are read: `40 % of train.csv`. */

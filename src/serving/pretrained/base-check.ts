@@ -1,5 +1,6 @@
+import { REASONS } from '../../api/index.ts';
 import { backoffMs, type Clock, errorMessage, type Log } from '../../base/index.ts';
-import { type BaseInfo, BaseUnusableError, type PretrainedPredictor } from '../../learning/index.ts';
+import { type BaseInfo, BaseUnusableError, OverloadedError, type PretrainedPredictor } from '../../learning/index.ts';
 import type { ProblemReport } from '../../overlay/index.ts';
 
 const BACKOFF_MS = 5_000;
@@ -12,6 +13,7 @@ export class BaseCheck {
   readonly #log: Log;
   #problem: ProblemReport | undefined;
   #info: BaseInfo | undefined;
+  #hasPassed = false;
   #failures = 0;
   /** Infinite while it runs, and after a success. */
   #dueAt = Number.NEGATIVE_INFINITY;
@@ -32,6 +34,11 @@ export class BaseCheck {
     return this.#info;
   }
 
+  /** Whether the base was ever loaded. */
+  get hasPassed(): boolean {
+    return this.#hasPassed;
+  }
+
   /** Checks again soon, since a request has failed. */
   doubt(): void {
     if (this.#info === undefined) return;
@@ -48,13 +55,22 @@ export class BaseCheck {
       this.#info = await predictor.load();
       this.#problem = undefined;
       this.#failures = 0;
+      this.#hasPassed = true;
     } catch (error) {
-      const message = errorMessage(error);
+      const { reason, message } = problemOf(error);
       if (message !== this.#problem?.message) this.#log.warn({ why: message }, 'could not load the pretrained model');
-      if (error instanceof BaseUnusableError) this.#problem = { reason: error.reason, message };
+      if (!(error instanceof OverloadedError)) this.#problem = { reason, message };
       this.#dueAt = this.#clock.monotonic() + backoffMs(this.#failures++, BACKOFF_MS, MAX_BACKOFF_MS);
     } finally {
       predictor.unload();
     }
   }
+}
+
+function problemOf(error: unknown): ProblemReport {
+  if (error instanceof BaseUnusableError) return error;
+  return {
+    reason: REASONS.PretrainedLoadFailed,
+    message: `The pretrained model cannot be loaded. Check the volume and the memory of the validator. Cause: ${errorMessage(error)}`,
+  };
 }

@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
-import { BaseUnusableError, InferenceUnavailableError, OverloadedError } from '../../learning/index.ts';
+import { InferenceUnavailableError, OverloadedError } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import { errorAnswer, signatureOf, tensorInfo, versionedAnswer } from '../answers.ts';
 import { completionAnswer } from '../openai/completions.ts';
@@ -44,7 +44,8 @@ export async function pretrainedAnswer(
     return call.verb === 'predict' ? await predictAnswer(answering) : metadataAnswer(answering, spec.task);
   } catch (error) {
     if (error instanceof OverloadedError) return errorAnswer(429, error.message);
-    if (error instanceof BaseUnusableError) servable.onUnusable();
+    // A base that was unloaded can fail to load again, with any error.
+    if (!(error instanceof BadInputError) && call.signal?.aborted !== true) servable.onUnusable();
     throw error;
   }
 }

@@ -6,7 +6,7 @@ import type { ProblemReport } from '../../overlay/index.ts';
 import { labelOf } from '../answers.ts';
 import type { LoadedVersion, StoredWeights } from '../loaded-versions.ts';
 import type { ModelWeights } from '../model-weights.ts';
-import type { Call, Opened, PretrainedServable, Training, VersionName } from '../types.ts';
+import type { Call, LastWeights, Opened, PretrainedServable, Training, VersionName } from '../types.ts';
 import { BaseCheck } from './base-check.ts';
 import type { PretrainedOptions } from './types.ts';
 
@@ -32,6 +32,7 @@ export class PretrainedWeights implements ModelWeights {
   #model: CharterModel;
   #alone: Opened | undefined;
   #copy: (Opened & { readonly learner: Learner }) | undefined;
+  #last: (Opened & { readonly weights: LastWeights }) | undefined;
   #copying: { readonly learner: Learner; readonly done: Promise<Opened> } | undefined;
 
   constructor(model: CharterModel, base: BaseModel, cache: PretrainedOptions['cache'], clock: Clock, log: Log) {
@@ -44,6 +45,10 @@ export class PretrainedWeights implements ModelWeights {
 
   get problem(): ProblemReport | undefined {
     return this.#check.problem;
+  }
+
+  get isUnchecked(): boolean {
+    return !this.#check.hasPassed;
   }
 
   fits(model: CharterModel, base: BaseModel | undefined): boolean {
@@ -65,6 +70,7 @@ export class PretrainedWeights implements ModelWeights {
   servable(training: Training | undefined, model: CharterModel): PretrainedServable | undefined {
     const learner = training?.learner;
     const prefersBase = answersAlone(model) && servingPolicyOf(model.spec).kind !== 'latest';
+    if (!prefersBase && learner === undefined && training?.last !== undefined) return this.#ofLast(training.last);
     if (prefersBase || training === undefined || learner?.input === undefined) return this.#base();
     return this.#servable({ training: true, age: training.age }, () =>
       this.#copy?.learner === learner ? this.#copy : this.#copyOf(training, learner),
@@ -89,6 +95,7 @@ export class PretrainedWeights implements ModelWeights {
   }
 
   async refresh(given: Training | undefined, answering: VersionName | undefined): Promise<void> {
+    if (given?.last === undefined) this.#unloadLast();
     if (answering !== undefined && labelOf(answering) !== this.#use.base.cid) this.#unloadBase();
     const training = answering !== undefined && 'training' in answering ? given : undefined;
     if (training?.learner === undefined || training.learner !== this.#copy?.learner)
@@ -102,6 +109,21 @@ export class PretrainedWeights implements ModelWeights {
   unload(): void {
     this.#dropCopyOfOthers(undefined);
     this.#unloadBase();
+    this.#unloadLast();
+  }
+
+  #ofLast(weights: LastWeights): PretrainedServable {
+    const version = { training: true, age: weights.age } as const;
+    return this.#servable(version, () => {
+      if (this.#last?.weights !== weights) this.#unloadLast();
+      this.#last ??= { ...this.#opened(version, weights), weights };
+      return this.#last;
+    });
+  }
+
+  #unloadLast(): void {
+    this.#last?.predictor.unload();
+    this.#last = undefined;
   }
 
   /** The base alone, as version 0; undefined if it cannot answer for this model. */

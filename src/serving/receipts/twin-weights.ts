@@ -31,6 +31,10 @@ export class TwinWeights implements ModelWeights {
     return this.#first.problem;
   }
 
+  get isUnchecked(): boolean | undefined {
+    return this.#first.isUnchecked;
+  }
+
   fits(model: CharterModel, base: BaseModel | undefined): boolean {
     return this.#first.fits(model, base) && this.#second.fits(model, base);
   }

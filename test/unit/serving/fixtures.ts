@@ -49,6 +49,7 @@ export class Stand {
   fetch: (age: number) => Promise<void> = async () => undefined;
   format: 1 | 2 = 2;
   neighbour: (call: Call, signal: AbortSignal) => Promise<undefined> | Answer | undefined = () => undefined;
+  isExpected = false;
   /** For a pretrained model. */
   base: BaseModel | string = 'There is no base.';
   predictor?: () => PretrainedPredictor;
@@ -68,6 +69,7 @@ export class Stand {
       },
       training: () => this.training,
       forward: async (_model, call, signal) => this.neighbour(call, signal),
+      isExpected: () => this.isExpected,
       sign: () => undefined,
       cache: { load: async (weights) => this.#load(weights) },
       pretrained: {

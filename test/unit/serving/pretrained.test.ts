@@ -9,7 +9,8 @@ const base = { cid: 'base', folder: 'folder', cache: 'cache' };
 
 /** A language model with simulated predictors. `held` has those that are not unloaded. */
 function setUp(more: Partial<PretrainedPredictor> = {}) {
-  const stand = new Stand(new ManualClock());
+  const clock = new ManualClock();
+  const stand = new Stand(clock);
   const held = new Set<PretrainedPredictor>();
   const setSpec = (pretrained: object = {}) => {
     const architecture = { pretrained: { hub: 'a/b', ...pretrained } };
@@ -29,7 +30,7 @@ function setUp(more: Partial<PretrainedPredictor> = {}) {
     held.add(predictor);
     return predictor;
   };
-  return { stand, held, setSpec };
+  return { clock, stand, held, setSpec };
 }
 
 describe('a pretrained model', () => {
@@ -47,6 +48,38 @@ describe('a pretrained model', () => {
     expect(await isReplacedBy(() => Object.assign(stand, { base: { ...base } }))).toBe(false);
     expect(await isReplacedBy(() => setSpec({ quantize: 'int8' }))).toBe(true);
     expect(await isReplacedBy(() => Object.assign(stand, { base: { ...base, cid: 'other' } }))).toBe(true);
+  });
+
+  it('is reported as served only once it was loaded, and has a problem after any error', async () => {
+    let load: PretrainedPredictor['load'] = () => Promise.reject(new Error('ENOENT: mkdir converted'));
+    const { stand, clock } = setUp({ load: () => load() });
+    const reported = () => [stand.server.serves(stand.model.uid), stand.server.problem(stand.model.uid)?.reason];
+    expect(reported()).toEqual([undefined, undefined]);
+    stand.server.refresh();
+    await settled();
+    expect(reported()).toEqual([undefined, 'PretrainedLoadFailed']);
+    load = async () => ({ modality: 'text', contextLength: 8 });
+    await clock.pass(10_000);
+    stand.server.refresh();
+    await settled();
+    expect(reported()).toEqual(['base', undefined]);
+  });
+
+  it('is answered by a neighbour during its first load', async () => {
+    const { stand } = setUp({ load: () => new Promise(() => undefined) });
+    stand.server.refresh();
+    stand.neighbour = () => ({ status: 200, body: '{"from": "neighbour"}' });
+    expect((await stand.ask(call)).from).toBe('neighbour');
+  });
+
+  it('holds a request while a restarted validator checks its files', async () => {
+    const { stand, clock } = setUp();
+    Object.assign(stand, { base: 'checking its files', isExpected: true });
+    const answer = stand.ask(call);
+    await clock.pass(3_000);
+    stand.base = base;
+    await clock.pass(200);
+    expect((await answer).status).toBe(200);
   });
 
   it('stops generating for a neighbour that has left', async () => {
