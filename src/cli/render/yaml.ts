@@ -5,9 +5,9 @@ const GO_NUMBER = /^[-+]?(0[xob][-+]?[0-9a-f]+|(\d+(\.\d*)?|\.\d+)(e[-+]?\d+)?)$
 /** Line breaks of YAML 1.1, and characters that it does not allow in a file. */
 const UNPRINTABLE = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g;
 
-/** In a flow collection, `?` ends a plain scalar of YAML 1.1, and `:` cannot begin one. */
+/** In a flow collection, `?` ends a plain scalar of YAML 1.1, and `:` cannot begin one. Go refuses some tabs in blocks. */
 const needsQuotes = (text: string): boolean =>
-  GO_NUMBER.test(text.replaceAll('_', '')) || /\?|^:|^=$/.test(text) || text.search(UNPRINTABLE) >= 0;
+  GO_NUMBER.test(text.replaceAll('_', '')) || /[?\t\n]|^:|^=$/.test(text) || text.search(UNPRINTABLE) >= 0;
 
 /**
  * YAML that means the same in YAML 1.2 and to kubectl, which reads YAML 1.1. There, `yes`, `NO` and `y` are booleans.

@@ -120,7 +120,7 @@ function isHeader(
   const numbers = kinds.flatMap((kind, i) => (kind === 'number' ? [i] : []));
   if (!hasText && numbers.length === 0) return 'no';
   if (recurs)
-    return kinds.every((kind) => kind === 'text')
+    return kinds.every((kind, i) => kind === 'text' || first[i] === '')
       ? isRepeatedHeader(first, below.length - others.length, others, options)
       : 'no';
   if (numbers.length === 0) return kinds.some((kind) => kind === 'date' || kind === 'truth') ? 'no' : 'yes';
@@ -141,12 +141,12 @@ function isRepeatedHeader(
   { classes }: HeaderOptions,
 ): 'yes' | 'no' | 'maybe' {
   const isRare = others.length >= MIN_RECORDS_PER_HEADER * (copies + 1);
-  if (!isRare || others.some(({ cells }) => first.some((cell, i) => cells[i] === cell))) return 'no';
+  if (!isRare || others.some(({ cells }) => first.some((cell, i) => cell !== '' && cells[i] === cell))) return 'no';
   const count = (key: (cells: readonly string[]) => unknown): number =>
     new Set(others.map(({ cells }) => key(cells))).size;
   const different = count((cells) => cells.join('\n'));
   const combines = first.every((_, i) => count((cells) => cells[i]) < different) || different === others.length;
-  const isClass = classes === count((cells) => cells[first.length - 1]) + 1;
+  const isClass = classes === count((cells) => cells[first.findLastIndex(Boolean)]) + 1;
   return combines && !isClass ? 'yes' : 'maybe';
 }
 

@@ -8,6 +8,9 @@ import { kindOf } from './values.ts';
 /** Each record is compared with this many of the rows above the table. */
 const MAX_HEADER_ROWS = 8;
 
+const isSameName = (name: string, cell = ''): boolean =>
+  name.length === cell.length && name.toLowerCase() === cell.toLowerCase();
+
 /** The header of a table, as far as it shows in the first records. */
 export function headerIn({ head, dialect, hasNames }: CellTable, options: Omit<HeaderOptions, 'dialect'>): HeaderSplit {
   const filled = head.filter(({ cells }) => cells.some((cell) => cell !== ''));
@@ -27,7 +30,7 @@ export function withoutRepeatedHeader(
   const header = table.head.filter((record) => record.row <= above && hasText(record)).slice(-MAX_HEADER_ROWS);
   const isRepeated = ({ row, cells }: TableRecord): boolean =>
     row > above &&
-    header.some((one) => one.cells.length === cells.length && one.cells.every((cell, i) => cell === cells[i]));
+    header.some((one) => one.cells.length === cells.length && one.cells.every((cell, i) => isSameName(cell, cells[i])));
   let first: number | undefined;
   const kept = (record: TableRecord): TableRecord | undefined => {
     if (!isRepeated(record)) return record;

@@ -60,6 +60,12 @@ describe('a repeated header', () => {
     expect(notes).toContainEqual(expect.stringContaining('Row 10 repeats the header'));
   });
 
+  test('is left out also in another letter case, or with a separator at the end', async () => {
+    const text = file('joined_exports.csv').toString();
+    for (const other of [text.replace('outcome', 'Outcome'), text.replaceAll('\n', ',\n')])
+      expect(await read(other)).toMatchObject({ rows: 16, classes: 2 });
+  });
+
   test.each([{ dialect: { header: 'absent' } }, { classes: 3 }] as const)(
     'is a record with %j, as in release 0.3.0',
     async (spec) => {
