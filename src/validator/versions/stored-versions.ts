@@ -99,7 +99,7 @@ export class StoredVersions {
     return newest && bestVersionOf(newest.cid, newest.manifest);
   }
 
-  /** Sets the best version of a model with `data.probe: own`. Such a version has the weights that were in training at its age. */
+  /** Sets the best version of a model with `data.probe: own`. Its manifest gives its age as the number of updates. */
   choose(uid: string, version: { readonly cid: string; readonly age: number } | undefined): void {
     const cid = version && parseBlockCid(version.cid);
     if (version === undefined || cid === undefined) this.#chosen.delete(uid);
