@@ -10,6 +10,7 @@ import {
 } from '../../../../src/membership/index.ts';
 import { createOverlay, jointAddress, type Overlay, type Report } from '../../../../src/overlay/index.ts';
 import { type Certificate, decodeVotesMessage, type VotingSet } from '../../../../src/trust/index.ts';
+import { startValidator } from '../../../../src/validator/index.ts';
 import type { World } from '../../../../src/validator/world.ts';
 import { patient } from '../../../time-limits.ts';
 import { silent } from '../fixtures.ts';
@@ -81,8 +82,9 @@ export class Consortium implements AsyncDisposable {
     return { name, flock, birds, seats, isExposed: kind === 'exposed', operator: { overlay, reports } };
   }
 
-  async start({ flock, birds }: Owner, world: Partial<World> = {}): Promise<void> {
-    await Promise.all(birds.map((bird) => flock.start(bird, { monotonic: quickClock(), ...world })));
+  async start({ flock, birds }: Owner, world: Partial<World> = {}, env: Record<string, string> = {}): Promise<void> {
+    const release: typeof startValidator = (options) => startValidator({ ...options, env });
+    await Promise.all(birds.map((bird) => flock.start(bird, { monotonic: quickClock(), ...world }, release)));
   }
 
   /** Gives these owners the charters of the next agreement. */

@@ -41,7 +41,9 @@ async function train(opened: AsyncDisposableStack, { family, task, lora, data, f
     await consortium.owner('b', 'dials', [files[1].toString()]),
   ];
   await consortium.agree(owners);
-  await Promise.all(owners.map((owner) => consortium.start(owner)));
+  await Promise.all(
+    owners.map((owner) => consortium.start(owner, {}, { MURMURATION_ALLOWED_ADDRESSES: '127.0.0.0/8' })),
+  );
 
   // Each operator records what its own validators have found.
   for (const [field, find] of Object.entries({ pin: pinOf, base: baseOf })) {
