@@ -50,6 +50,10 @@ rbac:
     # Add view and edit to the roles view, edit and admin of Kubernetes, so that everyone who has one of these can use fleets.
     aggregate: true
 
+admissionPolicy:
+  # Refuse a spec that uses Secrets which its author may not read; see docs/security.md. Kubernetes 1.29 needs a feature gate for it.
+  enabled: true
+
 crds:
   # Install and upgrade the CRDs with the chart. They are kept on uninstall, since deleting them would delete all fleets.
   install: true

@@ -3,12 +3,13 @@
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { INSTALL_FILE, withOperator } from '../../src/api/generate.ts';
-import { operatorObjects, renderArguments } from './operator-objects.ts';
+import { operatorObjects, POLICY_FILE, policyObjects, renderArguments } from './operator-objects.ts';
 import { readmeOfChart } from './readme.ts';
 
 const CHART = 'charts/murmuration';
 const helm = execFileSync('tools/get.sh', ['helm'], { encoding: 'utf8' }).trim();
 const rendered = execFileSync(helm, renderArguments(CHART), { encoding: 'utf8' });
 writeFileSync(INSTALL_FILE, withOperator(operatorObjects(rendered)));
+writeFileSync(POLICY_FILE, policyObjects(rendered));
 writeFileSync(`${CHART}/README.md`, readmeOfChart(CHART));
-process.stdout.write(`wrote ${INSTALL_FILE} and ${CHART}/README.md\n`);
+process.stdout.write(`wrote ${INSTALL_FILE}, ${POLICY_FILE} and ${CHART}/README.md\n`);

@@ -19,13 +19,25 @@ const OF_HELM: ReadonlySet<string> = new Set(['helm.sh/chart', 'app.kubernetes.i
  */
 export function operatorObjects(rendered: string): string {
   const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } };
-  const objects = parseAllDocuments(rendered)
-    .map((document) => document.toJS() as unknown)
-    .filter((object) => object !== null);
-  return [namespace, ...objects.map(plain)]
-    .map((object) => stringify(object, { compat: 'yaml-1.1', lineWidth: 0 }))
-    .join('---\n');
+  return yamlOf([namespace, ...objectsIn(rendered).filter((object) => !isPolicy(object))]);
 }
+
+/** Has the objects that Kubernetes 1.29 would refuse. */
+export const POLICY_FILE = 'manifests/operator/admission/policy.yaml';
+
+/** The content of {@link POLICY_FILE}. */
+export const policyObjects = (rendered: string): string =>
+  `# Generated from the chart: npm run chart\n${yamlOf(objectsIn(rendered).filter(isPolicy))}`;
+
+type Rendered = { readonly kind: string };
+
+const isPolicy = ({ kind }: Rendered): boolean => kind.startsWith('ValidatingAdmissionPolicy');
+
+const objectsIn = (rendered: string): readonly Rendered[] =>
+  parseAllDocuments(rendered).flatMap((document) => (document.toJS() as Rendered | null) ?? []);
+
+const yamlOf = (objects: readonly Rendered[]): string =>
+  objects.map((object) => stringify(plain(object), { lineWidth: 0 })).join('---\n');
 
 /**
  * Leaves out the labels of Helm, and the image of validators: by default it is the operator's, so that it has to be changed in one

@@ -67,6 +67,17 @@ labels:
 {{- if (.Values.ui | default dict).enabled }}yes{{ end }}
 {{- end }}
 
+{{- /* The apiVersion of the admission policy, or nothing if there is none. Kubernetes 1.29 has the kind only behind a feature gate. */ -}}
+{{- define "murmuration.admissionApi" -}}
+{{- if (.Values.admissionPolicy | default (dict "enabled" true)).enabled }}
+{{- if semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version -}}
+admissionregistration.k8s.io/v1
+{{- else if .Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1beta1/ValidatingAdmissionPolicy" -}}
+admissionregistration.k8s.io/v1beta1
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "murmuration.serviceAccount" -}}
 {{- if .Values.serviceAccount.create }}
 {{- default (include "murmuration.fullname" .) .Values.serviceAccount.name }}

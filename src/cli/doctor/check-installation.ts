@@ -25,6 +25,18 @@ export function checkVersion({ version, server }: Facts): readonly Finding[] {
     : [ok(`Kubernetes ${version} answers at ${server}.`)];
 }
 
+/** Warns administrators if the admission policy is missing. The embedded cluster has no roles, so it needs none. */
+export function checkAdmission({ admission, isEmbedded }: Facts): readonly Finding[] {
+  const isMissing = 'value' in admission ? admission.value.length === 0 : admission.unknown === 'NotServed';
+  if (isEmbedded || !isMissing) return [];
+  return [
+    findingsOf('admission').warning(
+      'No admission policy was found. Without it, everyone who may write Models or fleets can get at the Secrets of their namespace.',
+      'Install it, on Kubernetes 1.30 or later: docs/security.md, "Secrets in specs".',
+    ),
+  ];
+}
+
 /** Checks that the CRDs exist and have all fields that this release knows. */
 export function checkKinds({ definitions }: Facts): readonly Finding[] {
   const { ok, error, warning, unknown } = findingsOf('kinds');

@@ -1,7 +1,7 @@
 /** All checks of `murmur doctor`, in the order in which they are shown. Pure. */
 
 import { checkChains } from './check-chains.ts';
-import { checkKinds, checkOperator, checkVersion } from './check-installation.ts';
+import { checkAdmission, checkKinds, checkOperator, checkVersion } from './check-installation.ts';
 import { checkModels } from './check-models.ts';
 import { checkPodSecurity, checkQuotas } from './check-namespace.ts';
 import { checkNetwork } from './check-network.ts';
@@ -18,6 +18,7 @@ const checks: readonly ((facts: Facts) => readonly Finding[])[] = [
   checkVersion,
   checkKinds,
   checkOperator,
+  checkAdmission,
   checkPermissions,
   checkVolumes,
   checkGpus,

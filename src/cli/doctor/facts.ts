@@ -110,4 +110,6 @@ export interface Facts {
   readonly ownNamespace: Read<Namespace>;
   readonly quotas: Read<readonly ResourceQuota[]>;
   readonly policies: Read<readonly NetworkPolicy[]>;
+  /** The bindings of our admission policy. */
+  readonly admission: Read<readonly KubeObject[]>;
 }

@@ -31,6 +31,12 @@ const definitions = kind<Definition>(
   'customresourcedefinitions',
   false,
 );
+const policyBindings = kind(
+  'admissionregistration.k8s.io',
+  'ValidatingAdmissionPolicyBinding',
+  'validatingadmissionpolicybindings',
+  false,
+);
 export const storageClasses = kind<StorageClass>('storage.k8s.io', 'StorageClass', 'storageclasses', false);
 export const resourceQuotas = kind<ResourceQuota>('', 'ResourceQuota', 'resourcequotas', true);
 export const networkPolicies = kind<NetworkPolicy>('networking.k8s.io', 'NetworkPolicy', 'networkpolicies', true);
@@ -73,6 +79,7 @@ export async function readFacts(connection: Connection, io: Io): Promise<Facts> 
       dnsPods: list(Pod, { namespace: 'kube-system', selector: { labels: { 'k8s-app': 'kube-dns' } } }),
       ownNamespace: attempt(() => client.get(Namespace, { namespace: '', name: namespace }, { signal })),
       quotas: list(resourceQuotas, { namespace }),
+      admission: list(policyBindings, { selector: { labels: { 'app.kubernetes.io/part-of': 'murmuration' } } }),
       policies: list(networkPolicies, { namespace }),
     }),
   ]);

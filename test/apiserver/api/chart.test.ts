@@ -255,7 +255,10 @@ describe.runIf(helm.found)('the chart', () => {
   });
 });
 
-const PLURALS: Readonly<Record<string, string>> = { NetworkPolicy: 'networkpolicies' };
+const PLURALS: Readonly<Record<string, string>> = {
+  NetworkPolicy: 'networkpolicies',
+  ValidatingAdmissionPolicy: 'validatingadmissionpolicies',
+};
 
 /** Where objects of this kind are created. */
 function collection({ apiVersion, kind, metadata }: Rendered): string {

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { INSTALL_FILE, withOperator } from '../../../src/api/generate.ts';
-import { operatorObjects, renderArguments } from '../../../tools/chart/operator-objects.ts';
+import { operatorObjects, POLICY_FILE, policyObjects, renderArguments } from '../../../tools/chart/operator-objects.ts';
 import { findHelm } from './helm.ts';
 
 const helm = await findHelm();
@@ -14,5 +14,6 @@ test.runIf(helm.found)(
     const path = helm.found ? helm.path : '';
     const { stdout } = await promisify(execFile)(path, renderArguments('charts/murmuration'));
     expect(withOperator(operatorObjects(stdout)) === (await readFile(INSTALL_FILE, 'utf8'))).toBe(true);
+    expect(await readFile(POLICY_FILE, 'utf8')).toBe(policyObjects(stdout));
   },
 );

@@ -39,6 +39,8 @@ describe('the doctor', () => {
 
   it.each<readonly [string, Partial<Facts>, string]>([
     ['an old Kubernetes', { version: 'v1.28.9' }, 'cluster error: Kubernetes v1.28.9 is too old'],
+    ['no admission policy', { admission: { value: [] } }, 'admission warning: No admission policy'],
+    ['a cluster without such policies', { admission: { unknown: 'NotServed' } }, 'admission warning'],
     ['no kinds', { definitions: { value: [] } }, 'kinds error: Not installed: ValidatorNode, ValidatorFleet'],
     ['no operator', { operators: { value: [] } }, 'operator error: No operator is installed'],
     [

@@ -68,4 +68,13 @@ export const healthy = (): Facts => ({
   ownNamespace: { value: { apiVersion: 'v1', kind: 'Namespace', ...meta('default') } },
   quotas: { value: [] },
   policies: { value: [] },
+  admission: {
+    value: [
+      {
+        apiVersion: 'admissionregistration.k8s.io/v1',
+        kind: 'ValidatingAdmissionPolicyBinding',
+        metadata: { name: 'murmuration-secrets' },
+      },
+    ],
+  },
 });
