@@ -1,5 +1,5 @@
 # A base for kustomize. Your own kustomization names the image, which the operator and the validators use:
-#   resources: [path/to/manifests/operator]
+#   resources: [path/to/manifests/operator, path/to/manifests/operator/admission]
 #   images:
 #     - name: murmuration
 #       newName: registry.example/team/murmuration
