@@ -485,6 +485,10 @@ spec:
                   description: Last requested size of its volume.
                   type: string
                   maxLength: 32
+                volumeUsed:
+                  description: Space that all files of the validator take on it, such as 1041Mi.
+                  type: string
+                  maxLength: 32
                 peers:
                   description: Number of validators that it is connected to, including seats of other owners.
                   type: integer

@@ -270,6 +270,11 @@ const nodeStatus = z.object({
       'Backend that it trains with: tensorflow-gpu, tensorflow, wasm, cpu, or onnxruntime for LoRA. With several Models, that of the first.',
     ),
   volumeSize: z.string().max(32).optional().describe('Last requested size of its volume.'),
+  volumeUsed: z
+    .string()
+    .max(32)
+    .optional()
+    .describe('Space that all files of the validator take on it, such as 1041Mi.'),
   peers: count.optional().describe('Number of validators that it is connected to, including seats of other owners.'),
   foreignPeers: count.optional().describe('How many of these are seats of other owners. Absent if none is.'),
   updates: count.optional().describe('Age of its model: the number of training updates in it.'),

@@ -122,9 +122,9 @@ function releaseOf(image: string | undefined): string | undefined {
 
 function previousMeasurements(before: ValidatorNodeStatus | undefined): Partial<ValidatorNodeStatus> {
   if (before === undefined) return {};
-  const { backend, peers, foreignPeers, updates, reputation } = before;
+  const { backend, peers, foreignPeers, updates, reputation, volumeUsed } = before;
   const models = before.models?.map(({ loading: _, ...measured }) => measured);
-  const kept = { backend, peers, foreignPeers, updates, models, reputation };
+  const kept = { backend, peers, foreignPeers, updates, models, reputation, volumeUsed };
   return Object.fromEntries(Object.entries(kept).filter(([, value]) => value !== undefined));
 }
 
@@ -134,6 +134,7 @@ function reportedMeasurements(
   names: ModelNames,
 ): Partial<ValidatorNodeStatus> {
   const { report, reputation } = received;
+  const { volumeBytes } = report.disk;
   const models = report.models
     .flatMap((model) => {
       const name = names.get(model.uid);
@@ -153,6 +154,7 @@ function reportedMeasurements(
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   return {
     backend: report.backend,
+    ...(volumeBytes === undefined ? {} : { volumeUsed: `${Math.ceil(volumeBytes / 2 ** 20)}Mi` }),
     ...peersOf(received, now),
     ...(models.length === 0 ? {} : { models, updates: Math.max(...models.map(({ age }) => age)) }),
     ...(reputation === undefined

@@ -99,6 +99,7 @@ export const watched = {
 const NUMBERS: ReadonlySet<string> = new Set([
   'peers',
   'foreignPeers',
+  'volumeUsed',
   'updates',
   'models',
   'work',

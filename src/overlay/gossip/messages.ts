@@ -80,7 +80,7 @@ const report = z.object({
   charterSeq: count,
   peers: count.max(10_000),
   backend: z.string().max(32),
-  disk: z.object({ usedBytes: count, freeBytes: count }),
+  disk: z.object({ usedBytes: count, freeBytes: count, volumeBytes: count.exactOptional() }),
   models: z
     .array(
       z.object({

@@ -191,8 +191,8 @@ export interface Report {
   readonly peers: number;
   /** What trains its first model, such as `wasm`, `tensorflow` or `onnxruntime`. All releases accept any name. */
   readonly backend: string;
-  /** Bytes that chunks use, and bytes that are still free for them. */
-  readonly disk: { readonly usedBytes: number; readonly freeBytes: number };
+  /** Bytes that chunks use, bytes that are still free for them, and since release 0.4.0 those of all files on the volume. */
+  readonly disk: { readonly usedBytes: number; readonly freeBytes: number; readonly volumeBytes?: number };
   readonly models: readonly ModelReport[];
   readonly reputation: readonly ReputationReport[];
   /** The sender's tallies of the validators that it audits, in turn if they do not fit. */

@@ -165,6 +165,12 @@ export function createValidatorMetrics(release?: string) {
       labels: ['state'],
     }),
     storedBytes: new Gauge({ name: 'murmuration_chunks_bytes', help: 'Bytes in the chunk store.', registers }),
+    volumeBytes: new Gauge({
+      name: 'murmuration_volume_bytes',
+      help: 'Space that files take on the volume, by content. The content promised is held free for pretrained models.',
+      labelNames: ['content'] as const,
+      registers,
+    }),
     scrubbedChunks: new Counter({
       name: 'murmuration_chunks_scrubbed_total',
       help: 'Files of the chunk store that were read and hashed to find damage.',
