@@ -338,6 +338,52 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$')
                           message: data.file must be the path of a file within the volume, such as "data.csv".
+                    label:
+                      description: 'Label column of this file, for all Models: its name, "first", "last", or its number in quotes. Default: that of the Model.'
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                    dialect:
+                      description: How this file is written. Each field that is set replaces the one in data.dialect of the Model.
+                      type: object
+                      properties:
+                        separator:
+                          description: The delimiter between cells.
+                          type: string
+                          enum:
+                            - comma
+                            - semicolon
+                            - tab
+                            - pipe
+                            - blanks
+                        decimal:
+                          description: "The decimal mark: 3.5 or 3,5."
+                          type: string
+                          enum:
+                            - point
+                            - comma
+                        header:
+                          description: Whether the first row has the column names.
+                          type: string
+                          enum:
+                            - present
+                            - absent
+                        dates:
+                          description: Whether 3/4/2024 is 3 April (dayFirst) or 4 March (monthFirst).
+                          type: string
+                          enum:
+                            - dayFirst
+                            - monthFirst
+                        encoding:
+                          description: "Character encoding, such as windows-1251. Default: Unicode if the file is valid Unicode, else windows-1252."
+                          type: string
+                          minLength: 1
+                          maxLength: 32
+                        sheet:
+                          description: "The sheet of an Excel workbook. Default: the one with train in its name, else the first that has a table."
+                          type: string
+                          minLength: 1
+                          maxLength: 253
                   x-kubernetes-validations:
                     - rule: "(has(self.claimName) ? 1 : 0) + (has(self.configMap) ? 1 : 0) == 1"
                       message: data must set exactly one of claimName and configMap.

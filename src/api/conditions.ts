@@ -51,6 +51,8 @@ export const NODE_CONDITIONS = {
   VolumeSized: 'VolumeSized',
   /** The validator trains on a GPU, or none was asked for. */
   BackendReady: 'BackendReady',
+  /** Only with spec.data: the present file is in use, and its columns have the values that the Models expect. */
+  OwnDataFit: 'OwnDataFit',
   /** The validator is cordoned or being deleted, and others hold copies of all its chunks. */
   Drained: 'Drained',
   /** There is no evidence that the validator has voted twice, claimed training falsely, or forged an answer. */
@@ -204,6 +206,10 @@ export const REASONS = {
   DataDigestMismatch: 'DataDigestMismatch',
   /** The data were changed, and not all validators of the model have read the same. */
   DataChanged: 'DataChanged',
+  /** A column of the validator's own data seems to have another unit or range, or to be swapped. Training goes on. */
+  OwnDataMismatch: 'OwnDataMismatch',
+  /** The validator's own data were changed and cannot be used. Training goes on with the rows that were read before. */
+  OwnDataOutdated: 'OwnDataOutdated',
   /** The data file is not a valid table: rows of different lengths, cells that are not numbers, or no such label column. */
   DataMalformed: 'DataMalformed',
   /** The data file is incomplete. */

@@ -5,6 +5,7 @@ import { ready, statusBase } from './conditions.ts';
 import { annotations, filePath, label, labels, localRef, object, objectName, plainName } from './metadata.ts';
 import { WorkStatus } from './model/audit.ts';
 import { DEFAULT_NETWORK, NAME_MAX } from './names.ts';
+import { OwnReading } from './own-reading.ts';
 import { amounts, size } from './quantity.ts';
 import { atMostOne, exactlyOne, immutable, integer, pick, type Transition, text, withRules } from './rules.ts';
 
@@ -147,6 +148,7 @@ const ownData = withRules(
     file: filePath('data.file', 'data.csv')
       .default('data.csv')
       .describe('Path of the file in the volume, or key of the ConfigMap.'),
+    ...OwnReading.shape,
   }),
   [exactlyOne(['claimName', 'configMap'], 'data must set exactly one of claimName and configMap.')],
 );

@@ -91,6 +91,9 @@ const node: Readonly<Record<NodeConditionType, ConditionReasons>> = {
   },
   VolumeSized: { reasons: [REASONS.Pending, REASONS.InProgress, REASONS.VolumeNotResized] },
   BackendReady: { reasons: [REASONS.Pending, REASONS.GpuNotUsed] },
+  OwnDataFit: {
+    reasons: [REASONS.Pending, REASONS.NoReports, REASONS.Reconciled, REASONS.OwnDataMismatch, REASONS.OwnDataOutdated],
+  },
   Drained: { reasons: [REASONS.Reconciled, REASONS.Draining, REASONS.UnderReplicated, REASONS.CapacityExceeded] },
   Trusted: { reasons: [REASONS.DoubleVote, REASONS.FalseClaim, REASONS.ForgedAnswer] },
 };

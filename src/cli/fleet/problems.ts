@@ -79,9 +79,13 @@ interface Resource extends Conditioned {
 export function problemsOf(listed: Listed, now: number): readonly Problem[] {
   const objects: readonly Resource[] = [...listed.models, ...listed.fleets, ...listed.nodes, ...listed.shards];
   const own = objects.flatMap((object) =>
-    [problemOf(object, now), evidenceProblemOf(object), lostVersionOf(object), servingProblemOf(object)].filter(
-      (one) => one !== undefined,
-    ),
+    [
+      problemOf(object, now),
+      separateProblemOf(object, NODE_CONDITIONS.Trusted),
+      separateProblemOf(object, NODE_CONDITIONS.OwnDataFit),
+      lostVersionOf(object),
+      servingProblemOf(object),
+    ].filter((one) => one !== undefined),
   );
   const all = [...own, ...(listed.networks ?? []).flatMap((network) => networkProblemsOf(network, now))];
   return all.filter((problem) => {
@@ -125,10 +129,10 @@ function networkProblemsOf(network: Resource, now: number): readonly Problem[] {
     .map((one) => toProblem(network, one));
 }
 
-/** Evidence against a validator: a problem of its own, whatever else is wrong with it. */
-function evidenceProblemOf(object: Resource): Problem | undefined {
-  const trusted = findCondition(object, NODE_CONDITIONS.Trusted);
-  return trusted?.status === 'False' ? toProblem(object, trusted) : undefined;
+/** A condition that is a problem of its own, whatever else is wrong with the object. */
+function separateProblemOf(object: Resource, type: string): Problem | undefined {
+  const condition = findCondition(object, type);
+  return condition?.status === 'False' ? toProblem(object, condition) : undefined;
 }
 
 /** A lost version: a problem of its own, also while new validators make the Model ready. */

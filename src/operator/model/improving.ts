@@ -13,6 +13,7 @@ import { type DesiredCondition, falseCondition, trueCondition, unknownCondition 
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import type { FindMajority } from './majority.ts';
 import { isTrainingStopped } from './target-progress.ts';
+import type { RecentReport } from './world.ts';
 
 /** Message of condition Learning while `learning.earlyStopping` pauses the training. */
 export const JOB_PAUSED =
@@ -37,12 +38,14 @@ export function improvingCondition(
   policy: ServingPolicy,
   majority: FindMajority,
   isOutdated: boolean,
+  reports: readonly RecentReport[],
 ): DesiredCondition | undefined {
   const { spec } = model;
   if (!hasValidationRows(spec, policy)) return undefined;
+  const newRowsAge = Math.max(0, ...reports.map(({ report }) => report.ownDataAge ?? 0));
   const found = majority(({ certified, best }) => {
     if (certified === undefined) return undefined;
-    return best === undefined ? 'unknown' : isPlateau(spec, certified.age, best) ? 'plateau' : 'improving';
+    return best === undefined ? 'unknown' : isPlateau(spec, certified.age, best, newRowsAge) ? 'plateau' : 'improving';
   });
   if (found === undefined && !isOutdated && findCondition(model, 'Improving') !== undefined)
     return unchangedCondition(model, 'Improving');

@@ -59,7 +59,7 @@ export function modelStatus(world: ModelWorld, refused: readonly Refusal[] = [])
         isDataChanged: isChanged,
       })
     : servedBase(versions.version);
-  const improving = improvingCondition(model, policy, majority, isOutdated);
+  const improving = improvingCondition(model, policy, majority, isOutdated, reports);
   const found = { ...world, reports, goal, pretrained, versions, isWaiting, policy, served, improving };
   const heldOut = heldOutCondition(world, reports);
   const recorded = model.status?.conditions

@@ -53,7 +53,7 @@ const USER_SECRET_RESYNC_MS = 60_000;
 const WORK_RESYNC_MS = 60_000;
 
 /** Conditions whose changes are recorded as events. */
-const WITH_EVENTS = ['Ready', 'KeysReady', 'Checkpointed', 'BackendReady', 'Drained', 'Trusted'] as const;
+const WITH_EVENTS = ['Ready', 'KeysReady', 'Checkpointed', 'BackendReady', 'OwnDataFit', 'Drained', 'Trusted'] as const;
 
 /** Reconciles ValidatorNodes: keys, reservation, volume, Service and pod. No other controller writes their status. */
 export function nodeController(deps: Dependencies): Controller<ValidatorNode> {

@@ -29,6 +29,7 @@ import { forceDeletedCondition } from './force-deleted-pod.ts';
 import { gapStatus } from './history-gap.ts';
 import { checkKey } from './keys.ts';
 import { keysCondition } from './keys-state.ts';
+import { ownDataConditions } from './own-data-state.ts';
 import { whyUpdateWaits } from './plan.ts';
 import { failedPodCondition } from './pod-failures.ts';
 import { podCondition, validatorImage } from './pod-state.ts';
@@ -190,6 +191,7 @@ export function nodeConditions(observed: NodeWorld, paused: PausedModels): reado
     checkpointedCondition(world),
     volumeCondition(world),
     backendCondition(world),
+    ...ownDataConditions(world),
     drainOf(world).condition,
     // Nothing is left to do for a stopped validator.
     ...kstatusOf(ready.reason === REASONS.ScaledToZero ? { ...ready, status: 'True' } : ready),

@@ -99,6 +99,7 @@ const report = z.object({
           .array(z.object({ cid: cidText, loss: z.number() }))
           .max(reportLimits.losses)
           .exactOptional(),
+        ownDataAge: count.exactOptional(),
         votingAge: count.exactOptional(),
         isDone: z.literal(true).exactOptional(),
         isPaused: z.literal(true).exactOptional(),

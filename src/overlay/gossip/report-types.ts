@@ -118,6 +118,8 @@ export interface ModelReport {
   readonly split?: SplitRecord;
   /** Absent until the data are read. */
   readonly heldOut?: HeldOutReport;
+  /** The age at which the sender first read its present own data. Patience counts from there. Not sent to other owners. */
+  readonly ownDataAge?: number;
   /** Which shared data were read last, where they can change: a digest, and the generation of the spec that names them. */
   readonly data?: { readonly generation: number; readonly digest: string };
 }

@@ -36,6 +36,8 @@ const stringMap = (valid: object): Sample => ({
   valid: [valid, {}],
   nonsense: [{ 'not a key': 'x' }, { 'a/b/c': 'x' }, { '': 'x' }, { 'murmuration.dev/fleet': 'other' }],
 });
+const OWN_FILE = { 'data.configMap': BROUGHT.configMap, 'data.claimName': undefined };
+
 const labelMap: Sample = {
   ...stringMap({ team: 'birds' }),
   nonsense: [...(stringMap({}).nonsense ?? []), { a: 'not a value' }, { a: 'x'.repeat(64) }],
@@ -201,8 +203,15 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   'ValidatorNode.data.file': {
     valid: ['rows/train.csv'],
     nonsense: ['../secret', '/etc/passwd', 'a b', '.hidden'],
-    alongside: { 'data.configMap': BROUGHT.configMap, 'data.claimName': undefined },
+    alongside: OWN_FILE,
   },
+  'ValidatorNode.data.label': { valid: ['class', 'ümlaut "$(quoted)"'], nonsense: ['', '\n'], alongside: OWN_FILE },
+  'ValidatorNode.data.dialect.separator': { valid: ['comma'], nonsense: ['NoSuchChoice'], alongside: OWN_FILE },
+  'ValidatorNode.data.dialect.decimal': { valid: ['point'], nonsense: ['NoSuchChoice'], alongside: OWN_FILE },
+  'ValidatorNode.data.dialect.header': { valid: ['present'], nonsense: ['NoSuchChoice'], alongside: OWN_FILE },
+  'ValidatorNode.data.dialect.dates': { valid: ['dayFirst'], nonsense: ['NoSuchChoice'], alongside: OWN_FILE },
+  'ValidatorNode.data.dialect.sheet': { valid: ['Sheet1'], nonsense: [''], alongside: OWN_FILE },
+  'ValidatorNode.data.dialect.encoding': { valid: ['windows-1251'], nonsense: [''], alongside: OWN_FILE },
   'ValidatorNode.podTemplate.metadata.labels': labelMap,
   'ValidatorNode.podTemplate.metadata.annotations': stringMap({ note: 'any text at all' }),
   'ValidatorNode.podTemplate.spec': {

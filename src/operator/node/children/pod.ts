@@ -4,7 +4,7 @@ import { ownerReference, type Pod } from '../../../kube/index.ts';
 import type { ValidatorNode } from '../../kinds.ts';
 import { convictedLabels, names, PEER_ID, STAKE_KEY, validatorLabels } from '../../labels.ts';
 import { isConvicted } from '../../network/weights.ts';
-import { digestOf } from '../../reconcile/digest.ts';
+import { canonical, digestOf } from '../../reconcile/digest.ts';
 import { type DataVolume, dataVolumes, type ModelFiles } from './data-volumes.ts';
 import { keySecretName } from './key-secret.ts';
 import { withPullSecrets } from './pull-secrets.ts';
@@ -237,7 +237,7 @@ function validator(source: PodSource, setting: PodSetting, data: readonly DataVo
       ...['--listen', `/ip4/0.0.0.0/tcp/${PORTS.p2p}`],
       ...['--http', `0.0.0.0:${PORTS.http}`],
       ...['--mounts', MOUNTS.data],
-      ...(source.spec.data === undefined ? [] : ['--own-data', `${MOUNTS.data}/own/${source.spec.data.file}`]),
+      ...ownDataArgs(source.spec.data),
     ],
     // CUDA then shows no device, whatever the image and the node have. No variable otherwise: it would replace running pods.
     ...(source.spec.backend === 'cpu' ? { env: [{ name: 'CUDA_VISIBLE_DEVICES', value: '-1' }] } : {}),
@@ -266,6 +266,15 @@ function validator(source: PodSource, setting: PodSetting, data: readonly DataVo
       ...data.map(({ mount }) => mount),
     ],
   };
+}
+
+/** `--own-reading` only if it says something, so that other pods stay as they are. */
+function ownDataArgs(data: PodSource['spec']['data']): readonly string[] {
+  if (data === undefined) return [];
+  const { file, label, dialect } = data;
+  // Kubernetes expands $(NAME) and $$ in arguments.
+  const reading = canonical({ label, dialect }).replaceAll('$', '\\u0024');
+  return ['--own-data', `${MOUNTS.data}/own/${file}`, ...((label ?? dialect) ? ['--own-reading', reading] : [])];
 }
 
 function containerResources(source: PodSource): Container['resources'] {
