@@ -5,7 +5,7 @@ export interface Library {
   readonly SplitPreTokenizer: new (
     settings: object,
   ) => { readonly pattern: RegExp };
-  readonly ByteLevelPreTokenizer: new (settings: object) => (text: string) => string[];
+  readonly ByteLevelPreTokenizer: new (settings: object) => { readonly byte_encoder: Readonly<Record<number, string>> };
 }
 
 export interface LibraryTokenizer {

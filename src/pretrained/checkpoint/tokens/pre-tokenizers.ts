@@ -51,10 +51,11 @@ function preTokenizer(step: Step, library: Library): PreTokenizer {
 }
 
 function byteLevel(step: Step, library: Library): PreTokenizer {
-  const asBytes = new library.ByteLevelPreTokenizer({ use_regex: false });
+  const letters = new library.ByteLevelPreTokenizer({}).byte_encoder;
+  const asBytes = (word: string): string => Buffer.from(word).reduce((text, byte) => text + letters[byte], '');
   return (given, place) => {
     const text = step.add_prefix_space && place !== 'continuation' ? startingWith(' ', given) : given;
-    return (step.use_regex === false ? [text] : matches(text, GPT2_WORDS)).flatMap((word) => asBytes(word));
+    return (step.use_regex === false ? [text] : matches(text, GPT2_WORDS)).map(asBytes);
   };
 }
 

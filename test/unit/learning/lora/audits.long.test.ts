@@ -139,11 +139,12 @@ describe('the embeddings of an audited head', () => {
   it('come neither from other validators nor from a cache that another runtime has filled', async () => {
     const kept = new Map<string, Uint8Array>();
     const { embeddings, plans } = keeper(kept);
-    await start(filesOf('bert', {}, { learning: {} }), { embeddings });
+    const inherited = { embeddings, split: 'position' } as const;
+    await start(filesOf('bert', {}, { learning: {} }), inherited);
     // Earlier releases have kept and exchanged the part under this key.
     expect([...kept.keys()]).toEqual(['bb2c5a6f96d2004ab23fbe856b5f83904e443f9a7e46c9ffc8c1baa5c8e47a34']);
     const files = filesOf('bert', {});
-    const [first, cached] = [await start(files, { embeddings }), await start(files, { embeddings })];
+    const [first, cached] = [await start(files, inherited), await start(files, inherited)];
     expect([plans[1]!.shared, kept.size]).toEqual([[], 2]);
     expect(cached.audit).toEqual(first.audit);
     expect((await start(files)).audit).toEqual(first.audit);
