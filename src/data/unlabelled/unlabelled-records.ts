@@ -141,7 +141,6 @@ async function* recordsInParts<T>(
   const dialect = { sheet: options.sheet, decimal: options.dialect?.decimal, encoding: options.dialect?.encoding };
   const open = (separator?: DialectSpec['separator']) =>
     joinParts(parts, { format: 'auto', dialect: { ...dialect, separator }, isIgnored });
-  for (const note of parts.notes) options.onNote(note);
   yield* table(await open(), open);
 }
 
