@@ -19,7 +19,9 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
       const folder = model.startsWith('.')
         ? join(HERE, model)
         : await download(model, signal, (path) => path.endsWith('.json'));
-      const { encode } = await loadTokenizer({ json: async (path) => jsonIn(join(folder, path)) } as Checkpoint);
+      const { encode } = await loadTokenizer({
+        json: async (path: string) => jsonIn(join(folder, path)),
+      } as unknown as Checkpoint);
       expect(texts.map((one) => ({ ...one, ids: encode(one.text, { addSpecialTokens: false }) }))).toEqual(texts);
     });
   }

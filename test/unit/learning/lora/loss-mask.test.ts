@@ -16,8 +16,8 @@ const turns = (...contents: string[]) =>
 
 async function sequencesOf(row: object, model = llama): Promise<readonly TokenSequence[]> {
   const context = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };
-  const [read] = await Array.fromAsync(readConversations(jsonLines([row]), 'rows', { format: 'auto' }, context));
-  return tokenize({ ...model, contextLength: 512 }, read!).sequences;
+  const { value } = await readConversations(jsonLines([row]), 'rows', { format: 'auto' }, context).next();
+  return tokenize({ ...model, contextLength: 512 }, value).sequences;
 }
 
 const learned = ({ tokens, predicted }: TokenSequence) =>
