@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { SplitRecord } from '../api/index.ts';
 import { bytesUpTo, decodeChecked, encode } from '../codec/index.ts';
 import { count, nameText } from '../membership/index.ts';
 import { type Opening, openingSchema, verifyOpening } from './commitment.ts';
@@ -24,6 +25,8 @@ export interface FalseClaim {
     readonly name: string;
     readonly spec: Readonly<Record<string, unknown>>;
     readonly probeSeed: number;
+    /** Absent if the rows are split by position. */
+    readonly split?: SplitRecord;
     /** Of the pretrained model. */
     readonly commit?: string;
   };
@@ -66,6 +69,7 @@ const accusationSchema = z.discriminatedUnion('reason', [
       name: nameText,
       spec: z.record(z.string(), z.unknown()),
       probeSeed: count,
+      split: SplitRecord.exactOptional(),
       commit: z
         .string()
         .regex(/^\w{1,64}$/)
@@ -83,9 +87,9 @@ const accusationSchema = z.discriminatedUnion('reason', [
 /** The size is not checked: a validator convicts also if its proof is too large to be sent. */
 export function encodeAccusation(accusation: Accusation): Uint8Array {
   if (accusation.reason === 'ForgedAnswer') return encode(accusation);
-  const { name, spec, probeSeed, commit } = accusation.model;
+  const { name, spec, probeSeed, split, commit } = accusation.model;
   // DAG-CBOR has no `undefined`.
-  return encode({ ...accusation, model: JSON.parse(JSON.stringify({ name, spec, probeSeed, commit })) });
+  return encode({ ...accusation, model: JSON.parse(JSON.stringify({ name, spec, probeSeed, split, commit })) });
 }
 
 /** Checks only the format. @throws MalformedError */

@@ -1,6 +1,5 @@
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
-import { HeldOutHistory } from '../api/index.ts';
 import { bytesUpTo, decodeChecked, elementsOf, encode } from '../codec/index.ts';
 import { cidOf, cidSchema, DAG_CBOR, RAW } from './cid.ts';
 import { merkleRoot } from './merkle.ts';
@@ -71,8 +70,8 @@ const provenanceShape = {
   description: z.record(z.string(), z.unknown()),
   /** SHA-256 of the parts of the spec that define training, of the shared data, and of the parts that define the validation loss. */
   sha256: z.object({ spec: sha256, data: sha256, validation: sha256 }).readonly(),
-  /** Which shared rows the weights were never trained on. Releases up to 0.3.0 neither write nor read it. */
-  heldOut: HeldOutHistory.optional(),
+  /** Which shared rows the weights were never trained on: a HeldOutHistory of the module `api`. Absent up to release 0.3.0. */
+  heldOut: z.record(z.string(), z.unknown()).optional(),
   /** A frozen model that the tensors are added to. */
   base: cidSchema.optional(),
   /** Loss on the validation rows. Present if this version is the best so far. */

@@ -1,3 +1,4 @@
+import { SPLIT_FORMAT } from '../api/index.ts';
 import { BufferMap, MANIFEST_FORMAT } from '../chunks/index.ts';
 import { MalformedError } from '../codec/index.ts';
 import { type HeldReport, type ModelReport, ModelsInTurn, type Report } from '../overlay/index.ts';
@@ -37,6 +38,11 @@ export class Neighbours {
   /** The newest format of manifests that all members can read. A member counts by its last report, however old that is. */
   manifestFormat(): number {
     return Math.min(MANIFEST_FORMAT, ...[...this.#reports.values()].map(({ report }) => report.manifests ?? 1));
+  }
+
+  /** Whether all members can split rows by content, by their last reports. */
+  knowSplits(): boolean {
+    return [...this.#reports.values()].every(({ report }) => (report.splits ?? 1) >= SPLIT_FORMAT);
   }
 
   /** The recent reports of all members about a model. */

@@ -63,5 +63,5 @@ async function repeat(
     ));
   const init = { uid, name: printable(model.name), spec, probeSeed: model.probeSeed };
   // The scratch folder and the files must stay until it has ended.
-  return await repeatOffline({ model: init, data, start, base, scratch }, opening);
+  return await repeatOffline({ model: init, split: model.split, data, start, base, scratch }, opening);
 }

@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import type { SplitRecord } from '../../api/index.ts';
 import {
   type Accusation,
   type AccusationReason,
@@ -41,6 +42,7 @@ const WHY: Readonly<Record<Finding, string>> = {
 export class Accusations {
   readonly #options: AccusationsOptions;
   readonly #checks = new Map<AccusationReason, Check<Accusation>>();
+  #splitOf: (uid: string) => SplitRecord | undefined = () => undefined;
 
   constructor(options: AccusationsOptions) {
     this.#options = options;
@@ -51,6 +53,11 @@ export class Accusations {
     this.#checks.set(reason, check as Check<Accusation>);
   }
 
+  /** Sets where the split of a model comes from. Those who repeat an update offline need it to find the training rows. */
+  splitWith(splitOf: (uid: string) => SplitRecord | undefined): void {
+    this.#splitOf = splitOf;
+  }
+
   /** Convicts the signer of what this validator has found and checked itself. Does nothing unless that is a member. Never rejects. */
   async add(accusation: Accusation): Promise<void> {
     const accused = accusedBy(accusation);
@@ -59,8 +66,11 @@ export class Accusations {
     const { store, problems, log } = this.#options;
     const { reason } = accusation;
     const { pin } = this.#options.charter()?.models.find(({ uid }) => uid === accused.model) ?? {};
+    const split = this.#splitOf(accused.model);
     const kept =
-      reason === 'FalseClaim' ? { ...accusation, model: publicModel(accusation.model, pin?.commit) } : accusation;
+      reason === 'FalseClaim'
+        ? { ...accusation, model: { ...publicModel(accusation.model, pin?.commit), ...(split && { split }) } }
+        : accusation;
     log.warn({ validator: member.name, reason, model: accused.model }, 'a validator has cheated; the evidence is kept');
     await problems
       .keeping('accusations', () => store.add({ ...accused, ...this.#keyOf(member), reason }, encodeAccusation(kept)))

@@ -38,6 +38,7 @@ export function buildEvidence(
   });
   const withOverhead = (bytes: number): number =>
     bytes === 0 ? 0 : Math.min(MAX_ACCUSATION_BYTES, bytes + MAX_ACCUSATION_OVERHEAD_BYTES);
+  accusations.splitWith((uid) => tasks.get(uid)?.learner?.split?.record);
   const stateBytes = (uid: string): number => tasks.get(uid)?.learner?.maxStateBytes ?? 0;
   const maxBytes = ({ reason, model }: ConvictionReport): number =>
     withOverhead(reason === 'FalseClaim' ? stateBytes(model) : MAX_ACCUSED_INPUT_BYTES);

@@ -1,3 +1,4 @@
+import { SPLIT_FORMAT } from '../../api/index.ts';
 import type { JointCharter } from '../../membership/index.ts';
 import type { ModelReport, Report } from '../../overlay/index.ts';
 
@@ -19,7 +20,8 @@ export interface JointReportOptions {
 export function jointReportOf(report: Report, options: JointReportOptions): Report {
   const { joint, models, votingAge, evidence, isForeign } = options;
   const audits = report.audits?.filter(({ model, peerId }) => models.includes(model) && isForeign?.(peerId)) ?? [];
-  const shared = ({ uid, age, accuracy, metrics, alone, certified, isDone, commitment }: ModelReport): ModelReport => {
+  const shared = (model: ModelReport): ModelReport => {
+    const { uid, age, accuracy, metrics, alone, certified, isDone, commitment, split } = model;
     const votes = votingAge(uid);
     return {
       uid,
@@ -32,6 +34,7 @@ export function jointReportOf(report: Report, options: JointReportOptions): Repo
       ...(certified && { certified }),
       ...(isDone && { isDone }),
       ...(commitment && { commitment }),
+      ...(split && { split }),
       ...(votes === undefined ? {} : { votingAge: votes }),
     };
   };
@@ -48,6 +51,7 @@ export function jointReportOf(report: Report, options: JointReportOptions): Repo
     reputation: [],
     held: [],
     problems: [],
+    splits: SPLIT_FORMAT,
     ...(audits.length > 0 && { audits }),
     ...evidence,
   };

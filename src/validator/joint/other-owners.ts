@@ -74,6 +74,11 @@ export class OtherOwners {
     return Math.max(certified, ages[Math.max(1, Math.floor(owners.length / 3))] ?? 0);
   }
 
+  /** See Neighbours.knowSplits. */
+  knowSplits(): boolean {
+    return this.#reports.knowSplits();
+  }
+
   /** Whether a seat of another owner reports, and is not done with a model. */
   isTraining(uid: string): boolean {
     return this.#reportsOf(this.#options.roster.foreign(), uid).some(({ isDone }) => isDone !== true);

@@ -21,6 +21,7 @@ import { loadFiles, watchFiles } from './load-files.ts';
 import { ModelTask, type ModelTaskOptions } from './model-task.ts';
 import { ModelTasks } from './model-tasks.ts';
 import { TrainingPause } from './pause-training.ts';
+import { buildSplits } from './split/build-splits.ts';
 import { StepLeases } from './step-leases.ts';
 
 /** How long a neighbour may take to receive a model. */
@@ -168,6 +169,7 @@ function modelTaskOptions(
         log: (level, message, fields) => log[level]({ ...fields, model: name }, message),
         onUnusable: () => metrics.checkpoints.inc({ model: name, outcome: 'unusable' }),
       }),
+    split: buildSplits(context, () => versions().stored),
     catchUp: (model, age, signal) => versions().catchUp(model, age, signal),
     self: overlay.peerId,
     members: roster.ids,

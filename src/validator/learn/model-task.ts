@@ -27,6 +27,7 @@ import { progressLogger } from './log-progress.ts';
 import { movedDivergence, reportedLoss } from './measurements.ts';
 import { SameData } from './same-data.ts';
 import { CheckpointSaver } from './save-checkpoints.ts';
+import { type SplitKeeper, SplitOutdatedError } from './split/split-keeper.ts';
 import { chooseStart, type LoadedData, type Origin, type StartLearnerOptions, startLearner } from './start-learner.ts';
 import { dataSha256Of, type TrainingRun, trainingRunOf } from './training-run.ts';
 
@@ -54,6 +55,8 @@ export interface ModelTaskOptions
   readonly loadData: (model: TrainingModel, signal: AbortSignal, onProgress: OnDataProgress) => Promise<LoadedData>;
   /** Notices changes of the data; absent: they are read only at the start. */
   readonly watchData?: (model: TrainingModel) => DataWatch;
+  /** Remembers the held-out rows; absent: rows are split by position. */
+  readonly split?: (model: TrainingModel) => SplitKeeper;
   /** The newest certified version that neighbours know, if its age is above `age`. */
   readonly catchUp: (model: TrainingModel, age: number, signal: AbortSignal) => Promise<Snapshot | undefined>;
   /** The manifest of the newest certified version that is stored here. */
@@ -88,6 +91,7 @@ export interface ModelProgress {
 export class ModelTask {
   readonly model: TrainingModel;
   readonly sameData: SameData;
+  readonly split: SplitKeeper | undefined;
   readonly #options: ModelTaskOptions;
   readonly #log: Logger;
   /** One for all learners: saves of the one that ends and of the next must not overlap. */
@@ -114,10 +118,12 @@ export class ModelTask {
     this.model = model;
     this.sameData = new SameData(model, options.reports, options.watchData?.(model));
     this.#partition = partition;
+    this.split = options.split?.(model);
     this.#options = options;
     this.#log = options.log.child({ model: model.name });
     this.#checkpoints = new CheckpointSaver(model, {
       store: options.checkpoints(model),
+      before: (age) => this.split?.save(age),
       metrics,
       problems,
       log: this.#log,
@@ -187,6 +193,10 @@ export class ModelTask {
         await this.#learn(signal);
       } catch (error) {
         if (signal.aborted) break;
+        if (error instanceof SplitOutdatedError) {
+          this.#log.info(error.message);
+          continue;
+        }
         this.#report(error);
         const wait = backoffMs(this.#failures, BACKOFF_MS, MAX_BACKOFF_MS);
         this.#failures += 1;
@@ -208,6 +218,7 @@ export class ModelTask {
     const loaded = await options.loadData(model, signal, onProgress);
     await this.sameData.take(loaded);
     const dataSha256 = dataSha256Of(model.spec, loaded);
+    await this.split?.begin(model, dataSha256);
     const slot = this.#partition;
     const checkpoints = this.#checkpoints;
     const starting = startLearner(
@@ -218,6 +229,7 @@ export class ModelTask {
         ...options,
         log: this.#log,
         onProgress,
+        createLearner: (init) => options.createLearner({ ...init, split: this.split?.basis(init.resume?.age) }),
         resume: () => checkpoints.load(),
         onUnusable: (error) => checkpoints.reportUnusable(error),
       },
@@ -238,7 +250,8 @@ export class ModelTask {
       this.#progress = { ...this.#progress, age: this.#origin.age };
       this.sameData.check();
       const loop = this.#exchangeLoop(learner);
-      this.#run = learner.input && trainingRunOf(model.spec, learner.input, dataSha256, loaded.base?.cid);
+      const run = learner.input && trainingRunOf(model.spec, learner.input, dataSha256, loaded.base?.cid);
+      this.#run = (run && learner.split && (await this.split?.adopt(learner.split, this.#origin.age, run))) ?? run;
       this.#learner = learner;
       this.#loop = loop;
       if (this.#divergedAt === undefined) this.#failures = 0;
@@ -247,9 +260,11 @@ export class ModelTask {
       await this.#work(learner, loop, end);
     } finally {
       ended.abort();
+      // Before that there is nothing new to save, and no record of the split to save it with.
+      const hasBegun = this.#learner !== undefined;
       this.#loop = undefined;
       this.#learner = undefined;
-      if (signal.aborted) await checkpoints.save(learner).catch((error: unknown) => this.#report(error));
+      if (signal.aborted && hasBegun) await checkpoints.save(learner).catch((error: unknown) => this.#report(error));
       await learner.close();
     }
   }
@@ -311,6 +326,7 @@ export class ModelTask {
 
   async #evaluate(learner: Learner): Promise<number> {
     this.sameData.check();
+    await this.split?.check();
     const { loss, accuracy, metrics, alone, milliseconds } = await learner.evaluate();
     this.#progress = { ...this.#progress, loss: reportedLoss(loss), accuracy, metrics, alone };
     if (this.#divergedAt !== undefined && this.#options.isPaused?.(this.model.uid) === true) this.#clearProblem();

@@ -15,6 +15,8 @@ import type { ValidatorMetrics } from '../report/metrics.ts';
 
 export interface CheckpointSaverOptions {
   readonly store: Pick<CheckpointStore, 'save' | 'load'>;
+  /** Saves what must be durable before a checkpoint of this age is. */
+  readonly before?: (age: number) => Promise<void> | undefined;
   readonly metrics: ValidatorMetrics;
   readonly problems: Problems;
   readonly log: Logger;
@@ -50,9 +52,13 @@ export class CheckpointSaver {
 
   /** Returns whether the checkpoint was saved. Rejects only when the learner has stopped. */
   async save(learner: Learner): Promise<boolean> {
-    const { store, metrics } = this.#options;
+    const { store, before, metrics } = this.#options;
     const snapshot = await learner.snapshot();
-    const saved = await store.save(snapshot).then(
+    const write = async (): Promise<void> => {
+      await before?.(snapshot.age);
+      await store.save(snapshot);
+    };
+    const saved = await write().then(
       () => true,
       (error: unknown) => {
         this.#reportFailure(snapshot.age, error);

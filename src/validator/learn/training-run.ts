@@ -1,30 +1,44 @@
 import { createHash } from 'node:crypto';
 import { CID } from 'multiformats/cid';
-import { hasOwnProbe, type TrainingSpec } from '../../api/index.ts';
+import { HeldOutHistory, hasOwnProbe, type TrainingSpec } from '../../api/index.ts';
 import { deepEqual } from '../../base/index.ts';
 import type { Provenance } from '../../chunks/index.ts';
 import { describeModel, type ModelInput, sha256OfJson, specSha256Of } from '../../learning/index.ts';
 import type { LoadedData } from './start-learner.ts';
 
 /** What is trained, on which data and how. It is equal on all validators with the same spec and data, and versions carry it. */
-export type TrainingRun = Pick<Provenance, 'description' | 'sha256' | 'base'>;
+export type TrainingRun = Pick<Provenance, 'description' | 'sha256' | 'base' | 'heldOut'>;
+
+/** What a manifest or a run says about its held-out rows; undefined if it says nothing that this release understands. */
+export const heldOutOf = (run: TrainingRun | undefined): HeldOutHistory | undefined =>
+  HeldOutHistory.safeParse(run?.heldOut).data;
 
 /**
  * @param dataSha256 see {@link dataSha256Of}
  * @param base CID of the pretrained model, if there is one
  */
 export function trainingRunOf(spec: TrainingSpec, input: ModelInput, dataSha256: string, base?: string): TrainingRun {
-  const { source, sha256, users, partition, probe, ...reading } = spec.data;
-  const { classWeights } = spec.learning;
   return {
     description: { ...describeModel(spec, input) },
     sha256: {
       spec: specSha256Of(spec),
       data: dataSha256,
-      validation: sha256OfJson({ reading, classWeights }),
+      validation: validationSha256Of(spec),
     },
     ...(base === undefined ? {} : { base: CID.parse(base) }),
   };
+}
+
+/** The digest of what defines the validation loss, if rows are split by position. */
+export function validationSha256Of({ data, learning: { classWeights } }: TrainingSpec): string {
+  const { source, sha256, users, partition, probe, ...reading } = data;
+  return sha256OfJson({ reading, classWeights });
+}
+
+/** Adds the held-out rows. Unless they are those of release 0.3.0, they change the digest, so that no release compares losses on different rows. */
+export function withHeldOut(run: TrainingRun, heldOut: HeldOutHistory, isByPosition: boolean): TrainingRun {
+  const validation = isByPosition ? run.sha256.validation : sha256OfJson([run.sha256.validation, heldOut.split]);
+  return { ...run, heldOut, sha256: { ...run.sha256, validation } };
 }
 
 /** Whether validation losses of two runs can be compared: model, data and validation rows are the same. Hyperparameters may differ. */

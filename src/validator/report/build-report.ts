@@ -114,7 +114,15 @@ export function buildReporting(
     });
     await Promise.all([
       overlay.publishJointReport(encodeFitting(shared)),
-      overlay.publish('reports', encodeFitting({ ...report, owners: otherOwners.describe(), mail: mailbox.digest })),
+      overlay.publish(
+        'reports',
+        encodeFitting({
+          ...report,
+          ...(!otherOwners.knowSplits() && { splits: 1 }),
+          owners: otherOwners.describe(),
+          mail: mailbox.digest,
+        }),
+      ),
     ]);
   };
   const reporter: Reporter = new Reporter({

@@ -11,7 +11,7 @@ const MIN_COMMITMENTS = 8;
 
 /**
  * Encodes a report within the limit of gossip, 16 KiB. What does not fit is left out, the least important first: all pins but
- * one, buffer maps from the end of the list, most tallies, notes on data, the ends of long messages, some commitments, reputation from the end, metrics of other owners from the end, metrics, the rest of audits, evidence, the state of bases. A missing map only means that others keep
+ * one, buffer maps from the end of the list, most tallies, notes on data, the ends of long messages, some commitments, reputation from the end, metrics of other owners from the end, metrics, splits, the rest of audits, evidence, the state of bases. A missing map only means that others keep
  * their copies longer, and the operator keeps the notes that it knows.
  * @throws MalformedError when the report is invalid for another reason than its size
  */
@@ -72,6 +72,8 @@ function smallerThan(report: Report): Report | undefined {
   if (models.some(({ metrics, alone }) => (metrics ?? alone) !== undefined)) {
     return { ...report, models: models.map(({ metrics, alone, ...model }) => model) };
   }
+  if (models.some(({ split, heldOut }) => (split ?? heldOut) !== undefined))
+    return { ...report, models: models.map(({ split, heldOut, ...model }) => model) };
   if (committed.length > 0) return withoutCommitment(report, committed[report.at % committed.length]);
   if (audits.length > 0) return { ...report, audits: [] };
   if (held.length > 0) return { ...report, held: held.slice(0, -1) };

@@ -1,3 +1,4 @@
+import { SPLIT_FORMAT } from '../../api/index.ts';
 import { type Holding, type Holdings, MANIFEST_FORMAT } from '../../chunks/index.ts';
 import { type CharterModel, hasData } from '../../membership/index.ts';
 import {
@@ -90,6 +91,7 @@ export async function composeReport(
     votes: VOTES_VERSION,
     countsFactors: true,
     manifests: MANIFEST_FORMAT,
+    splits: SPLIT_FORMAT,
     ...(heights.length === 0 ? {} : { closed: heights }),
     ...options.evidence(),
   };
@@ -122,7 +124,9 @@ function modelReports(options: ReportOptions): readonly ModelReport[] {
   return [
     ...options
       .tasks()
-      .map((task) => around(task.model, { ...modelReport(task, options), ...auditReport(task, options) })),
+      .map((task) =>
+        around(task.model, { ...modelReport(task, options), ...auditReport(task, options), ...task.split?.report }),
+      ),
     ...modelsWithoutData(options).map((model) =>
       around(model, { uid: model.uid, generation: model.generation, ...untrained }),
     ),

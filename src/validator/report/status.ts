@@ -37,6 +37,7 @@ export function describeStatus(
           ...parts.stages?.(model),
           ...parts.bases?.report(model),
           ...parts.selected(model),
+          heldOut: task.split?.report.heldOut,
           partition,
           privacy: lease,
           unaudited: parts.audits?.unaudited(task),

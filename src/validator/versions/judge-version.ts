@@ -8,7 +8,7 @@ import { type Learner, maxLossOf, type Snapshot } from '../../learning/index.ts'
 import type { CharterModel } from '../../membership/index.ts';
 import type { Proposal, Verdict } from '../../trust/index.ts';
 import { isInflated } from '../audit/usual-norms.ts';
-import { hasSameBase } from '../learn/training-run.ts';
+import { hasSameBase, heldOutOf } from '../learn/training-run.ts';
 import { canDescribe, type VersionContext } from './propose-version.ts';
 
 /** Backends round differently, so a claimed validation loss may differ from the measured one by this share. */
@@ -109,6 +109,10 @@ function checkManifest(manifest: Manifest, context: VoterContext): Objection | u
   }
   if (manifest.sha256.data !== run.sha256.data) return { why: 'it was trained on other data' };
   if (!deepEqual(manifest.sha256, run.sha256)) return { why: 'it was trained with another spec' };
+  const [theirs, ours] = [heldOutOf(manifest)?.split, heldOutOf(run)?.split];
+  // Releases up to 0.3.0 split by position, and do not say so.
+  if (!deepEqual(theirs, ours) && (theirs !== undefined || ours?.position === undefined))
+    return { why: 'it names other held-out rows' };
   if (!hasSameBase(manifest, run)) return { why: 'it has another pretrained base' };
   if (!deepEqual(manifest.description, run.description))
     return { why: 'it describes another architecture, schema or scaling' };

@@ -1,0 +1,56 @@
+import path from 'node:path';
+import type { TrainingModel } from '../../../membership/index.ts';
+import { cappedWeights } from '../../../trust/index.ts';
+import type { ValidatorContext } from '../../start/context.ts';
+import type { StoredVersions } from '../../versions/stored-versions.ts';
+import { heldOutOf } from '../training-run.ts';
+import { historyFile } from './history-file.ts';
+import { type CertifiedRows, SplitKeeper } from './split-keeper.ts';
+
+/** How long the manifest of the newest version is waited for. It is asked for again with each check. */
+const MANIFEST_MS = 2000;
+
+/** Gives each model one keeper, for as long as it is in the charter. */
+export function buildSplits(
+  { state, overlay, roster, neighbours, otherOwners, world, log }: ValidatorContext,
+  stored: () => StoredVersions,
+): (model: TrainingModel) => SplitKeeper {
+  const keepers = new Map<string, SplitKeeper>();
+  overlay.onCharter(({ models }) => {
+    for (const uid of keepers.keys()) if (!models.some((model) => model.uid === uid)) keepers.delete(uid);
+  });
+  const certified = async (uid: string): Promise<CertifiedRows | undefined> => {
+    const [latest] = stored().certified(uid);
+    const known = stored().newest(uid);
+    let manifest = known?.manifest;
+    try {
+      if (latest !== undefined && !latest.cid.equals(known?.cid))
+        manifest = await stored().manifest(latest.cid, AbortSignal.timeout(MANIFEST_MS));
+    } catch (error) {
+      log.debug({ err: error }, 'the manifest of the newest version has not arrived yet');
+    }
+    return manifest?.v === 2 ? { age: manifest.age, sha256: manifest.sha256, heldOut: heldOutOf(manifest) } : undefined;
+  };
+  // Validators without a seat do not hear other owners, and follow the seats of their own.
+  const isHeard = (peer: string): boolean =>
+    peer === overlay.peerId || roster.isValidator(peer) || roster.partners().some(({ peerId }) => peerId === peer);
+  const create = ({ uid, name }: TrainingModel): SplitKeeper =>
+    new SplitKeeper({
+      file: historyFile(world.disk, path.join(state.checkpoints(uid), 'held-out')),
+      certified: () => certified(uid),
+      knowSplits: () => neighbours.knowSplits() && otherOwners.knowSplits(),
+      voters: (own) =>
+        cappedWeights(roster.voters())
+          .filter(({ peerId }) => isHeard(peerId) && !state.reputation.isConvicted(peerId))
+          .map(({ peerId, weight }) => {
+            const report = neighbours.report(peerId) ?? otherOwners.report(peerId);
+            return { weight, split: report?.models.find((model) => model.uid === uid)?.split ?? own };
+          }),
+      log: log.child({ model: name }),
+    });
+  return (model) => {
+    const keeper = keepers.get(model.uid) ?? create(model);
+    keepers.set(model.uid, keeper);
+    return keeper;
+  };
+}
