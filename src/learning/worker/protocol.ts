@@ -65,7 +65,7 @@ export type Report =
       readonly input: ModelInput;
       readonly misfits?: readonly string[];
       readonly audit: Learner['audit'];
-      readonly split: Learner['split'];
+      readonly split?: Learner['split'];
       readonly maxStateBytes: number;
     }
   | { readonly kind: 'unready'; readonly error: WireError }

@@ -42,7 +42,7 @@ describe('a split that continues another', () => {
       let basis: SplitBasis = 'none';
       for (const { from, rows, repeated, order, isSwapped, sizes } of life) {
         const copies = range(0, repeated).map((i) => from + (i % 100));
-        const ids = shuffle([...range(from, from + rows), ...copies], seeded(order));
+        const ids = [...shuffle(Int32Array.of(...range(from, from + rows), ...copies), seeded(order))];
         const table = await exported(ids, order, isSwapped);
         const result = stableSplit(table, { ...sizes, basis });
         const { test, validation, train, summary } = result;

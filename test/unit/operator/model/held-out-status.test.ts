@@ -25,7 +25,7 @@ test.each<[Partial<HeldOutReport>, string, string, RegExp]>([
 ])('if one validator reports %o, HeldOut is %s with reason %s', (last, status, reason, warning) => {
   const conditions = updateConditions([], [heldOutCondition({ learners: [] }, reportsWith(last))!], 1, 0);
   expect(conditions).toMatchObject([{ status, reason }]);
-  expect(heldOutWarnings({ metadata: {}, status: { conditions } }).join()).toMatch(warning);
+  expect(heldOutWarnings({ status: { conditions } }).join()).toMatch(warning);
 });
 
 test('the status has the fewest held-out rows, and keeps them while nobody reports', () => {
