@@ -58,6 +58,10 @@ export function splitHeader(records: readonly TableRecord[], width: number, opti
   return { names: cells, below: others, above: units.row, notes };
 }
 
+/** Exports can spell a header in different letter cases. */
+export const isSameName = (name: string, cell = ''): boolean =>
+  name.length === cell.length && name.toLowerCase() === cell.toLowerCase();
+
 const rowsUpTo = (first: TableRecord | undefined, last: TableRecord): string =>
   first === undefined || first === last ? `Row ${last.row}` : `Rows ${first.row} to ${last.row}`;
 
@@ -109,7 +113,7 @@ function isHeader(
   // Files that were appended to each other repeat the header.
   const others = kinds.includes('number')
     ? below
-    : below.filter(({ cells }) => !first.every((cell, i) => cells[i + shift] === cell));
+    : below.filter(({ cells }) => !first.every((cell, i) => isSameName(cell, cells[i + shift])));
   const columns = kinds.map((_, i) => kindBelow(others, i + shift, decimal));
   const recurs = first.some((cell, i) => kinds[i] === 'text' && below.some(({ cells }) => cells[i + shift] === cell));
   // A record with numbers and a known category, in which another number is damaged. It must not be left out.

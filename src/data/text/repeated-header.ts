@@ -2,14 +2,11 @@
 import { type CellTable, mapRecords } from './cell-table.ts';
 import type { TableRecord } from './cells.ts';
 import { usualWidth, withoutComments } from './dialect.ts';
-import { type HeaderOptions, type HeaderSplit, splitHeader } from './header.ts';
+import { type HeaderOptions, type HeaderSplit, isSameName, splitHeader } from './header.ts';
 import { kindOf } from './values.ts';
 
 /** Each record is compared with this many of the rows above the table. */
 const MAX_HEADER_ROWS = 8;
-
-const isSameName = (name: string, cell = ''): boolean =>
-  name.length === cell.length && name.toLowerCase() === cell.toLowerCase();
 
 /** The header of a table, as far as it shows in the first records. */
 export function headerIn({ head, dialect, hasNames }: CellTable, options: Omit<HeaderOptions, 'dialect'>): HeaderSplit {
