@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
+import type { OnDataProgress } from '../../data/index.ts';
 import { CheckpointStore } from '../../learning/index.ts';
-import { jobOf } from '../../membership/index.ts';
+import { jobOf, type TrainingModel } from '../../membership/index.ts';
 import type { Pipeline } from '../../pipeline/index.ts';
 import { trustInModels } from '../../trust/index.ts';
 import type { AuditStore } from '../audit/audit-store.ts';
@@ -20,6 +21,7 @@ import { LearningCurves } from './learning-curves.ts';
 import { loadFiles, watchFiles } from './load-files.ts';
 import { ModelTask, type ModelTaskOptions } from './model-task.ts';
 import { ModelTasks } from './model-tasks.ts';
+import { ownFilesOf } from './own/own-files.ts';
 import { TrainingPause } from './pause-training.ts';
 import { buildSplits } from './split/build-splits.ts';
 import { StepLeases } from './step-leases.ts';
@@ -53,7 +55,9 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
     if (task === undefined) return false;
     const { stored } = links.versions();
     const isJoint = overlay.charter?.joint !== undefined;
-    return stopsEarly(task.model.spec, task.run, stored.newest(uid)?.manifest, stored.best(uid), isJoint);
+    const ages = [task.ownData?.findings.age, ...neighbours.reportsOf(uid).map(({ ownDataAge }) => ownDataAge)];
+    const newRowsAge = task.ownData && Math.max(...ages.map((age = 0) => age));
+    return stopsEarly(task.model.spec, task.run, stored.newest(uid)?.manifest, stored.best(uid), isJoint, newRowsAge);
   };
   /** Tasks whose privacy budget is spent. */
   const spent = new WeakSet<ModelTask>();
@@ -130,26 +134,28 @@ function modelTaskOptions(
   // Not from `world`: two processes with one holder would take the same steps.
   const leases = new StepLeases(() => randomBytes(16).toString('hex'));
   overlay.onCharter(({ models }) => leases.follow(models));
+  const filesOf = (model: TrainingModel, signal: AbortSignal, onProgress?: OnDataProgress) => {
+    const [limits, reach] = [jobLimitsOf(overlay.charter, model.uid), reachOf(overlay.charter, model.uid)];
+    return loadFiles(model, { ...options, onProgress, limits, reach }, signal);
+  };
   return {
     loadData: async (model, signal, onProgress) => {
       const base = model.spec.architecture.pretrained && (await bases.ready(model, signal));
       return {
-        ...(await loadFiles(
-          model,
-          {
-            ...options,
-            onProgress,
-            limits: jobLimitsOf(overlay.charter, model.uid),
-            reach: reachOf(overlay.charter, model.uid),
-          },
-          signal,
-        )),
+        ...(await filesOf(model, signal, onProgress)),
         base,
         embeddings: keepers(model, signal),
         pipeline: model.spec.pipeline && untilAborted(pipelines.of(model.uid), signal),
       };
     },
     watchData: (model) => watchFiles(model, options, world.monotonic),
+    ownFiles: (model) =>
+      ownFilesOf(model, {
+        ...options,
+        load: (signal) => filesOf(model, signal),
+        folder: state.checkpoints(model.uid),
+        disk: world.disk,
+      }),
     createLearner(init) {
       const limits = jobLimitsOf(overlay.charter, init.model.uid);
       return startRun(

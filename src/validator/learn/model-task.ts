@@ -25,6 +25,8 @@ import { UserRowsFeeder, type UserRowsSource } from './feed-user-rows.ts';
 import { followExport } from './follow-export.ts';
 import { progressLogger } from './log-progress.ts';
 import { movedDivergence, reportedLoss } from './measurements.ts';
+import { OwnData } from './own/own-data.ts';
+import type { OwnFiles } from './own/own-files.ts';
 import { SameData } from './same-data.ts';
 import { CheckpointSaver } from './save-checkpoints.ts';
 import { type SplitKeeper, SplitOutdatedError } from './split/split-keeper.ts';
@@ -42,10 +44,6 @@ const MAX_BACKOFF_MS = 15 * second;
 /** How soon a checkpoint that could not be written is written again, if that is sooner than the next. */
 const SAVE_RETRY_MS = 15 * second;
 
-/** Errors in data quote cells, and reports go to peers. */
-const PRIVATE_DATA_ERROR =
-  'The data cannot be used. With learning.privacy, the cause is only in the log of the validator: see murmur logs.';
-
 /** What a model task needs; shared by all tasks of a validator. */
 export interface ModelTaskOptions
   extends Omit<StartLearnerOptions, 'resume' | 'onUnusable' | 'onProgress'>,
@@ -55,6 +53,8 @@ export interface ModelTaskOptions
   readonly loadData: (model: TrainingModel, signal: AbortSignal, onProgress: OnDataProgress) => Promise<LoadedData>;
   /** Notices changes of the data; absent: they are read only at the start. */
   readonly watchData?: (model: TrainingModel) => DataWatch;
+  /** The same for the validator's own data. */
+  readonly ownFiles?: (model: TrainingModel) => OwnFiles | undefined;
   /** Remembers the held-out rows; absent: rows are split by position. */
   readonly split?: (model: TrainingModel) => SplitKeeper;
   /** The newest certified version that neighbours know, if its age is above `age`. */
@@ -91,6 +91,8 @@ export interface ModelProgress {
 export class ModelTask {
   readonly model: TrainingModel;
   readonly sameData: SameData;
+  /** Present with `data.partition: own`. */
+  readonly ownData: OwnData | undefined;
   readonly split: SplitKeeper | undefined;
   readonly #options: ModelTaskOptions;
   readonly #log: Logger;
@@ -121,6 +123,8 @@ export class ModelTask {
     this.split = options.split?.(model);
     this.#options = options;
     this.#log = options.log.child({ model: model.name });
+    if (model.spec.data.partition === 'own')
+      this.ownData = new OwnData({ ...options, files: options.ownFiles?.(model), log: this.#log });
     this.#checkpoints = new CheckpointSaver(model, {
       store: options.checkpoints(model),
       before: (age) => this.split?.save(age),
@@ -215,6 +219,7 @@ export class ModelTask {
       this.#progress = { ...this.#progress, data };
     });
     await this.sameData.begin();
+    await this.ownData?.begin();
     const loaded = await options.loadData(model, signal, onProgress);
     await this.sameData.take(loaded);
     const dataSha256 = dataSha256Of(model.spec, loaded);
@@ -248,6 +253,7 @@ export class ModelTask {
       this.#origin = await chooseStart(learner, resumed, await options.catchUp(model, age, end), this.#log);
       await followExport(learner, model.spec, await options.newestManifest?.(model.uid, end), this.#log);
       this.#progress = { ...this.#progress, age: this.#origin.age };
+      await this.ownData?.take(loaded, learner.misfits ?? [], this.#origin.age);
       this.sameData.check();
       const loop = this.#exchangeLoop(learner);
       const run = learner.input && trainingRunOf(model.spec, learner.input, dataSha256, loaded.base?.cid);
@@ -269,7 +275,7 @@ export class ModelTask {
     }
   }
 
-  /** Trains, exchanges, evaluates and saves until `end`; rejects when one of these fails. */
+  /** Trains, exchanges, evaluates and saves until `end` or new own data; rejects when one of these fails. */
   async #work(learner: Learner, loop: ExchangeLoop, end: AbortSignal): Promise<void> {
     const saveEvery = this.model.spec.learning.checkpointSeconds * second;
     await Promise.race([
@@ -279,6 +285,9 @@ export class ModelTask {
       }),
       this.#every(EVALUATE_MS, end, () => this.#evaluate(learner)),
       ...(this.sameData.mayChange ? [this.#every(POLL_MS, end, () => this.sameData.poll(end))] : []),
+      ...(this.ownData
+        ? [this.ownData.untilReplaced(end).then(() => end.aborted || this.#checkpoints.save(learner))]
+        : []),
       this.#every(saveEvery, end, async () =>
         (await this.#checkpoints.save(learner)) ? saveEvery : Math.min(saveEvery, SAVE_RETRY_MS),
       ),
@@ -334,9 +343,8 @@ export class ModelTask {
   }
 
   #report(error: unknown): void {
-    if (error instanceof DataError && error.reason !== 'DataUnreachable' && this.model.spec.learning.privacy) {
-      if (this.#progress.problem?.reason !== error.reason) this.#log.error({ reason: error.reason }, error.message);
-      this.#setProblem({ reason: error.reason, message: PRIVATE_DATA_ERROR });
+    if (error instanceof DataError && this.ownData !== undefined) {
+      this.#setProblem(this.ownData.conceal(error));
     } else if (error instanceof DataError || error instanceof PretrainedError) {
       this.#setProblem({ reason: error.reason, message: error.message });
     } else if (isVolumeFull(error)) {

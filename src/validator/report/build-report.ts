@@ -11,6 +11,7 @@ import type { ValidatorContext } from '../start/context.ts';
 import { closedHeights } from '../versions/closed-heights.ts';
 import { DepositWatch } from '../versions/deposit-watch.ts';
 import type { Versions } from '../versions/versions.ts';
+import { withOwnData } from './own-data-report.ts';
 import { composeReport, type ReportOptions } from './report.ts';
 import { encodeFitting } from './report-size.ts';
 import { Reporter } from './reporter.ts';
@@ -130,7 +131,11 @@ export function buildReporting(
     publish: async () => {
       await audits.takeClaims();
       const report = {
-        ...(await composeReport(facts, fitting)),
+        ...withOwnData(await composeReport(facts, fitting), {
+          tasks: tasks.list(),
+          members: overlay.charter?.members ?? [],
+          label: options.ownReading?.label,
+        }),
         ...deposit.reported(),
         ...settling.current?.reported(),
         sent: { run, number: number++ },

@@ -1,0 +1,61 @@
+import { createHash } from 'node:crypto';
+import { mkdir } from 'node:fs/promises';
+import path from 'node:path';
+import { hasOwnProbe } from '../../../api/index.ts';
+import { OWN_DATA, ownFingerprint } from '../../../data/index.ts';
+import { type Disk, readIfThere, replaceFile } from '../../../disk/index.ts';
+import { checkData } from '../../../learning/index.ts';
+import type { TrainingModel } from '../../../membership/index.ts';
+import type { ValidatorOptions } from '../../start/options.ts';
+import type { LoadedData } from '../start-learner.ts';
+
+/** The validator's own files, as one model reads them. */
+export interface OwnFiles {
+  /** Changes whenever the files may have changed. */
+  mark(): Promise<string>;
+  load(signal: AbortSignal): Promise<LoadedData>;
+  /** @throws DataError if a learner would refuse the data */
+  check(loaded: LoadedData, signal: AbortSignal): Promise<void>;
+  /** The age of the model when it first had this content: `age`, unless the volume has recorded an earlier one. */
+  firstAge(content: string, age: number): Promise<number>;
+}
+
+export interface OwnFilesOptions extends Pick<ValidatorOptions, 'ownData' | 'scratch'>, Pick<OwnFiles, 'load'> {
+  /** The model's folder on the volume. */
+  readonly folder: string;
+  readonly disk: Disk;
+}
+
+/** Undefined if the model uses no own data, or the validator has none. */
+export function ownFilesOf(model: TrainingModel, options: OwnFilesOptions): OwnFiles | undefined {
+  const { ownData: location, scratch, folder, disk, load } = options;
+  const { data: spec } = model.spec;
+  if (location === undefined || spec.partition !== 'own') return undefined;
+  const dataName = hasOwnProbe(spec) ? OWN_DATA : undefined;
+  const record = path.join(folder, 'own-data');
+  return {
+    mark: () => ownFingerprint(location, spec.labels?.file),
+    load,
+    check: ({ data, ownData, ownReading, start }, signal) =>
+      checkData({ model, data, dataName, ownData, ownReading, start, scratch }, signal),
+    async firstAge(content, age) {
+      const text = new TextDecoder().decode(await readIfThere(disk, record));
+      const [, recorded, since] = /^(\w+) (\d+)$/.exec(text) ?? [];
+      if (recorded === content && Number(since) <= age) return Number(since);
+      await mkdir(folder, { recursive: true });
+      await replaceFile(disk, record, Buffer.from(`${content} ${age}`));
+      return age;
+    },
+  };
+}
+
+/**
+ * A digest of the own data and of how they are read. It is never sent. For folders and large files the mark stands for the content,
+ * since their sampled digests miss a corrected label.
+ */
+export function contentOf({ data, ownData = data, ownReading = {} }: LoadedData, mark: string): string {
+  const hash = createHash('sha256').update(JSON.stringify(ownReading));
+  for (const part of 'records' in ownData ? [ownData.records, ownData.labels] : [ownData])
+    hash.update(part instanceof Uint8Array ? part : mark);
+  return hash.digest('hex');
+}
