@@ -177,6 +177,11 @@ function modelTaskOptions(
       }),
     split: buildSplits(context, () => versions().stored),
     catchUp: (model, age, signal) => versions().catchUp(model, age, signal),
+    async newestManifest(uid, signal) {
+      const { stored } = versions();
+      const newest = stored.certified(uid).find(({ cid }) => state.chunks.has(cid));
+      return newest && stored.manifest(newest.cid, signal);
+    },
     self: overlay.peerId,
     members: roster.ids,
     neighbours: roster.peers,
