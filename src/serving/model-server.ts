@@ -223,8 +223,15 @@ export class ModelServer {
       await waitAtMost(loading, LOAD_WAIT_MS, this.#options.clock);
       selection = this.#models.select(this.#latest(model), call);
     }
-    if (selection.kind === 'ready') return answerWith(selection.servable, model, call, this.#options);
+    if (selection.kind === 'ready') return this.#answerWith(selection.servable, model, call);
     return selection.kind === 'unloaded' ? { ...selection.meanwhile, loading } : selection;
+  }
+
+  async #answerWith(servable: Servable, model: CharterModel, call: Call): Promise<Answer | Unavailable> {
+    const answer = await answerWith(servable, model, call, this.#options);
+    const other = answer.status === 400 ? this.#models.alternative(model, call, servable) : undefined;
+    const second = other && (await answerWith(other, model, call, this.#options));
+    return second?.status === 200 ? second : answer;
   }
 
   /** After a wait. A model of an earlier charter would replace the weights of the present one. */

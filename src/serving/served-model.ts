@@ -1,6 +1,6 @@
 import { servingPolicyOf } from '../api/index.ts';
-import type { Clock, Log } from '../base/index.ts';
-import type { BaseModel, ModelCache } from '../learning/index.ts';
+import { type Clock, deepEqual, type Log } from '../base/index.ts';
+import type { BaseModel, ModelCache, ModelDescription } from '../learning/index.ts';
 import type { CharterModel } from '../membership/index.ts';
 import type { ProblemReport } from '../overlay/index.ts';
 import { LoadedVersions } from './loaded-versions.ts';
@@ -65,6 +65,12 @@ export type Selection =
       readonly meanwhile: Unavailable;
     }
   | Unavailable;
+
+const columnsOf = ({ columns, shape, schema }: ModelDescription): unknown => [
+  columns,
+  shape,
+  schema?.columns.map(({ name, kind }) => [name, kind]),
+];
 
 /** Decides which weights of one model answer. Nothing is loaded before the first request. */
 export class ServedModel {
@@ -154,6 +160,14 @@ export class ServedModel {
     if (age <= newest) return this.#byPolicy(model);
     const message = `Model "${model.name}" has no version "${version?.slice(0, 40)}": the newest is ${newest}, its number of training updates.`;
     return { kind: 'unavailable', status: 404, message, isTransient: age >= 0 && this.#isStarting(model) };
+  }
+
+  /** The weights in training, if they take other columns than the best version: it is from before a change of the data. */
+  withOtherColumns(model: CharterModel, served: Servable): Servable | undefined {
+    if (servingPolicyOf(model.spec).kind !== 'best' || !('description' in served)) return undefined;
+    const next = this.#weights.servable(this.#options.training(model.uid), model);
+    if (next === undefined || !('description' in next)) return undefined;
+    return deepEqual(columnsOf(next.description), columnsOf(served.description)) ? undefined : next;
   }
 
   /** Loads what the policy selects now, and unloads what is no longer used. Call it about once a second. */

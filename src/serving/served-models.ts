@@ -2,7 +2,7 @@ import type { CharterModel } from '../membership/index.ts';
 import type { ProblemReport } from '../overlay/index.ts';
 import { isReceiptVerb, signsAlways } from './receipts/signable.ts';
 import { type Selection, ServedModel, type ServedModelOptions, withoutBase } from './served-model.ts';
-import type { Call } from './types.ts';
+import type { Call, Servable } from './types.ts';
 
 export const isPretrained = ({ spec }: CharterModel): boolean => spec.architecture.pretrained !== undefined;
 
@@ -39,6 +39,11 @@ export class ServedModels {
     if (typeof served === 'string') return withoutBase(served, call.cid);
     if (call.verb !== 'status') served.markAsked();
     return served.select(model, call);
+  }
+
+  /** What else may answer a call that `served` has refused. */
+  alternative(model: CharterModel, { version, cid }: Call, served: Servable): Servable | undefined {
+    return (version ?? cid) === undefined ? this.#plain.get(model.uid)?.withOtherColumns(model, served) : undefined;
   }
 
   /** Follows new versions and frees unused ones. */

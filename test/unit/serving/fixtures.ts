@@ -1,6 +1,7 @@
 import { onTestFinished } from 'vitest';
 import { type Clock, silent, systemClock } from '../../../src/base/index.ts';
 import { type Manifest, manifestCid } from '../../../src/chunks/manifest.ts';
+import { BadInputError } from '../../../src/data/index.ts';
 import type {
   BaseModel,
   ModelCache,
@@ -50,6 +51,8 @@ export class Stand {
   format: 1 | 2 = 2;
   neighbour: (call: Call, signal: AbortSignal) => Promise<undefined> | Answer | undefined = () => undefined;
   isExpected = false;
+  /** If it is set, versions refuse rows of another length. */
+  columns: number | undefined;
   /** For a pretrained model. */
   base: BaseModel | string = 'There is no base.';
   predictor?: () => PretrainedPredictor;
@@ -143,7 +146,11 @@ export class Stand {
       get isLoaded() {
         return loaded.has(age);
       },
-      predict: async (rows: readonly unknown[]) => rows.map(() => [age]),
+      predict: async (rows: readonly unknown[]) => {
+        if (rows.some((row) => Array.isArray(row) && row.length !== (this.columns ?? row.length)))
+          throw new BadInputError('The row has another length.');
+        return rows.map(() => [age]);
+      },
       unload: () => void loaded.delete(age),
     };
   }

@@ -61,6 +61,16 @@ describe('the version that answers', () => {
     expect([await stand.ask(), [...stand.loaded]]).toEqual([from(400), [400]]);
   });
 
+  it('is the one in training for new columns, unless the request names a version', async () => {
+    const { stand } = setUp('best', [200], 200);
+    stand.training = { ...stand.training, learner: learnerOf({ columns: 2 }) };
+    const body = '{"instances": [[1, 2]]}';
+    stand.columns = 1;
+    expect((await stand.ask({ body })).version).toEqual({ training: true, age: 1200 });
+    expect((await stand.ask({ body, version: '200' })).status).toBe(400);
+    expect(await stand.ask()).toEqual(from(200));
+  });
+
   it('is no other than the pinned one', async () => {
     const { stand, clock } = setUp('best', [400, 200], 400);
     await stand.ask();
