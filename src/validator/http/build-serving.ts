@@ -15,11 +15,15 @@ import {
 import type { ModelTask } from '../learn/model-task.ts';
 import type { ModelTasks } from '../learn/model-tasks.ts';
 import type { Pipelines } from '../pipeline/build-pipelines.ts';
+import { steadyBases } from '../pretrained/steady-bases.ts';
 import type { BaseSource, BaseState } from '../pretrained/types.ts';
 import { buildReceipts } from '../receipts/build-receipts.ts';
 import { signerIn, signingAs } from '../receipts/signing.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { StoredVersions } from '../versions/stored-versions.ts';
+
+/** Time that a validator needs after its start to meet its neighbours, and to check what is on its volume. */
+const JOINING_MS = 30_000;
 
 /** The components that answer requests for predictions. */
 export interface Serving {
@@ -59,25 +63,31 @@ export function buildServing(
   });
   const drain = new Drain(clock);
   const peers = () => roster.peers().filter((peer) => !state.reputation.isConvicted(peer));
+  const reportOf = (peer: string, uid: string) => neighbours.report(peer)?.models.find((one) => one.uid === uid);
+  const baseState = steadyBases(bases, models);
+  const startedAt = clock.monotonic();
   const forwarder = new Forwarder({
     overlay,
     peers,
     isForeign: (peer) => roster.ownerOf(peer) !== undefined,
     signerOf: (peer) => signerIn(overlay.charter, peer),
-    reportOf: (peer, uid) => neighbours.report(peer)?.models.find((one) => one.uid === uid),
+    reportOf,
     clock,
     random: world.random,
     log,
   });
-  const server = new ModelServer({
+  const server: ModelServer = new ModelServer({
     models,
     store: stored,
     training: (uid) => trainingOf(tasks.get(uid)),
     forward: (...call) => forwarder.forward(...call),
+    isExpected: ({ uid, base, certified }) =>
+      ((base ?? certified) !== undefined && clock.monotonic() - startedAt < JOINING_MS) ||
+      (server.serves(uid) === undefined && peers().some((peer) => reportOf(peer, uid)?.serves !== undefined)),
     sign: signingAs(parseIdentity(state.identity), () => overlay.charter),
     cache,
     pretrained: {
-      base: (uid) => baseOf(bases.state({ uid })),
+      base: (uid) => baseOf(baseState({ uid })),
       cache: pretrained,
       usage: {
         tokens: (model, input, output) => {
@@ -146,5 +156,5 @@ function trainingOf(task: ModelTask | undefined): Training | undefined {
   const { age, problem, data } = task.progress;
   const progress =
     data?.bytes === undefined || !data.of ? undefined : `${Math.floor((100 * data.bytes) / data.of)} % of ${data.file}`;
-  return { age, spec: task.model.spec, learner: task.learner, problem: problem?.message, progress };
+  return { age, spec: task.model.spec, learner: task.learner, last: task.last, problem: problem?.message, progress };
 }

@@ -16,13 +16,16 @@ import {
 import type { TrainingModel } from '../../membership/index.ts';
 import type { LeaseReport, ProblemReport } from '../../overlay/index.ts';
 import { PretrainedError } from '../../pretrained/index.ts';
+import type { LastWeights } from '../../serving/index.ts';
 import type { Problems } from '../problems.ts';
+import { Crashes } from './crashes.ts';
 import { type DataWatch, POLL_MS } from './data-watch.ts';
 import { Deliveries } from './deliveries.ts';
 import type { ExchangeLoop } from './exchange-loop.ts';
 import { exchangeLoopOf, type NeighbourOptions } from './exchange-model.ts';
 import { UserRowsFeeder, type UserRowsSource } from './feed-user-rows.ts';
 import { followExport } from './follow-export.ts';
+import { lastWeightsOf } from './last-weights.ts';
 import { progressLogger } from './log-progress.ts';
 import { movedDivergence, reportedLoss } from './measurements.ts';
 import { OwnData } from './own/own-data.ts';
@@ -100,12 +103,16 @@ export class ModelTask {
   readonly #checkpoints: CheckpointSaver;
   readonly #deliveries: Deliveries;
   readonly #userRows: UserRowsFeeder;
+  readonly #crashes: Crashes;
   readonly #stop = new AbortController();
   #partition: PartitionSlot;
   #origin: Origin | undefined;
   /** Whether the checkpoint did not fit the model as its spec and data are now. */
   hasDiscardedWeights = false;
   #learner: Learner | undefined;
+  #last: LastWeights | undefined;
+  /** False once it was stopped for good. */
+  #keepsWeights = true;
   #run: TrainingRun | undefined;
   #loop: ExchangeLoop | undefined;
   #progress: ModelProgress = { age: 0 };
@@ -132,12 +139,18 @@ export class ModelTask {
       problems,
       log: this.#log,
     });
+    this.#crashes = new Crashes(monotonic);
     this.#deliveries = new Deliveries({ model, problems, monotonic });
     this.#userRows = new UserRowsFeeder(model.uid, options.users, this.#log);
   }
 
   get progress(): ModelProgress {
-    return this.#progress;
+    return { ...this.#progress, problem: this.#progress.problem ?? this.#crashes.problem };
+  }
+
+  /** The weights of the previous learner, until the next one is loaded. */
+  get last(): LastWeights | undefined {
+    return this.#last;
   }
 
   /** The learner while the model is loaded. */
@@ -164,7 +177,9 @@ export class ModelTask {
     return this.#partition;
   }
 
-  start(): void {
+  /** @param last those of the task for the previous spec */
+  start(last?: LastWeights): void {
+    this.#last = last;
     this.#running = this.#keepLearning(this.#stop.signal);
   }
 
@@ -185,8 +200,9 @@ export class ModelTask {
     this.#loop?.receive(from, message);
   }
 
-  /** Stops learning and saves what was learned. */
-  async stop(): Promise<void> {
+  /** Stops learning and saves what was learned. With `keepsWeights`, they stay in {@link ModelTask.last}. */
+  async stop({ keepsWeights = false } = {}): Promise<void> {
+    this.#keepsWeights = keepsWeights;
     this.#stop.abort();
     await this.#running;
   }
@@ -201,7 +217,10 @@ export class ModelTask {
           this.#log.info(error.message);
           continue;
         }
-        this.#report(error);
+        if (!this.#report(error)) {
+          this.#clearProblem();
+          this.#crashes.crashed(error, this.model.spec.learning.privacy !== undefined);
+        }
         const wait = backoffMs(this.#failures, BACKOFF_MS, MAX_BACKOFF_MS);
         this.#failures += 1;
         await this.#options.sleep(wait, signal).catch(() => undefined);
@@ -242,6 +261,7 @@ export class ModelTask {
     );
     const { learner, resumed, isDiscarded = false } = await starting.finally(() => loaded.release?.());
     this.hasDiscardedWeights = isDiscarded;
+    let isSound = true;
     const ended = new AbortController();
     const end = AbortSignal.any([signal, ended.signal]);
     try {
@@ -260,16 +280,25 @@ export class ModelTask {
       this.#run = (run && learner.split && (await this.split?.adopt(learner.split, this.#origin.age, run))) ?? run;
       this.#learner = learner;
       this.#loop = loop;
-      if (this.#divergedAt === undefined) this.#failures = 0;
+      this.#last = undefined;
+      this.#crashes.started();
+      if (this.#divergedAt === undefined && this.#crashes.problem === undefined) this.#failures = 0;
       if (this.#userRows.hasRows) await this.#addUserRows(learner);
       if (!isSame(slot, this.#partition)) await this.#applyPartition(learner); // the fleet changed while it was loaded
       await this.#work(learner, loop, end);
+    } catch (error) {
+      isSound = !(error instanceof TrainingDivergedError);
+      throw error;
     } finally {
       ended.abort();
       // Before that there is nothing new to save, and no record of the split to save it with.
       const hasBegun = this.#learner !== undefined;
       this.#loop = undefined;
+      if (hasBegun && isSound && this.#keepsWeights) this.#last = await lastWeightsOf(model, learner, this.#log);
       this.#learner = undefined;
+      // A loss tells the operator that the model works, and these may be about other data than the next learner reads.
+      const { loss, accuracy, metrics, alone, ...unmeasured } = this.#progress;
+      if (!signal.aborted) this.#progress = unmeasured;
       if (signal.aborted && hasBegun) await checkpoints.save(learner).catch((error: unknown) => this.#report(error));
       await learner.close();
     }
@@ -337,12 +366,15 @@ export class ModelTask {
     this.sameData.check();
     await this.split?.check();
     const { loss, accuracy, metrics, alone, milliseconds } = await learner.evaluate();
+    if (learner !== this.#learner) return EVALUATE_MS;
+    this.#crashes.survived();
     this.#progress = { ...this.#progress, loss: reportedLoss(loss), accuracy, metrics, alone };
     if (this.#divergedAt !== undefined && this.#options.isPaused?.(this.model.uid) === true) this.#clearProblem();
     return Math.max(EVALUATE_MS, milliseconds / EVALUATE_SHARE - milliseconds);
   }
 
-  #report(error: unknown): void {
+  /** @returns whether the error has a known cause, which is now the problem of the model */
+  #report(error: unknown): boolean {
     if (error instanceof DataError && this.ownData !== undefined) {
       this.#setProblem(this.ownData.conceal(error));
     } else if (error instanceof DataError || error instanceof PretrainedError) {
@@ -358,9 +390,12 @@ export class ModelTask {
       this.#setProblem({ reason: REASONS.Stuck, message: error.message });
     } else if (error instanceof LearnerStoppedError) {
       this.#log.error({ err: error }, 'the training worker ended; restarting it from the last checkpoint');
+      return false;
     } else {
       this.#log.error({ err: error }, 'learning stopped; trying again');
+      return false;
     }
+    return true;
   }
 
   #clearProblem(): void {

@@ -4,7 +4,7 @@ import type { TrainingModel } from '../../membership/index.ts';
 import type { ModelTask } from './model-task.ts';
 
 /** The part of a task that is used here. */
-type Task = Pick<ModelTask, 'model' | 'start' | 'stop' | 'repartition'>;
+type Task = Pick<ModelTask, 'model' | 'start' | 'stop' | 'repartition'> & Partial<Pick<ModelTask, 'last'>>;
 
 interface Wanted {
   readonly models: readonly TrainingModel[];
@@ -63,6 +63,8 @@ export class ModelTasks<T extends Task = ModelTask> {
     const { models, slot, isOver } = this.#wanted;
     this.#wanted = undefined;
     const wanted = new Map(models.map((model) => [model.uid, model]));
+    // A task stays listed until its successor starts, since its last weights answer requests.
+    const replaced = new Set<string>();
     for (const [uid, task] of this.#tasks) {
       const model = wanted.get(uid);
       if (model?.generation === task.model.generation && (isOver(uid) || !this.#retired.has(task))) {
@@ -70,19 +72,21 @@ export class ModelTasks<T extends Task = ModelTask> {
         await (isOver(uid) ? task.stop() : task.repartition(slot));
         continue;
       }
-      await task.stop();
-      this.#tasks.delete(uid);
+      await task.stop({ keepsWeights: model !== undefined });
+      if (model === undefined) this.#tasks.delete(uid);
+      else replaced.add(uid);
       this.#log.info(
         { model: task.model.name },
         model === undefined ? 'the model was removed' : 'the spec has changed: restarting the model',
       );
     }
     for (const [uid, model] of wanted) {
-      if (this.#stopped || this.#tasks.has(uid)) continue;
+      if (this.#stopped || (this.#tasks.has(uid) && !replaced.has(uid))) continue;
+      const last = this.#tasks.get(uid)?.last;
       const task = this.#make(model, slot);
       this.#tasks.set(uid, task);
       if (isOver(uid)) this.#retired.add(task);
-      else task.start();
+      else task.start(last);
     }
   }
 }

@@ -3,6 +3,7 @@ import { systemClock as clock } from '../../base/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import { Driver, type Holder, Holders, layersText, type Pipeline, sameLayers } from '../../pipeline/index.ts';
+import { steadyBases } from '../pretrained/steady-bases.ts';
 import type { BaseSource } from '../pretrained/types.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import { StageHost } from './stage-host.ts';
@@ -57,6 +58,7 @@ export function buildPipelines(context: ValidatorContext, bases: BaseSource, onC
     });
   };
 
+  const baseState = steadyBases(bases, () => overlay.charter?.models ?? []);
   const drivers = new Map<string, Driver>();
   const driverOf = (uid: string): Driver =>
     new Driver({
@@ -94,7 +96,7 @@ export function buildPipelines(context: ValidatorContext, bases: BaseSource, onC
     sync() {
       for (const uid of drivers.keys()) if (modelOf(uid) === undefined) drivers.delete(uid);
       const baseOf = (model: CharterModel) => {
-        const found = bases.state(model);
+        const found = baseState(model);
         return found?.kind === 'ready' ? found.base : undefined;
       };
       return host.sync(planStages({ charter: overlay.charter, self, baseOf, memoryLimit: world.memoryLimit }));

@@ -186,7 +186,7 @@ describe('a Model', () => {
     });
     expect(broken.status?.ready).toBe('no: DataMalformed');
     expect(broken.status?.conditions?.[0]?.message).toBe(`flock-0: ${problem.message}`);
-    everyoneSays(() => ({ models: [report] }));
+    everyoneSays(() => ({ models: [{ ...report, loss: 0.5 }] }));
     await stage.until('it is Ready', async () => {
       const found = await stage.get(Model, 'rows');
       return found !== undefined && has(found, 'Ready', 'True');

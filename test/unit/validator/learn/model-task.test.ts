@@ -538,3 +538,37 @@ it('measures accuracy every two seconds, and for at most a twentieth of the time
   await measured.passed;
   expect(waits).toEqual([2_000, 2_000, 95_000, 2_000]);
 });
+
+it('reports a crash without a loss, until a learner has outlived the one that crashed', async () => {
+  const sleeps = new Sleeps();
+  let now = 0;
+  let isBroken = false;
+  const { task: crashing } = task({
+    monotonic: () => now,
+    // Only evaluations and the backoff are woken.
+    sleep: (ms, signal) => sleeps.sleep(ms >= 2000 && ms <= 4000 ? 2000 : -1, signal),
+    createLearner: (init) => {
+      const learner = fakeLearner(init, 4, []);
+      return {
+        ...learner,
+        evaluate: () => (isBroken ? Promise.reject(new TypeError('no gradient')) : learner.evaluate()),
+      };
+    },
+  });
+  let steps = 1;
+  const after = async (ms: number) => {
+    await sleeps.until(2000, steps);
+    now += ms;
+    await sleeps.next(2000);
+    await sleeps.until(2000, ++steps);
+    return [crashing.progress.loss, crashing.progress.problem?.reason];
+  };
+  crashing.start();
+  expect(await after(2000)).toEqual([1, undefined]);
+  isBroken = true;
+  expect(await after(28_000)).toEqual([undefined, 'TrainerCrashed']);
+  isBroken = false;
+  expect(await after(2000)).toEqual([undefined, 'TrainerCrashed']);
+  expect(await after(40_000)).toEqual([1, 'TrainerCrashed']);
+  expect(await after(40_000)).toEqual([1, undefined]);
+});
