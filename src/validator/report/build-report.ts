@@ -65,6 +65,7 @@ export function buildReporting(
     servingProblem: serving.servingProblem,
     stages: serving.stages,
     holdings,
+    volume: state.volume,
     usedBytes: () => state.chunks.usedBytes,
     reputation: state.reputation,
     members: rated,

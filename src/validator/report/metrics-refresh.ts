@@ -17,6 +17,8 @@ export function refreshMetrics(
 ): void {
   metrics.peers.set(parts.peers().length);
   metrics.storedBytes.set(parts.usedBytes());
+  for (const [content, bytes] of Object.entries(parts.volume?.contents() ?? {}))
+    metrics.volumeBytes.set({ content }, bytes);
   const { assigned, held } = replicas.standing();
   metrics.chunks.set({ state: 'assigned' }, assigned);
   metrics.chunks.set({ state: 'held' }, held);

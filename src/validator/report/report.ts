@@ -16,6 +16,7 @@ import { BASE_OWNER } from '../pretrained/base-format.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import type { Problems } from '../problems.ts';
 import type { ClosedHeights } from '../versions/closed-heights.ts';
+import type { Volume } from '../volume/volume.ts';
 
 /** Maximum number of versions whose buffer maps are reported. Fewer fit if the maps are long, see report-size.ts. */
 const MAX_HELD = 12;
@@ -42,6 +43,7 @@ export interface ReportOptions {
   readonly stages?: (model: CharterModel) => Pick<ModelReport, 'stages' | 'problem'>;
   readonly holdings: Holdings;
   readonly usedBytes: () => number;
+  readonly volume?: Pick<Volume, 'usedBytes' | 'contents'>;
   readonly reputation: ReputationBook;
   /** Members whose reputation is reported, those first that must not be missing. */
   readonly members: () => ReadonlySet<string>;
@@ -79,7 +81,11 @@ export async function composeReport(
     charterSeq,
     peers: options.peers().length,
     backend: tasks.find(({ progress }) => progress.backend !== undefined)?.progress.backend ?? 'none',
-    disk: { usedBytes: options.usedBytes(), freeBytes },
+    disk: {
+      usedBytes: options.usedBytes(),
+      freeBytes,
+      ...(options.volume && { volumeBytes: options.volume.usedBytes }),
+    },
     models: fitting(modelReports(options)),
     reputation: reputationReport(options),
     ...(audits.length === 0 ? {} : { audits }),

@@ -20,6 +20,15 @@ const condition = (cluster: Cluster, type: string) =>
   findCondition(cluster.get<ValidatorNode>('ValidatorNode', 'solo')!, type);
 
 describe('a volume', () => {
+  it('has its use in the status, also while no report arrives', () => {
+    const cluster = resized('1Gi');
+    const received = cluster.received('solo')!;
+    const disk = { usedBytes: 0, freeBytes: 0, volumeBytes: 1041 * 2 ** 20 };
+    cluster.writeNodeStatus('solo', { received: { ...received, report: { ...received.report, disk } } });
+    cluster.writeNodeStatus('solo', { received: undefined });
+    expect(cluster.get<ValidatorNode>('ValidatorNode', 'solo')?.status?.volumeUsed).toBe('1041Mi');
+  });
+
   it('that cannot grow is reported, while its validator stays Ready', () => {
     const cluster = resized('2Gi');
     expect(planNode(cluster.nodeWorld('solo')!)).toMatchObject([
