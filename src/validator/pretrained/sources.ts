@@ -43,7 +43,7 @@ export function hubFetcher(env: Environment = {}, dialer?: Dialer): { readonly f
         throw new PretrainedError('HubUnreachable', `The pretrained model cannot be downloaded: ${error.message}.`);
       }),
     async [Symbol.asyncDispose]() {
-      await Promise.all(dispatchers.values().map((dispatcher) => dispatcher.destroy()));
+      await Promise.all([...dispatchers.values()].map((dispatcher) => dispatcher.destroy()));
     },
   };
 }
