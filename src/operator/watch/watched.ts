@@ -119,6 +119,7 @@ export const relevant = {
       metadata.deletionTimestamp,
       spec.network,
       spec.stake.amount,
+      spec.storage.size,
       status?.peerId,
       status?.stake,
       status?.evidence,

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { findCondition, type ValidatorNode } from '../../../../src/api/index.ts';
 import { planNode } from '../../../../src/operator/node/plan.ts';
+import { relevant } from '../../../../src/operator/watch/watched.ts';
 import { Cluster, nodeOf } from '../cluster.ts';
 
 /** A running validator with a volume of 1Gi, whose spec then asks for another size. */
@@ -20,6 +21,13 @@ const condition = (cluster: Cluster, type: string) =>
   findCondition(cluster.get<ValidatorNode>('ValidatorNode', 'solo')!, type);
 
 describe('a volume', () => {
+  it('that grows wakes the controller of the charter, from which its validator learns the size', () => {
+    const { node } = resized('1Gi').nodeWorld('solo')!;
+    const seen = (size: string) =>
+      relevant.member({ ...node, spec: { ...node.spec, storage: { ...node.spec.storage, size } } });
+    expect(seen('2Gi')).not.toEqual(seen('1Gi'));
+  });
+
   it('has its use in the status, also while no report arrives', () => {
     const cluster = resized('1Gi');
     const received = cluster.received('solo')!;
