@@ -1,11 +1,11 @@
 /** Compares the status of a Model with what a client sees. */
 import { ok } from 'node:assert/strict';
-import { eventually } from '../cluster.ts';
+import { condition, eventually } from '../cluster.ts';
 import { type Answer, type Life, TEST_ROWS } from './life.ts';
 import { BEST_ACCURACY, type Row } from './table.ts';
 
 /** About four standard errors of the difference between two honest accuracies. Trained rows add twice as much. */
-const TOLERANCE = 2.4 / Math.sqrt(TEST_ROWS);
+const toleranceOf = (testRows: number): number => 2.4 / Math.sqrt(testRows);
 
 const accuracyOf = ({ predictions, classes }: Answer, rows: readonly Row[]): number =>
   predictions.filter((row, at) => classes[row.indexOf(Math.max(...row))] === rows[at]!.label).length / rows.length;
@@ -31,12 +31,16 @@ export async function checkStatus(life: Life): Promise<string> {
     highest = Math.max(highest, Number(accuracy ?? 0));
     return highest > 0 && (version?.age ?? 0) > before;
   });
-  ok(highest < BEST_ACCURACY + TOLERANCE, `the status has the accuracy ${highest}, but ${BEST_ACCURACY} is possible`);
+  const model = await life.model();
+  // Nobody knows the rows that restored weights were trained on. The status has to say so, or to be right.
+  if (life.written.from !== undefined && condition(model, 'HeldOut').status === 'Unknown') return 'HeldOut is Unknown';
+  const tolerance = toleranceOf(model.status?.heldOut?.testRows ?? TEST_ROWS);
+  ok(highest < BEST_ACCURACY + tolerance, `the status has the accuracy ${highest}, but ${BEST_ACCURACY} is possible`);
 
   const { version, answer } = await servedAnswer(life);
   const [reported, seen] = [Number(version.metrics?.accuracy), accuracyOf(answer, life.unseen)];
   const figures = `accuracy ${reported} in the status and ${seen} on unseen rows`;
-  ok(Math.abs(reported - seen) < TOLERANCE, `version ${version.age} has the ${figures}`);
+  ok(Math.abs(reported - seen) < tolerance, `version ${version.age} has the ${figures}`);
   return figures;
 }
 

@@ -28,7 +28,7 @@ export class Life {
     readonly replicas: number;
     readonly learningRate: string;
     readonly batchSize?: number;
-    readonly from?: object;
+    readonly from?: object | undefined;
   };
 
   constructor(home: Home, seed: number) {
@@ -57,9 +57,12 @@ export class Life {
       .join('\n---\n');
   }
 
+  /** A Model with a new name replaces the old one. */
   async apply(change: Partial<Life['written']>): Promise<void> {
+    const { name } = this.written;
     this.written = { ...this.written, ...change };
     await this.home.apply(this.manifest);
+    if (this.written.name !== name) await this.home.client.delete(Model, { namespace: 'default', name });
   }
 
   model(): Promise<Existing<Model>> {
