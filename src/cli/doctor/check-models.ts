@@ -14,6 +14,7 @@ const FIXES: Readonly<Record<(typeof PRETRAINED_REASONS)[number], string>> = {
   PretrainedNotFound: 'Create the Model again with the right repository, revision or folder.',
   PretrainedUnsupported:
     'Create the Model again with a model of a supported family, in safetensors, that fits its task.',
+  PretrainedLoadFailed: 'Check the volume and the memory of the validator that the message names.',
   PretrainedMalformed: 'Save the model again with save_pretrained, or use another revision.',
   PretrainedDigestMismatch: 'Restore the pinned files, and check mirrors and proxies.',
   InsufficientMemory: 'Raise the memory request and limit of the validators, or use a smaller model.',
