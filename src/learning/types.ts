@@ -43,6 +43,8 @@ export interface Evaluation {
 /** Weights and their loss on the validation rows. */
 export interface ValidatedSnapshot extends Snapshot {
   readonly validationLoss: number;
+  /** With `data.probe: own`: restored weights that the spec pins. They are returned whatever the limit. */
+  readonly isPinned?: true;
 }
 
 /** An evaluation, and how long it took the worker. */

@@ -50,6 +50,10 @@ export class BestWeights {
     return isBest ? best.loss : this.#lossOf(weights);
   }
 
+  get isFinal(): boolean {
+    return this.#isFinal;
+  }
+
   /** Takes restored weights as the first best ones. @param isFinal whether later weights are ignored */
   startWith(weights: Float32Array, isFinal: boolean): void {
     this.observe(weights, 0, true);

@@ -105,8 +105,7 @@ export class Engine {
 
     const start = new Float32Array(compiled.layout.size);
     compiled.read(start);
-    if (pulledOf(options) !== undefined && !hasOwnProbe(spec.data))
-      this.#validation?.startWith(start, pinsPulled(options));
+    if (pulledOf(options) !== undefined) this.#validation?.startWith(start, pinsPulled(options));
     // Its self-test overwrites the weights in the model.
     const audits = typeof auditing === 'function' ? auditing(train, scaling) : undefined;
     this.#audits = audits;
@@ -236,8 +235,14 @@ export class Engine {
 
   best(limit: number): ValidatedSnapshot | undefined {
     const best = this.#validation?.best;
-    if (best === undefined || best.loss >= limit) return undefined;
-    return { age: best.age, tensors: toTensors(best.flat, this.#compiled.layout), validationLoss: best.loss };
+    const isPinned = this.#validation?.isFinal === true && hasOwnProbe(this.#model.spec.data);
+    if (best === undefined || (best.loss >= limit && !isPinned)) return undefined;
+    return {
+      age: best.age,
+      tensors: toTensors(best.flat, this.#compiled.layout),
+      validationLoss: best.loss,
+      ...(isPinned && { isPinned }),
+    };
   }
 
   snapshot(): Snapshot {

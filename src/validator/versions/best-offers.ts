@@ -19,6 +19,8 @@ export class BestOffers {
    */
   async next(learner: Proposer, lossToBeat = Number.POSITIVE_INFINITY): Promise<Snapshot> {
     const better = await learner.best(lossToBeat * (1 - MIN_GAIN));
+    // Any other version could become the owner's best one, and replace these weights before they are pinned again.
+    if (better?.isPinned === true) return better;
     const last = this.#offered.get(learner);
     const times = last !== undefined && last.age === better?.age ? last.times : 0;
     if (better === undefined || times >= MAX_OFFERS) return learner.snapshot();

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { buildVersion, decodeManifest, encodeManifest, manifestCid } from '../../../../src/chunks/index.ts';
 import { loadStart } from '../../../../src/learning/index.ts';
+import { BestOffers } from '../../../../src/validator/versions/best-offers.ts';
 import { asked, csv, loans } from './loans.ts';
 import { type Case, pull, restore, serving, started, train } from './pulled-folders.ts';
 
@@ -140,6 +141,19 @@ describe('the best weights of a restored model', () => {
     const after = await restore(await pull(before), { ...GRADES, serving: { version: 'best' } });
     expect(after.engine.best(Number.POSITIVE_INFINITY)).toMatchObject(before.engine.snapshot());
     expect(train(after).engine.best(Number.POSITIVE_INFINITY)?.age).toBeGreaterThan(0);
+  });
+
+  it('are in every proposal while the spec pins them, if each owner chooses its own best version', async () => {
+    const schema = { columns: [{ name: 'income', offset: '3000', factor: '0.002' }], classes: ['late', 'repaid'] };
+    const given = { file: csv('income,outcome'), data: { source: undefined, partition: 'own', schema } };
+    const before = await started(given);
+    const folder = await pull(before);
+    const version = String(manifestCid(folder['manifest.cbor']!));
+    const { engine } = train(await restore(folder, { ...given, serving: { version } }));
+    const learner = { best: async (limit: number) => engine.best(limit), snapshot: async () => engine.snapshot() };
+    const offers = new BestOffers();
+    for (let height = 0; height < 4; height++)
+      expect(await offers.next(learner, 0)).toMatchObject(before.engine.snapshot());
   });
 
   it.each(['manifest.cbor', 'model.json'])('stay the pulled ones while the spec pins those: %s', async (file) => {
