@@ -98,7 +98,7 @@ function sourcesOf(before: readonly string[], now: readonly string[], length: nu
   const places = new Map(before.map((name, i) => [name, i]));
   const found = Array.from({ length }, (_, i) => places.get(now[i] ?? ''));
   const taken = new Set(found);
-  const left = found.keys().filter((i) => !taken.has(i));
+  const left = [...found.keys()].filter((i) => !taken.has(i)).values();
   return found.map((place, i) => place ?? left.next().value ?? i);
 }
 
