@@ -56,8 +56,17 @@ export interface OwnersRun {
   readonly alone: number;
 }
 
-/** Three validators with `data.probe: own` and default settings, in this process. Messages and votes take no time. */
-export async function runOwners(backend: Backend, coins: Coins, seed: number, versions: number): Promise<OwnersRun> {
+/**
+ * Three validators with `data.probe: own` and default settings, in this process. Messages and votes take no time.
+ * @param interval replaces `versions.everyAge`
+ */
+export async function runOwners(
+  backend: Backend,
+  coins: Coins,
+  seed: number,
+  versions: number,
+  interval?: number,
+): Promise<OwnersRun> {
   const random = seeded(seed);
   using opened = new DisposableStack();
   const schema = { classes: ['heads', 'tails'], columns: NAMES.map((name) => ({ name })) };
@@ -65,7 +74,12 @@ export async function runOwners(backend: Backend, coins: Coins, seed: number, ve
     TrainingSpec.parse({ data: { partition: 'own', label: 'label', schema, split }, serving: { version: 'best' } });
   const open = async (data: Buffer, index: number, spec = specOf()): Promise<Engine> => {
     const model = { uid: `coins-${seed}`, name: 'coins', spec, probeSeed: seed };
-    const engine = await Engine.create(async () => backend, { model, partition: { index, of: OWNERS }, data });
+    const engine = await Engine.create(async () => backend, {
+      model,
+      partition: { index, of: OWNERS },
+      data,
+      split: 'none',
+    });
     return opened.adopt(engine, () => engine.dispose());
   };
   const [engines, loners]: [Engine[], Engine[]] = [[], []];
@@ -83,7 +97,7 @@ export async function runOwners(backend: Backend, coins: Coins, seed: number, ve
   const at = (place: number) => proposers[Math.floor(place) % OWNERS] as (typeof proposers)[number];
   const [offers, elect, electAtHeights] = [new BestOffers(), election(engines), election(engines)];
   let [served, atHeights]: (Snapshot | undefined)[] = [];
-  const { everyAge } = specOf().versions;
+  const everyAge = interval ?? specOf().versions.everyAge;
   for (let height = everyAge; height <= versions * everyAge; height += everyAge) {
     while (at(0).engine.age < height) {
       engines.forEach((engine, index) => {

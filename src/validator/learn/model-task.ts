@@ -219,7 +219,7 @@ export class ModelTask {
         }
         if (!this.#report(error)) {
           this.#clearProblem();
-          this.#crashes.crashed(error, this.model.spec.learning.privacy !== undefined);
+          this.#crashes.crashed(error, this.ownData !== undefined);
         }
         const wait = backoffMs(this.#failures, BACKOFF_MS, MAX_BACKOFF_MS);
         this.#failures += 1;

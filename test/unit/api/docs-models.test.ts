@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { LAYERS, Model, PRESETS, REASONS } from '../../../src/api/index.ts';
+import { LAYERS, Model, PRESETS, REASONS, ValidatorNode } from '../../../src/api/index.ts';
 import { DATA_FORMATS } from '../../../src/api/model/data.ts';
 
 const page = readFileSync('docs/models.md', 'utf8');
@@ -15,7 +15,7 @@ describe('docs/models.md', () => {
   it.each(examples.map((example) => [example.metadata.name, example]))(
     'has a valid example %s without unknown fields',
     (_, example) => {
-      expect(Model.parse(example)).toMatchObject(example);
+      expect((example.kind === 'Model' ? Model : ValidatorNode).parse(example)).toMatchObject(example);
     },
   );
 

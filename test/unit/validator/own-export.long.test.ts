@@ -19,7 +19,9 @@ async function owners(flock: Flock, files: readonly string[]) {
   await Promise.all(files.map((text, at) => write(text, at)));
   let lines = '';
   const log = pino({}, { write: (line) => (lines += line) });
-  const sleep = (ms: number, signal: AbortSignal) => setTimeout(ms === POLL_MS ? 200 : ms, undefined, { signal });
+  // After a slow poll, the wait is a multiple of the measured time.
+  const isPoll = (ms: number) => ms === POLL_MS || (ms > POLL_MS && !Number.isInteger(ms));
+  const sleep = (ms: number, signal: AbortSignal) => setTimeout(isPoll(ms) ? 200 : ms, undefined, { signal });
   const members = birds.map(({ member }) => member);
   await flock.charter(members, []);
   for (const bird of birds) await flock.start(bird, { sleep }, (options) => startValidator({ ...options, log }));
@@ -73,7 +75,7 @@ test('with privacy, a new file gets no new steps, and what is found in it stays 
   const { members, write, model, ask, logged } = await owners(flock, [rows, rows]);
   const trained = digits({
     data: { source: { builtin: 'digits' }, classes: 10, scale: '16', partition: 'own', missing: 'drop' },
-    learning: { waitMilliseconds: 20, privacy: { epsilon: '8', steps: 160, samplingRate: '0.1' } },
+    learning: { privacy: { epsilon: '8', steps: 160, samplingRate: '0.1' } },
     versions: { everyAge: 10 },
   });
   const terms = { privacy: trained.spec.learning.privacy!, recorded: undefined, spentInStatus: 0 };
@@ -91,6 +93,7 @@ test('with privacy, a new file gets no new steps, and what is found in it stays 
   expect((await model()).privacy).toEqual(lease);
 
   await write(`${rows}\nsecret${',0'.repeat(64)}\n`);
+  await until('the refusal', () => logged('secret'));
   await until('the refusal to be reported', () => traffic.sent().includes('OwnDataOutdated'));
   const told = `${traffic.sent().toString('latin1')}${await ask('/status')}${await ask('/v1/models/digits/certificate')}`;
   for (const trace of ['secret', 'values around', 'OwnDataMismatch', 'missing cells'])
