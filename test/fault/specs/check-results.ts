@@ -32,6 +32,8 @@ export function judgementProblems(snapshot: Snapshot): readonly string[] {
           ),
         ];
       }
+      // Validators get 30 s to find a pinned version.
+      if (plural === 'models' && ready.message.startsWith('Validators are looking for version')) return [];
       // A holder is replaced only after two minutes without reports.
       if (plural === 'modelshards' && ready.reason === REASONS.InProgress && hasHolderDown(snapshot, object)) return [];
       return [...readyProblems(ready), ...movingProblems(object, ready)].map(say);
