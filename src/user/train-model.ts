@@ -115,6 +115,7 @@ export class OwnModel {
       partition: { index: 0, of: 1 },
       data,
       dataName: file,
+      split: 'none',
       scaling: offer.scaling,
       targetScaling: offer.targetScaling,
       schema,

@@ -9,6 +9,7 @@ import {
   type ForgedAnswer,
   signReceipt,
 } from '../../../../src/audit/index.ts';
+import type { SplitBasis } from '../../../../src/data/index.ts';
 import { realDisk } from '../../../../src/disk/index.ts';
 import { createLearner } from '../../../../src/learning/index.ts';
 import { type Charter, generateIdentity, type Identity, parseIdentity } from '../../../../src/membership/index.ts';
@@ -81,10 +82,17 @@ export function forgedAnswer({ identity, stakeKey }: Signer, network = CHARTER.n
 }
 
 /** A real learner, and one honest update of it. */
-export async function trainOnce(validator: string) {
+export async function trainOnce(validator: string, split?: SplitBasis) {
   const data = await readFile(DATA_FILE);
   const audit = { validator, run: RUN };
-  const learner = createLearner({ model: MODEL, data, partition: { index: 0, of: 3 }, audit, log: () => undefined });
+  const learner = createLearner({
+    model: MODEL,
+    data,
+    split,
+    partition: { index: 0, of: 3 },
+    audit,
+    log: () => undefined,
+  });
   await learner.ready();
   await learner.update();
   const claim = (await learner.takeClaims())[0]!;

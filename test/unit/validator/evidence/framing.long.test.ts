@@ -76,6 +76,15 @@ describe('murmur evidence verify', () => {
     expect(await verify(otherSpec)).toMatchObject({ code: 2, err: expect.stringContaining('another spec') });
   });
 
+  it('repeats an update on the rows of the split that the evidence names', async () => {
+    const split = { seed: 1, limit: 2 ** 48, resets: 0, columns: learner.split!.record.columns };
+    const other = await trainOnce(ANNA.identity.peerId, split);
+    await other.learner.close();
+    expect(other.update.terms.rows).not.toBe(update.terms.rows);
+    const accusation = accuse(ANNA, falsified(other.update));
+    expect(await verify({ ...accusation, model: { ...accusation.model, split } })).toMatchObject({ code: 0 });
+  });
+
   it('reads no file that only the evidence names', async () => {
     const source = { claim: { claimName: 'data', path: 'other.csv' } };
     const { code, err } = await verify(withSpec(cheated, { data: { ...MODEL.spec.data, source } }));
