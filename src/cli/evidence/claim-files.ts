@@ -72,5 +72,8 @@ export async function startOf(
     return loadStart({ sha256, claim }, { ...context, claim: dirname(file) });
   }
   if (url !== undefined && flags.download === true) return loadStart({ sha256, url: redactedUrl(url) }, context);
-  throw usageError('it needs the model of architecture.from', `Name its model.json or manifest.cbor with --from${orDownload(url)}.`);
+  throw usageError(
+    'it needs the model of architecture.from',
+    `Name its model.json or manifest.cbor with --from${orDownload(url)}.`,
+  );
 }

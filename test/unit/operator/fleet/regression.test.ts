@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { ModelSpec } from '../../../../src/api/index.ts';
 import { findRegression, measurementsOf, UNREADY_MS } from '../../../../src/operator/fleet/upgrade/regression.ts';
 import type { FleetMember } from '../../../../src/operator/fleet/world.ts';
 import type { Model } from '../../../../src/operator/kinds.ts';
@@ -9,7 +10,7 @@ const LONG_AGO = new Date(NOW - UNREADY_MS).toISOString();
 const model = (status: object, generation = 1): Model =>
   ({
     metadata: { name: 'digits', uid: 'm', generation },
-    spec: { architecture: {}, versions: { everyAge: 500 } },
+    spec: ModelSpec.parse({ data: { source: { builtin: 'digits' } }, versions: { everyAge: 500 } }),
     status,
   }) as never;
 
