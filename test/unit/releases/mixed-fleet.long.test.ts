@@ -1,24 +1,17 @@
-import { createRequire } from 'node:module';
-import path from 'node:path';
 import { expect, test } from 'vitest';
 import { votingSetOf } from '../../../src/trust/index.ts';
 import type { startValidator } from '../../../src/validator/index.ts';
 import { FULL } from '../../full-form.ts';
 import { folder } from '../validator/fixtures.ts';
 import { digits, eventually, Flock } from '../validator/flock.ts';
-import { hasHistory, PREVIOUS, type Release, unpack } from './sources.ts';
+import { hasHistory, PREVIOUS, type Release, validatorOf } from './sources.ts';
 
 const RELEASES: readonly Release[] = FULL ? ['0.2.0', PREVIOUS] : [PREVIOUS];
-
-async function validatorOf(release: Release): Promise<typeof startValidator> {
-  const sources = await unpack(release, await folder());
-  return createRequire(import.meta.url)(path.join(sources, 'validator/index.ts')).startValidator;
-}
 
 test.runIf(hasHistory()).each(RELEASES)(
   'a fleet certifies throughout an upgrade from %s and a rollback',
   async (from) => {
-    const previous = await validatorOf(from);
+    const previous = await validatorOf(from, await folder());
     await using flock = await Flock.make();
     const birds = await Promise.all(['flock-0', 'flock-1', 'flock-2'].map((name) => flock.hatch(name)));
     const members = birds.map(({ member }) => member);
@@ -73,7 +66,7 @@ test.runIf(hasHistory()).each(RELEASES)(
 test.runIf(FULL && hasHistory())(
   'validators of 0.2.0 certify versions with those that count factors',
   async () => {
-    const previous = await validatorOf('0.2.0');
+    const previous = await validatorOf('0.2.0', await folder());
     await using flock = await Flock.make();
     const birds = await Promise.all(['old-0', 'old-1', 'new-0', 'new-1'].map((name) => flock.hatch(name)));
     // The first three have a quorum of the stake without the majority.

@@ -1,7 +1,9 @@
 /** The sources of earlier releases, from the history of the repository. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdir, symlink } from 'node:fs/promises';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import type { startValidator } from '../../../src/validator/index.ts';
 
 const COMMITS = { '0.2.0': '81f9569', '0.3.0': '8a40d344' } as const;
 export type Release = keyof typeof COMMITS;
@@ -22,3 +24,7 @@ export async function unpack(release: Release, into: string): Promise<string> {
   await symlink(join(ROOT, 'node_modules'), join(into, 'node_modules'));
   return join(into, 'src');
 }
+
+/** The validator of a release, to run in this process. */
+export const validatorOf = async (release: Release, into: string): Promise<typeof startValidator> =>
+  createRequire(import.meta.url)(join(await unpack(release, into), 'validator/index.ts')).startValidator;
