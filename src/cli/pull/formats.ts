@@ -125,7 +125,8 @@ function tfjsFiles({ manifest, description, version, release }: Exported): reado
       { paths: new Shards(manifest).names, weights: weights(manifest.tensors) },
       ...(scaling.length === 0 ? [] : [{ paths: [scalingName], weights: weights(scaling) }]),
     ],
-    ...pulledField(version, description, topology),
+    // `murmur provenance` writes the files of earlier releases again, to compare them.
+    ...(!/^0\.[1-3]\./.test(release) && pulledField(version, description, topology)),
   };
   const scalingFile = { name: scalingName, content: Buffer.concat(scaling.map(({ data }) => littleEndian(data))) };
   return [...(scaling.length === 0 ? [] : [scalingFile]), { name: FORMATS.tfjs.file, content: json(modelJson) }];

@@ -152,7 +152,7 @@ describe('its provenance', () => {
       const notes = { model: { name: 'digits' }, version: { cid: String(manifestCid(block)) } };
       await writeFile(join(folder, 'manifest.cbor'), block);
       await writeFile(join(folder, 'murmuration.json'), JSON.stringify(notes));
-      for (const name of ['model.onnx', 'model.keras']) await rm(join(folder, name));
+      for (const name of ['model.json', 'model.onnx', 'model.keras']) await rm(join(folder, name));
     };
     expect(await verdictAfter(replace)).toEqual([1, 'NotAttested', expect.stringContaining('No statement')]);
   });

@@ -1,5 +1,10 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { manifestCid } from '../../../../src/chunks/index.ts';
+import { checkFiles } from '../../../../src/cli/results/check-files.ts';
+import { describedManifest } from '../../../../src/cli/results/job-folder.ts';
+import { folder } from '../../validator/fixtures.ts';
 import { asked, csv, loans } from './loans.ts';
 import { type Folder, restore, train } from './pulled-folders.ts';
 
@@ -39,6 +44,15 @@ describe('a folder that an earlier release has pulled', () => {
     expect(restored.engine.predict(asked(header)).flat()).toEqual(expected);
     const { loss } = restored.engine.score();
     expect(train(restored).engine.score().loss).toBeLessThan(loss + 0.05);
+  });
+
+  it.each(['table', 'regression', 'scaled'])('is unchanged for `murmur provenance`: %s', async (name) => {
+    const [files, into] = [folderOf(name), await folder()];
+    for (const [file, bytes] of Object.entries(files)) writeFileSync(join(into, file), bytes);
+    const version = String(manifestCid(files['manifest.cbor']!));
+    const metadata = { model: { name }, version: { cid: version } };
+    const found = { ...describedManifest(version, files['manifest.cbor']!), version, metadata };
+    expect((await checkFiles(into, found, '0.4.0')).matching).toEqual(Object.keys(files).sort());
   });
 
   it('gets a note that model.json has no names', async () => {
