@@ -27,6 +27,9 @@ const embedded = {
   sequence: { groupOrder: 1 },
 };
 
+/** Its four clusters keep two cores busy for as long as they run. Beside other tests, both take three times as long. */
+const MARKET = 'test/scenario/market.long.test.ts';
+
 const LONG =
   /\/test\/(scenario\/|models\/|package\/|apiserver\/operator\/|fault\/(\w+-faults|stale)\.test\.ts$|unit\/data\/costly-files\.long)/;
 
@@ -71,7 +74,8 @@ export default defineConfig({
       {
         test: { ...limits, name: 'scenario', include: ['test/scenario/**/*.test.ts'], exclude: ['**/*.long.test.ts'] },
       },
-      { test: { ...limits, name: 'scenario-long', include: ['test/scenario/**/*.long.test.ts'] } },
+      { test: { ...limits, name: 'scenario-long', include: ['test/scenario/**/*.long.test.ts'], exclude: [MARKET] } },
+      { test: { ...limits, name: 'market', include: [MARKET] } },
       {
         test: {
           ...limits,

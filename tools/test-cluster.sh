@@ -146,6 +146,7 @@ if [[ $what != e2e ]]; then
   api_pid=$!
   suite unit-long scenario-long contract package browser models image
   shown "$api_pid" "$reports/apiserver.log" || ended "apiserver tests" broken
+  suite market
 fi
 end_to_end_tests
 # at the end and without the cluster, since these tests depend on timing and a busy machine disturbs them
