@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Socket } from 'node:net';
+import { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { AbstractMessageStream } from '@libp2p/utils';
 import { vi } from 'vitest';
@@ -13,7 +13,7 @@ export interface Traffic extends Disposable {
 export function tapTraffic(): Traffic {
   const sent: { readonly bytes: Buffer; readonly ports: readonly (number | undefined)[] }[] = [];
   const { send } = AbstractMessageStream.prototype;
-  const { write } = TLSSocket.prototype;
+  const { write } = Socket.prototype;
   const spies = [
     vi.spyOn(AbstractMessageStream.prototype, 'send').mockImplementation(function (this: unknown, bytes) {
       // Of all streams, only Noise lies directly on a socket.
@@ -21,8 +21,9 @@ export function tapTraffic(): Traffic {
       sent.push({ bytes: Buffer.from(bytes.subarray()), ports: [socket?.localPort, socket?.remotePort] });
       return send.call(this, bytes);
     }),
-    vi.spyOn(TLSSocket.prototype, 'write').mockImplementation(function (this: unknown, ...given) {
-      sent.push({ bytes: Buffer.from(given[0]), ports: [] });
+    // A socket that dials takes `write` from Socket.prototype, so a spy on TLSSocket would miss one direction.
+    vi.spyOn(Socket.prototype, 'write').mockImplementation(function (this: unknown, ...given) {
+      if (this instanceof TLSSocket) sent.push({ bytes: Buffer.from(given[0]), ports: [] });
       return write.apply(this, given);
     }),
   ];
