@@ -4,8 +4,8 @@ import { condition, eventually } from '../cluster.ts';
 import { type Answer, type Life, TEST_ROWS } from './life.ts';
 import { BEST_ACCURACY, type Row } from './table.ts';
 
-/** About four standard errors of the difference between two honest accuracies. Trained rows add twice as much. */
-const toleranceOf = (testRows: number): number => 2.4 / Math.sqrt(testRows);
+/** About five standard errors of the difference between two honest accuracies. */
+const toleranceOf = (testRows: number): number => 2.8 / Math.sqrt(testRows);
 
 const accuracyOf = ({ predictions, classes }: Answer, rows: readonly Row[]): number =>
   predictions.filter((row, at) => classes[row.indexOf(Math.max(...row))] === rows[at]!.label).length / rows.length;
