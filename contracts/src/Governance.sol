@@ -31,6 +31,11 @@ contract Governance is GovernorCountingSimple, GovernorTimelockControl {
         _periodSeconds = periodSeconds;
     }
 
+    /// @notice Tells clients which release all contracts of this deployment are.
+    function version() public pure override returns (string memory) {
+        return "2";
+    }
+
     function clock() public view override returns (uint48) {
         return Time.timestamp();
     }

@@ -8,6 +8,9 @@ export interface Deployment {
   readonly contracts: Readonly<Record<'stakes' | 'jobs' | 'storage' | 'governance', Address>>;
 }
 
+/** The first release of murmur that deployed these contracts. */
+export type ContractsRelease = '0.3.0' | '0.4.0';
+
 /** What `murmur chain deploy` writes. */
 export interface DeploymentFile extends Deployment {
   readonly v: 1;
@@ -162,6 +165,7 @@ export interface ChainJob {
 export interface ChainView {
   readonly block: { readonly number: number; readonly hash: Hex; readonly time: number };
   readonly network: string;
+  readonly contractsRelease: ContractsRelease;
   /** The start of period 0. */
   readonly genesis: number;
   readonly periodSeconds: number;

@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import { ABIS, decodeValues } from './abi.ts';
-import { BYTECODES } from './deploy.ts';
 import { ChainError } from './errors.ts';
 import * as record from './read/records.ts';
 import type { Setup } from './read/setup.ts';
+import { constructorArguments } from './releases.ts';
 import { bytes } from './rpc/blocks.ts';
 import type { Rpc } from './rpc/endpoint.ts';
 import { addressSchema } from './schemas.ts';
@@ -14,13 +14,13 @@ const ORDER = ['governance', 'stakes', 'jobs', 'storage'] as const;
 const foundersSchema = z.array(z.object({ key: addressSchema, limit: record.number }));
 
 /**
- * Compares the transactions that created the contracts with our bytecode. The code on the chain would not do: another constructor could
- * leave the same code with other state.
+ * Compares the transactions that created the contracts with the bytecode of their release. The code on the chain would not do: another
+ * constructor could leave the same code with other state.
  * @returns the founders
  */
 export async function verifyDeployment(
   rpc: Rpc,
-  { addresses, network }: Setup,
+  { addresses, network, contractsRelease }: Setup,
   file: DeploymentFile,
 ): Promise<Member[]> {
   const wrong = (why: string) => new ChainError('WrongContracts', `the deployment cannot be trusted: ${why}`);
@@ -35,9 +35,9 @@ export async function verifyDeployment(
       throw wrong(`the endpoint does not know its transaction ${hash}; some endpoints forget old ones`);
     if (receipt.status !== 1 || receipt.contractAddress !== addresses[contract])
       throw wrong(`the transaction ${hash} did not create ${contract}`);
-    if (!sent.input.toLowerCase().startsWith(BYTECODES[contract]))
-      throw wrong(`${contract} has other code than this release of murmur`);
-    return `0x${sent.input.slice(BYTECODES[contract].length)}`;
+    const given = constructorArguments(contractsRelease, contract, sent.input);
+    if (given === undefined) throw wrong(`${contract} has other code than release ${contractsRelease} of murmur`);
+    return given;
   };
   const [, stakes = '0x'] = await Promise.all(ORDER.map((name, at) => argumentsOf(name, file.transactions[at])));
   const inputs = ABIS.stakes.find((it) => it.type === 'constructor')?.inputs ?? [];

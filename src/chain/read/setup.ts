@@ -5,12 +5,19 @@ import { ZERO_ADDRESS } from '../keys.ts';
 import { blockAt, bytes, checkChainId } from '../rpc/blocks.ts';
 import type { Rpc } from '../rpc/endpoint.ts';
 import { addressSchema } from '../schemas.ts';
-import type { ChainView, Deployment } from '../types.ts';
+import type { ChainView, ContractsRelease, Deployment } from '../types.ts';
 import { Reader } from './reader.ts';
 import { amount, number } from './records.ts';
 
+/** By `Governance.version`. */
+const RELEASES = new Map<string, ContractsRelease>([
+  ['1', '0.3.0'],
+  ['2', '0.4.0'],
+]);
+
 /** What never changes in a deployment. */
-export interface Setup extends Pick<ChainView, 'network' | 'genesis' | 'periodSeconds' | 'unit' | 'token'> {
+export interface Setup
+  extends Pick<ChainView, 'network' | 'contractsRelease' | 'genesis' | 'periodSeconds' | 'unit' | 'token'> {
   readonly deployment: Deployment;
   readonly addresses: Addresses;
   /** The block that created the last contract. */
@@ -70,7 +77,7 @@ export async function readSetup(rpc: Rpc, given: Deployment): Promise<Setup> {
       throw wrong(`the contracts ${contract} and ${other} belong to different deployments`);
   };
   const positive = number.pipe(z.number().positive());
-  const [rules, token, network, genesis, periodSeconds, unit, deployedIn] = await Promise.all([
+  const [rules, token, network, genesis, periodSeconds, unit, deployedIn, version] = await Promise.all([
     read('stakes', 'rules', addressSchema),
     read('stakes', 'token', addressSchema),
     read('stakes', 'network', z.string().min(1).max(128)),
@@ -78,6 +85,7 @@ export async function readSetup(rpc: Rpc, given: Deployment): Promise<Setup> {
     read('stakes', 'periodSeconds', positive),
     read('stakes', 'unit', amount.positive()),
     read('storage', 'deployedIn', number),
+    read('governance', 'version', z.string()),
     names('jobs', 'stakes', contracts.stakes),
     // Storage also has `stakes`, so this tells the two apart.
     read('jobs', 'jobCount', number),
@@ -85,11 +93,14 @@ export async function readSetup(rpc: Rpc, given: Deployment): Promise<Setup> {
     names('governance', 'stakes', contracts.stakes),
     read('governance', 'timelock', addressSchema),
   ]);
+  const contractsRelease = RELEASES.get(version);
+  if (contractsRelease === undefined)
+    throw new ChainError('WrongContracts', 'the contracts are of an unknown release; upgrade murmur');
   const addresses = { ...contracts, rules, token };
   const [facts] = await Promise.all([
     readToken(new Reader(rpc, addresses, block)),
     names('governance', 'rules', rules),
   ]);
   const deployment = { chainId, contracts };
-  return { deployment, addresses, deployedIn, network, genesis, periodSeconds, unit, token: facts };
+  return { deployment, addresses, deployedIn, network, contractsRelease, genesis, periodSeconds, unit, token: facts };
 }

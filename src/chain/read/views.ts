@@ -136,8 +136,8 @@ export class Views {
       memory.jobs.read({ reader, setup, depositors, nextPeriod }, jobCount, options.jobs ?? []),
       readOwed(reader, accounts),
     ]);
-    const { network, genesis, periodSeconds, unit, token } = setup;
-    const fixed = { network, genesis, periodSeconds, unit, token };
+    const { network, contractsRelease, genesis, periodSeconds, unit, token } = setup;
+    const fixed = { network, contractsRelease, genesis, periodSeconds, unit, token };
     const block = { number, hash, time };
     return { block, ...fixed, period, nextPeriod, openedAt, rules, keys, snapshots, jobs, jobCount, owed };
   }

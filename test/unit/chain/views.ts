@@ -83,6 +83,7 @@ export function aView(view: Partial<ChainView> = {}): ChainView {
   return {
     block: { number: 100, hash: ZERO_HASH, time: genesis + period * periodSeconds },
     network: 'ab'.repeat(32),
+    contractsRelease: '0.4.0',
     genesis,
     periodSeconds,
     period,
