@@ -7,19 +7,22 @@ import { patient } from './test/time-limits.ts';
 const EXCEPTIONS = 'test/apiserver/embedded-exceptions.json';
 const exceptions = existsSync(EXCEPTIONS) ? Object.keys(JSON.parse(readFileSync(EXCEPTIONS, 'utf8')) as object) : [];
 
-/**
- * A test that waits has its own time limit and says what it waited for, so these limits only end tests that hang. They are the same for all
- * tests, and longer on a slow machine; see test/time-limits.ts.
- */
-const limits = {
-  testTimeout: patient(300_000),
-  hookTimeout: patient(300_000),
+/** The folder src/ of this checkout. */
+const SOURCES = new RegExp(`^${import.meta.dirname.replace(/\W/g, '\\$&')}/src/`);
+
+const shared = {
+  // Each wait has a limit of its own, which follows the load of the machine (test/time-limits.ts). These two do not follow it, and only
+  // end tests that hang. So they are several times what the longest test takes.
+  testTimeout: patient(900_000),
+  hookTimeout: patient(900_000),
   expect: { poll: { timeout: patient(20_000), interval: 50 } },
+  // Node runs the sources itself, as it does for users. Vitest would transform them, and turn every use of an import into a call.
+  server: { deps: { external: [SOURCES] } },
 };
 
 /** Tests of test/apiserver on the embedded API server. They mostly wait, and load the same modules. */
 const embedded = {
-  ...limits,
+  ...shared,
   exclude: exceptions.map((name) => `test/apiserver/${name}`),
   globalSetup: ['test/apiserver/embedded-setup.ts'],
   maxWorkers: 4,
@@ -31,7 +34,7 @@ const embedded = {
 const MARKET = 'test/scenario/market.long.test.ts';
 
 const LONG =
-  /\/test\/(scenario\/|models\/|package\/|apiserver\/operator\/|fault\/(\w+-faults|stale)\.test\.ts$|unit\/data\/costly-files\.long)/;
+  /\/test\/(scenario\/|models\/|package\/|apiserver\/operator\/|fault\/(\w+-faults|stale|crash\/crash|health)\.test\.ts$|unit\/data\/costly-files)/;
 
 /** Starts the files that take minutes first, so that no worker runs one of them alone at the end. */
 class LongFilesFirst extends BaseSequencer {
@@ -59,37 +62,30 @@ export default defineConfig({
     projects: [
       {
         test: {
-          ...limits,
+          ...shared,
           name: 'unit',
           include: ['test/unit/**/*.test.ts'],
           exclude: ['**/*.long.test.ts'],
           setupFiles: ['test/seed.ts'],
+          testTimeout: patient(300_000),
           // Loading libp2p, TensorFlow.js and the Kubernetes client again for each file took half of the time.
           isolate: false,
         },
       },
-      { test: { ...limits, name: 'unit-long', include: ['test/unit/**/*.long.test.ts'], isolate: false } },
+      { test: { ...shared, name: 'unit-long', include: ['test/unit/**/*.long.test.ts'], isolate: false } },
       { test: { ...embedded, name: 'contract', include: ['test/apiserver/{api,cli,embedded,kube}/**/*.test.ts'] } },
       { test: { ...embedded, name: 'operator', include: ['test/apiserver/operator/**/*.test.ts'] } },
       {
-        test: { ...limits, name: 'scenario', include: ['test/scenario/**/*.test.ts'], exclude: ['**/*.long.test.ts'] },
+        test: { ...shared, name: 'scenario', include: ['test/scenario/**/*.test.ts'], exclude: ['**/*.long.test.ts'] },
       },
-      { test: { ...limits, name: 'scenario-long', include: ['test/scenario/**/*.long.test.ts'], exclude: [MARKET] } },
-      { test: { ...limits, name: 'market', include: [MARKET] } },
+      { test: { ...shared, name: 'scenario-long', include: ['test/scenario/**/*.long.test.ts'], exclude: [MARKET] } },
+      { test: { ...shared, name: 'market', include: [MARKET] } },
+      { test: { ...shared, name: 'models', include: ['test/models/**/*.test.ts'] } },
+      { test: { ...shared, name: 'image', include: ['test/image/**/*.test.ts'] } },
+      { test: { ...shared, name: 'package', include: ['test/package/**/*.test.ts'] } },
       {
         test: {
-          ...limits,
-          name: 'models',
-          include: ['test/models/**/*.test.ts'],
-          // These tests download up to 550 MB each.
-          testTimeout: patient(900_000),
-        },
-      },
-      { test: { ...limits, name: 'image', include: ['test/image/**/*.test.ts'] } },
-      { test: { ...limits, name: 'package', include: ['test/package/**/*.test.ts'] } },
-      {
-        test: {
-          ...limits,
+          ...shared,
           name: 'browser',
           include: ['test/browser/**/*.test.ts'],
           globalSetup: ['test/apiserver/embedded-setup.ts'],
@@ -97,7 +93,7 @@ export default defineConfig({
       },
       {
         test: {
-          ...limits,
+          ...shared,
           name: 'apiserver',
           include: ['test/apiserver/**/*.test.ts'],
           globalSetup: ['test/apiserver/setup.ts'],
@@ -107,26 +103,22 @@ export default defineConfig({
       },
       {
         test: {
-          ...limits,
+          ...shared,
           name: 'fault',
           include: ['test/fault/**/*.test.ts'],
           globalSetup: ['test/apiserver/setup.ts'],
           // These tests mostly wait for time limits, and some wait for others that run in parallel.
           maxWorkers: 4,
-          testTimeout: patient(900_000),
-          hookTimeout: patient(900_000),
           sequence: { groupOrder: 1 },
         },
       },
-      { test: { ...limits, name: 'fault-long', include: ['test/fault/**/*.long.ts'] } },
+      { test: { ...shared, name: 'fault-long', include: ['test/fault/**/*.long.ts'] } },
       {
         test: {
-          ...limits,
+          ...shared,
           name: 'e2e',
           include: ['test/e2e/all.test.ts'],
           globalSetup: ['test/e2e/setup.ts'],
-          testTimeout: patient(600_000),
-          hookTimeout: patient(600_000),
           fileParallelism: false,
           sequence: { concurrent: false },
         },

@@ -5,6 +5,6 @@ import { runLife } from './life/run.ts';
 
 const ROUNDS = FULL ? 3 : 1;
 
-test('the status of a Model stays true throughout its life', { timeout: patient(ROUNDS * 600_000) }, () =>
+test('the status of a Model stays true throughout its life', { timeout: patient(ROUNDS * 900_000) }, () =>
   runLife(1, ROUNDS, console.log),
 );

@@ -3,7 +3,6 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { releaseVersion } from '../../src/cli/project.ts';
-import { patient } from '../time-limits.ts';
 import { hasHistory, PREVIOUS, unpack } from '../unit/releases/sources.ts';
 import { eventually, Home } from './cluster.ts';
 import { checkStatus } from './life/checks.ts';
@@ -11,7 +10,6 @@ import { Life } from './life/life.ts';
 
 test.runIf(hasHistory())(
   `a cluster of ${PREVIOUS} keeps its keys, weights and settings in an upgrade and a rollback`,
-  { timeout: patient(600_000) },
   async () => {
     const home = await Home.make();
     onTestFinished(() => home.remove());

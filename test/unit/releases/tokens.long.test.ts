@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { bodyDigest, receiptInHeader, type SignedReceipt, signReceipt } from '../../../src/audit/index.ts';
 import { silent, systemClock } from '../../../src/base/index.ts';
 import { firstForged } from '../../../src/cli/evidence/verify-receipt.ts';
@@ -7,13 +7,11 @@ import { PretrainedCache } from '../../../src/learning/index.ts';
 import { INHERITED_TOKENS_NOTE } from '../../../src/learning/worker/inherited-tokens.ts';
 import { generateIdentity, parseIdentity } from '../../../src/membership/index.ts';
 import { forgeryCheck } from '../../../src/validator/receipts/check-forgery.ts';
-import { patient } from '../../time-limits.ts';
 import { scratchFolder } from '../graph/executors.ts';
 import { jsonLines } from '../learning/lora/engines.ts';
 import { NEVER } from '../serving/receipt-stand.ts';
 import { observeTraining, REQUESTS, signerOf, TRAININGS, type Training } from './observe-tokens.ts';
 
-vi.setConfig({ testTimeout: patient(60_000) });
 const recorded = JSON.parse(readFileSync(new URL('recorded/0.3.0/tokens.json', import.meta.url), 'utf8'));
 const scratch = scratchFolder();
 

@@ -1,20 +1,18 @@
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { bodyDigest, verifyReceipt } from '../../../src/audit/index.ts';
 import { silent, systemClock } from '../../../src/base/index.ts';
 import { describeModel, PretrainedCache } from '../../../src/learning/index.ts';
 import { type Call, Repeater } from '../../../src/serving/index.ts';
 import { testRequest } from '../../../src/validator/receipts/test-request.ts';
 import { FULL } from '../../full-form.ts';
-import { patient } from '../../time-limits.ts';
 import { scratchFolder } from '../graph/executors.ts';
 import { tinyFolder } from '../pretrained/recorded-encoders.ts';
 import { cidOf } from './fixtures.ts';
 import { tinyModel } from './pretrained-stand.ts';
 import { NEVER, SigningStand, versionOf } from './receipt-stand.ts';
 
-vi.setConfig({ testTimeout: patient(60_000) });
 const scratch = scratchFolder();
 const common = { clock: systemClock, log: silent };
 const cache = new PretrainedCache(common);

@@ -1,17 +1,15 @@
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { silent, systemClock } from '../../../src/base/index.ts';
 import { describeModel, type ModelInput, PretrainedCache } from '../../../src/learning/index.ts';
 import type { InferenceWorker } from '../../../src/learning/inference/inference-thread.ts';
 import { startPretrainedWorker } from '../../../src/learning/inference/pretrained/thread.ts';
 import type { CharterModel } from '../../../src/membership/index.ts';
-import { patient } from '../../time-limits.ts';
 import { scratchFolder } from '../graph/executors.ts';
 import { largestDifference, tinyRecord } from '../pretrained/recorded-encoders.ts';
 import { eventually } from '../validator/flock.ts';
 import { cidOf, learnerOf } from './fixtures.ts';
 import { baseCidOf, LLAMA, PretrainedStand, tinyModel } from './pretrained-stand.ts';
 
-vi.setConfig({ testTimeout: patient(60_000) });
 const scratch = scratchFolder();
 const workers: InferenceWorker[] = [];
 const cache = new PretrainedCache({

@@ -4,11 +4,10 @@ import { expect, it, onTestFinished } from 'vitest';
 import { jobsAbi } from '../../../src/chain/compiled/jobs.ts';
 import type { Hex } from '../../../src/chain/index.ts';
 import { quote } from '../../../src/settlement/index.ts';
-import { patient } from '../../time-limits.ts';
 import { deployForTest } from '../chain/anvil.ts';
 import { newKey, submitCall } from '../chain/calls.ts';
 
-it('a quote is that of the contract', { timeout: patient(30_000) }, async () => {
+it('a quote is that of the contract', async () => {
   const market = await deployForTest({ founders: [newKey()] });
   onTestFinished(market.stop);
   const terms = { pay: 'audits', periods: 100 } as const;

@@ -9,7 +9,6 @@ import '../../../../src/cli/commands/pull.ts';
 import '../../../../src/cli/pull/base-steps.ts';
 import type { CharterModel } from '../../../../src/membership/index.ts';
 import { FULL } from '../../../full-form.ts';
-import { patient } from '../../../time-limits.ts';
 import { jsonLines, modelFolder, TEXTS } from '../../learning/lora/engines.ts';
 import { eventually, Flock } from '../../validator/flock.ts';
 import { FakeCluster } from './fake-cluster.ts';
@@ -35,7 +34,6 @@ const SPECS = {
     ...quick,
   },
 };
-const timeout = patient(120_000);
 
 let flock: Flock;
 let cluster: FakeCluster;
@@ -95,14 +93,14 @@ beforeAll(async () => {
     await eventually(`${model.name} to be loaded again`, 120, async () => {
       return (await reported(model, 'startedFrom')) !== 'scratch' || undefined;
     });
-}, patient(240_000));
+});
 
 afterAll(async () => {
   await cluster?.[Symbol.asyncDispose]();
   await flock?.[Symbol.asyncDispose]();
 });
 
-it('finds a Model without data, pulls its files, and continues an interrupted pull', { timeout }, async () => {
+it('finds a Model without data, pulls its files, and continues an interrupted pull', async () => {
   const { base, pin } = models[0]!;
   const found = await murmurJson('search', 'embedding', 'bert');
   expect(found.models).toMatchObject([{ name: 'bert', base: { cid: base!.cid } }]);
@@ -120,14 +118,14 @@ it('finds a Model without data, pulls its files, and continues an interrupted pu
   );
 });
 
-it('embeds the images of a folder', { timeout }, async () => {
+it('embeds the images of a folder', async () => {
   await mkdir(join(cluster.folder, 'photos'));
   await writeFile(join(cluster.folder, 'photos/black.png'), PNG.sync.write(new PNG({ width: 8, height: 8 })));
   const { embeddings, dimensions } = await murmurJson('embed', 'vit', '--file', 'photos');
   expect(embeddings).toMatchObject([{ file: 'black.png', embedding: { length: dimensions } }]);
 });
 
-it('chats with an adapted model, and pulls its adapter', { timeout }, async () => {
+it('chats with an adapted model, and pulls its adapter', async () => {
   expect(await murmurJson('chat', 'helper', 'Hello', '--max-tokens', '3', '--temperature', '0')).toMatchObject({
     usage: { promptTokens: expect.any(Number) },
     finishReason: expect.stringMatching(/length|stop/),
@@ -138,7 +136,7 @@ it('chats with an adapted model, and pulls its adapter', { timeout }, async () =
   );
 });
 
-it('pulls a head that turns embeddings into the predictions of the fleet', { timeout }, async () => {
+it('pulls a head that turns embeddings into the predictions of the fleet', async () => {
   const { version } = await murmurJson('pull', 'tickets', '--version', 'latest');
   const { predictions, classes } = await murmurJson(
     'predict',
@@ -160,7 +158,7 @@ it('pulls a head that turns embeddings into the predictions of the fleet', { tim
   expect(1 / (1 + Math.exp(logit(1) - logit(0)))).toBeCloseTo(predictions[0][0], 3);
 });
 
-it.runIf(FULL)('computes the signed answer of a head again, also from pulled folders', { timeout }, async () => {
+it.runIf(FULL)('computes the signed answer of a head again, also from pulled folders', async () => {
   const { version } = await murmurJson('pull', 'tickets', '--version', 'latest', '--out', 'head');
   const asked = ['predict', 'tickets', '--text', 'the card', '--version', version.cid];
   const { verified } = await murmurJson(...asked, '--save-receipts', 'receipts');
@@ -174,7 +172,7 @@ it.runIf(FULL)('computes the signed answer of a head again, also from pulled fol
 it.runIf(FULL).each([
   ['completions', { model: 'helper', prompt: 'the', seed: 3, max_tokens: 6 }],
   ['embeddings', { model: 'bert', input: ['the card', 'a loan'] }],
-])('computes signed %s again', { timeout }, async (route, request) => {
+])('computes signed %s again', async (route, request) => {
   const body = JSON.stringify(request);
   const url = `${flock.birds.get('flock-0')!.running.url}/v1/${route}`;
   const { headers } = await fetch(url, { method: 'POST', body, headers: { [RECEIPT_HEADER]: 'required' } });

@@ -68,7 +68,7 @@ describe('three owners, of which one exposes one seat', () => {
     c = await owners.peer('c', 'dials', setUp);
     await owners.join([hub, sibling, plain, b, c]);
     await Promise.all([sibling, plain, b, c].map((peer) => connected(hub, peer)));
-  }, patient(60_000));
+  });
   afterAll(() => owners[Symbol.asyncDispose]());
 
   it('answers requests in both directions over the connection of a seat that only dials', async () => {

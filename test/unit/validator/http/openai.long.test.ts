@@ -1,7 +1,6 @@
 import OpenAI from 'openai';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { apiKeyDigestOf, type CharterModel } from '../../../../src/membership/index.ts';
-import { patient } from '../../../time-limits.ts';
 import { MockHub } from '../../pretrained/mock-hub.ts';
 import { largestDifference, tinyFolder, tinyRecord } from '../../pretrained/recorded-encoders.ts';
 import { LLAMA, tinyModel } from '../../serving/pretrained-stand.ts';
@@ -11,7 +10,7 @@ import { baseOf, reported } from '../pretrained/stage.ts';
 const KEY = 'sesame';
 const NAME = 'flock-0';
 
-describe("a validator, with OpenAI's client", { timeout: patient(60_000) }, () => {
+describe("a validator, with OpenAI's client", () => {
   const stack = new AsyncDisposableStack();
   let flock: Flock;
   let url: string;
@@ -61,7 +60,7 @@ describe("a validator, with OpenAI's client", { timeout: patient(60_000) }, () =
       return (await flock.start(full)).running.url;
     };
     client = new OpenAI({ baseURL: `${url}/v1`, apiKey: KEY, maxRetries: 0 });
-  }, patient(180_000));
+  });
   afterAll(() => stack.disposeAsync());
 
   it.each([{}, { encoding_format: 'float' } as const])('embeds as transformers does, with %j', async (format) => {

@@ -1,13 +1,10 @@
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { FULL } from '../../../full-form.ts';
-import { patient } from '../../../time-limits.ts';
 import { anAddress } from '../../chain/views.ts';
 import { noTraining } from '../audit/cheats.ts';
 import { digits, eventually } from '../flock.ts';
 import { eagerCheckerWorld, forgerWorld } from '../forger.ts';
 import { Consortium, JOINT_ID, type Owner } from './consortium.ts';
-
-vi.setConfig({ testTimeout: patient(120_000) });
 
 const WORK = 1_000_000;
 const model = digits({
@@ -58,7 +55,7 @@ beforeAll(async () => {
     consortium.start(b, forgerWorld()),
     consortium.start(c),
   ]);
-}, patient(60_000));
+});
 
 afterAll(() => consortium[Symbol.asyncDispose]());
 

@@ -9,7 +9,6 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { seeded } from '../../../../src/base/random.ts';
 import { FULL } from '../../../full-form.ts';
-import { patient } from '../../../time-limits.ts';
 import { folder } from '../fixtures.ts';
 
 /** How often the process is killed: KILLS=100 for more. */
@@ -64,7 +63,7 @@ class Learning {
   }
 }
 
-describe('a validator that is killed', { timeout: patient(60_000 + KILLS * 10_000) }, () => {
+describe('a validator that is killed', () => {
   it(`goes on from its last checkpoint, ${KILLS} times`, async () => {
     const directory = await folder();
     const random = seeded(KILLS);

@@ -21,7 +21,7 @@ const holds = (flock: Flock, name: string, chunks: number) =>
 const get = async (flock: Flock, name: string, route: string) =>
   (await fetch(`${flock.birds.get(name)!.running.url}${route}`)).text();
 
-test('one download reaches all, and survives the hub, a volume and damage', { timeout }, async () => {
+test('one download reaches all, and survives the hub, a volume and damage', async () => {
   await using hub = await MockHub.start({ 'test/bert': BERT });
   await using flock = await Flock.make();
   const birds = [await flock.hatch('flock-0'), await flock.hatch('flock-1'), await flock.hatch('flock-2')];
@@ -133,7 +133,7 @@ test('a validator says what it lacks, goes on when it is there, and shares and d
   });
 });
 
-test('a validator whose claim is empty gets the pinned files from its peers', { timeout }, async () => {
+test('a validator whose claim is empty gets the pinned files from its peers', async () => {
   await using flock = await Flock.make();
   const birds = [await flock.hatch('flock-0'), await flock.hatch('flock-1')];
   const members = birds.map(({ member }) => member);

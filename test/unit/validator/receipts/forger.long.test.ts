@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import {
   bodyDigest,
   decodeAccusation,
@@ -14,12 +14,9 @@ import {
 } from '../../../../src/audit/index.ts';
 import { generateIdentity, parseIdentity } from '../../../../src/membership/index.ts';
 import { FULL } from '../../../full-form.ts';
-import { patient } from '../../../time-limits.ts';
 import { FakeCluster } from '../../cli/pull/fake-cluster.ts';
 import { digits, eventually, Flock } from '../flock.ts';
 import { eagerCheckerWorld, forgerWorld } from '../forger.ts';
-
-vi.setConfig({ testTimeout: patient(180_000) });
 
 const model = digits({
   // Training pauses after the first versions, since it would only take time from the tests.
@@ -67,7 +64,7 @@ beforeAll(async () => {
       return (await fetch(`${running.url}/v1/models/digits/metadata`)).ok || undefined;
     });
   }
-}, patient(180_000));
+});
 
 afterAll(async () => {
   await cluster?.[Symbol.asyncDispose]();
