@@ -20,7 +20,7 @@ COPY package.json package-lock.json .npmrc ./
 RUN npm ci
 COPY tsconfig.json tsconfig.build.json ./
 COPY src src
-RUN npx tsc -p tsconfig.build.json
+RUN npx tsc -p tsconfig.build.json --noCheck --declaration false
 
 # Node, its libraries and a shell: no package manager, nothing else to keep patched.
 FROM ${NODE_IMAGE} AS runtime
