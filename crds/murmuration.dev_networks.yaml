@@ -235,6 +235,13 @@ spec:
                       enum:
                         - Report
                         - Submit
+                    maxBond:
+                      description: "Largest bond that the gas account posts for one key and one job or result, in tokens. Default: 10 units of the deployment."
+                      type: string
+                      maxLength: 49
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[0-9]{1,30}(\.[0-9]{1,18})?$')
+                          message: chain.maxBond must be a number of tokens in quotes, such as "12.5".
                     accepts:
                       description: "Which jobs the network takes. Default: none."
                       type: object
@@ -253,6 +260,13 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches(r'^[0-9]{1,30}(\.[0-9]{1,18})?$')
                               message: accepts.minGainPrice must be a number of tokens in quotes, such as "12.5".
+                        minPay:
+                          description: "Lowest pay that a job offers for one period, in tokens. Default: its budget must buy 100 steps at minPrice."
+                          type: string
+                          maxLength: 49
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[0-9]{1,30}(\.[0-9]{1,18})?$')
+                              message: accepts.minPay must be a number of tokens in quotes, such as "12.5".
                         maxWeights:
                           type: integer
                           minimum: 1
@@ -263,7 +277,7 @@ spec:
                           type: integer
                           minimum: 1
                           maximum: 16
-                          description: Number of jobs that are trained at the same time.
+                          description: Number of jobs that are trained at the same time. One more can be on trial for a place.
                           format: int32
                         hosts:
                           maxItems: 32

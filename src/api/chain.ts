@@ -15,6 +15,9 @@ export const CHAIN_SECRET_KEYS = {
 /** Number of jobs that a status lists. */
 export const MAX_STATUS_JOBS = 64;
 
+/** The default of `maxBond`, in units of the deployment. A bond is one unit unless the owners choose another. */
+export const DEFAULT_MAX_BOND_UNITS = 10;
+
 const address = (field: string) =>
   text(/^0x[0-9a-fA-F]{40}$/, 42, `${field} must be an address: "0x" and 40 hex digits, in quotes.`);
 
@@ -27,8 +30,15 @@ export const Accepts = z.object({
   minGainPrice: tokens('accepts.minGainPrice')
     .optional()
     .describe('Lowest price for a fall of the validation loss by 1, in tokens. Default: such jobs are refused.'),
+  minPay: tokens('accepts.minPay')
+    .optional()
+    .describe(
+      'Lowest pay that a job offers for one period, in tokens. Default: its budget must buy 100 steps at minPrice.',
+    ),
   maxWeights: integer(1, 1_000_000_000).describe('Largest number of trained weights in the model of a job.'),
-  maxJobs: integer(1, 16).describe('Number of jobs that are trained at the same time.'),
+  maxJobs: integer(1, 16).describe(
+    'Number of jobs that are trained at the same time. One more can be on trial for a place.',
+  ),
   hosts: z
     .array(
       text(
@@ -80,6 +90,11 @@ export const ChainSpec = withRules(
       .enum(['Report', 'Submit'])
       .default('Report')
       .describe('Whether the operator only reports a double vote, or also submits it, which burns part of a deposit.'),
+    maxBond: tokens('chain.maxBond')
+      .optional()
+      .describe(
+        `Largest bond that the gas account posts for one key and one job or result, in tokens. Default: ${DEFAULT_MAX_BOND_UNITS} units of the deployment.`,
+      ),
     accepts: Accepts.optional().describe('Which jobs the network takes. Default: none.'),
   }),
   [exactlyOne(['rpc', 'rpcSecretRef'], 'chain must have exactly one of rpc and rpcSecretRef.')],

@@ -10,6 +10,7 @@ export interface PolicyFlags {
   /** `none` accepts no jobs. */
   readonly minPrice?: string;
   readonly minGainPrice?: string;
+  readonly minPay?: string;
   readonly maxWeights?: number;
   readonly maxJobs?: number;
   readonly hosts?: readonly string[];
@@ -21,12 +22,13 @@ const DEFAULTS = { maxWeights: 1_000_000, maxJobs: 2, hosts: [] };
 export const hasPolicy = ({
   minPrice,
   minGainPrice,
+  minPay,
   maxWeights,
   maxJobs,
   hosts,
   minStoragePay,
 }: PolicyFlags): boolean =>
-  [minPrice, minGainPrice, maxWeights, maxJobs, hosts, minStoragePay].some((value) => value !== undefined);
+  [minPrice, minGainPrice, minPay, maxWeights, maxJobs, hosts, minStoragePay].some((value) => value !== undefined);
 
 /** What the flags do not name stays as it is, and an amount of `none` is removed. @throws CommandError */
 export function policyOf(flags: PolicyFlags, present: Accepts | undefined, token: Token): Accepts | undefined {
@@ -39,6 +41,7 @@ export function policyOf(flags: PolicyFlags, present: Accepts | undefined, token
   const fields = {
     minPrice: amount('--min-price', flags.minPrice, present?.minPrice),
     minGainPrice: amount('--min-gain-price', flags.minGainPrice, present?.minGainPrice),
+    minPay: amount('--min-pay', flags.minPay, present?.minPay),
     minStoragePay: amount('--min-storage-pay', flags.minStoragePay, present?.minStoragePay),
     maxWeights: flags.maxWeights ?? maxWeights,
     maxJobs: flags.maxJobs ?? maxJobs,
@@ -57,10 +60,11 @@ export function policyOf(flags: PolicyFlags, present: Accepts | undefined, token
 
 export function policyRows(accepts: Accepts | undefined, symbol: string): Rows {
   if (accepts === undefined) return [['jobs', 'none are accepted']];
-  const { minPrice, minGainPrice, minStoragePay, maxJobs, maxWeights, hosts } = accepts;
+  const { minPrice, minGainPrice, minPay, minStoragePay, maxJobs, maxWeights, hosts } = accepts;
   return [
     ['jobs', `of anybody, ${plural(maxJobs, 'job')} at a time, with up to ${count(maxWeights)} weights`],
     ['price', `at least ${minPrice} ${symbol} for a million audited steps`],
+    ...(minPay === undefined ? [] : [['pay', `at least ${minPay} ${symbol} for a job in each period`] as const]),
     [
       'by gain',
       minGainPrice === undefined ? 'not accepted' : `at least ${minGainPrice} ${symbol} for a fall of the loss by 1`,

@@ -39,6 +39,7 @@ export const withPolicyFlags = (command: Command): Command =>
   command
     .option('--min-price <tokens>', 'accept jobs that pay at least this for a million steps; `none` accepts no jobs')
     .option('--min-gain-price <tokens>', 'also accept jobs with `pay: gain`, from this price')
+    .option('--min-pay <tokens>', 'the least that a job must offer for a period; all owners need release 0.4.0')
     .option('--max-weights <count>', 'the largest model of a job (default: 1000000)', readCount)
     .option('--max-jobs <count>', 'jobs at the same time (default: 2)', readCount)
     .option('--hosts <names>', 'hosts that data and base models of jobs may come from (default: none)', readNames)

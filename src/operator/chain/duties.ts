@@ -44,7 +44,8 @@ export function dutiesOf(stores: Stores, deps: Dependencies, key: ObjectKey): Du
     const { view, ours, account: address, validators, now } = context;
     const { matches = [], work = [] } = readJobs(stores, key, context, now) ?? {};
     const account = { address, tokens: deps.chains.stateOf(network)?.gas?.tokens ?? 0n };
-    return jobCalls({ view, matches, ourKeys: [...ours], account, isWorking: reportedWork(validators, work) });
+    const { maxBond } = context.spec;
+    return jobCalls({ view, matches, ourKeys: [...ours], account, maxBond, isWorking: reportedWork(validators, work) });
   };
   const callsOf = async (context: CallContext): Promise<readonly Call[]> => [
     ...planCalls({
@@ -55,7 +56,11 @@ export function dutiesOf(stores: Stores, deps: Dependencies, key: ObjectKey): Du
       owners: placeOf(context.terms),
     }),
     ...callsForJobs(context),
-    ...(await storage.calls({ ...context, minStoragePay: context.use.policy?.accepts?.minStoragePay })),
+    ...(await storage.calls({
+      ...context,
+      maxBond: context.spec.maxBond,
+      minStoragePay: context.use.policy?.accepts?.minStoragePay,
+    })),
   ];
   return {
     keys: async () => {

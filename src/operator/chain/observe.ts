@@ -27,7 +27,9 @@ export async function observeChain(
   const ours = use.live && ourKeys(use.live.view, network.spec, lookup.nodesOf(stores, namespace, name));
   const followed = deps.chains.stateOf(keyText(key));
   const { matches = [] } = readJobs(stores, key, used, deps.now()) ?? {};
-  const jobs = use.live ? jobStatuses(matches, use.live.view, [...(ours ?? [])], followed?.gas) : [];
+  const jobs = use.live
+    ? jobStatuses(matches, use.live.view, [...(ours ?? [])], followed?.gas, network.spec.chain?.maxBond)
+    : [];
   const training = jobs.flatMap(({ phase, model = '' }) =>
     phase === 'Training' ? (stores.of(Model).get({ namespace, name: model })?.metadata.creationTimestamp ?? []) : [],
   );

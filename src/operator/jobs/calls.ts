@@ -2,6 +2,7 @@ import { type Address, type Call, type ChainJob, type ChainView, formatAmount } 
 import type { CharterJob } from '../../membership/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import type { Match } from './match.ts';
+import { bondRefusal } from './max-bond.ts';
 
 export interface JobCallsOptions {
   readonly view: ChainView;
@@ -10,6 +11,8 @@ export interface JobCallsOptions {
   readonly ourKeys: readonly Address[];
   /** The gas account, and the tokens that it has. */
   readonly account: { readonly address: Address; readonly tokens: bigint };
+  /** `spec.chain.maxBond`. */
+  readonly maxBond?: string | undefined;
   /** Whether the validator with this key trains the job in a way that is paid. A promise is made only then, so that no buyer can burn bonds. */
   readonly isWorking: (key: Address, job: ChainJob) => boolean;
 }
@@ -34,15 +37,18 @@ export interface Bonding {
 }
 
 /** Posts bonds for the jobs that our keys work on, as far as the gas account can. */
-export function planBonds({ view, matches, ourKeys, account, isWorking }: JobCallsOptions): Bonding {
+export function planBonds({ view, matches, ourKeys, account, maxBond, isWorking }: JobCallsOptions): Bonding {
   const calls: Call[] = [];
   const problems = new Map<number, string>();
   let { tokens } = account;
   for (const { job } of matches.filter(({ phase }) => phase === 'Training')) {
+    const refusal = bondRefusal(job.bond, maxBond, view);
     for (const { key, deposit } of view.keys) {
       const isBonded = job.bonds.some((bond) => bond.key === key);
       if (!ourKeys.includes(key) || deposit?.state !== 'Active' || isBonded || !isWorking(key, job)) continue;
-      if (![deposit.operator, deposit.owner].includes(account.address)) {
+      if (refusal !== undefined) {
+        problems.set(job.id, `It is trained without a bond. ${refusal}`);
+      } else if (![deposit.operator, deposit.owner].includes(account.address)) {
         problems.set(job.id, `It is trained without a bond: ${account.address} is not the operator of deposit ${key}.`);
       } else if (tokens < job.bond) {
         const bond = formatAmount(job.bond, view.token.decimals);

@@ -1,12 +1,11 @@
 import { createHash } from 'node:crypto';
 import type { Accepts, JobStatus, ModelSpec } from '../../api/index.ts';
 import { type Address, type ChainJob, type ChainView, formatAmount, keptSeconds } from '../../chain/index.ts';
-import { minPriceOf, refusalOf, specOfJob } from './policy.ts';
+import { commitmentOf, expiringPlaces, lastingPlaces, MAX_SPARE_MODELS, placeCount, ranked } from './places.ts';
+import { budgetRefusalOf, minPriceOf, offerOf, refusalOf, specOfJob } from './policy.ts';
 
-/** Models of jobs that have earned nothing and have no place. With more, cheap jobs could fill the volumes. */
-const MAX_SPARE_MODELS = 8;
-/** A statement lists each key's pay for each job. About 2,000 entries fit into a transaction, and jobs that have just ended need room too. */
-const MAX_PAY_ENTRIES = 800;
+/** Models of running jobs that have paid, and have lost their place. */
+const MAX_DISPLACED_MODELS = 16;
 
 export interface JobModel {
   readonly name: string;
@@ -27,6 +26,7 @@ export interface Match {
 export interface MatchOptions {
   readonly view: ChainView;
   readonly accepts: Accepts | undefined;
+  readonly isJoint?: boolean;
   /** Addresses of our stake keys. Results that they hold for pay are kept. */
   readonly ourKeys?: readonly Address[];
   /** Jobs that have a Model here. It is kept even if the job has lost its place, since its work can still be paid. */
@@ -44,13 +44,11 @@ export const jobUid = (id: number, network: string): string =>
  * before. So owners agree once they have read the same block. Only a job that is stuck at one owner and not at another makes a difference.
  */
 export function matchJobs(options: MatchOptions): Match[] {
-  const { view, present = new Set() } = options;
+  const { view } = options;
   const placed = placesOf(options);
-  let spare = MAX_SPARE_MODELS;
+  const kept = new Set(keptModels(placed, options));
   return view.jobs.map((job) => {
-    const isCommitted = commitmentOf(job, view) === 2;
-    const isWanted = placed.has(job.id) || isCommitted || present.has(job.id);
-    const hasModel = isWanted && isKept(job, options) && (placed.has(job.id) || isCommitted || spare-- > 0);
+    const hasModel = placed.has(job.id) || kept.has(job);
     const spec = hasModel ? specOfJob(job) : undefined;
     const model = spec && { name: jobModelName(job.id), uid: jobUid(job.id, view.network), spec };
     return { job, ...phaseOf(job, placed.has(job.id), model !== undefined, options), ...(model && { model }) };
@@ -60,44 +58,48 @@ export function matchJobs(options: MatchOptions): Match[] {
 const hasEnded = ({ closedAt, end, earned, budget }: ChainJob, { period }: ChainView): boolean =>
   closedAt !== 0 || period >= end || earned >= budget;
 
-/** 2: the network has worked on the job, or a third of the weight has promised to. 1: fewer keys have. 0: nobody has. */
-function commitmentOf({ earned, result, bonds }: ChainJob, { keys }: ChainView): 0 | 1 | 2 {
-  if (earned > 0n || result !== undefined) return 2;
-  const weightOf = (of: typeof keys): number => of.reduce((sum, { deposit }) => sum + (deposit?.weight ?? 0), 0);
-  const bonded = weightOf(keys.filter(({ key }) => bonds.some((bond) => bond.key === key && bond.state !== 'Lost')));
-  return bonded === 0 ? 0 : 3 * bonded > weightOf(keys) ? 2 : 1;
-}
+/**
+ * Owners that give places to different jobs refuse each other's statements, and can lose bonds. So the rules of 0.3.0 apply while an owner
+ * may run that release. It can neither connect to newer contracts, nor sign an agreement with `minPay`.
+ */
+const doPlacesExpire = ({ isJoint, view, accepts }: MatchOptions): boolean =>
+  isJoint !== true || view.contractsRelease !== '0.3.0' || accepts?.minPay !== undefined;
 
-const ORDERS: Readonly<Record<ChainView['rules']['order'], (job: ChainJob) => bigint>> = {
-  HighestPrice: ({ price }) => price,
-  LargestBudget: ({ budget }) => budget,
-  Oldest: () => 0n,
-};
-
-/** `maxJobs`, or fewer in a large network. */
-function placeCount({ keys }: ChainView, accepts: Accepts | undefined): number {
-  const paid = keys.filter(({ deposit }) => deposit?.state === 'Active' || deposit?.state === 'Leaving').length;
-  return Math.min(accepts?.maxJobs ?? 0, Math.max(1, Math.floor(MAX_PAY_ENTRIES / Math.max(1, paid))));
+function whyRefused(job: ChainJob, options: MatchOptions): string | undefined {
+  const { accepts, view } = options;
+  const ofBudget = accepts && doPlacesExpire(options) ? budgetRefusalOf(job, accepts, view.token) : undefined;
+  return refusalOf(job, accepts, view.token) ?? ofBudget;
 }
 
 /** The jobs that have one of the places. */
-function placesOf({ view, accepts, stuck }: MatchOptions): ReadonlySet<number> {
+function placesOf(options: MatchOptions): ReadonlySet<number> {
+  const { view, accepts, stuck } = options;
   if (accepts === undefined || view.openedAt === 0) return new Set();
-  const rank = ORDERS[view.rules.order];
-  const candidates = view.jobs
-    .filter((job) => !hasEnded(job, view) && refusalOf(job, accepts, view.token) === undefined)
-    .map((job) => ({ job, commitment: commitmentOf(job, view) }))
-    .filter(({ job, commitment }) => commitment > 0 || job.price >= (minPriceOf(job, accepts, view.token) ?? 0n))
-    .sort((a, b) => b.commitment - a.commitment || Number(rank(b.job) - rank(a.job)) || a.job.id - b.job.id);
-  const placed = new Set<number>();
-  let [free, spare] = [placeCount(view, accepts), MAX_SPARE_MODELS];
-  for (const { job, commitment } of candidates) {
-    // One owner must not be able to add places by posting bonds, or to block them with jobs that cannot be trained.
-    if (free <= 0 && commitment < 2) break;
-    placed.add(job.id);
-    if (commitment === 2 || stuck?.has(job.id) !== true || spare-- <= 0) free--;
-  }
-  return placed;
+  const jobs = view.jobs.filter((job) => !hasEnded(job, view) && whyRefused(job, options) === undefined);
+  const places = doPlacesExpire(options) ? expiringPlaces : lastingPlaces;
+  return new Set(places(jobs, { view, accepts, stuck }).map(({ id }) => id));
+}
+
+/** The jobs that have a Model without a place. Each trial can leave one behind, so the number of those that still run is limited. */
+function keptModels(placed: ReadonlySet<number>, options: MatchOptions): readonly ChainJob[] {
+  const { view, present, stuck } = options;
+  const isCommitted = (job: ChainJob): boolean => commitmentOf(job, view) === 2;
+  const isPresent = ({ id }: ChainJob): boolean => present?.has(id) === true;
+  const classOf = (job: ChainJob) => {
+    const isOver = job.closedAt !== 0 || (hasEnded(job, view) && isPresent(job));
+    if (isCommitted(job) && (isOver || !doPlacesExpire(options))) return 'owed';
+    return job.assigned > 0n ? 'displaced' : 'spare';
+  };
+  const jobs = view.jobs.filter(
+    (job) => !placed.has(job.id) && (isCommitted(job) || isPresent(job)) && isKept(job, options),
+  );
+  const { owed = [], displaced = [], spare = [] } = Object.groupBy(jobs, classOf);
+  const progress = (job: ChainJob): number => (isCommitted(job) ? 2 : Number(stuck?.has(job.id) !== true));
+  return [
+    ...owed,
+    ...ranked(displaced, ({ assigned }) => assigned).slice(0, MAX_DISPLACED_MODELS),
+    ...ranked(spare, progress, offerOf).slice(0, MAX_SPARE_MODELS),
+  ];
 }
 
 function isKept({ closedAt, result, storage }: ChainJob, { view, ourKeys = [] }: MatchOptions): boolean {
@@ -111,10 +113,11 @@ function phaseOf(
   job: ChainJob,
   hasPlace: boolean,
   hasModel: boolean,
-  { view, accepts }: MatchOptions,
+  options: MatchOptions,
 ): Pick<Match, 'phase' | 'message'> {
+  const { view, accepts } = options;
   if (hasEnded(job, view)) return { phase: 'Ended', message: whyEnded(job) };
-  const refusal = refusalOf(job, accepts, view.token);
+  const refusal = whyRefused(job, options);
   if (refusal !== undefined) return { phase: hasModel ? 'Paused' : 'Refused', message: refusal };
   const phase = hasModel ? 'Paused' : 'Waiting';
   if (view.openedAt === 0) return { phase, message: 'Nothing can be paid until enough founders have deposited.' };
@@ -124,7 +127,10 @@ function phaseOf(
     return { phase, message: `Its price is below ${least}. It rises in each period without work.` };
   }
   if (hasPlace) return { phase: 'Training' };
-  return { phase, message: `All ${placeCount(view, accepts)} places (maxJobs) are taken.` };
+  const rule = doPlacesExpire(options)
+    ? `It offers ${formatAmount(offerOf(job), view.token.decimals)} tokens in a period.`
+    : 'To let better offers displace jobs, upgrade all owners and run murmur network propose --min-pay.';
+  return { phase, message: `All ${placeCount(view, accepts)} places (maxJobs) are taken. ${rule}` };
 }
 
 function whyEnded({ earned, budget, start, end, terms }: ChainJob): string {

@@ -6,6 +6,8 @@ import { type VettedJobSpec, vetJobSpec } from '../../joint/index.ts';
 export const MIN_WORK = 100;
 /** Prices in a policy have at most this many decimal places. */
 const POLICY_DECIMALS = 18;
+/** A price is for so many units of work. */
+const WORK_UNITS = 1_000_000n;
 
 type Token = ChainView['token'];
 
@@ -18,7 +20,29 @@ export function priceOf(text: string, { decimals }: Token): bigint {
 /** The lowest price at which a job is trained; undefined if the policy has none for its kind of pay. */
 export function minPriceOf({ terms }: ChainJob, accepts: Accepts | undefined, token: Token): bigint | undefined {
   const text = terms.pay === 'audits' ? accepts?.minPrice : accepts?.minGainPrice;
-  return text === undefined ? undefined : priceOf(text, token);
+  if (text === undefined) return undefined;
+  const [price, work] = [priceOf(text, token), BigInt(Math.max(1, terms.work))];
+  // A job that wants little work needs a higher price to reach minPay.
+  const needed = (priceOf(accepts?.minPay ?? '0', token) * WORK_UNITS + work - 1n) / work;
+  return needed > price ? needed : price;
+}
+
+export const hasMinPrice = (job: ChainJob, accepts: Accepts, token: Token): boolean =>
+  job.price >= (minPriceOf(job, accepts, token) ?? 0n);
+
+/** What a job pays for a period in which all its work is done, as far as its budget covers that. */
+export function offerOf({ terms, price, budget }: ChainJob): bigint {
+  const cost = (BigInt(terms.work) * price) / WORK_UNITS;
+  return cost < budget ? cost : budget;
+}
+
+/** Why the budget of a job does not pay for one period; undefined if it does. */
+export function budgetRefusalOf({ budget }: ChainJob, { minPay, minPrice }: Accepts, token: Token): string | undefined {
+  const needed =
+    minPay === undefined ? (priceOf(minPrice, token) * BigInt(MIN_WORK)) / WORK_UNITS : priceOf(minPay, token);
+  if (budget >= needed) return undefined;
+  const [has, least] = [budget, needed].map((amount) => formatAmount(amount, token.decimals));
+  return `Its budget is ${has}, but a period costs at least ${least} (minPay).`;
 }
 
 /** A view is matched many times, and reading a spec costs most. */
@@ -46,7 +70,7 @@ export function refusalOf(job: ChainJob, accepts: Accepts | undefined, token: To
   if (minPrice === undefined) return 'It pays by gain, and the policy has no minGainPrice.';
   if (maxPrice < minPrice) {
     const [most, least] = [maxPrice, minPrice].map((price) => formatAmount(price, token.decimals));
-    return `Its highest price is ${most}, but the lowest that the policy accepts is ${least}.`;
+    return `Its highest price is ${most}, but the lowest that the policy accepts for this work is ${least}.`;
   }
   if (work < MIN_WORK) return `It wants a work of ${work} in each period, but at least ${MIN_WORK} is required.`;
   const result = vet(job, accepts);

@@ -7,6 +7,7 @@ import {
   type JobStorage,
   keptSeconds,
 } from '../../chain/index.ts';
+import { bondRefusal } from '../jobs/max-bond.ts';
 import { priceOf } from '../jobs/policy.ts';
 
 /** A holding must show in a finalized block before the job would leave the charter, and its result the validators. */
@@ -17,6 +18,8 @@ export interface StorageWorld {
   readonly view: ChainView;
   /** For one period, in whole tokens. Undefined: no offer is taken. */
   readonly minStoragePay: string | undefined;
+  /** `spec.chain.maxBond`. */
+  readonly maxBond?: string | undefined;
   /** Our keys that have a deposit. */
   readonly ours: ReadonlySet<Address>;
   /** The gas account. */
@@ -79,6 +82,7 @@ function vacancyOf({ id, result, storage, closedAt }: Offered, world: StorageWor
   if (minStoragePay === undefined || vacant === 0 || result.pieces === 0) return undefined;
   if (view.block.time >= Math.min(registerUntil, keptUntil)) return undefined;
   if (pay < priceOf(minStoragePay, view.token) * BigInt(periods)) return undefined;
+  if (bondRefusal(bond, world.maxBond, view) !== undefined) return undefined;
   const keys = view.keys
     .filter(({ key, deposit }) => ours.has(key) && deposit?.state === 'Active')
     .filter(({ deposit }) => deposit?.operator === account || deposit?.owner === account)

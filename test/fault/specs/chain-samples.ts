@@ -35,6 +35,8 @@ export const CHAIN_SAMPLES: Readonly<Record<string, Sample>> = {
   'Network.chain.gasAccount.secretRef.name': secret,
   'Network.chain.withdrawalAddress': address,
   'Network.chain.slashing': { valid: ['Submit'], alongside: joint },
+  'Network.chain.maxBond': { ...tokens, alongside: joint },
+  'Network.chain.accepts.minPay': tokens,
   'Network.chain.accepts.minPrice': tokens,
   'Network.chain.accepts.minGainPrice': tokens,
   'Network.chain.accepts.minStoragePay': tokens,

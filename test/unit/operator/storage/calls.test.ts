@@ -59,6 +59,12 @@ describe('an offer', () => {
     ['by all our keys that have the result', {}, [A, B]],
     ['by no more keys than it has places', { offer: { vacant: 1 } }, [A]],
     ['by no more keys than there are bonds for', { tokens: TOKEN }, [A]],
+    ['by nobody if its bond is above ten units', { offer: { bond: 11n * TOKEN }, tokens: 99n * TOKEN }, []],
+    [
+      'with such a bond if maxBond allows it',
+      { offer: { bond: 11n * TOKEN }, tokens: 11n * TOKEN, maxBond: '11' },
+      [A],
+    ],
     ['by a key only once', { offer: { holdings: [holding(A)] } }, [B]],
     ['by no key whose validator lacks the result', { has: { b: BYTES } }, [B]],
     ['by no key whose validator has other bytes', { has: { a: randomBytes(5000), b: BYTES } }, [B]],
