@@ -13,3 +13,4 @@ export * from './resolve.ts';
 export * from './seats.ts';
 export * from './signatures.ts';
 export * from './signing-rules.ts';
+export * from './spent-seats.ts';

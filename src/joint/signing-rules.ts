@@ -1,6 +1,8 @@
 import type { SignedAgreement } from './agreement.ts';
 import { changeProblems, modelProblems } from './models.ts';
+import { addedSpentSeats, NEW_SEATS_FIX, spentKeysText } from './spent-seats.ts';
 import {
+  chainOf,
   currentOf,
   hasSigned,
   history,
@@ -24,6 +26,7 @@ export type SigningRefusal =
   | 'NumberTooHigh'
   | 'TooManyChanges'
   | 'RecordFull'
+  | 'KeysSpent'
   | 'ModelRefused';
 
 export type SigningVerdict =
@@ -92,6 +95,9 @@ export function maySign(list: readonly SignedAgreement[], digest: string, author
       `The ${what} needs ${one.room} bytes, but the earlier ones leave ${share} for a proposal. Make it smaller, or start a new network.`,
     );
   }
+  const earlier = chainOf(current).map((other) => other.agreement);
+  const spent = addedSpentSeats(agreement, earlier).map(({ name }) => name);
+  if (spent.length > 0) return refuse('KeysSpent', `${spentKeysText(spent)} ${NEW_SEATS_FIX}`);
   for (const model of agreement.models) {
     const [problem] = [...modelProblems(model.spec), ...changeProblems(model, predecessor?.agreement)];
     if (problem !== undefined) return refuse('ModelRefused', `Model ${model.name} of the ${what}: ${problem}`);

@@ -16,12 +16,16 @@ export interface AgreedChainOptions {
   readonly network: JointNetwork;
   /** That of the agreement in force. */
   readonly present: AgreedChain | undefined;
-  readonly flags: ChainFlags & PolicyFlags;
+  readonly flags: ChainFlags & PolicyFlags & { readonly removeChain?: boolean };
 }
 
 /** @returns undefined if the flags change neither. @throws CommandError */
-export async function wishedChain(options: AgreedChainOptions, io: Io): Promise<AgreedChain | undefined> {
+export async function wishedChain(options: AgreedChainOptions, io: Io): Promise<AgreedChain | 'none' | undefined> {
   const { connection, network, present, flags } = options;
+  if (flags.removeChain === true) {
+    if (flags.chain === undefined && !hasPolicy(flags)) return 'none';
+    throw usageError('--remove-chain takes no deployment and no policy.', 'Leave out one or the other.');
+  }
   if (flags.chain === undefined && !hasPolicy(flags)) return undefined;
   if (flags.chain === undefined && present === undefined) {
     throw usageError('A policy is about the jobs of a chain, and the agreement names none.', 'Add --chain FILE.');

@@ -3,11 +3,12 @@ import type { DeploymentFile, Member } from '../../chain/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { failed } from '../errors.ts';
 import { type ChosenNetwork, foundingOf } from './founders.ts';
+import { checkKeysFor } from './successor.ts';
 
 /**
  * Compares the founders of a deployment with the validators of a network.
  * @returns warnings
- * @throws CommandError if it was made for another network
+ * @throws CommandError if it was made for another network, or its keys have served another deployment of this name
  */
 export async function checkFounders(
   connection: Connection,
@@ -29,6 +30,7 @@ export async function checkFounders(
       'Check --network, or make one: murmur chain deploy',
     );
   }
+  await checkKeysFor(connection, network, file);
   const listed = differing.slice(0, 8).map(({ key, limit }) => `${key} with ${limit}`);
   return [
     differing.length > 0 &&

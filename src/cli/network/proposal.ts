@@ -29,8 +29,8 @@ export interface Wishes {
   readonly weights?: ReadonlyMap<string, number>;
   /** In percent. */
   readonly factors?: ReadonlyMap<string, number>;
-  /** Replaces the deployment and the policy. */
-  readonly chain?: AgreedChain | undefined;
+  /** Replaces the deployment and the policy, or removes them. */
+  readonly chain?: AgreedChain | 'none' | undefined;
 }
 
 export interface Proposal {
@@ -66,7 +66,9 @@ export function successorOf(current: Agreement, number: number, wishes: Wishes, 
 }
 
 function changed(draft: Agreement, wishes: Wishes, newUid: () => string): Proposal {
-  const { models: manifests = [], removeModels = [], chain } = wishes;
+  const { models: manifests = [], removeModels = [] } = wishes;
+  const { chain: present, ...rest } = draft;
+  const chain = wishes.chain === 'none' ? undefined : (wishes.chain ?? present);
   checkKnown(
     'model',
     removeModels,
@@ -77,7 +79,7 @@ function changed(draft: Agreement, wishes: Wishes, newUid: () => string): Propos
     removeModels.includes(name) || given.some(({ model }) => model.name === name);
   const models = [...draft.models.filter((one) => !isReplaced(one)), ...given.map(({ model }) => model)];
   try {
-    const agreement = checkAgreement({ ...draft, owners: ownersOf(draft, wishes), models, ...(chain && { chain }) });
+    const agreement = checkAgreement({ ...rest, owners: ownersOf(draft, wishes), models, ...(chain && { chain }) });
     return { agreement, notes: given.flatMap(({ notes }) => notes) };
   } catch (error) {
     if (!(error instanceof MalformedError)) throw error;

@@ -34,6 +34,7 @@ function addDeploy(chain: Command, io: Io): void {
     .addOption(
       new Option('--period <duration>', 'time between statements').argParser(readDuration).default(86_400_000, '24h'),
     )
+    .option('--keep-name', 'with one owner: succeed the present deployment, so that Models keep their versions')
     .option('--unit <tokens>', 'deposit that has a weight of 1', '1')
     .option('--fee <percent>', 'fee on the pay of jobs, which governance can spend; up to 10', readPercent(0, 10), 0);
   withBondFlags(deploy, ['one unit', 'a tenth of a unit']);

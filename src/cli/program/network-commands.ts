@@ -88,6 +88,7 @@ function addFounding(network: Command, io: Io): void {
       readPair(/^([^=]+)=(1(?:\.00?)?|0\.(?:2[5-9]|[3-9][0-9]?))$/, 'clinic-a=0.5, with a factor from 0.25 to 1'),
     )
     .option('--remove-owner <name>', 'owner to remove; can be repeated', collect)
+    .option('--remove-chain', 'stop using the deployment, for example to move to another')
     .option('--remove-model <name>', 'model to remove; can be repeated', collect)
     .option('--chain <file>', 'deployment for deposits and jobs, from `murmur chain deploy`')
     .option('--rpc <url>', `${RPC_HELP})`)

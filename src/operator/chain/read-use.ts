@@ -36,5 +36,10 @@ export async function readChainUse(
       })
       .map(({ metadata }) => metadata.name);
   const spec = lookup.network(stores, namespace, name)?.spec;
-  return { terms, last, use: chainUseOf({ spec, terms, last, followed: deps.chains.stateOf(network), versioned }) };
+  const validators = lookup.nodesOf(stores, namespace, name).flatMap(({ metadata, status }) => {
+    const stakeKey = status?.stake?.publicKey;
+    return stakeKey === undefined ? [] : { name: metadata.name, stakeKey };
+  });
+  const followed = deps.chains.stateOf(network);
+  return { terms, last, use: chainUseOf({ spec, terms, last, followed, versioned, validators }) };
 }

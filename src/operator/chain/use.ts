@@ -6,6 +6,7 @@ import type { Terms } from '../joint/terms.ts';
 import { isAbout } from './deployment.ts';
 import type { Followed } from './follower.ts';
 import type { Problem } from './problem.ts';
+import { type NamedKey, spentKeysProblem } from './spent-keys.ts';
 
 /** What decides whether a network uses a deployment. */
 export interface UseWorld {
@@ -17,6 +18,8 @@ export interface UseWorld {
   readonly followed: Pick<Followed, 'deployment' | 'view'> | undefined;
   /** Names of the Models that have versions under the name in that charter. */
   readonly versioned: () => readonly string[];
+  /** Our validators that have a stake key. */
+  readonly validators?: readonly NamedKey[];
 }
 
 /** How a network uses a chain. Without `live` and `recorded` it has none. */
@@ -60,6 +63,9 @@ function withOneOwner(world: UseWorld): ChainUse {
   const deployment = deploymentOf(chain);
   const policy = { accepts: chain.accepts, withdrawal: withdrawalOf(spec) };
   const view = viewOf(world, deployment);
+  const spent = spentKeysIn(world, deployment);
+  if (spent !== undefined) return { recorded, refusal: spent };
+  const keepsName = recorded?.network === view?.network;
   if (isAbout(recorded, deployment) && recorded.network === (view ?? recorded).network)
     return { ...liveOf(deployment, view, recorded), recorded, policy };
   if (view === undefined) return { recorded, isNameUnknown: last === undefined && versioned().length > 0 };
@@ -67,7 +73,7 @@ function withOneOwner(world: UseWorld): ChainUse {
     const message = 'The name of the deployment is not 64 hex digits. Make another with murmur chain deploy.';
     return { recorded, refusal: wrong(message) };
   }
-  const [model] = last === undefined ? [] : versioned();
+  const [model] = last === undefined || keepsName ? [] : versioned();
   if (model === undefined) return { live: { deployment, view }, policy };
   const message = `Model ${model} has versions, which would be lost since votes carry the name of the deployment. Save it with murmur pull, and delete it.`;
   return { recorded, refusal: { reason: REASONS.ModelInTheWay, message } };
@@ -92,10 +98,18 @@ function inJointNetwork(world: UseWorld, { joint, chain: agreed }: Terms): Chain
   if (spec?.chain === undefined) return { ...kept, refusal: wrong(`${named}, but there is no spec.chain. ${fix}`) };
   if (!deepEqual(deploymentOf(spec.chain), deployment))
     return { ...kept, refusal: wrong(`${named}, but spec.chain has another deployment. ${fix}`) };
+  const spent = spentKeysIn(world, deployment);
+  if (spent !== undefined) return { ...kept, refusal: spent };
   const view = viewOf(world, deployment);
   if (view === undefined || view.network === joint.id) return { ...kept, ...liveOf(deployment, view, recorded) };
   const message = `${named}, whose name is not the id of this network, ${joint.id}. Make another with murmur chain deploy, and propose it.`;
   return { ...kept, refusal: wrong(message) };
+}
+
+function spentKeysIn(world: UseWorld, deployment: Deployment): Problem | undefined {
+  const { last, terms, validators = [] } = world;
+  const view = viewOf(world, deployment);
+  return view && spentKeysProblem({ deployment, view, before: last?.chain, terms, validators });
 }
 
 function withdrawalOf(spec: NetworkSpec | undefined): Address | undefined {

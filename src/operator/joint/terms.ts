@@ -6,6 +6,7 @@ import {
   type Agreement,
   quorumOf,
   seatsOf,
+  spentSeats,
   votingSetOfAgreement,
   withLocalFields,
 } from '../../joint/index.ts';
@@ -28,6 +29,8 @@ export interface Terms {
   readonly voting: { readonly digest: string; readonly set: VotingSet | undefined };
   /** That of the agreement; `unknown` if these terms come from the last charter. */
   readonly chain?: AgreedChain | 'unknown' | undefined;
+  /** Stake keys of seats that have served another deployment. */
+  readonly spentKeys?: readonly string[];
   /** We are no longer an owner. The models are kept and served, but nobody else is connected to. */
   readonly hasLeft: boolean;
 }
@@ -70,10 +73,12 @@ export function termsOf(world: TermsWorld): Terms | undefined {
   const agreement = ourAgreement(world);
   const { id } = record.resolved;
   if (agreement === undefined || spec === undefined || id === undefined) return lastTerms(world);
+  const earlier = record.resolved.chain.map((one) => one.agreement).filter(({ number }) => number < agreement.number);
+  const spentKeys = spentSeats(agreement, earlier).map(({ stakeKey }) => stakeKey);
+  const agreed = { ...agreedTerms(agreement, id, spec), spentKeys };
   // The record was lost, and the other owners have not sent the later agreements yet.
-  if (charter?.joint?.id === id && charter.joint.number > agreement.number)
-    return lastTerms(world) ?? agreedTerms(agreement, id, spec);
-  return agreedTerms(agreement, id, spec);
+  if (charter?.joint?.id === id && charter.joint.number > agreement.number) return lastTerms(world) ?? agreed;
+  return agreed;
 }
 
 function agreedTerms(agreement: Agreement, id: string, spec: JointSpec): Terms {

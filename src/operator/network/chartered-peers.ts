@@ -21,7 +21,11 @@ function votesOf({ members, models }: Charter, sets: ReadonlyMap<string, VotingS
   );
 }
 
-const termsOfDeposits = (chain: ChainCharter | undefined): unknown => [chain?.network, chain?.withdrawal];
+const termsOfDeposits = (chain: ChainCharter | undefined): unknown => [
+  chain?.network,
+  chain?.stakes,
+  chain?.withdrawal,
+];
 
 /**
  * Peer ids in the charter of each network, as last recorded in its ConfigMap. A validator gets a pod only once it is among

@@ -11,7 +11,7 @@ import {
   type SignerRefusal,
   voteBodySchema,
 } from './signer-api.ts';
-import { consentOf, type SignerTerms } from './terms.ts';
+import { consentOf, hasServedAnother, type SignerTerms } from './terms.ts';
 import { ruleOn } from './vote-rules.ts';
 import type { VoteSigner } from './vote-signer.ts';
 import { RemoteSignerError } from './vote-signer.ts';
@@ -103,6 +103,8 @@ export function signerServer({ signing, log, terms, clock = Date.now, onVote }: 
     const known = await terms?.();
     // The history must be marked as complete before a deposit can exist.
     if (known !== undefined) await now.gaps?.check(known);
+    if (known !== undefined && hasServedAnother(known, now.protection.history(), clock()))
+      return refuse(reply, 'NoConsent', 'the key has signed for another deployment of this name; replace the key');
     const consent = consentOf(known, now.key.publicKey);
     if (typeof consent === 'string') return refuse(reply, 'NoConsent', consent);
     try {

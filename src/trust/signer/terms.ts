@@ -1,5 +1,6 @@
 import type { Consent } from '../votes/consent.ts';
 import { addressOf } from '../votes/typed-data.ts';
+import type { Intent } from './protection-errors.ts';
 
 /** The model in votes for statements. Its heights are periods, from 0. */
 export const STATEMENTS = 'settlement';
@@ -37,6 +38,17 @@ const MAX_SKEW_SECONDS = 60;
 export function lastEndedPeriod({ genesis, periodSeconds }: ChainTerms, at: number): number {
   const skew = Math.min(MAX_SKEW_SECONDS, periodSeconds / 4);
   return Math.max(0, Math.floor((at / 1000 + skew - genesis) / periodSeconds)) - 1;
+}
+
+/**
+ * Whether a key has signed under this name for a period that has not ended. That statement was for another deployment, and a second one for
+ * its period would be a double vote.
+ * @param now unix milliseconds
+ */
+export function hasServedAnother({ network, chain }: SignerTerms, history: readonly Intent[], now: number): boolean {
+  if (chain === undefined) return false;
+  const last = lastEndedPeriod(chain, now);
+  return history.some((vote) => vote.network === network && vote.model === STATEMENTS && vote.age > last);
 }
 
 /** What a key consents to, or why there is nothing. */

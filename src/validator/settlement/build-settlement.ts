@@ -1,4 +1,5 @@
 import { loadEncodings } from '../../chain/index.ts';
+import type { ChainCharter } from '../../membership/index.ts';
 import { Refusal } from '../../overlay/index.ts';
 import { encodeStatements, STATEMENTS_PROTOCOL, STATEMENTS_TIMEOUT_MS } from '../../settlement/index.ts';
 import type { ValidatorContext } from '../start/context.ts';
@@ -10,6 +11,9 @@ import { Voters } from './voters.ts';
 
 const VOTING_STEP_MS = 100;
 const STEP_MS = 500;
+
+const deploymentId = ({ network, chainId, stakes, genesis }: ChainCharter): string =>
+  [network, chainId, stakes, genesis].join('/');
 
 /** Connects the making of statements to the overlay. @returns what runs it until aborted, and can be called again if it fails */
 export async function buildSettlement(
@@ -42,11 +46,19 @@ export async function buildSettlement(
   /** Each deployment has its own books. */
   const step = async (): Promise<boolean> => {
     const chain = overlay.charter?.chain;
-    if (settlement?.books.network !== chain?.network) await close();
+    if (settlement?.books.deployment !== (chain && deploymentId(chain))) await close();
     if (chain === undefined) return false;
     if (settlement === undefined) {
-      const { stateDir } = options;
-      const books = await Books.open({ stateDir, network: chain.network, disk: world.disk, problems, log });
+      const books = await Books.open({
+        stateDir: options.stateDir,
+        network: chain.network,
+        deployment: deploymentId(chain),
+        isOwn: ({ statement, accounts }) =>
+          encodings.accountsDigest({ contracts: chain }, accounts) === statement.accounts,
+        disk: world.disk,
+        problems,
+        log,
+      });
       settlement = new Settlement({ context, parts, books, voters, encodings });
       settling.current = settlement;
     }

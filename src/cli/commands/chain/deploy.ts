@@ -12,6 +12,7 @@ import { checkIsFree, writeJson } from '../../chain/deployment-file.ts';
 import { chooseNetwork, type Founding, foundingOf, modelsWithVersions } from '../../chain/founders.ts';
 import { pendingDeployment } from '../../chain/pending-deployment.ts';
 import { type BondFlags, bondsOf, changeValue } from '../../chain/rule-changes.ts';
+import { checkNextDeployment } from '../../chain/successor.ts';
 import { agree, checkGas, inTime, type Rows } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
 import { withConnection } from '../../cluster/connection.ts';
@@ -32,6 +33,7 @@ export interface DeployFlags extends ChainFlags, WalletFlags, BondFlags {
   readonly unit: string;
   /** Basis points. */
   readonly fee: number;
+  readonly keepName?: boolean;
 }
 
 type Settings = Omit<DeployOptions, 'rpc' | 'account' | 'network'>;
@@ -45,18 +47,21 @@ export async function chainDeploy(flags: DeployFlags, io: Io): Promise<void> {
     throw usageError('A period is whole seconds, and at most 30 days.', 'Correct --period.');
   }
   checkIsFree(out, io);
-  const { name, models, ...founding } = await withConnection(flags, io, async (connection) => {
+  const { name, models, keptName, ...founding } = await withConnection(flags, io, async (connection) => {
     const network = await chooseNetwork(connection, flags.network);
-    const models = network.object?.spec.owner === undefined ? await modelsWithVersions(connection, network.name) : [];
-    return { name: network.name, models, ...(await foundingOf(connection, network)) };
+    const keptName = await checkNextDeployment(connection, network, flags.keepName);
+    const isRenamed = network.object?.spec.owner === undefined && keptName === undefined;
+    const models = isRenamed ? await modelsWithVersions(connection, network.name) : [];
+    return { name: network.name, models, keptName, ...(await foundingOf(connection, network)) };
   });
   const wallet = await openWallet(flags, io);
   const { account, address } = wallet;
   const file = await explained(host, async () => {
     const facts = await inspectChain({ rpc, account, token: flags.token, signal: io.signal });
     const settings = settingsOf(flags, facts, founding);
-    const pending = await pendingDeployment(out, [facts.chainId, address, founding.id, settings], io);
-    const network = pending.network ?? founding.id ?? randomBytes(32).toString('hex');
+    const id = founding.id ?? keptName;
+    const pending = await pendingDeployment(out, [facts.chainId, address, id, settings], io);
+    const network = pending.network ?? id ?? randomBytes(32).toString('hex');
     if (pending.progress === undefined) checkGas(wallet, facts.balance, facts.deploymentFee);
     const title = `${pending.progress === undefined ? 'Deploy' : 'Go on deploying'} the contracts for network ${name}`;
     const rows: Rows = [

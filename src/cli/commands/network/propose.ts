@@ -28,6 +28,7 @@ export interface ProposeFlags extends ApprovalFlags, ChainFlags, PolicyFlags {
   readonly model?: readonly string[];
   readonly removeOwner?: readonly string[];
   readonly removeModel?: readonly string[];
+  readonly removeChain?: boolean;
   readonly weight?: ReadonlyMap<string, string>;
   readonly factor?: ReadonlyMap<string, string>;
   readonly out?: string;
@@ -120,6 +121,7 @@ async function submit(connection: Connection, network: JointNetwork, proposal: P
 
 function proposeFirst(name: string | undefined, wishes: Wishes, flags: ProposeFlags, io: Io): Promise<void> {
   const { out } = flags;
+  if (flags.removeChain === true) throw usageError('A first agreement has no chain to remove.', 'Add --network.');
   if (flags.chain !== undefined || hasPolicy(flags)) {
     throw usageError(
       'A first agreement cannot name a chain, since its digest becomes the name of the deployment.',

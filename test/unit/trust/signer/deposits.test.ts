@@ -282,3 +282,15 @@ it('a key without a deposit votes after a gap, and after the deposit that follow
   await pod.mount(active);
   expect(await pod.vote(200)).toBe('signed');
 });
+
+it('a key that has signed statements gives no consent to a second deployment of that name', async () => {
+  await using pod = await SignerPod.withDeposit();
+  pod.time = 101.5;
+  expect(await pod.vote(100, { model: SETTLEMENT_MODEL })).toBe('signed');
+  await pod.client.consent();
+  const second = { stakes: OWNER, genesis: GENESIS + 101 * DAY };
+  await pod.mount(second);
+  await expect(pod.client.consent()).rejects.toThrow('another deployment of this name');
+  await pod.mount({ ...second, network: 'e'.repeat(64) });
+  await pod.client.consent();
+});
