@@ -8,7 +8,7 @@ import type { CellTable } from './cell-table.ts';
 import { caseNotes, columnFor, nameOfColumn } from './column-names.ts';
 import type { Layout } from './layout.ts';
 import { hasAllColumns, isBlank } from './row-writer.ts';
-import { hasPlus } from './signs.ts';
+import { columnsWithPlus } from './signs.ts';
 import { ColumnSurvey, checkCategories, checkSurveyWidth, type SurveyOptions } from './survey.ts';
 import { unitNotes } from './units.ts';
 
@@ -35,6 +35,7 @@ export async function inferColumns(
   const forced = new Set(
     categories?.map((name) => columnFor(name, 'data.categories', { file: source.name, names, width })),
   );
+  const withPlus = columnsWithPlus(layout.sample);
   const withoutSigns = { ...options, hasSigns: false };
   const surveys = features.map(
     (at) =>
@@ -42,7 +43,7 @@ export async function inferColumns(
         at,
         names?.[at] || undefined,
         forced.has(at),
-        options.hasSigns === true && !hasPlus(layout.sample, at) ? withoutSigns : options,
+        options.hasSigns === true && !withPlus.has(at) ? withoutSigns : options,
       ),
   );
   await surveyRows(table, surveys);
