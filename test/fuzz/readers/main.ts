@@ -1,5 +1,4 @@
 import { parseArgs } from 'node:util';
-import { patient } from '../../time-limits.ts';
 import { FORMATS, randomFile } from './random-files.ts';
 import { TimedReader } from './timed-reader.ts';
 
@@ -39,7 +38,7 @@ if (values.help) {
   let seed = first;
   do {
     for (const format of FORMATS) {
-      const { kind, text } = await reader.read(randomFile(format, seed), patient(limit * 1000));
+      const { kind, text } = await reader.read(randomFile(format, seed), limit * 1000);
       counts[kind]++;
       if (kind === 'failed') process.stderr.write(`${format}, seed ${seed}: ${text}\n`);
     }

@@ -1,6 +1,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import type { DataLimits } from '../../../src/data/files/limits.ts';
 import type { TableSpec } from '../../../src/data/tables.ts';
+import { limit } from '../../time-limits.ts';
 
 /** A data file, and how to read it. */
 export interface Input {
@@ -23,6 +24,7 @@ const HEAP_MIB = 512;
 export class TimedReader {
   #child: ChildProcess | undefined;
 
+  /** @param limitMs time limit on an idle machine */
   read(input: Input, limitMs: number): Promise<Outcome> {
     this.#child ??= fork(new URL('./child.ts', import.meta.url), {
       serialization: 'advanced',
@@ -31,7 +33,7 @@ export class TimedReader {
     const child = this.#child;
     return new Promise((resolve) => {
       const settle = (outcome: Outcome): void => {
-        clearTimeout(timer);
+        clearInterval(timer);
         child.off('message', settle).off('exit', onExit);
         resolve(outcome);
       };
@@ -40,7 +42,8 @@ export class TimedReader {
         settle({ kind: 'failed', text });
       };
       const onExit = (code: number | null, signal: string | null) => fail(`the reader ended with ${signal ?? code}`);
-      const timer = setTimeout(() => fail(`no result within ${limitMs} ms`), limitMs);
+      const isOver = limit(limitMs);
+      const timer = setInterval(() => isOver() && fail(`no result within ${limitMs} ms`), Math.min(limitMs, 500));
       child.on('message', settle).on('exit', onExit);
       child.send(input, (error) => error && fail(`the reader cannot be reached: ${error.message}`));
     });

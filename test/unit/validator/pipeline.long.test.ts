@@ -45,12 +45,14 @@ async function start(
       holders: holders.map((at) => members[at]!.peerId),
     }),
   );
-  await flock.charter(
-    members,
-    models.map((model) => ({ ...model, pin, base })),
-    placements,
-  );
-  return statusOf;
+  const setGeneration = (generation: number) =>
+    flock.charter(
+      members,
+      models.map((model) => ({ ...model, pin, base, generation })),
+      placements,
+    );
+  await setGeneration(1);
+  return { statusOf, setGeneration };
 }
 
 function complete(flock: Flock, model: string, more: object = {}): Promise<Response> {
@@ -77,9 +79,20 @@ test('validators answer through stages as one does alone, also when a holder sto
     [2, 4, 1, 2],
     [4, 6, 1, 2],
   ] as const;
-  const statusOf = await start(flock, [served('staged', { pipeline: { stages: 3 } }), served('whole', {})], stages);
+  const { statusOf, setGeneration } = await start(
+    flock,
+    [served('staged', { pipeline: { stages: 3 } }), served('whole', {})],
+    stages,
+  );
   const expected = await eventually('the whole model', 60, async () => textOf(await complete(flock, 'whole')));
   expect(await eventually('the stages', 60, async () => textOf(await complete(flock, 'staged')))).toBe(expected);
+  const { charterSeq } = await flock.status('flock-0');
+  await setGeneration(2);
+  for (let isChanged = false; !isChanged; ) {
+    const statuses = await Promise.all([...flock.birds.keys()].map((name) => flock.status(name)));
+    isChanged = statuses.every((status) => status.charterSeq > charterSeq);
+    expect(await textOf(await complete(flock, 'staged', { max_tokens: 2 })), 'during a change of spec').toBeDefined();
+  }
   // The driver ends its sessions after it has answered.
   await expect
     .poll(async () => (await statusOf()).stages)
@@ -125,7 +138,7 @@ test('with split learning, validators train and certify an adapter, and no stage
   const learning = { waitMilliseconds: 200, batchSize: 2, optimizer: { learningRate: '0.0002' } };
   const changes = { learning, versions: { minimumVoters: 2, everyAge: 10 } };
   const spec = ModelSpec.parse({ ...loraSpec(changes), pipeline: { stages: 2, split: true } });
-  const statusOf = await start(
+  const { statusOf } = await start(
     flock,
     [{ ...digits(), spec }],
     [
