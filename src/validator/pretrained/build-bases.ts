@@ -50,7 +50,7 @@ export function buildBases(
       const reach = reachOf(overlay.charter, uid);
       const fetch: HubFetch = (url, request) => hubs.fetch(url, request, reach);
       return limits
-        ? jobSourceOf(pretrained, options.mounts, fetch, limits)
+        ? jobSourceOf(pretrained, options.mounts, fetch, limits, options.env)
         : sourceOf(pretrained, options.mounts, fetch);
     },
     onReceived: (source, bytes) => metrics.pretrainedDownloadBytes.inc({ source }, bytes),

@@ -48,14 +48,20 @@ export function hubFetcher(env: Environment = {}, dialer?: Dialer): { readonly f
   };
 }
 
-/** The source of a job's pretrained model, which keeps to the limits of jobs. @throws PretrainedError */
+/**
+ * The source of a job's pretrained model, which keeps to the limits of jobs. A job cannot name a mirror, so the owner does, in `HF_ENDPOINT`.
+ * @throws PretrainedError
+ */
 export function jobSourceOf(
   pretrained: Pretrained,
   mounts: string,
   fetch: HubFetch,
   limits: JobLimits,
+  { HF_ENDPOINT: endpoint }: Environment = {},
 ): PretrainedSource {
-  const source = sourceOf(pretrained, mounts, fetch);
+  if (endpoint && !/^https?:$/.test(URL.parse(endpoint)?.protocol ?? ''))
+    throw new PretrainedError('HubUnreachable', 'HF_ENDPOINT of the validator is not an HTTP URL. Correct it.');
+  const source = sourceOf(endpoint ? { ...pretrained, endpoint } : pretrained, mounts, fetch);
   return {
     ...source,
     async pin(options) {

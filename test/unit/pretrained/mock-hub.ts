@@ -63,6 +63,11 @@ export class MockHub implements AsyncDisposable {
     return hub;
   }
 
+  /** Those of the hub and of its CDN, for `accepts.hosts`. */
+  get hosts(): readonly string[] {
+    return [this.#hub, this.#cdn].map((server) => new URL(urlOf(server)).host);
+  }
+
   /** The commit of `main`. It changes with the files. */
   commit(repository: string): string {
     return hash('sha1', JSON.stringify(this.#entriesOf(this.#repositories[repository]!)));
