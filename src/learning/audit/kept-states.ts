@@ -1,8 +1,8 @@
 const second = 1000;
 /** How long auditors have to ask for a state, from the time at which its claim is taken to be signed. */
 export const KEEP_MS = 10 * second;
-/** While there is room, states are kept longer, for auditors on busy machines. */
-const LINGER_MS = 30 * second;
+/** While there is room, states are kept for as long as an auditor waits: its draw may be queued behind slow steps. */
+const LINGER_MS = 120 * second;
 /** What a state costs besides its bytes. */
 const OVERHEAD_BYTES = 1024;
 

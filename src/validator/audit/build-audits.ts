@@ -7,6 +7,7 @@ import type { ModelTasks } from '../learn/model-tasks.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { StoredVersions } from '../versions/stored-versions.ts';
 import type { Subject } from './audit-book.ts';
+import { AuditDrain } from './audit-drain.ts';
 import { AuditRoles } from './audit-roles.ts';
 import type { AuditStore } from './audit-store.ts';
 import { audited, type Task } from './audited-task.ts';
@@ -36,7 +37,7 @@ export interface Audits {
   nextTallies(): readonly AuditReport[];
   /** Lets old findings expire, and saves the book. Never rejects. */
   save(): Promise<void>;
-  /** Gives up open audits, and saves the book. */
+  /** Gives open audits a few seconds, and saves the book. */
   stop(): Promise<void>;
 }
 
@@ -52,6 +53,7 @@ export function buildAudits(
   const { monotonic, sleep } = world;
   const self = overlay.peerId;
   const roles = new AuditRoles({ self, roster, monotonic });
+  const drain = new AuditDrain(world);
   const claimant = new Claimant({
     identity: parseIdentity(state.identity),
     task: (uid) => tasks.get(uid),
@@ -99,7 +101,9 @@ export function buildAudits(
 
   rate();
   overlay.onCharter(() => roles.follow());
-  overlay.subscribe('reports', (report, from) => void auditor.onReport(from, report));
+  overlay.subscribe('reports', (report, from) => {
+    if (!drain.isDraining) void drain.track(auditor.onReport(from, report));
+  });
   overlay.handle(
     AUDIT_PROTOCOL,
     {
@@ -108,7 +112,7 @@ export function buildAudits(
       maxConcurrentPerPeer: MAX_CONCURRENT_DRAWS,
       isJoint: true,
     },
-    (request, from) => claimant.answer(request, from),
+    (request, from) => drain.track(claimant.answer(request, from)),
   );
   accusations.checkWith('FalseClaim', (accusation) =>
     checkFalseClaim(audited(tasks.get(accusation.opening.signed.commitment.model)), accusation),
@@ -138,7 +142,11 @@ export function buildAudits(
       await Promise.race([taken, sleep(TAKE_MS, done.signal).catch(() => undefined)]);
       done.abort();
     },
-    commitment: (uid) => claimant.commitment(uid),
+    commitment(uid) {
+      const commitment = claimant.commitment(uid);
+      if (commitment !== undefined) drain.committed();
+      return commitment;
+    },
     unaudited({ model, learner }) {
       const audit = learner?.audit;
       const unaudited = audit !== undefined && 'unaudited' in audit ? audit.unaudited : unauditedBySpec(model.spec);
@@ -158,7 +166,8 @@ export function buildAudits(
       rate();
       return store.save();
     },
-    stop() {
+    async stop() {
+      await drain.run();
       auditor.stop();
       return store.save();
     },

@@ -9,7 +9,7 @@ import {
 import { LearnerStoppedError } from '../../learning/index.ts';
 import type { Identity } from '../../membership/index.ts';
 import type { AuditedTask } from './audited-task.ts';
-import type { Drawn, Opened } from './protocol.ts';
+import { type Drawn, OPENING_TIMEOUT_MS, type Opened } from './protocol.ts';
 
 const second = 1000;
 /**
@@ -17,10 +17,14 @@ const second = 1000;
  * learner drops the start states.
  */
 export const WINDOW_MS = 7 * second;
+/** On a busy machine, reports can be further apart than that. A claim is still in this many, */
+const MIN_REPORTS = 2;
+/** unless it has become so old that its state may be gone before the draw. */
+const MAX_WINDOW_MS = 30 * second;
 /** Reports can follow each other quickly. They then carry the same commitment. */
 const MIN_INTERVAL_MS = 1 * second;
 /** How long claims of a commitment can be asked for. */
-const KEPT_MS = 30 * second;
+const KEPT_MS = OPENING_TIMEOUT_MS;
 
 export interface OwnClaimsOptions {
   readonly task: AuditedTask;
@@ -36,9 +40,11 @@ export interface OwnClaimsOptions {
 export class OwnClaims {
   readonly #options: OwnClaimsOptions;
   /** With consecutive counters. */
-  #window: { readonly claim: Claim; readonly at: number }[] = [];
+  #window: { readonly claim: Claim; readonly at: number; reports: number }[] = [];
   /** Oldest first. */
   #signed: { readonly committed: Committed; readonly bytes: Uint8Array; readonly at: number }[] = [];
+  /** By counter. All auditors draw from the first claims at once, and would time out if a slow update were repeated for each. */
+  readonly #opening = new Map<number, Promise<Uint8Array | undefined>>();
   #isTaking = false;
   #takenAt = Number.NEGATIVE_INFINITY;
 
@@ -57,7 +63,7 @@ export class OwnClaims {
       this.#takenAt = at;
       for (const claim of claims) {
         if (claim.counter - 1 !== this.#window.at(-1)?.claim.counter) this.#window = [];
-        this.#window.push({ claim, at });
+        this.#window.push({ claim, at, reports: 0 });
       }
       onClaims(claims.length);
     } catch (error) {
@@ -67,11 +73,14 @@ export class OwnClaims {
     }
   }
 
-  /** The encoded commitment to the claims of the last seconds; undefined without any. */
+  /** The encoded commitment to the claims of the last seconds; undefined without any. Call it once for each report. */
   commit(signer: Pick<CommitmentHead, 'network' | 'stakeKey'>): Uint8Array | undefined {
     const { task, run, identity, monotonic } = this.#options;
     const now = monotonic();
-    this.#window = this.#window.filter(({ at }) => now - at <= WINDOW_MS).slice(-MAX_COMMITTED_CLAIMS);
+    this.#window = this.#window
+      .filter(({ at, reports }) => now - at <= (reports < MIN_REPORTS ? MAX_WINDOW_MS : WINDOW_MS))
+      .slice(-MAX_COMMITTED_CLAIMS);
+    for (const entry of this.#window) entry.reports += 1;
     this.#signed = this.#signed.filter(({ at }) => now - at <= KEPT_MS);
     const claims = this.#window.map(({ claim }) => claim);
     if (claims.length === 0) return undefined;
@@ -97,11 +106,16 @@ export class OwnClaims {
     const { signed, claim, proof } = found;
     const { validator, run, terms } = signed.commitment;
     try {
-      const state = await this.#options.task.learner.openClaim(claim, { validator, run, terms });
+      const opening =
+        this.#opening.get(claim.counter) ?? this.#options.task.learner.openClaim(claim, { validator, run, terms });
+      this.#opening.set(claim.counter, opening);
+      const state = await opening;
       return state && { claim, proof, state };
     } catch (error) {
       if (error instanceof LearnerStoppedError) return undefined;
       throw error;
+    } finally {
+      this.#opening.delete(claim.counter);
     }
   }
 

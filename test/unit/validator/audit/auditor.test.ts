@@ -236,12 +236,38 @@ describe('a validator that is audited', () => {
   });
 
   it('limits each auditor on its own, until it has made more claims', async () => {
-    const { ask, commit, sender } = await asked();
+    const { ask, commit } = await asked();
     const answers = await Promise.all(Array.from({ length: 100 }, () => ask(peer(1))));
-    expect([sender.calls.opened, answers.at(-1)]).toEqual([32, 'busy']);
+    expect([answers.indexOf('busy'), answers.at(-1)]).toEqual([32, 'busy']);
     expect(await ask(peer(2))).toBe('opened');
     await commit(10);
     expect([await ask(peer(1)), await ask(peer(1))]).toEqual(['opened', 'busy']);
+  });
+
+  it('repeats an update once for all auditors that wait for it', async () => {
+    const { ask, sender } = await asked();
+    expect(await Promise.all([1, 2, 3].map((one) => ask(peer(one))))).toEqual(['opened', 'opened', 'opened']);
+    expect(sender.calls.opened).toBe(1);
+  });
+
+  it('loses no claim if its reports are 10 s apart, its claims come just after each, and every other one is lost', async () => {
+    const { clock, sender, claimant, hear, found } = pair();
+    for (let report = 0; report < 6; report++) {
+      sender.train(3);
+      await claimant.take(MODEL.uid);
+      clock.now += 10_000;
+      const commitment = claimant.commitment(MODEL.uid)!;
+      if (report % 2 === 1) await hear(commitment);
+    }
+    expect(found()).toMatchObject({ updates: 18, failed: 0 });
+  });
+
+  it('answers a busy auditor that draws a minute late', async () => {
+    const { commit, hear, found } = pair();
+    const late = await commit(3);
+    for (let report = 0; report < 30; report++) await commit(0);
+    await hear(late);
+    expect(found()).toMatchObject({ updates: 3, failed: 0 });
   });
 
   it('stops sending a commitment before the states of its claims are dropped', async () => {
