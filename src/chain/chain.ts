@@ -32,13 +32,28 @@ export interface ViewOptions extends ReadOptions {
   readonly accounts?: readonly Address[] | undefined;
 }
 
+export interface JobOptions extends ReadOptions {
+  /** Searches until all open challenges are found. Otherwise, contracts of 0.3.0 may need several reads for that. */
+  readonly allChallenges?: boolean | undefined;
+}
+
+/** The proposals of contracts of 0.3.0 are searched in the logs, with a limited number of requests. */
+export interface ProposalOptions extends ReadOptions {
+  /** Records how far the search is, so that the next one goes on from there. */
+  readonly cursor?: Journal | undefined;
+  /** Gets the time until which proposals may be missing. Without it, an unfinished search throws. */
+  readonly onGap?: ((time: number) => void) | undefined;
+}
+
 /** One deployment behind one RPC endpoint. All methods throw {@link ChainError}. */
 export interface Chain {
   readonly deployment: Deployment;
-  /** Returns the same object while block and options are the same. */
+  /** Throws with the reason `Unsupported` if a market cannot work here. Call it before tokens are put in, never before they are taken out. */
+  probe(): Promise<void>;
+  /** Returns the same object while block and options are the same, unless challenges are still being searched. */
   view(options?: ViewOptions): Promise<ChainView>;
   /** Also finds jobs that a view leaves out. */
-  job(id: number, options?: ReadOptions): Promise<ChainJob | undefined>;
+  job(id: number, options?: JobOptions): Promise<ChainJob | undefined>;
   /** The id of the job that a buyer has submitted with a salt, at the latest block. */
   jobWithSalt(buyer: Address, salt: Hex): Promise<number | undefined>;
   /** Checks that the transactions of a file created these contracts from our bytecode. @returns the founders */
@@ -51,7 +66,9 @@ export interface Chain {
     options?: ReadOptions,
   ): Promise<(Attestation & { readonly period: number; readonly block: number }) | undefined>;
   /** Oldest first. The default block is the latest. */
-  proposals(options?: ReadOptions): Promise<readonly Proposal[]>;
+  proposals(options?: ProposalOptions): Promise<readonly Proposal[]>;
+  /** The proposal with an id, or the one that a call would repeat, at the latest block. It needs no search. */
+  proposal(which: bigint | Extract<Call, { do: 'propose' }>): Promise<Proposal | undefined>;
   /** At the latest block. `gas` is in wei. */
   balances(account: Address): Promise<{ readonly gas: bigint; readonly token: bigint }>;
   allowance(account: Address, contract: Holder): Promise<bigint>;
@@ -72,6 +89,8 @@ export interface ConnectOptions {
   readonly signal?: AbortSignal | undefined;
   /** The time limit of one request. The default is 20 s. */
   readonly timeoutMs?: number | undefined;
+  /** With it, reads of the latest block go on if the endpoint lacks a log of a job. Its spec or its pay list is then empty. */
+  readonly onMissingLog?: ((error: ChainError) => void) | undefined;
 }
 
 export interface SenderOptions {

@@ -1,8 +1,7 @@
 import { z } from 'zod';
 import type { Chain, ConnectOptions } from './chain.ts';
-import { readHead, readJob } from './read/job.ts';
-import { JobMemory } from './read/job-memory.ts';
-import { readDepositors } from './read/keys.ts';
+import { probeChain, probeLogs } from './probe.ts';
+import { findProposal, findProposals, idOf } from './read/proposal-search.ts';
 import { readProposals } from './read/proposals.ts';
 import * as record from './read/records.ts';
 import { readSetup } from './read/setup.ts';
@@ -10,6 +9,7 @@ import { readUnspent } from './read/spending.ts';
 import { Views } from './read/views.ts';
 import { hexNumber, quantity } from './rpc/blocks.ts';
 import { Endpoint } from './rpc/endpoint.ts';
+import { contentOf } from './send/requests.ts';
 import { JournalSender } from './send/sender.ts';
 import { DEFAULT_CEILING, readFees } from './send/transactions.ts';
 import { readAllowance, tryCall } from './send/trial.ts';
@@ -22,26 +22,21 @@ const GAS_PER_BYTE = 50n;
 export async function connectChain(options: ConnectOptions): Promise<Chain> {
   const endpoint = new Endpoint(options);
   const setup = await readSetup(endpoint.open(), options.deployment);
-  const views = new Views(endpoint, setup);
+  const views = new Views(endpoint, setup, options.onMissingLog);
   const latest = () => views.reader({ at: 'latest' });
   return {
     deployment: setup.deployment,
     view: (how = {}) => views.view(how),
+    job: (id, how = {}) => views.job(id, how),
 
-    async job(id, how = {}) {
-      if (!Number.isSafeInteger(id) || id < 1) return undefined;
-      const reader = await views.reader(how);
-      const [head, depositors, nextPeriod] = await Promise.all([
-        readHead(reader, id),
-        readDepositors(reader),
-        reader.read('jobs', 'nextPeriod', [], record.number),
-      ]);
-      return head.job.end === 0 ? undefined : readJob({ reader, setup, depositors, nextPeriod }, head, new JobMemory());
+    async probe() {
+      await probeChain(endpoint.open(), setup.periodSeconds);
+      await probeLogs(await latest());
     },
 
     jobWithSalt: async (buyer, salt) =>
       (await (await latest()).read('jobs', 'idOf', [buyer, salt], record.number)) || undefined,
-    verify: (file) => verifyDeployment(endpoint.open(), setup, file),
+    verify: async (file) => verifyDeployment(await latest(), setup, file),
     fees: async () => readUnspent(await latest()),
 
     async attestation(version, how = {}) {
@@ -55,7 +50,18 @@ export async function connectChain(options: ConnectOptions): Promise<Chain> {
       return { ...first.attestation, period: first.period, block };
     },
 
-    proposals: async ({ at = 'latest', signal } = {}) => readProposals(await views.reader({ at, signal }), setup),
+    async proposals({ at = 'latest', signal, ...search } = {}) {
+      const all = await findProposals(await views.reader({ at, signal }), setup, search);
+      // After a long search, the endpoint may have dropped the state of its block.
+      return readProposals(await views.reader({ at, signal }), all);
+    },
+
+    async proposal(which) {
+      const reader = await latest();
+      const id = typeof which === 'bigint' ? which : idOf(await contentOf(reader, which));
+      const created = await findProposal(reader, setup, id);
+      return created && (await readProposals(reader, [created]))[0];
+    },
 
     async balances(account) {
       const reader = await latest();

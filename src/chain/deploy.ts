@@ -1,4 +1,3 @@
-import { getContractAddress } from 'viem/utils';
 import { ABIS, encodeValues } from './abi.ts';
 import type { AccountOptions, ChainFacts, DeployOptions } from './chain.ts';
 import { governanceBytecode } from './compiled/governance.ts';
@@ -8,6 +7,8 @@ import { storageBytecode } from './compiled/storage.ts';
 import { testtokenBytecode } from './compiled/testtoken.ts';
 import { ChainError } from './errors.ts';
 import { addressOfAccount } from './keys.ts';
+import { probeChain } from './probe.ts';
+import { createdBy } from './read/creations.ts';
 import { Reader } from './read/reader.ts';
 import { amount } from './read/records.ts';
 import { ifMissing, readToken } from './read/setup.ts';
@@ -39,9 +40,6 @@ export const BYTECODES = {
   storage: storageBytecode,
   token: testtokenBytecode,
 } as const;
-
-const createdBy = (from: Address, nonce: number): Address =>
-  addressSchema.parse(getContractAddress({ from, nonce: BigInt(nonce) }));
 
 /** Creates contracts with consecutive nonces, so that their addresses are known before. */
 async function creator(options: AccountOptions & Pick<DeployOptions, 'record'>) {
@@ -136,6 +134,7 @@ export async function deployContracts(options: DeployOptions): Promise<Deploymen
   if (problem !== undefined)
     throw new ChainError('Reverted', `the contracts cannot be deployed: ${problem}`, 'BadSetup');
   const { rpc, from, chainId, first, transactions, create } = await creator(options);
+  await probeChain(rpc, periodSeconds);
   const { balance, deploymentFee } = await factsOf(rpc, from, token, founders.length);
   if (options.record?.progress === undefined && balance < deploymentFee) throw noGas(from, balance, deploymentFee);
   const governance = await create('governance', createdBy(from, first + 1), periodSeconds, fee, bonds);

@@ -7,6 +7,8 @@ export type ChainErrorReason =
   | 'WrongChain'
   /** The addresses are not those of one deployment. */
   | 'WrongContracts'
+  /** The chain or the endpoint lacks something that a market needs. */
+  | 'Unsupported'
   /** The account cannot pay for the transaction. */
   | 'NoGas'
   /** A contract refuses the call. */

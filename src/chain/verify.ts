@@ -1,13 +1,12 @@
 import { z } from 'zod';
 import { ABIS, decodeValues } from './abi.ts';
 import { ChainError } from './errors.ts';
+import { creationInput } from './read/creations.ts';
+import type { Reader } from './read/reader.ts';
 import * as record from './read/records.ts';
 import type { Setup } from './read/setup.ts';
 import { constructorArguments } from './releases.ts';
-import { bytes } from './rpc/blocks.ts';
-import type { Rpc } from './rpc/endpoint.ts';
 import { addressSchema } from './schemas.ts';
-import { findReceipt } from './send/transactions.ts';
 import type { DeploymentFile, Hex, Member } from './types.ts';
 
 const ORDER = ['governance', 'stakes', 'jobs', 'storage'] as const;
@@ -19,23 +18,17 @@ const foundersSchema = z.array(z.object({ key: addressSchema, limit: record.numb
  * @returns the founders
  */
 export async function verifyDeployment(
-  rpc: Rpc,
-  { addresses, network, contractsRelease }: Setup,
+  reader: Reader,
+  { network, contractsRelease }: Setup,
   file: DeploymentFile,
 ): Promise<Member[]> {
   const wrong = (why: string) => new ChainError('WrongContracts', `the deployment cannot be trusted: ${why}`);
   if (file.network !== network) throw wrong('its contracts have another name than its file');
   const argumentsOf = async (contract: (typeof ORDER)[number], hash: Hex | undefined): Promise<Hex> => {
     if (hash === undefined) throw wrong(`its file lacks the transaction that created ${contract}`);
-    const [sent, receipt] = await Promise.all([
-      rpc.ask('eth_getTransactionByHash', [hash], z.object({ input: bytes }).nullable()),
-      findReceipt(rpc, [hash]),
-    ]);
-    if (sent === null || receipt === undefined)
-      throw wrong(`the endpoint does not know its transaction ${hash}; some endpoints forget old ones`);
-    if (receipt.status !== 1 || receipt.contractAddress !== addresses[contract])
-      throw wrong(`the transaction ${hash} did not create ${contract}`);
-    const given = constructorArguments(contractsRelease, contract, sent.input);
+    const input = await creationInput(reader, contract, hash);
+    if (input === undefined) throw wrong(`the transaction ${hash} did not create ${contract}`);
+    const given = constructorArguments(contractsRelease, contract, input);
     if (given === undefined) throw wrong(`${contract} has other code than release ${contractsRelease} of murmur`);
     return given;
   };

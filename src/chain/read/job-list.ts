@@ -95,11 +95,11 @@ export class JobList {
   }
 
   #best(context: JobContext, heads: readonly JobHead[], asked: readonly number[]): readonly JobHead[] {
-    const classOf = ({ id, job, offer }: JobHead): keyof typeof LIMITS | undefined => {
+    const classOf = ({ id, job, offer, canBeHeld }: JobHead): keyof typeof LIMITS | undefined => {
       if (asked.includes(id) || this.#bonded.has(id)) return 'proven';
       if (this.#finished.get(id) === offer.offeredAt) return undefined;
       const isLive = job.closedAt === 0 || offer.offeredAt !== 0 || isRecent(context, job.closedAt);
-      if (job.collected < job.assigned || (isLive && job.earned > 0n)) return 'proven';
+      if (canBeHeld || job.collected < job.assigned || (isLive && job.earned > 0n)) return 'proven';
       return isLive ? 'open' : 'closed';
     };
     const late = ({ job }: JobHead): number => Number(isOver(context, job));

@@ -1,4 +1,4 @@
-import type { Address, ChainJob, Hex, Holding, OpenChallenge, Pay } from '../types.ts';
+import type { Address, ChainJob, Hex, Pay } from '../types.ts';
 
 /** What is remembered about one job between finalized views. With 100 keys, most of a view would be these values. */
 export class JobMemory {
@@ -6,13 +6,12 @@ export class JobMemory {
   payList: { readonly root: Hex; readonly pays: readonly Pay[] } | undefined;
   readonly bonds = new Map<Address, 'None' | ChainJob['bonds'][number]['state']>();
   readonly collected = new Map<Address, bigint>();
-  readonly holdings = new Map<Address, readonly { holding: Holding; challenges: readonly OpenChallenge[] }[]>();
-  /** The pieces whose challenge was open when it was last read. */
-  readonly challenged = new Map<Address, readonly number[]>();
+  /** The keys that had a holding when so many places were vacant. */
+  holders: { readonly vacant: number; readonly keys: readonly Address[] } | undefined;
 
   /** Forgets what may have changed for one key, or for all. */
   forget(key?: Address): void {
-    for (const values of [this.bonds, this.collected, this.holdings]) {
+    for (const values of [this.bonds, this.collected]) {
       if (key === undefined) values.clear();
       else values.delete(key);
     }

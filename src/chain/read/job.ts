@@ -1,8 +1,11 @@
 import { sha256 } from 'viem/utils';
 import { z } from 'zod';
+import type { ConnectOptions } from '../chain.ts';
 import { payTree } from '../encodings.ts';
+import { ChainError } from '../errors.ts';
 import { fromHex, ZERO_HASH } from '../keys.ts';
 import { bytes } from '../rpc/blocks.ts';
+import { Refusal } from '../rpc/endpoint.ts';
 import type { Address, ChainJob, Pay } from '../types.ts';
 import { type JobMemory, remembered } from './job-memory.ts';
 import type { Reader } from './reader.ts';
@@ -19,9 +22,11 @@ export interface JobHead {
   readonly id: number;
   readonly job: record.JobRecord;
   readonly offer: record.OfferRecord;
+  /** It is closed, and has an offer and a result, so it can have holders. */
+  readonly canBeHeld: boolean;
 }
 
-export interface JobContext {
+export interface JobContext extends Pick<ConnectOptions, 'onMissingLog'> {
   readonly reader: Reader;
   readonly setup: Setup;
   readonly depositors: readonly Address[];
@@ -33,11 +38,23 @@ export async function readHead(reader: Reader, id: number): Promise<JobHead> {
     reader.read('jobs', 'jobOf', [id], record.job),
     reader.read('storage', 'offerOf', [id], record.offer),
   ]);
-  return { id, job, offer };
+  const isOffered = job.closedAt !== 0 && offer.offeredAt !== 0;
+  const canBeHeld = isOffered && (await reader.read('jobs', 'resultOf', [id], record.result)).pieces > 0;
+  return { id, job, offer, canBeHeld };
 }
 
 export const isOver = ({ reader, setup, nextPeriod }: JobContext, { end }: record.JobRecord): boolean =>
   nextPeriod >= end || periodAt(setup, reader.block.time) >= end + STATEMENT_PERIODS;
+
+/** A handler for `catch`: gives `value` in place of a log, if the caller can do without. */
+const withoutLog =
+  <T>({ onMissingLog }: JobContext, value: T) =>
+  (error: unknown): T => {
+    const isMissing = error instanceof Refusal || (error instanceof ChainError && error.reason === 'BadAnswer');
+    if (!isMissing || onMissingLog === undefined) throw error;
+    onMissingLog(error);
+    return value;
+  };
 
 async function readSubmitted(reader: Reader, { id, job }: JobHead): Promise<Pick<ChainJob, 'peerId' | 'spec'>> {
   const schema = z.object({ peerId: z.string().max(128), spec: bytes });
@@ -59,9 +76,10 @@ export async function readPays(reader: Reader, id: number, job: record.JobRecord
   return found.pays;
 }
 
-async function readCollected(reader: Reader, { id, job }: JobHead, memory: JobMemory): Promise<ChainJob['pays']> {
+async function readCollected(context: JobContext, { id, job }: JobHead, memory: JobMemory): Promise<ChainJob['pays']> {
+  const { reader } = context;
   if (memory.payList?.root !== job.payRoot)
-    memory.payList = { root: job.payRoot, pays: await readPays(reader, id, job) };
+    memory.payList = { root: job.payRoot, pays: await readPays(reader, id, job).catch(withoutLog(context, [])) };
   const collectedBy = async (key: Address): Promise<bigint> =>
     job.collected === 0n ? 0n : reader.read('jobs', 'collectedBy', [id, key], record.amount);
   return Promise.all(
@@ -84,10 +102,10 @@ export async function readJob(context: JobContext, head: JobHead, memory: JobMem
   const { reader } = context;
   const { id, job } = head;
   const [submitted, price, result, pays, bonds, storage] = await Promise.all([
-    memory.submitted ?? readSubmitted(reader, head),
+    memory.submitted ?? readSubmitted(reader, head).catch(withoutLog(context, { peerId: '', spec: new Uint8Array() })),
     reader.read('jobs', 'priceOf', [id], record.amount),
     reader.read('jobs', 'resultOf', [id], record.result),
-    readCollected(reader, head, memory),
+    readCollected(context, head, memory),
     readBonds(context, id, memory),
     readStorage(reader, head, context.depositors, memory),
   ]);

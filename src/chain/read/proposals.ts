@@ -1,30 +1,12 @@
-import { keccak256, stringToHex } from 'viem/utils';
 import { z } from 'zod';
-import { decodeEvent, decodeValues, encodeCall, encodeValues, methodOf, ORDERS } from '../abi.ts';
-import { bytes, searchLogs } from '../rpc/blocks.ts';
-import { addressSchema } from '../schemas.ts';
+import { decodeValues, encodeCall, methodOf, ORDERS } from '../abi.ts';
 import type { Hex, Proposal, RuleChange } from '../types.ts';
+import type { Created } from './proposal-search.ts';
 import type { Reader } from './reader.ts';
 import * as record from './records.ts';
-import type { Setup } from './setup.ts';
 import { decodeSpending, isSameCall, type ProposedCall, payOutFees, type Spending } from './spending.ts';
 
-/** The newest are shown. */
-const MAX_PROPOSALS = 500;
-const MAX_LOG_REQUESTS = 5000;
 const STATES = ['Pending', 'Active', 'Canceled', 'Defeated', 'Succeeded', 'Queued', 'Expired', 'Executed'] as const;
-
-const createdSchema = z.object({
-  proposalId: z.bigint(),
-  proposer: addressSchema,
-  targets: z.array(addressSchema),
-  values: z.array(z.bigint()),
-  calldatas: z.array(bytes),
-  voteStart: record.number,
-  voteEnd: record.number,
-  description: z.string(),
-});
-type Created = z.infer<typeof createdSchema>;
 
 type Setting = Exclude<RuleChange, Spending>;
 
@@ -66,28 +48,6 @@ function decodeChange(data: Hex): RuleChange | undefined {
   }
 }
 
-/** The arguments of `queue` and `execute`. The id of a proposal is their hash. */
-export const argumentsOf = (
-  it: Pick<Created, 'targets' | 'values' | 'calldatas' | 'description'>,
-): readonly unknown[] => [it.targets, it.values, it.calldatas, keccak256(stringToHex(it.description))];
-
-/** Proposals from the logs, oldest first. One whose content does not match its id is left out, as is a description that is not UTF-8. */
-export async function findProposals(reader: Reader, setup: Setup, id?: bigint): Promise<readonly Created[]> {
-  const found: Created[] = [];
-  const { inputs } = methodOf('governance', 'hashProposal');
-  const blocks = { from: setup.deployedIn, to: reader.block.number, maxRequests: MAX_LOG_REQUESTS };
-  const isComplete = await searchLogs(reader.rpc, reader.filter('governance', 'ProposalCreated'), blocks, (logs) => {
-    const some = logs
-      .flatMap((log) => createdSchema.safeParse(decodeEvent('governance', 'ProposalCreated', log)).data ?? [])
-      .filter((it) => id === undefined || it.proposalId === id)
-      .filter((it) => BigInt(keccak256(encodeValues(inputs, argumentsOf(it)))) === it.proposalId);
-    found.unshift(...some.slice(-MAX_PROPOSALS));
-    return found.length >= (id === undefined ? MAX_PROPOSALS : 1);
-  });
-  if (!isComplete) throw reader.rpc.endpoint.badAnswer('gives logs for too few blocks at a time to find all proposals');
-  return found.slice(-MAX_PROPOSALS);
-}
-
 async function readProposal(reader: Reader, created: Created, payOut: ProposedCall): Promise<Proposal> {
   const { proposalId: id, proposer, description, voteStart, voteEnd } = created;
   const [state, eta, [against, inFavour, abstain], quorum] = await Promise.all([
@@ -119,7 +79,7 @@ async function readProposal(reader: Reader, created: Created, payOut: ProposedCa
   };
 }
 
-export async function readProposals(reader: Reader, setup: Setup): Promise<readonly Proposal[]> {
-  const [all, payOut] = await Promise.all([findProposals(reader, setup), payOutFees(reader)]);
+export async function readProposals(reader: Reader, all: readonly Created[]): Promise<readonly Proposal[]> {
+  const payOut = await payOutFees(reader);
   return Promise.all(all.map((created) => readProposal(reader, created, payOut)));
 }

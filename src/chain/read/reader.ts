@@ -49,8 +49,7 @@ export class Reader {
   /** The events of one block with this first argument. */
   async events<T>(contract: Contract, name: string, first: number | Hex, block: number, schema: z.ZodType<T>) {
     const logs = await logsIn(this.rpc, this.filter(contract, name, first), block);
-    if (logs.length === 0)
-      throw this.rpc.endpoint.badAnswer(`lacks the log ${name} of block ${block}, and must keep old logs`);
+    if (logs.length === 0) throw this.rpc.endpoint.lacksLog(name, block);
     return logs.flatMap((log): T[] => {
       const parsed = schema.safeParse(decodeEvent(contract, name, log));
       return parsed.success ? [parsed.data] : [];

@@ -101,6 +101,18 @@ export async function readSetup(rpc: Rpc, given: Deployment): Promise<Setup> {
     readToken(new Reader(rpc, addresses, block)),
     names('governance', 'rules', rules),
   ]);
+  // On a chain whose contracts see other block numbers, deposits must still be withdrawn.
+  const firstBlock = deployedIn > block.number ? 0 : deployedIn;
   const deployment = { chainId, contracts };
-  return { deployment, addresses, deployedIn, network, contractsRelease, genesis, periodSeconds, unit, token: facts };
+  return {
+    deployment,
+    addresses,
+    deployedIn: firstBlock,
+    network,
+    contractsRelease,
+    genesis,
+    periodSeconds,
+    unit,
+    token: facts,
+  };
 }

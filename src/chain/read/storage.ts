@@ -1,14 +1,7 @@
-import { z } from 'zod';
-import { decodeEvent } from '../abi.ts';
-import { searchLogs } from '../rpc/blocks.ts';
-import type { Address, JobStorage, OpenChallenge } from '../types.ts';
-import { type JobMemory, remembered } from './job-memory.ts';
+import type { Address, Holding, JobStorage } from '../types.ts';
+import type { JobMemory } from './job-memory.ts';
 import type { Reader } from './reader.ts';
 import * as record from './records.ts';
-
-/** Of one holding. Further ones show as these are answered. */
-const MAX_CHALLENGES = 256;
-const MAX_LOG_REQUESTS = 200;
 
 interface Offered {
   readonly id: number;
@@ -16,37 +9,7 @@ interface Offered {
   readonly offer: record.OfferRecord;
 }
 
-/** The contract counts the open challenges of a holding, but only logs say which they are. */
-async function findChallenges(
-  reader: Reader,
-  { id, job }: Offered,
-  key: Address,
-  count: number,
-  known: readonly number[],
-): Promise<readonly OpenChallenge[]> {
-  const open: OpenChallenge[] = [];
-  const tried = new Set<number>();
-  const hasAll = async (indexes: readonly number[]): Promise<boolean> => {
-    const fresh = [...new Set(indexes)].filter((index) => !tried.has(index));
-    await Promise.all(
-      fresh.map(async (index) => {
-        tried.add(index);
-        const { state, ...rest } = await reader.read('storage', 'challengeOf', [id, key, index], record.challenge);
-        if (state === 'Open') open.push({ key, index, ...rest });
-      }),
-    );
-    return open.length >= Math.min(count, MAX_CHALLENGES);
-  };
-  if (count > 0 && !(await hasAll(known))) {
-    const blocks = { from: job.submittedIn, to: reader.block.number, maxRequests: MAX_LOG_REQUESTS };
-    const schema = z.object({ index: z.uint32() });
-    await searchLogs(reader.rpc, reader.filter('storage', 'Challenged', id, key), blocks, (logs) =>
-      hasAll(logs.flatMap((log) => schema.safeParse(decodeEvent('storage', 'Challenged', log)).data?.index ?? [])),
-    );
-  }
-  return open.sort((a, b) => a.deadline - b.deadline || a.index - b.index).slice(0, MAX_CHALLENGES);
-}
-
+/** Without challenges, which `Challenges` adds. No log is relied on, since one that an endpoint leaves out would cost a bond. */
 export async function readStorage(
   reader: Reader,
   offered: Offered,
@@ -56,31 +19,17 @@ export async function readStorage(
   const { id, job, offer } = offered;
   if (offer.offeredAt === 0) return undefined;
   if (job.closedAt === 0) return { ...offer, registerUntil: 0, holdings: [], challenges: [] };
-  const readHolding = async (key: Address) => {
+  const readHolding = async (key: Address): Promise<Holding[]> => {
     const { state, ...rest } = await reader.read('storage', 'holdingOf', [id, key], record.holding);
-    if (state === 'None') return [];
-    const challenges = await findChallenges(
-      reader,
-      offered,
-      key,
-      rest.openChallenges,
-      memory.challenged.get(key) ?? [],
-    );
-    memory.challenged.set(
-      key,
-      challenges.map(({ index }) => index),
-    );
-    return [{ holding: { key, state, ...rest }, challenges }];
+    return state === 'None' ? [] : [{ key, state, ...rest }];
   };
+  // Each new holder takes a vacant place.
+  const keys = memory.holders?.vacant === offer.vacant ? memory.holders.keys : depositors.toSorted();
   const [registerUntil, ...found] = await Promise.all([
     reader.read('storage', 'registerUntil', [id], record.number),
-    ...depositors.toSorted().map((key) => remembered(memory.holdings, key, () => readHolding(key))),
+    ...keys.map(readHolding),
   ]);
-  const held = found.flat();
-  return {
-    ...offer,
-    registerUntil,
-    holdings: held.map(({ holding }) => holding),
-    challenges: held.flatMap(({ challenges }) => challenges),
-  };
+  const holdings = found.flat();
+  memory.holders = { vacant: offer.vacant, keys: holdings.map(({ key }) => key) };
+  return { ...offer, registerUntil, holdings, challenges: [] };
 }

@@ -1,14 +1,17 @@
 import { oneAtATime } from '../../base/index.ts';
-import type { ReadOptions, ViewOptions } from '../chain.ts';
+import type { ConnectOptions, JobOptions, ReadOptions, ViewOptions } from '../chain.ts';
 import { ChainError } from '../errors.ts';
 import { ZERO_ADDRESS } from '../keys.ts';
 import { range } from '../rpc/batches.ts';
-import { type Block, blockAt, checkChainId, searchLogs } from '../rpc/blocks.ts';
-import type { Endpoint } from '../rpc/endpoint.ts';
+import { type Block, blockAt, checkChainId } from '../rpc/blocks.ts';
+import { type Endpoint, ifRefused } from '../rpc/endpoint.ts';
+import { searchLogs } from '../rpc/log-search.ts';
 import { addressSchema } from '../schemas.ts';
-import type { Address, ChainView, Snapshot } from '../types.ts';
-import { STATEMENT_PERIODS } from './job.ts';
+import type { Address, ChainJob, ChainView, Snapshot } from '../types.ts';
+import { Challenges, hasAllChallenges, stepsForAll } from './challenges.ts';
+import { readHead, readJob, STATEMENT_PERIODS } from './job.ts';
 import { JobList } from './job-list.ts';
+import { JobMemory } from './job-memory.ts';
 import { readDepositors, readKey, readOwed, readRules, readSnapshot, snapshotTime } from './keys.ts';
 import { Reader } from './reader.ts';
 import * as record from './records.ts';
@@ -36,14 +39,18 @@ const unique = (addresses: readonly Address[]): Address[] =>
 export class Views {
   readonly #endpoint: Endpoint;
   readonly #setup: Setup;
+  readonly #onMissingLog: ConnectOptions['onMissingLog'];
+  readonly #challenges: Readonly<Record<'finalized' | 'latest', Challenges>>;
   readonly #inTurn = oneAtATime();
   #memory = new Memory();
   /** The block of the newest finalized view. */
   #final = 0;
 
-  constructor(endpoint: Endpoint, setup: Setup) {
+  constructor(endpoint: Endpoint, setup: Setup, onMissingLog: ConnectOptions['onMissingLog']) {
     this.#endpoint = endpoint;
     this.#setup = setup;
+    this.#onMissingLog = onMissingLog;
+    this.#challenges = { finalized: new Challenges(setup), latest: new Challenges(setup) };
   }
 
   /** A reader of the newest block. @throws ChainError if the endpoint is on another chain, or went back */
@@ -68,9 +75,11 @@ export class Views {
       if (memory.last?.options === text && memory.last.view.block.hash === reader.block.hash) return memory.last.view;
       try {
         await this.#advance(reader, memory);
-        memory.last = { options: text, view: await this.#read(reader, memory, options) };
+        const view = await this.#read(reader, memory, options);
+        // A search for challenges goes on without a new block.
+        memory.last = view.jobs.every(hasAllChallenges) ? { options: text, view } : undefined;
         this.#final = reader.block.number;
-        return memory.last.view;
+        return view;
       } catch (error) {
         // Earlier answers of such an endpoint may have been wrong too.
         if (error instanceof ChainError && error.reason === 'BadAnswer') this.#memory = new Memory();
@@ -80,6 +89,37 @@ export class Views {
         reader.close();
       }
     });
+  }
+
+  async job(id: number, options: JobOptions): Promise<ChainJob | undefined> {
+    if (!Number.isSafeInteger(id) || id < 1) return undefined;
+    // Each step has a new block, since nodes drop the state of old ones.
+    for (let steps = 1; ; steps++) {
+      const job = await this.#job(await this.reader(options), id, options);
+      if (job === undefined || options.allChallenges !== true || hasAllChallenges(job)) return job;
+      if (steps > stepsForAll(job))
+        throw this.#endpoint.badAnswer(`counts challenges of job ${id} that cannot be found`);
+    }
+  }
+
+  async #job(
+    reader: Reader,
+    id: number,
+    { at = 'finalized', allChallenges }: JobOptions,
+  ): Promise<ChainJob | undefined> {
+    const [head, depositors, nextPeriod] = await Promise.all([
+      readHead(reader, id),
+      readDepositors(reader),
+      reader.read('jobs', 'nextPeriod', [], record.number),
+    ]);
+    if (head.job.end === 0) return undefined;
+    const onMissingLog = at === 'latest' ? this.#onMissingLog : undefined;
+    const job = await readJob(
+      { reader, setup: this.#setup, depositors, nextPeriod, onMissingLog },
+      head,
+      new JobMemory(),
+    );
+    return (await this.#challenges[at].addTo(reader, [job], allChallenges))[0];
   }
 
   async #advance({ rpc, block, addresses }: Reader, memory: Memory): Promise<void> {
@@ -95,7 +135,7 @@ export class Views {
           for (const [, id, key] of logs.map(({ topics }) => topics))
             memory.jobs.touch(Number(id), key === undefined ? undefined : `0x${key.slice(-40)}`);
           return false;
-        }),
+        }).catch(ifRefused(false)),
       ]);
       if (again.hash !== before.hash || block.number === before.number)
         throw this.#endpoint.badAnswer(`replaced the finalized block ${before.number}`);
@@ -132,10 +172,13 @@ export class Views {
     memory.snapshots = snapshots;
     const parties = keys.flatMap(({ deposit }) => (deposit === undefined ? [] : [deposit.owner, deposit.operator]));
     const accounts = unique([...parties, ...(options.accounts ?? [])]).filter((it) => it !== ZERO_ADDRESS);
-    const [jobs, owed] = await Promise.all([
-      memory.jobs.read({ reader, setup, depositors, nextPeriod }, jobCount, options.jobs ?? []),
+    const { at = 'finalized' } = options;
+    const onMissingLog = at === 'latest' ? this.#onMissingLog : undefined;
+    const [listed, owed] = await Promise.all([
+      memory.jobs.read({ reader, setup, depositors, nextPeriod, onMissingLog }, jobCount, options.jobs ?? []),
       readOwed(reader, accounts),
     ]);
+    const jobs = await this.#challenges[at].addTo(reader, listed);
     const { network, contractsRelease, genesis, periodSeconds, unit, token } = setup;
     const fixed = { network, contractsRelease, genesis, periodSeconds, unit, token };
     const block = { number, hash, time };

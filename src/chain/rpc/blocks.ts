@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { ChainError } from '../errors.ts';
 import { addressSchema, hashSchema } from '../schemas.ts';
 import type { Address, Hex } from '../types.ts';
-import { Refusal, type Rpc } from './endpoint.ts';
+import type { Rpc } from './endpoint.ts';
 
 export const quantity = z
   .string()
@@ -30,11 +30,26 @@ const blockSchema = z
     (it): Block => ({ number: it.number, hash: it.hash, time: it.timestamp, baseFee: it.baseFeePerGas ?? 0n }),
   );
 
-export async function blockAt({ ask, endpoint }: Rpc, at: 'latest' | 'finalized' | number): Promise<Block> {
-  const tag = typeof at === 'number' ? hexNumber(at) : at;
-  const block = await ask('eth_getBlockByNumber', [tag, false], blockSchema.nullable());
-  if (block === null) throw endpoint.behind(typeof at === 'number' ? `it lacks block ${at}` : `it has no ${at} block`);
-  return block;
+type BlockName = 'latest' | 'finalized' | number;
+
+export const findBlock = ({ ask }: Rpc, at: BlockName): Promise<Block | null> =>
+  ask('eth_getBlockByNumber', [typeof at === 'number' ? hexNumber(at) : at, false], blockSchema.nullable());
+
+export async function blockAt(rpc: Rpc, at: BlockName): Promise<Block> {
+  const block = await findBlock(rpc, at);
+  if (block !== null) return block;
+  throw rpc.endpoint.behind(typeof at === 'number' ? `it lacks block ${at}` : `it has no ${at} block`);
+}
+
+/** The first block of a range that is not older than `time`, or `to + 1`. */
+export async function firstBlockFrom(rpc: Rpc, time: number, from: number, to: number): Promise<number> {
+  let [low, high] = [from, to + 1];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    if ((await blockAt(rpc, middle)).time < time) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
 
 export async function checkChainId({ ask, endpoint }: Rpc, wanted: number): Promise<void> {
@@ -68,40 +83,4 @@ export async function logsIn({ ask }: Rpc, filter: Filter, from: number, to = fr
       filter.address.includes(log.address) &&
       filter.topics.every((topic, at) => log.topics[at] === topic),
   );
-}
-
-/**
- * Reads logs from the last block backwards, in ranges that the endpoint accepts, until `take` returns true.
- * @returns false if that needs more than `maxRequests`
- */
-export async function searchLogs(
-  rpc: Rpc,
-  filter: Filter,
-  { from, to, maxRequests }: { from: number; to: number; maxRequests: number },
-  take: (logs: readonly Log[]) => boolean | Promise<boolean>,
-): Promise<boolean> {
-  let span = rpc.endpoint.logSpan;
-  for (let last = to, requests = 0; last >= from; ) {
-    if (requests === maxRequests) {
-      // The limit may have been a passing error, so the next search tries more.
-      rpc.endpoint.logSpan *= 2;
-      return false;
-    }
-    const first = Math.max(from, last - span + 1);
-    let logs: Log[];
-    try {
-      logs = await logsIn(rpc, filter, first, last);
-    } catch (error) {
-      // Endpoints have no common code for their limits.
-      const mayBeLimit = error instanceof Refusal || (error instanceof ChainError && error.reason === 'BadAnswer');
-      if (!mayBeLimit || first === last) throw error;
-      span = Math.ceil((last - first + 1) / 2);
-      continue;
-    }
-    rpc.endpoint.logSpan = span;
-    if (await take(logs)) return true;
-    last = first - 1;
-    requests += 1;
-  }
-  return true;
 }

@@ -6,9 +6,9 @@ import { batched, chunksOf } from './batches.ts';
 import { Http } from './http.ts';
 
 const MAX_BATCH = 40;
-/** The waits of a request that is rate limited. */
-const WAITS_MS = [200, 600, 1800];
-const MAX_WAIT_MS = 5000;
+/** The waits of a request that is rate limited. Together they outlast a limit that is counted over 10 s. */
+const WAITS_MS = [200, 600, 1800, 4000, 4000];
+const MAX_WAIT_MS = 30_000;
 
 const answerSchema = z.object({
   id: z.unknown().optional(),
@@ -36,6 +36,14 @@ export class Refusal extends ChainError {
     this.data = data;
   }
 }
+
+/** A handler for `catch`: gives `value` if the endpoint refused the request. */
+export const ifRefused =
+  <T>(value: T) =>
+  (error: unknown): T => {
+    if (error instanceof Refusal) return value;
+    throw error;
+  };
 
 function reasonOf(text: string): ChainErrorReason {
   if (/insufficient (funds|balance)/i.test(text) && !/revert/i.test(text)) return 'NoGas';
@@ -81,6 +89,10 @@ export class Endpoint {
 
   badAnswer(what: string): ChainError {
     return new ChainError('BadAnswer', `${this.host} ${what}; use another endpoint if this lasts`);
+  }
+
+  lacksLog(name: string, block: number): ChainError {
+    return this.badAnswer(`lacks the log ${name} of block ${block}, and must keep old logs`);
   }
 
   behind(what: string): ChainError {

@@ -1,5 +1,6 @@
 import type { Reader } from '../read/reader.ts';
-import { blockAt, count, hexNumber, quantity } from '../rpc/blocks.ts';
+import { count, findBlock, hexNumber, quantity } from '../rpc/blocks.ts';
+import { ifRefused } from '../rpc/endpoint.ts';
 import type { Address } from '../types.ts';
 import { type Fees, readFees } from './transactions.ts';
 
@@ -17,13 +18,15 @@ export interface AccountState {
 export async function readAccount({ rpc, block }: Reader, address: Address, ceiling: bigint): Promise<AccountState> {
   const nonceAt = (tag: string) => rpc.ask('eth_getTransactionCount', [address, tag], count);
   const [final, minedNonce, poolNonce, balance, fees] = await Promise.all([
-    blockAt(rpc, 'finalized'),
+    findBlock(rpc, 'finalized').catch(ifRefused(null)),
     nonceAt(hexNumber(block.number)),
     nonceAt('pending'),
     rpc.ask('eth_getBalance', [address, hexNumber(block.number)], quantity),
     readFees(rpc, block, ceiling),
   ]);
+  // Without the finalized state nothing counts as final. That is safe, and lets owners withdraw through any endpoint.
+  const used = final === null ? 0 : await nonceAt(hexNumber(final.number)).catch(ifRefused(0));
   // Calls are tried at `block`. A transaction must stay in the journal until that block shows its effect.
-  const finalNonce = Math.min(await nonceAt(hexNumber(final.number)), minedNonce);
+  const finalNonce = Math.min(used, minedNonce);
   return { finalNonce, minedNonce, poolNonce: Math.max(poolNonce, minedNonce), balance, fees };
 }

@@ -4,7 +4,8 @@ import { certificateValue, compactSignature, evidenceValue, payProof, payTree, s
 import { ChainError } from '../errors.ts';
 import { addressOfKey, depositDigest, toHex } from '../keys.ts';
 import { readPays } from '../read/job.ts';
-import { argumentsOf, encodeChange, findProposals } from '../read/proposals.ts';
+import { argumentsOf, type Content, findProposal } from '../read/proposal-search.ts';
+import { encodeChange } from '../read/proposals.ts';
 import type { Reader } from '../read/reader.ts';
 import * as record from '../read/records.ts';
 import type { Setup } from '../read/setup.ts';
@@ -98,31 +99,37 @@ export async function requestOf(reader: Reader, setup: Setup, from: Address, cal
     case 'finish':
       return to('storage', call.job, call.key);
     case 'propose': {
-      const settings = call.changes.filter((it) => it.rule !== 'spend').map(encodeChange);
-      await checkChanges(reader, settings);
-      const transfers = call.changes.filter((it) => it.rule === 'spend').map((it) => transferCall(reader, it));
-      const calls = [
-        ...settings.map((data) => ({ target: addresses.rules, data })),
-        ...(transfers.length === 0 ? [] : [await payOutFees(reader), ...transfers]),
-      ];
-      const [targets, values] = [calls.map(({ target }) => target), calls.map(() => 0n)];
-      return to(
-        'governance',
-        targets,
-        values,
-        calls.map(({ data }) => data),
-        call.description,
+      const { targets, values, calldatas, description } = await contentOf(reader, call);
+      await checkChanges(
+        reader,
+        calldatas.filter((_, at) => targets[at] === addresses.rules),
       );
+      return to('governance', targets, values, calldatas, description);
     }
     case 'vote':
       return to('governance', call.proposal, ['against', 'for', 'abstain'].indexOf(call.support));
     case 'queue':
     case 'execute': {
-      const [proposal] = await findProposals(reader, setup, call.proposal);
+      const proposal = await findProposal(reader, setup, call.proposal);
       if (proposal === undefined) throw refused(call.do, 'GovernorNonexistentProposal');
       return to('governance', ...argumentsOf(proposal));
     }
   }
+}
+
+/** The calls that a proposal makes. */
+export async function contentOf(
+  reader: Reader,
+  { changes, description }: Extract<Call, { do: 'propose' }>,
+): Promise<Content> {
+  const settings = changes.filter((it) => it.rule !== 'spend').map(encodeChange);
+  const transfers = changes.filter((it) => it.rule === 'spend').map((it) => transferCall(reader, it));
+  const calls = [
+    ...settings.map((data) => ({ target: reader.addresses.rules, data })),
+    ...(transfers.length === 0 ? [] : [await payOutFees(reader), ...transfers]),
+  ];
+  const [targets, calldatas] = [calls.map(({ target }) => target), calls.map(({ data }) => data)];
+  return { targets, values: calls.map(() => 0n), calldatas, description };
 }
 
 /** The Governor accepts any proposal, so a value outside of the limits would only fail 21 periods later. */

@@ -38,7 +38,13 @@ export async function withChain<T>(
   const found = await findDeployment(flags, io);
   const host = hostOf(found.rpc);
   return explained(host, async () => {
-    const chain = await connectChain({ rpc: found.rpc, deployment: found.deployment, signal: io.signal });
+    let hasWarned = false;
+    // Deposits and refunds need no logs, so their lack must not lock anybody in.
+    const onMissingLog = ({ message }: ChainError): void => {
+      if (!hasWarned) io.err.write(`! Specs or pay of jobs are left out: ${printable(message)}.\n`);
+      hasWarned = true;
+    };
+    const chain = await connectChain({ rpc: found.rpc, deployment: found.deployment, signal: io.signal, onMissingLog });
     return act({ ...found, chain, host });
   });
 }
@@ -86,6 +92,7 @@ export async function explained<T>(host: string, act: () => Promise<T>): Promise
       BadAnswer: `Check that ${host} is a JSON-RPC endpoint of Ethereum, or choose another with --rpc.`,
       WrongChain: 'Choose an endpoint of the right chain with --rpc.',
       WrongContracts: 'Check --chain and --rpc. Ask whoever deployed the contracts for their file.',
+      Unsupported: 'See docs/market/providers.md. `murmur stake withdraw` and `murmur job cancel` still work here.',
       NoGas: `Send the account some of the chain's own currency. ${again}`,
     };
     throw failed(printable(error.message), fixes[error.reason]);

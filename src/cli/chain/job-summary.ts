@@ -1,5 +1,5 @@
 /** What is shown about a job. */
-import { type Chain, type ChainJob, type ChainView, formatAmount, type ReadOptions } from '../../chain/index.ts';
+import { type Chain, type ChainJob, type ChainView, formatAmount, type JobOptions } from '../../chain/index.ts';
 import { vetJobSpec } from '../../joint/index.ts';
 import { failed } from '../errors.ts';
 import { shown, startOfPeriod, timeText, WHOLE } from './amounts.ts';
@@ -50,7 +50,7 @@ export function jobSummary(job: ChainJob, view: ChainView) {
 export type JobSummary = ReturnType<typeof jobSummary>;
 
 /** @throws CommandError if there is no such job */
-export async function neededJob(chain: Chain, id: number, options: ReadOptions): Promise<ChainJob> {
+export async function neededJob(chain: Chain, id: number, options: JobOptions): Promise<ChainJob> {
   const job = await chain.job(id, options);
   if (job !== undefined) return job;
   throw failed(`This deployment has no job ${id}.`, 'See `murmur job list`.');

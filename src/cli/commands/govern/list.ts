@@ -1,6 +1,7 @@
 import { formatAmount, type Proposal } from '../../../chain/index.ts';
 import { shown, type Token, tokenSummary, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
+import { gapText, listProposals } from '../../chain/find-proposals.ts';
 import { proposalRows, proposalSummary, shortId, stateText } from '../../chain/proposals.ts';
 import { changeValue, presentRules } from '../../chain/rule-changes.ts';
 import { rowLines } from '../../chain/transact.ts';
@@ -9,7 +10,9 @@ import { printJson } from '../../render/json.ts';
 
 export function governList(flags: ChainFlags, io: Io): Promise<void> {
   return withChain(flags, io, async ({ chain }) => {
-    const [view, proposals, fees] = await Promise.all([chain.view({ at: 'latest' }), chain.proposals(), chain.fees()]);
+    const { proposals, missingUntil } = await listProposals(chain, io);
+    if (missingUntil !== undefined) io.err.write(`! ${gapText(missingUntil)}\n`);
+    const [view, fees] = await Promise.all([chain.view({ at: 'latest' }), chain.fees()]);
     const { token, rules } = view;
     if (flags.output === 'json') {
       const { fee, penalties, bonds, order, release } = rules;
@@ -29,13 +32,15 @@ export function governList(flags: ChainFlags, io: Io): Promise<void> {
         },
         fees: amount(fees),
         proposals: proposals.map((one) => proposalSummary(one, token)),
+        missingUntil,
       });
     }
+    const none = missingUntil === undefined ? 'There are no proposals.' : 'No proposal was found so far.';
     const lines = [
       'Rules in force',
       ...rowLines(presentRules(view).map((rule) => [rule.rule, changeValue(rule, token)])),
       `Fees that can be spent: ${tokens(fees, token)}`,
-      ...(proposals.length === 0 ? ['', 'There are no proposals.'] : proposals.flatMap((one) => linesOf(one, token))),
+      ...(proposals.length === 0 ? ['', none] : proposals.flatMap((one) => linesOf(one, token))),
     ];
     io.out.write(`${lines.join('\n')}\n`);
   });

@@ -1,15 +1,9 @@
 import type { Call, Proposal } from '../../../chain/index.ts';
 import { tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
-import {
-  chooseProposal,
-  fullId,
-  proposalSummary,
-  proposalWarnings,
-  shortId,
-  stateText,
-} from '../../chain/proposals.ts';
-import { type ChangeFlags, changesFrom, changeText, changeValue } from '../../chain/rule-changes.ts';
+import { namedProposal } from '../../chain/find-proposals.ts';
+import { fullId, proposalSummary, proposalWarnings, shortId, stateText } from '../../chain/proposals.ts';
+import { type ChangeFlags, changesFrom, changeValue } from '../../chain/rule-changes.ts';
 import { transact } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
 import { failed, usageError } from '../../errors.ts';
@@ -37,11 +31,8 @@ export function governPropose(flags: GovernProposeFlags, io: Io): Promise<void> 
       else
         io.out.write(`Proposal ${shortId(proposal.id)} ${isNew ? 'is made' : 'is the same'}. ${stateText(proposal)}\n`);
     };
-    const textOf = (all: Proposal['changes']): string => all.map((change) => changeText(change, token)).join('\n');
-    const same = (await chain.proposals()).find(
-      (one) =>
-        one.description === description && one.otherCalls.length === 0 && textOf(one.changes) === textOf(changes),
-    );
+    const call: Call = { do: 'propose', changes, description };
+    const same = await chain.proposal(call);
     if (same !== undefined && ['Pending', 'Active', 'Succeeded', 'Queued'].includes(same.state))
       return report(same, false);
     if (same !== undefined) {
@@ -66,9 +57,8 @@ export function governPropose(flags: GovernProposeFlags, io: Io): Promise<void> 
         : []),
     ];
     const rows = changes.map((change) => [change.rule, changeValue(change, token)] as const);
-    const calls: Call[] = [{ do: 'propose', changes, description }];
-    const plan = { title: 'Make a proposal', contract: 'governance', rows, warnings, calls } as const;
+    const plan = { title: 'Make a proposal', contract: 'governance', rows, warnings, calls: [call] } as const;
     const [receipt] = await transact({ connected, wallet, flags }, plan, io);
-    report(chooseProposal(await chain.proposals(), fullId(receipt?.proposal ?? 0n)), true);
+    report(await namedProposal(chain, fullId(receipt?.proposal ?? 0n), io), true);
   });
 }

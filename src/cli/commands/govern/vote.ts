@@ -1,14 +1,7 @@
 import { type Call, ChainError, type Proposal } from '../../../chain/index.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
-import {
-  chooseProposal,
-  fullId,
-  proposalRows,
-  proposalSummary,
-  proposalWarnings,
-  shortId,
-  stateText,
-} from '../../chain/proposals.ts';
+import { namedProposal } from '../../chain/find-proposals.ts';
+import { fullId, proposalRows, proposalSummary, proposalWarnings, shortId, stateText } from '../../chain/proposals.ts';
 import { transact } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
 import { failed } from '../../errors.ts';
@@ -21,7 +14,7 @@ export function governVote(start: string, support: keyof Proposal['votes'], flag
   return withChain(flags, io, async (connected) => {
     const { chain } = connected;
     const { token, keys } = await chain.view({ at: 'latest' });
-    const proposal = chooseProposal(await chain.proposals(), start);
+    const proposal = await namedProposal(chain, start, io);
     const name = shortId(proposal.id);
     if (proposal.state !== 'Active') throw failed(`Proposal ${name} is not open for votes. ${stateText(proposal)}`);
     const wallet = await openWallet(flags, io);
@@ -42,7 +35,7 @@ export function governVote(start: string, support: keyof Proposal['votes'], flag
         throw error;
       },
     );
-    const after = chooseProposal(await chain.proposals(), fullId(proposal.id));
+    const after = await namedProposal(chain, fullId(proposal.id), io);
     if (flags.output === 'json') return printJson(io.out, 'Voted', { ...proposalSummary(after, token), isNew });
     const said = isNew ? 'Your vote is counted.' : 'You have voted before, and that vote stays.';
     io.out.write(
@@ -56,7 +49,7 @@ export function governExecute(start: string, flags: Flags, io: Io): Promise<void
   return withChain(flags, io, async (connected) => {
     const { chain } = connected;
     const { token, block } = await chain.view({ at: 'latest' });
-    let proposal = chooseProposal(await chain.proposals(), start);
+    let proposal = await namedProposal(chain, start, io);
     const { id, state, eta } = proposal;
     const name = shortId(id);
     const step = state === 'Succeeded' ? 'queue' : state === 'Queued' && eta <= block.time ? 'execute' : undefined;
@@ -72,7 +65,7 @@ export function governExecute(start: string, flags: Flags, io: Io): Promise<void
         { ...review, contract: 'governance', calls: [{ do: step, proposal: id }] },
         io,
       );
-      proposal = chooseProposal(await chain.proposals(), fullId(id));
+      proposal = await namedProposal(chain, fullId(id), io);
     }
     if (flags.output === 'json') return printJson(io.out, 'ProposalAdvanced', proposalSummary(proposal, token));
     io.out.write(`Proposal ${name}: ${proposal.state}. ${stateText(proposal)}\n`);

@@ -9,12 +9,13 @@ import {
 } from '../../../chain/index.ts';
 import { timeText, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, type ConnectedChain, withChain } from '../../chain/connect.ts';
+import { neededJob } from '../../chain/job-summary.ts';
 import { type Sending, transact } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
 import { failed } from '../../errors.ts';
 import type { Io } from '../../io.ts';
 import { printJson } from '../../render/json.ts';
-import { findJob, resultOf } from '../../results/find-job.ts';
+import { resultOf } from '../../results/find-job.ts';
 
 /** Each piece can be asked for once. So many are tried to find one that is new. */
 const MAX_DRAWS = 32;
@@ -82,7 +83,7 @@ export async function jobChallenge(id: number, flags: ChallengeFlags, io: Io): P
 async function standingOf(connected: ConnectedChain, id: number): Promise<Standing> {
   // In this order, so that the time is not later than the challenges.
   const view = await connected.chain.view({ at: 'latest' });
-  const job = await findJob(connected, id, 'latest');
+  const job = await neededJob(connected.chain, id, { at: 'latest', allChallenges: true });
   if (job.storage === undefined)
     throw failed(`Nobody is paid to keep the result of job ${id}.`, `Its buyer can offer pay: murmur job keep ${id}`);
   return { view, storage: job.storage, pieces: resultOf(job, connected).pieces };
