@@ -21,6 +21,7 @@ import {
 } from '../errors.ts';
 import type { CallOptions, RawWatchEvent } from './calls.ts';
 import { type Fence, open } from './fence.ts';
+import { jsonBody } from './json-body.ts';
 import { jsonLines, readAll } from './lines.ts';
 import type { Transport, TransportRequest, TransportResponse } from './transport.ts';
 
@@ -248,7 +249,7 @@ export class Exchange {
           'user-agent': userAgent ?? 'kube-runtime-ts',
           ...(call.body === undefined ? {} : { 'content-type': call.contentType ?? 'application/json' }),
         },
-        body: call.body === undefined ? undefined : JSON.stringify(call.body),
+        body: call.body === undefined ? undefined : jsonBody(call.body),
         signal,
         ...how,
       });

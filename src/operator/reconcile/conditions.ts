@@ -1,6 +1,9 @@
 import { type Condition, REASONS, type Reason, UNTRAINABLE, type Verdict, withCondition } from '../../api/index.ts';
 import { timeText } from './time-text.ts';
 
+/** The schema of a condition allows no more. */
+const MAX_MESSAGE_LENGTH = 4096;
+
 /** A condition without times and generation. */
 export type DesiredCondition = Omit<Verdict, 'observedGeneration' | 'reason'> & { readonly reason: Reason };
 
@@ -23,6 +26,13 @@ export const unknownCondition = (type: string, reason: Reason, message: string):
   message,
 });
 
+/** Messages quote the specs and files of buyers and other owners. Those must neither steer a terminal nor make a status invalid. */
+const shown = (message: string): string =>
+  message
+    .slice(0, MAX_MESSAGE_LENGTH)
+    .toWellFormed()
+    .replace(/(?!\n)[\p{Cc}\p{Cf}]/gu, ' ');
+
 /** The list of conditions, updated for this generation of the object. @param now unix ms */
 export function updateConditions(
   before: readonly Condition[] | undefined,
@@ -35,7 +45,11 @@ export function updateConditions(
     (conditions, desired) =>
       withCondition(
         conditions,
-        { ...desired, ...(generation === undefined ? {} : { observedGeneration: generation }) },
+        {
+          ...desired,
+          message: shown(desired.message),
+          ...(generation === undefined ? {} : { observedGeneration: generation }),
+        },
         at,
       ),
     before ?? [],

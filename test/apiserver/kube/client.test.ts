@@ -42,6 +42,15 @@ describe('the client, with an API server', () => {
     expect(await client.find(Gadget, key)).toBeUndefined();
   });
 
+  it.each(['\u007f', '\u0085', '\u009b', ' \u2028 ', '\uffff', '\ud83d', '\\ud83d', '\u{1f600}'])(
+    'applies a text that YAML could take amiss (%#)',
+    async (text) => {
+      const metadata = { namespace, name: 'texts' };
+      const map: ConfigMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { text } };
+      expect((await client.apply(ConfigMap, map, { fieldManager: 'me' })).data).toEqual({ text: text.toWellFormed() });
+    },
+  );
+
   it('reports the invalid field', async () => {
     const error = (await client
       .create(Gadget, gadget(namespace, 'bad', { size: 5000 }))
