@@ -1,9 +1,10 @@
 import { z } from 'zod';
 import { ModelSpec, NAME_MAX } from '../api/index.ts';
+import { roundTrip } from '../codec/index.ts';
 import { agreedSpecSchema, canonicalJson } from './agreement.ts';
 import { printable } from './file.ts';
 import { jobProblems, type SpecPolicy } from './job-limits.ts';
-import { agreedSpecOf, modelProblems } from './models.ts';
+import { agreedSpecOf, modelProblems, UNENCODABLE } from './models.ts';
 
 /** The contract accepts no more. */
 export const MAX_JOB_SPEC_BYTES = 32 * 1024;
@@ -43,7 +44,8 @@ export function vetJobSpec(bytes: Uint8Array, accepts?: SpecPolicy, pay?: 'audit
   const general = modelProblems(file.spec, 'job');
   const spec = ModelSpec.safeParse(file.spec).data;
   if (spec === undefined) return { problems: general };
-  const problems = [...general, ...[...jobProblems(spec, accepts), ...payProblems(spec, pay)].map(shown)];
+  const particular = [...encodingProblems(file.spec), ...jobProblems(spec, accepts), ...payProblems(spec, pay)];
+  const problems = [...general, ...particular.map(shown)];
   if (problems.length > 0) return { problems };
   return {
     spec: pay === 'audits' ? { ...spec, learning: { ...spec.learning, audit: {} } } : spec,
@@ -52,6 +54,15 @@ export function vetJobSpec(bytes: Uint8Array, accepts?: SpecPolicy, pay?: 'audit
 }
 
 const shown = (problem: string): string => printable(problem.slice(0, 400));
+
+/** Validators must get the very spec that the buyer has published, and it must take no more room in a charter than on the chain. */
+function encodingProblems(spec: object): readonly string[] {
+  const sent = roundTrip(spec);
+  if (sent === undefined) return []; // modelProblems says so.
+  if (canonicalJson(sent.received) !== canonicalJson(spec)) return [UNENCODABLE];
+  if (sent.bytes <= MAX_JOB_SPEC_BYTES) return [];
+  return [`The spec has ${sent.bytes} bytes as CBOR, but at most ${MAX_JOB_SPEC_BYTES} are allowed: shorten it.`];
+}
 
 function payProblems({ architecture: { pretrained } }: ModelSpec, pay: string | undefined): readonly string[] {
   return pay === 'audits' && pretrained?.quantize !== undefined && pretrained.lora === undefined

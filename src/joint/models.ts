@@ -1,5 +1,6 @@
 import { completeSpec, hasValidationRows, ModelSpec, modelTransitions, servingPolicyOf } from '../api/index.ts';
 import { isRecord } from '../base/index.ts';
+import { roundTrip } from '../codec/index.ts';
 import type { AgreedModel, Agreement } from './agreement.ts';
 import { printable } from './file.ts';
 import { leastWeights, MAX_AGREED_WEIGHTS } from './model-size.ts';
@@ -50,6 +51,10 @@ function unknownFields(given: unknown, parsed: unknown, path: string): readonly 
   });
 }
 
+/** The message for a spec that no charter can have. */
+export const UNENCODABLE =
+  'The spec cannot be sent to validators: remove keys named "/", unpaired surrogates and byte order marks from it.';
+
 /** Where a spec comes from, for messages. */
 const PLACES = {
   agreement: { within: 'a joint network', partOf: 'an agreement' },
@@ -76,6 +81,7 @@ function problemsOf(given: unknown, spec: ModelSpec, place: keyof typeof PLACES)
       .filter(([path]) => isSet(path))
       .map(([path, fix]) => `${path} cannot be used in ${within}: ${place === 'job' ? fix.split(', or ')[0] : fix}.`),
     ...UNAGREED_FIELDS.filter(isSet).map((path) => `${path} is not part of ${partOf}: remove it.`),
+    roundTrip(spec) === undefined && UNENCODABLE,
     spec.learning.strategy !== 'gossip' && `learning.strategy must be gossip in ${within}.`,
     spec.data === undefined &&
       `data is required in ${within}: set it, since only models that are trained can be shared.`,

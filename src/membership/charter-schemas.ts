@@ -2,7 +2,13 @@ import { CID } from 'multiformats/cid';
 import { z } from 'zod';
 import { BaseVersion, hasExplicitFields, LayerRange, ModelSpec, PretrainedPin } from '../api/index.ts';
 import { SETTLEMENT_MODEL } from './chain-charter.ts';
-import { type CharterModel, MAX_LEASES, MAX_MODEL_LABELS, type UnreadableModel } from './charter.ts';
+import {
+  type CharterModel,
+  MAX_CHARTER_MODELS,
+  MAX_LEASES,
+  MAX_MODEL_LABELS,
+  type UnreadableModel,
+} from './charter.ts';
 import {
   addressText,
   cidText,
@@ -112,7 +118,7 @@ export const modelsSchema = z
         .exactOptional(),
     }),
   )
-  .max(256)
+  .max(MAX_CHARTER_MODELS)
   .refine((models) => isDistinct(models.map((m) => m.uid)), 'contains a model twice');
 
 export const placementsSchema = z

@@ -99,6 +99,8 @@ export interface PrivacyLedger {
 /** Maximum number of leases of a model in a charter. */
 export const MAX_LEASES = 256;
 
+export const MAX_CHARTER_MODELS = 256;
+
 /** Whether the charter names this version as certified. */
 export const isVouchedFor = (
   { version, age }: { readonly version: string; readonly age: number },

@@ -1,6 +1,6 @@
 import type { Accepts } from '../../api/index.ts';
 import { type ChainJob, type ChainView, keptSeconds } from '../../chain/index.ts';
-import { type CharterJob, MAX_CHARTER_JOBS } from '../../membership/index.ts';
+import type { CharterJob } from '../../membership/index.ts';
 import type { Match } from './match.ts';
 import { minPriceOf, priceOf } from './policy.ts';
 
@@ -13,7 +13,7 @@ export interface CharterJobsOptions {
   readonly recorded?: readonly CharterJob[];
 }
 
-/** The jobs that have a model or a bond, or wait for a higher price, in the order of their ids. */
+/** The jobs that have a model or a bond, or wait for a higher price, in the order of their ids. See room.ts for which of them fit. */
 export function charterJobs(matches: readonly Match[], options: CharterJobsOptions): CharterJob[] {
   // Prices rise only when statements arrive, and an idle network makes none. One such job is enough to get them made.
   const cheap = matches.find(
@@ -24,13 +24,7 @@ export function charterJobs(matches: readonly Match[], options: CharterJobsOptio
       ({ job, model }) => model !== undefined || job === cheap?.job || job.bonds.some(({ state }) => state === 'Held'),
     )
     .map((match) => charterJob(match, options));
-  // If there are too many, those with a model matter most, since one owner can post any number of bonds. Then come those that can still be
-  // paid, and then the newest.
-  const rank = ({ model, isClosed }: CharterJob): number => (model === undefined ? 2 : 0) + Number(isClosed);
-  return [...listed, ...vanished(options)]
-    .sort((a, b) => rank(a) - rank(b) || b.id - a.id)
-    .slice(0, MAX_CHARTER_JOBS)
-    .sort((a, b) => a.id - b.id);
+  return [...listed, ...vanished(options)].sort((a, b) => a.id - b.id);
 }
 
 /** A view leaves out closed jobs once all their tokens have moved. Their results are still kept. */
@@ -54,7 +48,8 @@ function charterJob(match: Match, { view, accepts, uidOf }: CharterJobsOptions):
   return {
     id,
     ...(model === undefined ? {} : { model }),
-    peerId: job.peerId.slice(0, 256),
+    // Other texts name no peer, and some would be read back changed, so that each block would need a new charter.
+    peerId: /^[!-~]{1,128}$/.test(job.peerId) ? job.peerId : '',
     ...{ specDigest, pay: terms.pay, work: terms.work, start, end },
     ...(steps === undefined ? {} : { steps }),
     budget: String(job.budget),

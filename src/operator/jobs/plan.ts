@@ -7,6 +7,7 @@ import type { Action } from '../reconcile/action.ts';
 import { charterJobs } from './charter-jobs.ts';
 import { type JobModel, jobModelName, jobUid, type Match, matchJobs } from './match.ts';
 import { isModelOf, type JobNetwork, jobIdOf, jobSpecOf, planJobModels } from './models.ts';
+import { type Applicant, jobsWithRoom, withoutRoom } from './room.ts';
 
 /** A job whose Model has not begun to train after this time leaves its place to the next. */
 const STUCK_SECONDS = 600;
@@ -49,14 +50,26 @@ export function planJobs(world: JobsWorld): JobsPlan {
     const object = model && liveOf(model);
     return network.quorum === undefined ? object && modelUid(object) : model?.uid;
   };
-  const matches = view === undefined ? [] : matchJobs({ ...world, view, ...progressOf(world, name) });
-  const work = view === undefined ? before : charterJobs(matches, { view, accepts, uidOf, recorded: before });
-  const wanted = work.flatMap(({ id, model: uid }): readonly JobModel[] => {
-    const matched = matches.find(({ job }) => job.id === id);
-    if (matched !== undefined) return matched.model === undefined ? [] : [matched.model];
+  const matched = view === undefined ? [] : matchJobs({ ...world, view, ...progressOf(world, name) });
+  const listed = view === undefined ? before : charterJobs(matched, { view, accepts, uidOf, recorded: before });
+  const byId = new Map(matched.map((match) => [match.job.id, match]));
+  const wantedBy = ({ id, model: uid }: CharterJob): JobModel | undefined => {
+    if (byId.has(id)) return byId.get(id)?.model;
     const spec = recorded?.models.find((model) => model.uid === uid)?.spec;
-    return spec === undefined ? [] : [{ name: jobModelName(id), uid: jobUid(id, name), spec }];
+    return spec && { name: jobModelName(id), uid: jobUid(id, name), spec };
+  };
+  const applicants = listed.map((entry): Applicant => {
+    const one = wantedBy(entry);
+    // With the job's own spec, it has the same size at all owners, and before its Model exists.
+    const model = one && { metadata: { name: one.name }, spec: one.spec, status: liveOf(one)?.status };
+    return { entry, match: byId.get(entry.id), model };
   });
+  const others = models.filter((model) => jobIdOf(model) === undefined);
+  const admitted = view && jobsWithRoom(applicants, { view, ourKeys: world.ourKeys, others });
+  const hasRoom = ({ id }: { readonly id: number }): boolean => admitted?.has(id) ?? true;
+  const matches = matched.map((match) => (match.model && !hasRoom(match.job) ? withoutRoom(match) : match));
+  const work = listed.filter(hasRoom);
+  const wanted = work.flatMap((entry) => wantedBy(entry) ?? []);
   const present = wanted.flatMap((one) => {
     const model = liveOf(one);
     // A model without its job in the charter would be trained without any limit.

@@ -27,7 +27,7 @@ export function jobStatuses(
       id: job.id,
       ...(model && { model: model.name }),
       phase,
-      ...(message === undefined ? {} : { message: message.slice(0, 1024) }),
+      ...(message === undefined ? {} : { message: message.slice(0, 1024).toWellFormed() }),
       price: tokens(job.price),
       budget: tokens(job.budget),
       earned: tokens(job.pays.reduce((sum, { key, amount }) => (ourKeys.includes(key) ? sum + amount : sum), 0n)),

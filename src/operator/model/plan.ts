@@ -1,9 +1,11 @@
 import { API_VERSION, LABELS, type LayerRange, ordinalOf, shardName } from '../../api/index.ts';
 import { deepEqual } from '../../base/index.ts';
+import { UNENCODABLE } from '../../joint/index.ts';
 import { controllerOf, type Existing, type KubeObject, ownerReference } from '../../kube/index.ts';
+import { MAX_CHARTER_MODELS } from '../../membership/index.ts';
 import { type Model, ModelShard } from '../kinds.ts';
 import { isManaged, managed } from '../labels.ts';
-import { fittingModels, MAX_MODELS_BYTES } from '../network/plan.ts';
+import { charterBytesOf, fittingModels, MAX_MODELS_BYTES } from '../network/model-room.ts';
 import type { Action } from '../reconcile/action.ts';
 import { adoption, deletion } from '../reconcile/action.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
@@ -76,8 +78,14 @@ export function takenNames({ model, shards, stages }: ModelShards): readonly Ref
 
 /** The error for a model that does not fit into the network's charter, so that validators do not get it. */
 export function tooLarge(model: Model, ofNetwork: readonly Model[]): readonly Refusal[] {
-  if (fittingModels(ofNetwork).some(({ metadata }) => metadata.uid === model.metadata.uid)) return [];
-  const bytes = Buffer.byteLength(JSON.stringify(model.spec));
+  const fitting = fittingModels(ofNetwork);
+  if (fitting.some(({ metadata }) => metadata.uid === model.metadata.uid)) return [];
+  const bytes = charterBytesOf(model);
+  if (bytes === undefined) return [{ reason: 'SpecInvalid', message: UNENCODABLE }];
+  if (fitting.length === MAX_CHARTER_MODELS) {
+    const message = `Network ${model.spec.network} can have ${MAX_CHARTER_MODELS} models. Delete one, or create this Model in another network.`;
+    return [{ reason: 'SpecInvalid', message }];
+  }
   return [
     {
       reason: 'SpecInvalid',

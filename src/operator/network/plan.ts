@@ -1,12 +1,11 @@
 import { createHash } from 'node:crypto';
-import { agreedUidOf, isTraining, modelUid, PORTS, pinOf } from '../../api/index.ts';
+import { agreedUidOf, isTraining, modelUid, PORTS } from '../../api/index.ts';
 import {
   type ChainCharter,
   type Charter,
   type CharterModel,
   hasData,
   isOutdated,
-  MAX_MODEL_LABELS,
   type Member,
   type Placement,
   type RecordedCharter,
@@ -25,6 +24,7 @@ import { FACTOR_SECONDS, type RecordedFactors, withFactors } from './factors.ts'
 import { agreedModels, awaitedModels } from './joint-charter.ts';
 import { certifiedOf, startingAgain } from './lost-versions.ts';
 import { type MemberWorld, membersOf, type NetworkNode } from './members.ts';
+import { fittingModels, labelsOf, pretrainedOf } from './model-room.ts';
 import { type LeaseWorld, type RecordedLeases, withLeases } from './privacy-leases.ts';
 import { planVoting, type RecordedVoting, type VoterStates, type VotingPlan } from './voting-sets.ts';
 
@@ -179,29 +179,6 @@ export function charterContent(world: NetworkWorld): CharterContent {
   };
 }
 
-/** Jobs are last, so that they never push out another model. */
-const madeAt = ({ metadata }: Model): string =>
-  `${jobIdOf({ metadata }) === undefined ? 0 : 1} ${metadata.creationTimestamp ?? ''} ${metadata.name}`;
-
-/** Space for the specs, labels and pins of all models in a charter. The whole charter has to fit into a ConfigMap. */
-export const MAX_MODELS_BYTES = 512 * 1024;
-
-/** The models that fit into a charter, oldest first. A model that is too large is left out, so that the others still work. */
-export function fittingModels(models: readonly Model[]): readonly Model[] {
-  let left = MAX_MODELS_BYTES;
-  return models
-    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-    .toSorted((a, b) => (madeAt(a) < madeAt(b) ? -1 : 1))
-    .filter((model) => {
-      const bytes = Buffer.byteLength(
-        JSON.stringify([model.spec, labelsOf(model), ...Object.values(pretrainedOf(model))]),
-      );
-      if (bytes > left) return false;
-      left -= bytes;
-      return true;
-    });
-}
-
 const byName = (a: { metadata: { name: string } }, b: { metadata: { name: string } }): number =>
   a.metadata.name < b.metadata.name ? -1 : 1;
 
@@ -222,22 +199,6 @@ function charterModel(model: Model, members: readonly Member[], apiKeyDigest: st
     ...(apiKeyDigest === undefined ? {} : { apiKeyDigest }),
   };
 }
-
-function pretrainedOf({ status }: Model): Pick<CharterModel, 'pin' | 'base'> {
-  const [pin, base] = [pinOf(status?.pretrained), status?.pretrained?.base];
-  return { ...(pin === undefined ? {} : { pin }), ...(base === undefined ? {} : { base }) };
-}
-
-/**
- * Labels of a model, by which others can search for it. If there are too many, the last ones in alphabetical order are left
- * out.
- */
-const labelsOf = ({ metadata }: Model): Readonly<Record<string, string>> =>
-  Object.fromEntries(
-    Object.entries(metadata.labels ?? {})
-      .sort(([a], [b]) => (a < b ? -1 : 1))
-      .slice(0, MAX_MODEL_LABELS),
-  );
 
 /** Seed that all validators derive from the model's uid: 31 bits of its digest. */
 export const probeSeed = (uid: string): number =>

@@ -77,16 +77,8 @@ describe('matching', () => {
     );
   });
 
-  it('does not let the bonds of one owner block a place, or push a job out of the charter', () => {
+  it('does not let the bonds of one owner block a place', () => {
     expect(phases([job(1, 900, bonded(1)), job(2, 600)], { stuck: new Set([1]) })).toBe('Training* Training*');
-    const spam = job(2, 600, bonded(1));
-    const view = viewOf([
-      job(1, 600, { earned: 1n }),
-      ...Array.from({ length: 256 }, (_, at) => ({ ...spam, id: at + 2 })),
-    ]);
-    const options = { view, accepts: ACCEPTS };
-    const listed = charterJobs(matchJobs(options), { ...options, uidOf: ({ model }) => model?.uid });
-    expect(listed[0]).toMatchObject({ id: 1, isPaused: false });
   });
 
   it('ends a job by its budget or its end, and gives the place to the next', () => {

@@ -3,11 +3,11 @@ import { describe, expect, it } from 'vitest';
 import { type ModelShard, ModelSpec } from '../../../../src/api/index.ts';
 import type { Pod } from '../../../../src/kube/index.ts';
 import { MAX_MODEL_LABELS } from '../../../../src/membership/index.ts';
+import { MAX_MODELS_BYTES } from '../../../../src/operator/network/model-room.ts';
 import {
   charterContent,
   contentDigest,
   dialable,
-  MAX_MODELS_BYTES,
   type NetworkWorld,
   planCharter,
   probeSeed,

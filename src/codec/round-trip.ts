@@ -1,0 +1,16 @@
+import * as dagCbor from '@ipld/dag-cbor';
+
+/**
+ * What a receiver gets of some JSON that is sent as DAG-CBOR, and the size in bytes; undefined if it cannot be sent or not be read.
+ *
+ * Not all JSON can. The encoder takes an object with equal fields `/` and `bytes` for a link. A text loses unpaired surrogates and a
+ * leading byte order mark, so two keys can become one. And `0.1` takes nine bytes.
+ */
+export function roundTrip(json: object): { readonly received: unknown; readonly bytes: number } | undefined {
+  try {
+    const bytes = dagCbor.encode(JSON.parse(JSON.stringify(json)));
+    return { received: dagCbor.decode(bytes), bytes: bytes.byteLength };
+  } catch {
+    return undefined; // The library's errors have no class of their own.
+  }
+}

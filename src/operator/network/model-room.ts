@@ -1,0 +1,55 @@
+/** Which Models fit into a charter. A charter is signed as a whole, so each is encoded, decoded and measured alone before. Pure. */
+import { pinOf } from '../../api/index.ts';
+import { roundTrip } from '../../codec/index.ts';
+import { type CharterModel, MAX_CHARTER_MODELS, MAX_MODEL_LABELS } from '../../membership/index.ts';
+import { jobIdOf } from '../jobs/models.ts';
+import type { Model } from '../kinds.ts';
+
+/** Space for the specs, labels and pins of all models in a charter. The whole charter has to fit into a ConfigMap. */
+export const MAX_MODELS_BYTES = 512 * 1024;
+
+type Described = Pick<Model, 'metadata' | 'spec' | 'status'>;
+
+/** The status of each Model depends on the sizes of all. A Model is a new object after each change. */
+const measured = new WeakMap<Described, number | undefined>();
+
+/** The size of a Model's spec, labels and pin in a charter; undefined if no charter with it could be signed and opened. */
+export function charterBytesOf(model: Described): number | undefined {
+  if (!measured.has(model)) measured.set(model, roundTrip([model.spec, labelsOf(model), pretrainedOf(model)])?.bytes);
+  return measured.get(model);
+}
+
+/** Jobs are last, so that they never push out another model. */
+const madeAt = ({ metadata }: Model): string =>
+  `${jobIdOf({ metadata }) === undefined ? 0 : 1} ${metadata.creationTimestamp ?? ''} ${metadata.name}`;
+
+/** The models that fit into a charter, oldest first. The others are left out, so that these still work. */
+export function fittingModels(models: readonly Model[]): readonly Model[] {
+  let left = MAX_MODELS_BYTES;
+  return models
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+    .toSorted((a, b) => (madeAt(a) < madeAt(b) ? -1 : 1))
+    .filter((model) => {
+      const bytes = charterBytesOf(model);
+      if (bytes === undefined || bytes > left) return false;
+      left -= bytes;
+      return true;
+    })
+    .slice(0, MAX_CHARTER_MODELS);
+}
+
+export function pretrainedOf({ status }: Described): Pick<CharterModel, 'pin' | 'base'> {
+  const [pin, base] = [pinOf(status?.pretrained), status?.pretrained?.base];
+  return { ...(pin === undefined ? {} : { pin }), ...(base === undefined ? {} : { base }) };
+}
+
+/**
+ * Labels of a model, by which others can search for it. If there are too many, the last ones in alphabetical order are left
+ * out.
+ */
+export const labelsOf = ({ metadata }: Described): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    Object.entries(metadata.labels ?? {})
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .slice(0, MAX_MODEL_LABELS),
+  );
