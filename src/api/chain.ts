@@ -121,6 +121,11 @@ export const ChainStatus = z.object({
   block: count.describe('The finalized block that was read last.'),
   period: count.describe('Period of that block.'),
   settledPeriod: count.optional().describe('Period of the last statement that the chain has accepted.'),
+  payRules: count
+    .optional()
+    .describe(
+      'Version of the rules of pay: 2, or 1 until validators with more than two thirds of the deposits run release 0.4.0 or later.',
+    ),
   token: z
     .object({
       symbol: z.string().max(32).describe('Its symbol.'),

@@ -47,12 +47,13 @@ export function balanceOf({ claimed, audited, failed, doubted }: Tally): number 
  * The credit is at most the median of the balances, so a minority cannot raise it. The median alone would overlook a cheater whom most auditors
  * have not caught yet. So lower balances count too, but only by a few draws: a minority that lies can take away little, and less with more work.
  * `audited` and `failed` are sums, in which no auditor counts for more than the median of `claimed`.
+ * @param start a figure to use in place of the median of the balances
  */
-export function creditOf(tallies: readonly Weighted[]): Credit {
+export function creditOf(tallies: readonly Weighted[], start?: number): Credit {
   const counted = tallies.filter(({ weight }) => weight > 0);
   const sum = (of: (tally: Weighted) => number): number => counted.reduce((total, tally) => total + of(tally), 0);
   const claimed = medianOf(counted, (tally) => tally.claimed);
-  const highest = medianOf(counted, balanceOf);
+  const highest = start ?? medianOf(counted, balanceOf);
   const lowest = highest - PENALTY * BELIEVED_FAILURES * medianOf(counted, ({ stride = 0 }) => stride);
   const stake = sum(({ weight }) => weight);
   const shortfall = sum((tally) => (tally.weight / stake) * (highest - clamp(balanceOf(tally), lowest, highest)));
@@ -60,7 +61,7 @@ export function creditOf(tallies: readonly Weighted[]): Credit {
     claimed: Math.round(claimed),
     audited: Math.round(sum(({ audited }) => Math.min(audited, claimed))),
     failed: Math.round(sum(({ audited, failed }) => Math.min(failed, audited, claimed))),
-    credited: Math.round(clamp(highest - shortfall, 0, claimed)),
+    credited: Math.round(clamp(highest - shortfall, 0, start ?? claimed)),
   };
 }
 

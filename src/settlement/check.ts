@@ -63,7 +63,7 @@ function* omissions(draft: Draft, facts: Facts): Iterable<string> {
   if (!isNeeded(facts, draft)) yield 'it changes nothing';
 }
 
-function* wrongJobs({ reports }: Draft, facts: Facts, isApproved: boolean): Iterable<string> {
+function* wrongJobs({ reports, versions }: Draft, facts: Facts, isApproved: boolean): Iterable<string> {
   for (const { job, pays } of reports) {
     const known = facts.chain.work.find(({ id }) => id === job);
     if (known === undefined) yield `job ${job} is not known`;
@@ -73,8 +73,10 @@ function* wrongJobs({ reports }: Draft, facts: Facts, isApproved: boolean): Iter
     if (pays.some(({ amount }) => amount === 0n)) yield `job ${job}: it lists a key without pay`;
   }
   const credits = new Credits(facts);
+  // The proposer may have a job's first result before this voter would offer it. Versions are checked on their own.
+  const attested = { ...facts, versions: [...facts.versions, ...versions] };
   for (const job of reportableJobs(facts)) {
-    const own = accountOf(facts, credits, job);
+    const own = accountOf(attested, credits, job);
     const omitted = { job: job.id, work: [], pays: [], abandoned: [], isDone: false };
     const listed = reports.find((report) => report.job === job.id) ?? omitted;
     const onChain = job.pays.map(({ key, amount }) => ({ key, amount: BigInt(amount) }));

@@ -2,8 +2,9 @@ import { createHash } from 'node:crypto';
 import { type Address, type Attestation, type Hex, type JobReport, toHex, type Verdict } from '../chain/index.ts';
 import type { CharterJob } from '../membership/index.ts';
 import { Credits } from './credits.ts';
+import { assignedOf } from './deferred-pay.ts';
 import { byKey, type Draft, type Facts, whoSays } from './facts.ts';
-import { accountOf, workIn } from './job-account.ts';
+import { accountOf, totalOf, workIn } from './job-account.ts';
 import { periodsFrom } from './periods.ts';
 import { callBytes, MAX_CALL_BYTES } from './size.ts';
 
@@ -21,18 +22,25 @@ export const reportableJobs = ({ chain, electorate }: Facts): readonly CharterJo
 /** The statement that a voter would propose. */
 export function draftOf(facts: Facts): Draft {
   const credits = new Credits(facts);
-  const reports = reportableJobs(facts).map((job) => accountOf(facts, credits, job).report);
+  const reports = reportableJobs(facts).flatMap((job) => {
+    const { report } = accountOf(facts, credits, job);
+    // A job that is left out had no work.
+    return report.work.some(Boolean) || report.abandoned.length > 0 || report.isDone || paysMore(report, job)
+      ? [report]
+      : [];
+  });
   const draft = {
     members: membersOf(facts),
     verdicts: verdictsOf(facts),
-    // A job that is left out had no work.
-    reports: reports.filter(({ work, abandoned, isDone }) => work.some(Boolean) || abandoned.length > 0 || isDone),
+    reports,
     versions: versionsOf(facts),
   };
   if (callBytes(draft, facts.electorate.keys.length) <= MAX_CALL_BYTES) return draft;
   // The versions of other models can wait for a later statement.
   return { ...draft, versions: draft.versions.filter(({ job }) => job !== 0) };
 }
+
+const paysMore = ({ pays }: JobReport, job: CharterJob): boolean => totalOf(pays) > assignedOf(job);
 
 /** Results are repeated, since an earlier statement may not have arrived for all voters. */
 export const versionsOf = (facts: Facts): readonly Attestation[] =>

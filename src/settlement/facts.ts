@@ -1,7 +1,7 @@
 import type { Accounts, Address, Attestation, Member, Verdict } from '../chain/index.ts';
 import type { ChainCharter } from '../membership/index.ts';
 import type { Electorate } from './electorate.ts';
-import type { Sheet } from './sheet.ts';
+import type { PayRules, Sheet } from './sheet.ts';
 
 /** A statement without the digest of its accounts. */
 export interface Draft extends Accounts {
@@ -30,6 +30,8 @@ export interface Facts {
   readonly earlier: readonly { readonly period: number; readonly accounts: Accounts }[];
   /** The versions that it would attest. */
   readonly versions: readonly Attestation[];
+  /** See `rulesOf`. Default: the newest. */
+  readonly rules?: PayRules;
 }
 
 /** The authors of the sheets that say something. */

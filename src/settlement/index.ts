@@ -4,6 +4,7 @@
 export * from './board.ts';
 export * from './certificate.ts';
 export * from './check.ts';
+export { awaitsResult, needsOldRows } from './deferred-pay.ts';
 export { draftOf, isNeeded } from './draft.ts';
 export * from './electorate.ts';
 export type { Draft, Facts, Worker } from './facts.ts';
@@ -12,6 +13,8 @@ export * from './ledger.ts';
 export * from './messages.ts';
 export * from './next-step.ts';
 export * from './periods.ts';
-export { type PricedJob, quote } from './price.ts';
-export type { Row, Sheet } from './sheet.ts';
+export { type PricedJob, quote, WORK_UNITS } from './price.ts';
+export { rulesOf } from './rules.ts';
+export { SURPLUS } from './shares.ts';
+export { NEWEST_RULES, type PayRules, type Row, type Sheet } from './sheet.ts';
 export { decodeCertified, encodeCertified, MAX_STATEMENT_BYTES } from './statement-schemas.ts';

@@ -1,11 +1,16 @@
 import type { Address, JobReport, Pay } from '../chain/index.ts';
 import type { CharterJob } from '../membership/index.ts';
 import type { Credits } from './credits.ts';
+import { backlogParts, isBacklog, isDeferred } from './deferred-pay.ts';
 import { byKey, type Facts, whoSays } from './facts.ts';
 import { STATEMENT_PERIODS } from './fetch-statements.ts';
 import { periodsFrom } from './periods.ts';
 import { type Quote, quote, smaller } from './price.ts';
+import { divide, type Parts } from './shares.ts';
 import { MAX_PERIODS } from './statement-schemas.ts';
+
+/** A budget that no job can spend. */
+const UNLIMITED = String(2n ** 256n);
 
 /** What a voter computes for one job. */
 export interface JobAccount {
@@ -54,7 +59,7 @@ export function accountOf(facts: Facts, credits: Credits, job: CharterJob): JobA
   const last = Math.min(period, job.end - 1, doneAt ?? period);
   const credited = new Map(periodsFrom(open, last).map((one) => [one, credits.of(job, one)]));
   const workOf = (one: number): number => {
-    if (one >= open) return [...(credited.get(one)?.values() ?? [])].reduce((sum, work) => sum + work, 0);
+    if (one >= open) return credited.get(one)?.work ?? 0;
     // The first statement that covers a period has fixed its work. Later ones were not checked by those for whom it was settled.
     const first = earlier.find((statement) => statement.period >= one)?.period;
     const report = reported.find(({ at }) => at === first);
@@ -72,14 +77,17 @@ export function accountOf(facts: Facts, credits: Credits, job: CharterJob): JobA
   const before = promised !== undefined && totalOf(promised) <= earned ? promised : onChain;
   const assigned = new Map(before.map(({ key, amount }) => [key, amount]));
   const pays = new Map(assigned);
-  let room = earned - totalOf(before);
-  for (const [one, shares] of credited) {
+  let room = isDeferred(facts, job) ? 0n : earned - totalOf(before);
+  const pay = (amount: bigint, parts: Parts): void => {
+    room -= amount;
+    for (const [key, part] of divide(amount, parts)) pays.set(key, (pays.get(key) ?? 0n) + part);
+  };
+  const { costs: prices } = quoteOf(facts, { ...job, budget: UNLIMITED }, { work });
+  for (const [one, { parts }] of credited) {
     const cost = smaller(costs[one - unsettled] ?? 0n, room);
-    if (cost <= 0n) continue;
-    room -= cost;
-    const total = BigInt(workOf(one));
-    for (const [key, share] of shares) pays.set(key, (pays.get(key) ?? 0n) + (cost * BigInt(share)) / total);
+    if (cost > 0n) pay(cost, parts(Number(cost) / Number(prices[one - unsettled] ?? cost)));
   }
+  if (facts.rules !== 1 && isBacklog(room, chain, job, open)) pay(room, backlogParts(credits, job, open));
 
   const idle = [...new Set([...credits.abandoned(job), ...reported.flatMap(({ abandoned }) => abandoned)])].sort();
   const report = {

@@ -3,7 +3,7 @@ import type { Findings } from '../audit/index.ts';
 import type { Address } from '../chain/index.ts';
 import { chainAddressText, count } from '../membership/index.ts';
 import { KEPT_PERIODS } from './periods.ts';
-import { MAX_WORK, type Row } from './sheet.ts';
+import { MAX_WORK, type PayRules, type Row } from './sheet.ts';
 
 const MILLIONTHS = 1_000_000;
 
@@ -24,9 +24,15 @@ const jobSchema = z.object({
   /** The lowest validation loss so far. */
   record: number.optional(),
   accounts: byKey(accountSchema),
-  periods: byKey(z.object({ bonded: z.array(chainAddressText), tallies: byKey(tallySchema) })),
+  periods: byKey(
+    z.object({ bonded: z.array(chainAddressText), tallies: byKey(tallySchema), steps: byKey(tallySchema).optional() }),
+  ),
 });
-const ledgerSchema = z.object({ v: z.literal(1), jobs: z.array(z.tuple([count, jobSchema])) });
+const ledgerSchema = z.object({
+  v: z.literal(1),
+  jobs: z.array(z.tuple([count, jobSchema])),
+  rules: z.literal([1, 2]).optional(),
+});
 type JobEntry = z.output<typeof jobSchema>;
 
 /** Where work is entered. */
@@ -35,18 +41,33 @@ export interface Entry {
   readonly period: number;
   /** The key that has done it. */
   readonly key: Address;
+  /** How the job pays. Default: `audits`. */
+  readonly pay?: 'audits' | 'gain';
 }
 
-/** The work of other validators, by job and period, as this validator has seen it. */
+/** The work of all validators, by job and period, as this validator has seen it. */
 export class Ledger {
   readonly #jobs: Map<number, JobEntry>;
   /** By job: the last period that `watch` was called for since the start, and the bonds then. */
   readonly #watched = new Map<number, { readonly period: number; readonly bonded: readonly Address[] }>();
+  #rules: PayRules | undefined;
   #changes = 0;
 
   /** @param json a result of `toJSON` @throws ZodError if it is not */
   constructor(json?: unknown) {
-    this.#jobs = new Map(json === undefined ? [] : ledgerSchema.parse(json).jobs);
+    const stored = json === undefined ? undefined : ledgerSchema.parse(json);
+    this.#jobs = new Map(stored?.jobs);
+    this.#rules = stored?.rules;
+  }
+
+  /** The rules of pay in the last vote. Undefined before the first, and if release 0.3.0 has written the ledger. */
+  get rules(): PayRules | undefined {
+    return this.#rules;
+  }
+
+  noteRules(rules: PayRules): void {
+    if (rules !== this.#rules) this.#changes += 1;
+    this.#rules = rules;
   }
 
   /** Grows with each change that should be saved. */
@@ -59,7 +80,7 @@ export class Ledger {
    * exceed a period's claims are carried over, or cheating would pay in each period without a draw.
    */
   addFindings(entry: Entry, findings: Findings): void {
-    const { tally, account } = this.#open(entry);
+    const { tally, account } = this.#open(entry, stepsListOf(entry));
     tally.claimed += findings.claimed;
     // The first claims of a validator are always drawn from, so these are covered by a draw of this period or an earlier one.
     tally.audited = Math.max(1, tally.audited + findings.audited);
@@ -71,13 +92,18 @@ export class Ledger {
     tally.doubted += settled;
   }
 
+  /** Enters steps of this validator. They count only as far as auditors confirm them. */
+  addOwn(entry: Entry, steps: number): void {
+    this.#open(entry, stepsListOf(entry)).tally.claimed += steps;
+  }
+
   /**
    * Enters what a merge has done to the validation loss. A key gains only where the loss falls below its record, so repairs earn nothing.
    * And it gains no more than its models have lowered the loss on balance, so the lucky half of noise earns nothing.
    */
   addMerge(entry: Entry, { before, after }: { readonly before: number; readonly after: number }): void {
     if (!Number.isFinite(before) || !Number.isFinite(after)) return;
-    const { job, tally, account } = this.#open(entry);
+    const { job, tally, account } = this.#open(entry, 'tallies');
     const record = Math.min(job.record ?? before, before);
     job.record = Math.min(record, after);
     account.records += record - job.record;
@@ -100,20 +126,13 @@ export class Ledger {
 
   /** The rows of the periods from `first` to `last`, oldest first. */
   rows(first: number, last: number): readonly Row[] {
-    const whole = (value: number): number => Math.min(MAX_WORK, Math.max(0, Math.round(value)));
     const rows = [...this.#jobs].flatMap(([job, { periods }]) =>
-      Object.entries(periods).map(([period, { bonded, tallies }]) => ({
+      Object.entries(periods).map(([period, { bonded, tallies, steps }]) => ({
         job,
         period: Number(period),
         bonded,
-        tallies: Object.entries(tallies).map(([key, { claimed, audited, failed, doubted, stride }]) => ({
-          key: key as Address,
-          claimed: whole(claimed),
-          audited: whole(audited),
-          failed: whole(failed),
-          doubted: whole(doubted),
-          stride: whole(stride),
-        })),
+        tallies: listOf(tallies),
+        ...(steps && { steps: listOf(steps) }),
       })),
     );
     return rows.filter(({ period }) => period >= first && period <= last).sort((a, b) => a.period - b.period);
@@ -129,7 +148,7 @@ export class Ledger {
   }
 
   toJSON(): unknown {
-    return { v: 1, jobs: [...this.#jobs] };
+    return { v: 1, jobs: [...this.#jobs], rules: this.#rules };
   }
 
   #period(id: number, period: number) {
@@ -140,12 +159,28 @@ export class Ledger {
     return { job, row: job.periods[period] };
   }
 
-  #open({ job: id, period, key }: Entry) {
+  #open({ job: id, period, key }: Entry, list: 'tallies' | 'steps') {
     const { job, row } = this.#period(id, period);
-    const tally = row.tallies[key] ?? { claimed: 0, audited: 0, failed: 0, doubted: 0, stride: 0 };
+    const tallies = row[list] ?? {};
+    row[list] = tallies;
+    const tally = tallies[key] ?? { claimed: 0, audited: 0, failed: 0, doubted: 0, stride: 0 };
     const account = job.accounts[key] ?? { debt: 0, records: 0, net: 0, entered: 0 };
-    row.tallies[key] = tally;
+    tallies[key] = tally;
     job.accounts[key] = account;
     return { job, tally, account };
   }
 }
+
+const stepsListOf = ({ pay }: Entry): 'tallies' | 'steps' => (pay === 'gain' ? 'steps' : 'tallies');
+
+const whole = (value: number): number => Math.min(MAX_WORK, Math.max(0, Math.round(value)));
+
+const listOf = (tallies: Record<string, z.output<typeof tallySchema>>): Row['tallies'] =>
+  Object.entries(tallies).map(([key, { claimed, audited, failed, doubted, stride }]) => ({
+    key: key as Address,
+    claimed: whole(claimed),
+    audited: whole(audited),
+    failed: whole(failed),
+    doubted: whole(doubted),
+    stride: whole(stride),
+  }));

@@ -1,7 +1,7 @@
 /** The price of work, as in contracts/src/Price.sol and `Jobs.quote`. */
 
 /** A price is for so many units of work. */
-const WORK_UNITS = 1_000_000n;
+export const WORK_UNITS = 1_000_000n;
 const MIN_PRICE = 8n;
 
 /** A job in the first period that is not settled. */

@@ -7,15 +7,26 @@ import { memberSchema, perKey } from './statement-schemas.ts';
 export const MAX_WORK = 2 ** 40;
 const work = count.max(MAX_WORK);
 
+/** The version of the rules of pay. 1 is that of release 0.3.0. */
+export type PayRules = 1 | 2;
+export const NEWEST_RULES: PayRules = 2;
+
+const tallies = perKey(
+  z.object({ key: chainAddressText, claimed: work, audited: work, failed: work, doubted: work, stride: work }),
+);
+
 const rowSchema = z.object({
   job: count,
   period: count,
   /** The keys that held a bond during all of the period. Empty unless the job was trained all that time. */
   bonded: perKey(chainAddressText),
-  /** As `Tally`. With `pay: gain`, `claimed` is the gain in millionths, and `audited` the number of merged models. */
-  tallies: perKey(
-    z.object({ key: chainAddressText, claimed: work, audited: work, failed: work, doubted: work, stride: work }),
-  ),
+  /**
+   * As `Tally`. That of the author has the steps that it took. With `pay: gain`, `claimed` is the gain in millionths, and `audited` the number
+   * of merged models.
+   */
+  tallies,
+  /** With `pay: gain`: the tallies of steps. */
+  steps: tallies.exactOptional(),
 });
 
 export const sheetSchema = z.object({
@@ -31,6 +42,8 @@ export const sheetSchema = z.object({
   done: z.array(count).max(MAX_CHARTER_JOBS).readonly(),
   /** The seats of other owners that have no address. */
   unexposed: perKey(chainAddressText),
+  /** The newest rules of pay that the author knows, and those of its last vote. Release 0.3.0 neither sends nor reads this. */
+  rules: z.object({ newest: count, inForce: count }).exactOptional(),
 });
 
 /** What one voter has seen of one job in one period. */

@@ -7,6 +7,7 @@ import type { Authority } from '../network/authority-keeper.ts';
 import { lookup } from '../watch/watched.ts';
 import { dutiesOf } from './duties.ts';
 import { ourKeys } from './keys.ts';
+import { reportedRules } from './pay-rules.ts';
 import { readChainUse } from './read-use.ts';
 import { reporting } from './reporting.ts';
 import type { ChainWorld } from './status.ts';
@@ -33,9 +34,9 @@ export async function observeChain(
   const training = jobs.flatMap(({ phase, model = '' }) =>
     phase === 'Training' ? (stores.of(Model).get({ namespace, name: model })?.metadata.creationTimestamp ?? []) : [],
   );
-  const certified = use.live
-    ? reporting(stores, deps, key).flatMap(({ report }) => report.statement?.period ?? [])
-    : [];
+  const validators = use.live ? reporting(stores, deps, key) : [];
+  const certified = validators.flatMap(({ report }) => report.statement?.period ?? []);
+  const payRules = ours && reportedRules(validators, ours);
   const awaited = { trainingSince: training.map((time) => Date.parse(time)), certified };
-  return { network, use, followed, ours: ours ?? new Set(), jobs, awaited, now: deps.now() };
+  return { network, use, followed, ours: ours ?? new Set(), jobs, payRules, awaited, now: deps.now() };
 }

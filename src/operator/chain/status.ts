@@ -30,6 +30,8 @@ export interface ChainWorld {
   /** Our keys that have a deposit. */
   readonly ours: ReadonlySet<Address>;
   readonly jobs: readonly JobStatus[];
+  /** The version that our validators report. */
+  readonly payRules?: number | undefined;
   /** Why a statement is expected. An idle network makes none. */
   readonly awaited: {
     /** For each job in training, since when. Unix ms. */
@@ -59,13 +61,14 @@ export function chainFindings(world: ChainWorld): ChainFindings {
   }
   const last = network.status?.chain;
   const kept = last?.network === use.recorded?.network ? last : undefined;
+  const payRules = world.payRules ?? (last?.network === use.live?.view.network ? last?.payRules : undefined);
   return {
-    status: use.live === undefined ? kept : statusOf(use.live.view, world),
+    status: use.live === undefined ? kept : statusOf(use.live.view, { ...world, payRules }),
     conditions: [connectedCondition(world), gasCondition(world), settledCondition(world)],
   };
 }
 
-function statusOf(view: ChainView, { network, followed, ours, jobs }: ChainWorld): ChainStatus {
+function statusOf(view: ChainView, { network, followed, ours, jobs, payRules }: ChainWorld): ChainStatus {
   const { block, period, nextPeriod, token, rules } = view;
   const { gas, sendProblem, earnings, pending = 0 } = followed ?? {};
   const gasAccount =
@@ -79,6 +82,7 @@ function statusOf(view: ChainView, { network, followed, ours, jobs }: ChainWorld
   return {
     ...{ network: view.network, block: block.number, period },
     ...(nextPeriod > 0 && { settledPeriod: nextPeriod - 1 }),
+    ...(payRules !== undefined && { payRules }),
     token: { symbol: printable(token.symbol).slice(0, 32), decimals: token.decimals },
     ...(gasAccount && { gasAccount }),
     pendingTransactions: pending,

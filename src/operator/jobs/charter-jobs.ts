@@ -1,6 +1,7 @@
 import type { Accepts } from '../../api/index.ts';
 import { type ChainJob, type ChainView, keptSeconds } from '../../chain/index.ts';
 import type { CharterJob } from '../../membership/index.ts';
+import { WORK_UNITS } from '../../settlement/index.ts';
 import type { Match } from './match.ts';
 import { minPriceOf, priceOf } from './policy.ts';
 
@@ -65,9 +66,13 @@ function charterJob(match: Match, { view, accepts, uidOf }: CharterJobsOptions):
   };
 }
 
-/** The steps that a period's highest pay would buy at `minPrice`. Otherwise a buyer could want little gain, and get the rest for nothing. */
-function stepsFor({ terms, price }: ChainJob, accepts: Accepts, { token }: ChainView): number | undefined {
+/**
+ * The steps that a period's highest pay would buy at `minPrice`. Otherwise a buyer could want little gain, and get the rest for nothing.
+ * Steps without gain leave the budget as it is, so each period counts only with its part of it.
+ */
+function stepsFor({ terms, price, budget }: ChainJob, accepts: Accepts, { token }: ChainView): number | undefined {
   const minPrice = priceOf(accepts.minPrice, token);
   if (minPrice === 0n) return undefined;
-  return Math.min(Number((BigInt(terms.work) * price) / minPrice), Number.MAX_SAFE_INTEGER);
+  const pays = [BigInt(terms.work) * price, (budget * WORK_UNITS) / BigInt(terms.periods)];
+  return Math.min(...pays.map((pay) => Number(pay / minPrice)), Number.MAX_SAFE_INTEGER);
 }

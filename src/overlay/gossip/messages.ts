@@ -147,6 +147,7 @@ const report = z.object({
   owners: z.array(owner).max(reportLimits.owners).exactOptional(),
   mail: z.string().max(64).exactOptional(),
   statement: z.object({ period: count }).exactOptional(),
+  payRules: count.exactOptional(),
 });
 
 // One byte below the limit of gossip, so that every valid report can be published.

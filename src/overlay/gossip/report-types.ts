@@ -223,4 +223,6 @@ export interface Report {
   readonly mail?: string;
   /** The newest certified statement that the sender has. */
   readonly statement?: { readonly period: number };
+  /** The version of the rules of pay that the sender follows. */
+  readonly payRules?: number;
 }

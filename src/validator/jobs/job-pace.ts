@@ -1,9 +1,8 @@
 import type { ChainCharter, CharterJob } from '../../membership/index.ts';
+import { SURPLUS, WORK_UNITS } from '../../settlement/index.ts';
 
-/** Validators offer this much more than is paid for. It makes up for work that is not credited, and lets the price fall. */
-const SURPLUS = 1.25;
-/** A price is for so many units of work. */
-const WORK_UNITS = 1_000_000n;
+/** Version 1 of the rules divides pay by steps, and validators of release 0.3.0 offer this much more than is paid for. */
+const FORMER_SURPLUS = 1.25;
 
 /** `resting`: the work of this period is done. `finished`: no more work is expected, so the last weights should be certified. */
 export type Pace = 'training' | 'resting' | 'finished';
@@ -13,6 +12,8 @@ export interface PaceOptions {
   readonly job: CharterJob;
   /** The validators that share the work, this one included. */
   readonly workers: number;
+  /** This one's part of their deposits, if the rules of pay give it that share. */
+  readonly part?: number | undefined;
   /** Unix milliseconds. */
   readonly now: number;
 }
@@ -32,16 +33,18 @@ export class JobPace {
   }
 
   of(options: PaceOptions): Pace {
-    const { chain, job, workers } = options;
+    const { chain, job, workers, part } = options;
     const period = periodAt(options);
     // The clock is ahead of the finalized blocks, and goes on while the chain cannot be read.
     if (job.isPaused || period >= job.end) return 'finished';
     const wanted = job.pay === 'audits' ? job.work : job.steps;
     if (wanted === undefined) return 'training';
-    const share = (SURPLUS * wanted) / workers;
+    const offered = part === undefined ? FORMER_SURPLUS / workers : SURPLUS * part;
+    // Steps do not move the price of gain, so a surplus would only exceed the budget.
+    const share = wanted * (job.pay === 'audits' ? offered : (part ?? 1 / workers));
     // Statements come late, and work beyond the budget is not paid. What a gain will cost cannot be foreseen.
     const unsettled = [...this.#steps].reduce((sum, [of, steps]) => (of < chain.nextPeriod ? sum : sum + steps), 0);
-    if (job.pay === 'audits' && unsettled > (SURPLUS * affordable(job)) / workers) return 'finished';
+    if (job.pay === 'audits' && unsettled > offered * affordable(job)) return 'finished';
     if ((this.#steps.get(period) ?? 0) < share) return 'training';
     return period + 1 >= job.end ? 'finished' : 'resting';
   }

@@ -3,6 +3,7 @@ import { everyAgeOf, loraSettingsOf } from '../../api/index.ts';
 import { type Charter, jobOf } from '../../membership/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
+import type { SettlementLink } from '../settlement/link.ts';
 import { JobPace, type Pace } from './job-pace.ts';
 
 type Task = Pick<ModelTask, 'model' | 'progress' | 'learner'>;
@@ -11,7 +12,8 @@ export interface JobTrainingOptions {
   readonly charter: () => Charter | undefined;
   readonly tasks: () => readonly Task[];
   /** What the other voters that are not convicted report of a model. */
-  readonly colleagues: (uid: string) => readonly ModelReport[];
+  readonly colleagues: (uid: string) => readonly (ModelReport & { readonly peerId: string })[];
+  readonly settling: SettlementLink;
   /** Has the last weights certified at this height, which no update will reach. */
   readonly certifyAt: (uid: string, height: number) => void;
   /** Unix milliseconds. */
@@ -43,6 +45,7 @@ export class JobTraining {
     if (charter?.chain === undefined || jobOf(charter, uid) === undefined) return;
     const { localSteps } = spec.architecture.pretrained?.lora === undefined ? spec.learning : loraSettingsOf(spec);
     this.#stateOf(uid).steps.count(localSteps, { chain: charter.chain, now: this.#options.now() });
+    this.#options.settling.current?.trained(uid, localSteps);
   }
 
   /** Opens a last height for each job that is finished. To be called regularly. */
@@ -65,7 +68,7 @@ export class JobTraining {
   }
 
   #paceOf(uid: string): Pace {
-    const { tasks, colleagues, now } = this.#options;
+    const { tasks, colleagues, settling, now } = this.#options;
     const charter = this.#options.charter();
     const job = charter && jobOf(charter, uid);
     if (charter?.chain === undefined || job === undefined) return 'training';
@@ -73,7 +76,8 @@ export class JobTraining {
     // Metrics show that a validator has loaded the model. Before that, it can neither train nor audit.
     const working = colleagues(uid).filter(({ metrics, unaudited }) => metrics && !(isAudited && unaudited));
     const workers = 1 + working.length;
-    const pace = this.#stateOf(uid).steps.of({ chain: charter.chain, job, workers, now: now() });
+    const part = settling.current?.partAmong(working.map(({ peerId }) => peerId));
+    const pace = this.#stateOf(uid).steps.of({ chain: charter.chain, job, workers, part, now: now() });
     const audit = tasks().find(({ model }) => model.uid === uid)?.learner?.audit;
     // Work that nobody measures is not paid.
     const isPaid = workers > 1 && !(isAudited && audit !== undefined && 'unaudited' in audit);

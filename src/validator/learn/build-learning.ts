@@ -81,8 +81,10 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
       roster.voters().flatMap(({ peerId }) => {
         const isColleague = peerId !== overlay.peerId && !state.reputation.isConvicted(peerId);
         const report = isColleague ? (neighbours.report(peerId) ?? otherOwners.report(peerId)) : undefined;
-        return report?.models.find((model) => model.uid === uid) ?? [];
+        const model = report?.models.find((one) => one.uid === uid);
+        return model === undefined ? [] : { ...model, peerId };
       }),
+    settling: context.settling,
     certifyAt: (uid, height) => links.versions().advance(uid, height),
     now: world.now,
     log,

@@ -2,6 +2,7 @@ import type { Logger } from 'pino';
 import type { Hex } from '../../chain/index.ts';
 import type { ChainCharter, Identity } from '../../membership/index.ts';
 import {
+  awaitsResult,
   Board,
   type Body,
   draftOf,
@@ -9,7 +10,9 @@ import {
   isNeeded,
   nextStep,
   objectionTo,
+  type PayRules,
   type Proposed,
+  rulesOf,
   type Sheet,
   type StatementVotes,
   type Step,
@@ -39,6 +42,8 @@ export class Ballot {
   readonly board: Board;
   /** Whether it sees no need for a statement. */
   isIdle = false;
+  /** The rules of pay. Undefined until the sheets have arrived. */
+  rules: PayRules | undefined;
   readonly #options: BallotOptions;
   /** By proposal: the last reason not to sign it. */
   readonly #objections = new Map<Proposed, string>();
@@ -62,6 +67,9 @@ export class Ballot {
   get obstacle(): string {
     if (!this.hasQuorum)
       return 'validators with a third of the deposits have not taken part; see whether they run and are connected';
+    const upgraded = [...this.board.sheets()].flatMap(([key, { rules }]) => (rules === undefined ? [] : [key]));
+    if (this.rules === 2 && !this.board.votes.electorate.isQuorum(upgraded))
+      return 'too few know the rules of pay that are in force; upgrade the validators of release 0.3.0, or start those that are missing';
     const objection = [...this.#objections.values()].at(-1);
     return objection === undefined
       ? 'too few have signed; see the logs of the signers'
@@ -75,14 +83,17 @@ export class Ballot {
     const { electorate } = board.votes;
     const self = voters.of(identity.peerId);
     this.isIdle = self === undefined || electorate.weightOf([self.key]) === 0;
-    if (self === undefined || this.isIdle) return;
-    if (!board.hasSheetOf(self.key)) this.#post({ kind: 'sheet', sheet: sheet(chain, this.period) });
+    if (self === undefined) return;
+    if (!this.isIdle && !board.hasSheetOf(self.key)) this.#post({ kind: 'sheet', sheet: sheet(chain, this.period) });
+    const hasSheets = this.hasQuorum && (turn >= 0 || electorate.keys.every((key) => board.hasSheetOf(key)));
+    this.rules = hasSheets ? rulesOf({ electorate, sheets: board.sheets() }) : undefined;
+    if (this.isIdle) return;
     const { versions, isComplete } = attestations.offer();
-    const facts = this.#facts(chain, versions);
-    const hasAll = electorate.keys.every((key) => board.hasSheetOf(key));
-    if ((turn < 0 && !hasAll) || !this.hasQuorum) return;
+    if (this.rules === undefined) return;
+    const facts = { ...this.#facts(chain, versions), rules: this.rules };
     const draft = draftOf(facts);
     this.isIdle = isComplete && !isNeeded(facts, draft);
+    if (awaitsResult(facts, draft, turn)) return;
     const accepts = (proposed: Proposed, isApproved: boolean) => this.#accepts(proposed, facts, isApproved);
     const next = (): Step | undefined => nextStep(board, { self: self.key, turn: Math.max(0, turn), accepts });
     for (let step = next(); step !== undefined; step = next()) {

@@ -6,7 +6,11 @@ import type { Report } from '../../overlay/index.ts';
 export interface Settling {
   audited(model: string, peer: string, findings: Findings): void;
   merged(model: string, peer: string, losses: NonNullable<MergeOutcome['losses']>): void;
-  reported(): Pick<Report, 'statement'>;
+  /** This validator has taken steps. */
+  trained(model: string, steps: number): void;
+  /** Its part of the work that it shares with these peers, by deposits. Undefined if it has no weight, or the rules know no shares. */
+  partAmong(peers: readonly string[]): number | undefined;
+  reported(): Pick<Report, 'statement' | 'payRules'>;
   /** The blocks of results that are being attested, until the charter names them. */
   inUse(): readonly string[];
 }

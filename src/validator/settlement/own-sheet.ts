@@ -1,7 +1,15 @@
 import { meets, metricOf } from '../../api/index.ts';
 import { encode } from '../../codec/index.ts';
 import { type ChainCharter, type CharterJob, isForeign } from '../../membership/index.ts';
-import { abandonPeriods, type Ledger, MAX_MESSAGE_BYTES, type Sheet } from '../../settlement/index.ts';
+import {
+  abandonPeriods,
+  type Ledger,
+  MAX_MESSAGE_BYTES,
+  NEWEST_RULES,
+  needsOldRows,
+  type PayRules,
+  type Sheet,
+} from '../../settlement/index.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { SettlementParts } from './parts.ts';
 import type { Voter } from './voters.ts';
@@ -14,6 +22,7 @@ export interface OwnSheetOptions {
   readonly period: number;
   /** The period of the newest certified statement, or -1. */
   readonly certified: number;
+  readonly rules: PayRules;
   readonly ledger: Ledger;
   readonly voters: readonly Voter[];
 }
@@ -21,11 +30,13 @@ export interface OwnSheetOptions {
 /** What this validator has seen until the end of a period. */
 export function ownSheet(context: ValidatorContext, parts: SettlementParts, options: OwnSheetOptions): Sheet {
   const { overlay, accusations, state } = context;
-  const { chain, period, certified, ledger, voters } = options;
+  const { chain, period, certified, rules, ledger, voters } = options;
   const first = Math.min(Math.max(chain.nextPeriod, certified + 1), period - abandonPeriods(chain) + 1);
   const running = chain.work.filter(({ isClosed }) => !isClosed);
+  const since = new Map(running.map((job) => [job.id, needsOldRows(chain, job) ? 0 : first]));
   const sheet: Sheet = {
-    rows: ledger.rows(first, period).filter(({ job }) => running.some(({ id }) => id === job)),
+    rows: ledger.rows(0, period).filter((row) => row.period >= (since.get(row.job) ?? Number.POSITIVE_INFINITY)),
+    rules: { newest: NEWEST_RULES, inForce: rules },
     convicted: voters.flatMap((voter) => {
       const offence = accusations.against(voter)?.reason ?? (state.evidence.has(voter.stakeKey) && 'DoubleVote');
       return offence === false ? [] : [{ key: voter.key, offence }];

@@ -8,6 +8,8 @@ import {
   type Entry,
   endOf,
   mayGoOn,
+  NEWEST_RULES,
+  type PayRules,
   periodAt,
   periodsFrom,
   STATEMENT_PERIODS,
@@ -73,18 +75,35 @@ export class Settlement implements Settling {
   }
 
   audited(model: string, peer: string, findings: Findings): void {
-    const entry = this.#entry(model, peer, 'audits');
+    const entry = this.#entry(model, peer);
     if (entry !== undefined) this.books.ledger.addFindings(entry, findings);
   }
 
   merged(model: string, peer: string, losses: { readonly before: number; readonly after: number }): void {
-    const entry = this.#entry(model, peer, 'gain');
-    if (entry !== undefined) this.books.ledger.addMerge(entry, losses);
+    const entry = this.#entry(model, peer);
+    if (entry?.pay === 'gain') this.books.ledger.addMerge(entry, losses);
+  }
+
+  trained(model: string, steps: number): void {
+    const entry = this.#entry(model, this.#options.context.overlay.peerId);
+    if (entry !== undefined) this.books.ledger.addOwn(entry, steps);
+  }
+
+  partAmong(peers: readonly string[]): number | undefined {
+    const { context, voters } = this.#options;
+    const chain = context.overlay.charter?.chain;
+    if (chain === undefined || this.#rules(chain) === 1) return undefined;
+    const weights = new Map(chain.snapshots.at(-1)?.weights.map(({ key, weight }) => [key, weight]));
+    const weightOf = (peer: string): number => weights.get(voters.of(peer)?.key ?? '0x') ?? 0;
+    const own = weightOf(context.overlay.peerId);
+    return own === 0 ? undefined : own / peers.reduce((sum, peer) => sum + weightOf(peer), own);
   }
 
   reported(): ReturnType<Settling['reported']> {
     const period = this.books.statements.at(-1)?.statement.period;
-    return period === undefined ? {} : { statement: { period } };
+    const { charter, peerId } = this.#options.context.overlay;
+    const chain = this.#options.voters.of(peerId) && charter?.chain;
+    return { ...(period !== undefined && { statement: { period } }), ...(chain && { payRules: this.#rules(chain) }) };
   }
 
   inUse(): readonly string[] {
@@ -108,6 +127,7 @@ export class Settlement implements Settling {
     const isOpen = ballot !== undefined && this.#isOpen(chain, period);
     if (isOpen && (this.#hasHeard || turn >= 0 || this.#options.voters.all().length === 1)) {
       await ballot.act(chain, turn);
+      this.#noteRules(ballot);
       const certified = ballot.board.certified();
       if (certified !== undefined) this.#keep(certified);
     }
@@ -127,12 +147,25 @@ export class Settlement implements Settling {
     await this.books.save();
   }
 
-  #entry(model: string, peer: string, pay: 'audits' | 'gain'): Entry | undefined {
+  /** Those of the last vote. Before the first, a deployment without any statement has the newest. */
+  #rules({ nextPeriod }: ChainCharter): PayRules {
+    const { ledger, statements } = this.books;
+    return ledger.rules ?? (nextPeriod === 0 && statements.length === 0 ? NEWEST_RULES : 1);
+  }
+
+  #noteRules({ rules, period }: Ballot): void {
+    if (rules === undefined || rules === this.books.ledger.rules) return;
+    this.books.ledger.noteRules(rules);
+    this.#savedAt = Number.NEGATIVE_INFINITY;
+    this.#options.context.log.info({ period, rules }, 'these rules of pay are in force');
+  }
+
+  #entry(model: string, peer: string): Entry | undefined {
     const { overlay, world } = this.#options.context;
     const { charter } = overlay;
     const [job, voter] = [charter && jobOf(charter, model), this.#options.voters.of(peer)];
-    if (charter?.chain === undefined || job?.pay !== pay || job.isClosed || voter === undefined) return undefined;
-    return { job: job.id, period: periodAt(charter.chain, world.now()), key: voter.key };
+    if (charter?.chain === undefined || job === undefined || job.isClosed || voter === undefined) return undefined;
+    return { job: job.id, period: periodAt(charter.chain, world.now()), key: voter.key, pay: job.pay };
   }
 
   /** Whether no statement covers a period yet. */
@@ -183,6 +216,7 @@ export class Settlement implements Settling {
             chain: now,
             period,
             certified,
+            rules: this.#rules(now),
             ledger: books.ledger,
             voters: voters.all(),
           });

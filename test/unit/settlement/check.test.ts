@@ -7,7 +7,7 @@ const [A, B, C, D] = KEYS;
 const rows = [0, 1].map((period) => rowOf(period, [1000, 1000, 1000, 0]));
 const sheet = sheetOf({ rows, convicted: [{ key: D, offence: 'ForgedAnswer' }], members: [{ key: D, limit: 0 }] });
 const chain = chainOf({ keys: chainOf().keys.map((one) => ({ ...one, wanted: one.key === D ? 0 : 10 })) });
-const earlier = [{ period: 0, accounts: draftOf(factsOf(0, sheet, { chain })) }];
+const earlier = [{ period: 0, accounts: draftOf(factsOf(0, sheet, { chain, versions: [versionOf(6)] })) }];
 const facts = factsOf(1, sheet, { chain, earlier, versions: [versionOf(7)] });
 const honest = draftOf(facts);
 const report = honest.reports[0]!;

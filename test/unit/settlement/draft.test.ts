@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ChainCharter } from '../../../src/membership/index.ts';
-import { type Draft, draftOf, type Facts, isNeeded, quote, type Sheet } from '../../../src/settlement/index.ts';
+import { draftOf, type Facts, isNeeded, type Sheet } from '../../../src/settlement/index.ts';
 import {
+  attested,
   chainOf,
   electorateOf,
   factsOf,
@@ -11,6 +11,7 @@ import {
   objection,
   paysIn,
   rowOf,
+  settled,
   sheetOf,
   versionOf,
 } from './fixtures.ts';
@@ -22,23 +23,10 @@ const withJob = (changes: Parameters<typeof jobOf>[0], nextPeriod = 0) => ({
 });
 const needed = (facts: Facts): boolean => isNeeded(facts, draftOf(facts));
 
-/** What the contract makes of a statement. */
-function settled(chain: ChainCharter, period: number, { reports: [report] }: Draft): ChainCharter {
-  const job = chain.work[0]!;
-  const open = period + 1 - chain.nextPeriod;
-  const work = [...new Array<number>(open).fill(0), ...(report?.work ?? [])].slice(-open);
-  const { price, maxPrice, earned, budget } = job;
-  const amounts = { price: BigInt(price), maxPrice: BigInt(maxPrice), earned: BigInt(earned), budget: BigInt(budget) };
-  const next = quote({ wanted: job.work, ...amounts }, work.slice(0, Math.max(0, job.end - chain.nextPeriod)));
-  const pays = report?.pays.length ? report.pays.map(({ key, amount }) => ({ key, amount: `${amount}` })) : job.pays;
-  const after = { ...job, price: `${next.price}`, earned: `${next.earned}`, pays };
-  return { ...chain, nextPeriod: period + 1, work: [after] };
-}
-
 describe('pay', () => {
-  it('is the price of the work, and is divided in proportion where more was done than wanted', () => {
-    expect(paysIn(draftOf(factsOf(0, worked(0, [100, 200, 300, 0]))))).toEqual([100_000n, 200_000n, 300_000n, 0n]);
-    expect(paysIn(draftOf(factsOf(0, worked(0, [10_000, 30_000, 0, 0]))))).toEqual([2_500_000n, 7_500_000n, 0n, 0n]);
+  it('is the price of the work, and is divided by shares where more was done than wanted', () => {
+    expect(paysIn(draftOf(attested(0, worked(0, [100, 200, 300, 0]))))).toEqual([100_000n, 200_000n, 300_000n, 0n]);
+    expect(paysIn(draftOf(attested(0, worked(0, [10_000, 30_000, 0, 0]))))).toEqual([5_000_000n, 5_000_000n, 0n, 0n]);
   });
 
   it('never falls or exceeds the quote, and all voters accept it, however statements and charters are delayed', () => {
@@ -52,7 +40,7 @@ describe('pay', () => {
       const rows = all.map((one, at) => rowOf(at, one.steps));
       for (const [at, { isCertified, arrives, lags }] of all.entries()) {
         const seenWith = (behind: number) =>
-          factsOf(at, sheetOf({ rows }), { chain: chains[Math.max(0, chains.length - 1 - behind)]!, earlier });
+          attested(at, sheetOf({ rows }), { chain: chains[Math.max(0, chains.length - 1 - behind)]!, earlier });
         const [proposer, voter] = [seenWith(lags[0]), seenWith(lags[1])];
         const draft = draftOf(proposer);
         // A voter that lags by more than seven periods has to wait for its charter.
@@ -85,8 +73,9 @@ describe('pay', () => {
       const honest = worked(0, [4000, 4000, 4000, 4000]);
       const tallies = told.map((tally, at) => ({ key: KEYS[at]!, failed: 0, ...tally }));
       const sheets = [honest, honest, honest, sheetOf({ rows: [rowOf(0, [], { tallies })] })];
-      const facts = factsOf(0, sheets, { ...withJob({ pay }), electorate: electorateOf(0, [30, 30, 30, weight]) });
-      for (const amount of paysIn(draftOf(facts))) expect(Number(amount) / 2_500_000).toBeCloseTo(1, 1);
+      const facts = attested(0, sheets, { ...withJob({ pay }), electorate: electorateOf(0, [30, 30, 30, weight]) });
+      const [paid, due] = [facts, { ...facts, sheets: attested(0, honest).sheets }].map((one) => paysIn(draftOf(one)));
+      for (const at of KEYS.keys()) expect(Number(paid![at]) / Number(due![at])).toBeCloseTo(1, 1);
     });
     fc.assert(property, { numRuns: 50 });
   });
@@ -94,7 +83,7 @@ describe('pay', () => {
   it('does not follow from the word of a key about itself, or from the seats of its owner', () => {
     const [none, own] = [worked(0, [100, 100, 0, 0]), worked(0, [100, 100, 5000, 5000])];
     const workers = KEYS.map((key, at) => ({ key, owner: ['a', 'b', 'c', 'c'][at] }));
-    const facts = factsOf(0, [none, none, own, own], { workers });
+    const facts = attested(0, [none, none, own, own], { workers });
     expect(paysIn(draftOf(facts))).toEqual([100_000n, 100_000n, 0n, 0n]);
   });
 
@@ -104,7 +93,7 @@ describe('pay', () => {
     const sheets = [exposed, dialing, dialing, dialing].map((sheet, at) => {
       return { ...sheet, unexposed: [B, C, D].filter((key) => key !== KEYS[at]) };
     });
-    expect(paysIn(draftOf(factsOf(0, sheets, { workers })))).toEqual(KEYS.map(() => 100_000n));
+    expect(paysIn(draftOf(attested(0, sheets, { workers })))).toEqual(KEYS.map(() => 100_000n));
   });
 
   it('stops for convicted and slashed keys, and for those without a deposit', () => {
@@ -113,7 +102,7 @@ describe('pay', () => {
     const chain = chainOf({
       keys: [keys[0]!, keys[1]!, { ...keys[2]!, state: 'Slashed' }, { key: D, limit: 1, wanted: 1 }],
     });
-    const draft = draftOf(factsOf(0, sheet, { chain }));
+    const draft = draftOf(attested(0, sheet, { chain }));
     expect(paysIn(draft)).toEqual([100_000n, 0n, 0n, 0n]);
     expect(draft.verdicts).toEqual([]);
   });

@@ -5,6 +5,7 @@ import {
   Electorate,
   type Facts,
   objectionTo,
+  quote,
   type Row,
   type Sheet,
 } from '../../../src/settlement/index.ts';
@@ -73,3 +74,24 @@ export const objection = (draft: Draft, facts: Facts, isApproved = false): strin
 /** The pay of job 1, in the order of KEYS. */
 export const paysIn = ({ reports }: Draft): bigint[] =>
   KEYS.map((key) => reports[0]?.pays.find((pay) => pay.key === key)?.amount ?? 0n);
+
+/** As `factsOf`, with a result for job 1. */
+export const attested: typeof factsOf = (period, sheets, changes) =>
+  factsOf(period, sheets, { versions: [versionOf(1)], ...changes });
+
+/** What the contract makes of a statement. */
+export function settled(
+  chain: ChainCharter,
+  period: number,
+  { reports: [report], versions: [result] }: Draft,
+): ChainCharter {
+  const job = chain.work[0]!;
+  const open = period + 1 - chain.nextPeriod;
+  const work = [...new Array<number>(open).fill(0), ...(report?.work ?? [])].slice(-open);
+  const { price, maxPrice, earned, budget } = job;
+  const amounts = { price: BigInt(price), maxPrice: BigInt(maxPrice), earned: BigInt(earned), budget: BigInt(budget) };
+  const next = quote({ wanted: job.work, ...amounts }, work.slice(0, Math.max(0, job.end - chain.nextPeriod)));
+  const pays = report?.pays.length ? report.pays.map(({ key, amount }) => ({ key, amount: `${amount}` })) : job.pays;
+  const after = { ...job, price: `${next.price}`, earned: `${next.earned}`, pays, ...(result && { result }) };
+  return { ...chain, nextPeriod: period + 1, work: [after] };
+}

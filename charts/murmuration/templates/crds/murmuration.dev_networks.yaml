@@ -704,6 +704,11 @@ spec:
                       type: integer
                       minimum: 0
                       format: int64
+                    payRules:
+                      description: "Version of the rules of pay: 2, or 1 until validators with more than two thirds of the deposits run release 0.4.0 or later."
+                      type: integer
+                      minimum: 0
+                      format: int64
                     token:
                       type: object
                       properties:
