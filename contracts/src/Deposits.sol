@@ -58,7 +58,8 @@ abstract contract Deposits is Payouts, EIP712 {
     uint32 public immutable periodSeconds;
     /// @notice The start of period 0.
     uint48 public immutable genesis = Time.timestamp();
-    uint256 private immutable _foundersLimit;
+    /// @notice Whether a limit is also the minimum, and quorums are shares of the limits. Several owners need that.
+    bool public immutable hasFixedDeposits;
 
     /// @notice When founders with over two thirds of the limits had deposited; 0 until then. Before, nothing can be
     /// decided, or the first to deposit would decide alone.
@@ -73,11 +74,13 @@ abstract contract Deposits is Payouts, EIP712 {
     uint256 private _depositedLimit;
     address[] private _keys;
     Checkpoints.Trace208 private _total;
+    Checkpoints.Trace208 private _totalLimit;
     mapping(address key => Checkpoints.Trace208) private _weights;
     mapping(address owner => Checkpoints.Trace208) private _votes;
 
     event LimitSet(address indexed key, uint40 limit);
     event Deposited(address indexed key, address indexed owner, bytes32 identity, uint256 amount);
+    event ToppedUp(address indexed key, uint256 amount);
     event Opened();
     event OperatorSet(address indexed key, address operator);
     event WeightSet(address indexed key, uint256 weight, uint256 total);
@@ -89,11 +92,13 @@ abstract contract Deposits is Payouts, EIP712 {
     error AlreadyDeposited();
     error NotSignedByKey();
     error WeightOutOfLimits(uint256 weight, uint256 limit);
+    error NotTheAgreedWeight(uint256 weight, uint256 limit);
+    error NothingDue();
     error OnlyOwner();
     error NoDeposit();
     error NotFreeYet();
 
-    constructor(IERC20 token_, Rules rules_, uint80 unit_, Member[] memory founders)
+    constructor(IERC20 token_, Rules rules_, uint80 unit_, Member[] memory founders, bool hasFixedDeposits_)
         Payouts(token_)
         EIP712("Murmuration Stakes", "1")
     {
@@ -102,13 +107,11 @@ abstract contract Deposits is Payouts, EIP712 {
         rules = rules_;
         unit = unit_;
         periodSeconds = rules_.periodSeconds();
-        uint256 sum;
+        hasFixedDeposits = hasFixedDeposits_;
         for (uint256 i; i < founders.length; ++i) {
             require(founders[i].limit > 0 && limitOf[founders[i].key] == 0, BadSetup());
             _setLimit(founders[i].key, founders[i].limit);
-            sum += founders[i].limit;
         }
-        _foundersLimit = sum;
     }
 
     /// @notice Makes the only deposit of a key. The caller becomes its owner, so nobody else can use the signature.
@@ -123,6 +126,7 @@ abstract contract Deposits is Payouts, EIP712 {
         require(limit > 0, NotAdmitted());
         require(Votes.signer(depositDigest(identity, msg.sender), signature) == key, NotSignedByKey());
         amount = _receive(amount);
+        require(!hasFixedDeposits || amount / unit == limit, NotTheAgreedWeight(amount / unit, limit));
         require(amount >= unit && amount / unit <= limit, WeightOutOfLimits(amount / unit, limit));
         it.owner = msg.sender;
         it.state = State.Active;
@@ -134,10 +138,25 @@ abstract contract Deposits is Payouts, EIP712 {
         emit Deposited(key, msg.sender, identity, amount);
         emit OperatorSet(key, operator);
         _reweigh(key);
-        if (openedAt == 0 && 3 * (_depositedLimit += limit) > 2 * _foundersLimit) {
+        if (openedAt == 0 && 3 * (_depositedLimit += limit) > 2 * _totalLimit.latest()) {
             openedAt = Time.timestamp();
             emit Opened();
         }
+    }
+
+    /// @notice Brings a fixed deposit up to a limit that was raised. It does not make up for penalties.
+    function topUp(address key, uint256 amount) external nonReentrant {
+        Deposit storage it = _deposits[key];
+        uint256 limit = limitOf[key];
+        require(msg.sender == it.owner, OnlyOwner());
+        require(hasFixedDeposits && it.state == State.Active && it.principal / unit < limit, NothingDue());
+        amount = _receive(amount);
+        it.principal += amount.toUint128();
+        require(it.principal / unit == limit, NotTheAgreedWeight(it.principal / unit, limit));
+        it.amount += amount.toUint128();
+        principals += amount;
+        emit ToppedUp(key, amount);
+        _reweigh(key);
     }
 
     function setOperator(address key, address operator) external nonReentrant {
@@ -213,6 +232,11 @@ abstract contract Deposits is Payouts, EIP712 {
         return _total.upperLookupRecent(time);
     }
 
+    /// @notice The weight that all keys should have. No share of it grows because others have not deposited, or left.
+    function agreedWeightAt(uint48 time) public view returns (uint256) {
+        return hasFixedDeposits ? _totalLimit.upperLookupRecent(time) : totalWeightAt(time);
+    }
+
     /// @notice The weight of all keys of an owner.
     function votesAt(address owner, uint48 time) external view returns (uint256) {
         return _votes[owner].upperLookupRecent(time);
@@ -232,9 +256,11 @@ abstract contract Deposits is Payouts, EIP712 {
 
     function _setLimit(address key, uint40 limit) internal {
         if (limitOf[key] == limit) return;
+        _totalLimit.push(Time.timestamp(), _totalLimit.latest() - limitOf[key] + limit);
         limitOf[key] = limit;
         emit LimitSet(key, limit);
         if (limit == 0) _giveNotice(key);
+        else _reweigh(key);
     }
 
     /// @dev Takes a share of a deposit, in basis points. The caller credits it to somebody.
@@ -257,8 +283,11 @@ abstract contract Deposits is Payouts, EIP712 {
     function _reweigh(address key) private {
         Deposit storage it = _deposits[key];
         uint208 weight = it.state == State.Active ? it.amount / unit : 0;
+        if (hasFixedDeposits && weight > limitOf[key]) weight = limitOf[key];
         uint208 before = _weights[key].latest();
         if (weight == before) return;
+        // A founder that has left does not help to open. Until then, no statement can change its limit.
+        if (openedAt == 0 && weight == 0) _depositedLimit -= limitOf[key];
         uint48 time = Time.timestamp();
         uint208 total = _total.latest() - before + weight;
         _weights[key].push(time, weight);

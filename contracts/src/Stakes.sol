@@ -2,6 +2,7 @@
 pragma solidity 0.8.39;
 
 import {IERC20} from "@openzeppelin/contracts/token/ERC20/IERC20.sol";
+import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
 import {SafeCast} from "@openzeppelin/contracts/utils/math/SafeCast.sol";
 import {Checkpoints} from "@openzeppelin/contracts/utils/structs/Checkpoints.sol";
 import {Time} from "@openzeppelin/contracts/utils/types/Time.sol";
@@ -74,9 +75,14 @@ contract Stakes is Deposits {
     error NoQuorum(uint256 weight, uint256 total);
 
     /// @param network_ 32 to 128 bytes, so that a name such as "default/flock" is refused
-    constructor(IERC20 token_, Rules rules_, string memory network_, uint80 unit_, Member[] memory founders)
-        Deposits(token_, rules_, unit_, founders)
-    {
+    constructor(
+        IERC20 token_,
+        Rules rules_,
+        string memory network_,
+        uint80 unit_,
+        Member[] memory founders,
+        bool hasFixedDeposits_
+    ) Deposits(token_, rules_, unit_, founders, hasFixedDeposits_) {
         require(bytes(network_).length >= 32 && bytes(network_).length <= 128, NameNotUnique());
         network = network_;
         _networkHash = keccak256(bytes(network_));
@@ -134,6 +140,13 @@ contract Stakes is Deposits {
         return SafeCast.toUint48(genesis + uint256(period) * periodSeconds - 1);
     }
 
+    /// @notice Agreed weight without a deposit, which counts like a key that never signs. It stays below a third, so
+    /// that all deposits together can remove a key that never deposits.
+    function vacantWeightAt(uint48 time) public view returns (uint256) {
+        uint256 total = totalWeightAt(time);
+        return Math.min(agreedWeightAt(time) - total, Math.saturatingSub(total, 1) / 2);
+    }
+
     function _weigh(uint64 period, bytes32 version, Certificate calldata certificate)
         private
         view
@@ -150,7 +163,7 @@ contract Stakes is Deposits {
             weight += weightAt(key, time);
             last = key;
         }
-        total = totalWeightAt(time);
+        total = totalWeightAt(time) + vacantWeightAt(time);
     }
 
     /// @dev A verdict that cannot be applied now is left out, and a later statement can repeat it. Verdicts do not

@@ -51,6 +51,11 @@ contract Storage is Payouts {
     /// @notice Holders can register for so many periods, once the job is closed and the offer is made.
     uint256 public constant REGISTER_PERIODS = 7;
     uint256 public constant MAX_PERIODS = 3650;
+    /// @notice A challenge takes one slot of a holding for a period, even if it is answered at once. So a holder knows
+    /// the most that it must answer for the pay of a period.
+    uint256 public constant SLOTS = 4;
+    /// @notice So many of them are for the buyer alone, so that a holder cannot shield itself with its own challenges.
+    uint256 public constant BUYER_SLOTS = 2;
 
     Jobs public immutable jobs;
     Stakes public immutable stakes;
@@ -59,6 +64,8 @@ contract Storage is Payouts {
     mapping(uint256 job => Offer) private _offers;
     mapping(uint256 job => mapping(address key => Holding)) private _holdings;
     mapping(uint256 job => mapping(address key => mapping(uint32 index => Challenge))) private _challenges;
+    /// @dev 1 plus the piece of the newest challenge in each slot, or 0.
+    mapping(uint256 job => mapping(address key => uint32[SLOTS])) private _slots;
 
     event Offered(uint256 indexed job, Offer offer);
     event Reclaimed(uint256 indexed job, uint256 amount);
@@ -78,6 +85,7 @@ contract Storage is Payouts {
     error NotHeld();
     error NoSuchPiece();
     error AlreadyChallenged();
+    error TooManyChallenges();
     error BadProof();
     error TooEarly();
     error TooLate();
@@ -141,13 +149,13 @@ contract Storage is Payouts {
     }
 
     /// @notice Asks a holder for one piece, for a fee. Each piece can be asked for once, since the answer is public.
-    /// Any number of challenges can be open, so that a holder cannot shield itself with its own.
     function challenge(uint256 job, address key, uint32 index) external nonReentrant {
         Holding storage holding = _holdings[job][key];
         Challenge storage it = _challenges[job][key][index];
         require(it.state == State.None, AlreadyChallenged());
         require(holding.state == State.Open && block.timestamp < holding.until, NotHeld());
         require(index < jobs.resultOf(job).pieces, NoSuchPiece());
+        _slots[job][key][_freeSlot(job, key)] = index + 1;
         ++holding.openChallenges;
         it.challenger = msg.sender;
         it.state = State.Open;
@@ -213,6 +221,27 @@ contract Storage is Payouts {
 
     function challengeOf(uint256 job, address key, uint32 index) external view returns (Challenge memory) {
         return _challenges[job][key][index];
+    }
+
+    /// @notice The pieces of the challenges that are neither answered nor forfeited.
+    function openChallengesOf(uint256 job, address key) external view returns (uint32[] memory indexes) {
+        indexes = new uint32[](_holdings[job][key].openChallenges);
+        uint256 found;
+        for (uint256 slot; slot < SLOTS; ++slot) {
+            uint32 entry = _slots[job][key][slot];
+            if (entry != 0 && _challenges[job][key][entry - 1].state == State.Open) indexes[found++] = entry - 1;
+        }
+    }
+
+    /// @dev A missed challenge keeps its slot. That shields nobody, since anybody can `forfeit` it.
+    function _freeSlot(uint256 job, address key) private view returns (uint256) {
+        for (uint256 slot = msg.sender == _offers[job].buyer ? 0 : BUYER_SLOTS; slot < SLOTS; ++slot) {
+            uint32 entry = _slots[job][key][slot];
+            if (entry == 0) return slot;
+            Challenge storage last = _challenges[job][key][entry - 1];
+            if (last.state != State.Open && block.timestamp >= last.deadline) return slot;
+        }
+        revert TooManyChallenges();
     }
 
     function _answered(uint256 job, address key, uint32 index) private {

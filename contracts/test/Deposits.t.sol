@@ -111,13 +111,15 @@ contract DepositsTest is Market {
     function test_AWrongAddressOrACommonNameFailsTheDeployment() public {
         Member[] memory founders = new Member[](1);
         founders[0] = Member(keys[0], 1);
-        vm.assertEq(create("stakes", abi.encode(token, rules, NETWORK, UNIT, founders)), address(0));
+        vm.assertEq(create("stakes", abi.encode(token, rules, NETWORK, UNIT, founders, false)), address(0));
         for (uint256 i; i < 2; ++i) {
             address next = vm.computeCreateAddress(DEPLOYER, vm.getNonce(DEPLOYER) + 1);
             address fitting =
                 address(Governance(payable(create("governance", abi.encode(next, DAY, 0, 0, 0, 0)))).rules());
             string memory name = i == 0 ? "default/flock" : NETWORK;
-            vm.assertEq(create("stakes", abi.encode(token, fitting, name, UNIT, founders)), i == 0 ? address(0) : next);
+            vm.assertEq(
+                create("stakes", abi.encode(token, fitting, name, UNIT, founders, false)), i == 0 ? address(0) : next
+            );
         }
     }
 

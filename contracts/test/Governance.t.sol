@@ -85,6 +85,18 @@ contract GovernanceTest is Market {
         vm.assertEq(stakes.depositOf(keys[1]).amount, STAKE * 999 / 1000);
     }
 
+    function test_AMajorityThatHasLeftExecutesNothing() public {
+        decide(address(rules), abi.encodeCall(Rules.recommend, (Rules.Release("0.4.0", "digest"))), 3);
+        queue();
+        wait(15);
+        giveNotice(0);
+        for (uint256 i = 1; i < 4; ++i) {
+            giveNotice(i);
+            refused(Governance.MajorityIsGone.selector);
+            execute();
+        }
+    }
+
     function test_HalfOfTheWeightIsNotEnough() public {
         uint256 id = decide(address(rules), abi.encodeCall(Rules.setFee, (0)), 2);
         vm.assertTrue(governance.state(id) == IGovernor.ProposalState.Defeated);
@@ -125,11 +137,9 @@ contract GovernanceTest is Market {
     }
 
     function test_TheDelayCannotBeShortened() public {
-        decide(address(timelock), abi.encodeCall(Timelock.updateDelay, (0)), 4);
-        queue();
-        wait(15);
         refused(Timelock.DelayIsFixed.selector);
-        execute();
+        vm.prank(address(timelock));
+        timelock.updateDelay(0);
         refused(Governance.TimelockIsFixed.selector);
         governance.updateTimelock(timelock);
     }

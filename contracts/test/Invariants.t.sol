@@ -6,37 +6,12 @@ import {Jobs} from "../src/Jobs.sol";
 import {Stakes} from "../src/Stakes.sol";
 import {Storage} from "../src/Storage.sol";
 import {Participants} from "./support/Participants.sol";
-import {Vm, vm} from "./support/Vm.sol";
+import {vm} from "./support/Vm.sol";
 
 contract InvariantsTest is Participants {
-    struct Selectors {
-        address target;
-        bytes4[] selectors;
-    }
-
-    mapping(bytes32 topic => bool) private wasEmitted;
-
     function setUp() public {
         open(4);
         tokensIn[address(stakes)] = 4 * STAKE;
-    }
-
-    /// @dev Several steps for each check of the invariants, which takes longer than a step.
-    function act(uint256 seed) external {
-        for (uint256 i; i < 10; ++i) {
-            step(uint256(keccak256(abi.encode(seed, i, vm.getBlockTimestamp()))));
-        }
-    }
-
-    function targetContracts() external view returns (address[] memory targets) {
-        targets = new address[](1);
-        targets[0] = address(this);
-    }
-
-    function targetSelectors() external view returns (Selectors[] memory targets) {
-        targets = new Selectors[](1);
-        targets[0] = Selectors(address(this), new bytes4[](1));
-        targets[0].selectors[0] = this.act.selector;
     }
 
     /// @notice Tokens in equal tokens out plus what the books hold, and no job pays more than its budget.
@@ -70,14 +45,7 @@ contract InvariantsTest is Participants {
 
     /// @dev Otherwise the invariants could hold because nothing happens.
     function test_TheRandomStepsReachEveryPartOfTheMarket() public {
-        vm.recordLogs();
-        for (uint256 i; i < 1000; ++i) {
-            step(i);
-        }
-        Vm.Log[] memory logs = vm.getRecordedLogs();
-        for (uint256 i; i < logs.length; ++i) {
-            wasEmitted[logs[i].topics[0]] = true;
-        }
+        recordSteps(1000);
         bytes32[11] memory events = [
             Stakes.Slashed.selector,
             Stakes.Judged.selector,

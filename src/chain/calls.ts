@@ -15,6 +15,8 @@ export type Call = Readonly<
       /** The stake key's 64 bytes for `depositDigest`, with the sender as owner. */
       signature: Uint8Array;
     }
+  /** Only for fixed deposits. */
+  | { do: 'topUp'; key: Address; amount: bigint }
   | { do: 'giveNotice'; key: Address }
   | { do: 'withdraw'; key: Address }
   | { do: 'setOperator'; key: Address; operator: Address }

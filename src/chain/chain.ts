@@ -15,6 +15,7 @@ import type {
   Member,
   Proposal,
   Statement,
+  TimelockControl,
 } from './types.ts';
 
 export interface ReadOptions {
@@ -60,6 +61,8 @@ export interface Chain {
   verify(file: DeploymentFile): Promise<readonly Member[]>;
   /** What governance can spend, at the latest block. */
   fees(): Promise<bigint>;
+  /** At the latest block. Only in 0.3.0 can there be anything to find. */
+  timelockControl(): Promise<TimelockControl>;
   /** The first attestation of a version, with the period of its statement and its block. */
   attestation(
     version: Hex,
@@ -173,6 +176,8 @@ export interface DeployOptions extends AccountOptions {
   /** The name in votes: 32 to 128 bytes that no other deployment has. */
   readonly network: string;
   readonly unit: bigint;
+  /** See {@link ChainView.hasFixedDeposits}. */
+  readonly hasFixedDeposits?: boolean;
   readonly periodSeconds: number;
   /** In basis points. */
   readonly fee: number;

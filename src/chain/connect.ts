@@ -6,6 +6,7 @@ import { readProposals } from './read/proposals.ts';
 import * as record from './read/records.ts';
 import { readSetup } from './read/setup.ts';
 import { readUnspent } from './read/spending.ts';
+import { readTimelockControl } from './read/timelock.ts';
 import { Views } from './read/views.ts';
 import { hexNumber, quantity } from './rpc/blocks.ts';
 import { Endpoint } from './rpc/endpoint.ts';
@@ -38,6 +39,7 @@ export async function connectChain(options: ConnectOptions): Promise<Chain> {
       (await (await latest()).read('jobs', 'idOf', [buyer, salt], record.number)) || undefined,
     verify: async (file) => verifyDeployment(await latest(), setup, file),
     fees: async () => readUnspent(await latest()),
+    timelockControl: async () => readTimelockControl(await latest(), setup),
 
     async attestation(version, how = {}) {
       const reader = await views.reader(how);

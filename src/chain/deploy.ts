@@ -139,7 +139,7 @@ export async function deployContracts(options: DeployOptions): Promise<Deploymen
   if (options.record?.progress === undefined && balance < deploymentFee) throw noGas(from, balance, deploymentFee);
   const governance = await create('governance', createdBy(from, first + 1), periodSeconds, fee, bonds);
   const rules = await (await readerOf(rpc, governance)).read('governance', 'rules', [], addressSchema);
-  const stakes = await create('stakes', token, rules, network, unit, founders);
+  const stakes = await create('stakes', token, rules, network, unit, founders, options.hasFixedDeposits ?? false);
   const jobs = await create('jobs', stakes);
   const storage = await create('storage', jobs);
   return { v: 1, chainId, contracts: { stakes, jobs, storage, governance }, network, endpoints: [], transactions };

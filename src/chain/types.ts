@@ -73,6 +73,8 @@ export interface ChainKey {
 export interface Snapshot {
   readonly period: number;
   readonly weights: readonly { readonly key: Address; readonly weight: number }[];
+  /** Agreed weight without a deposit. It counts like a key that never signs. */
+  readonly vacant?: number | undefined;
 }
 
 export interface JobTerms {
@@ -177,6 +179,8 @@ export interface ChainView {
   readonly openedAt: number;
   /** The amount that has a weight of 1. */
   readonly unit: bigint;
+  /** Whether a key must deposit exactly its limit, and quorums are shares of the limits. Never in 0.3.0. */
+  readonly hasFixedDeposits: boolean;
   readonly token: { readonly address: Address; readonly symbol: string; readonly decimals: number };
   readonly rules: ChainRules;
   /** All keys with a deposit, and those that were asked for, in ascending order. */
@@ -261,6 +265,17 @@ export type RuleChange =
   | { readonly rule: 'release'; readonly release: Release }
   /** Sends fees of the timelock to an account. */
   | { readonly rule: 'spend'; readonly to: Address; readonly amount: bigint };
+
+/** Who controls the rules and the fees, apart from the owners of deposits. */
+export interface TimelockControl {
+  /** A `spender` has an allowance on the fees. The other powers are roles of the timelock. */
+  readonly strangers: readonly { readonly account: Address; readonly power: TimelockRole | 'spender' }[];
+  /** Those that Governance no longer has, or for `admin` the timelock. */
+  readonly lostRoles: readonly TimelockRole[];
+  /** False if the endpoint's limit on logs ended the search for strangers. */
+  readonly isComplete: boolean;
+}
+export type TimelockRole = 'admin' | 'proposer' | 'executor' | 'canceller';
 
 export type ProposalState =
   | 'Pending'

@@ -35,7 +35,9 @@ export async function verifyDeployment(
   const [, stakes = '0x'] = await Promise.all(ORDER.map((name, at) => argumentsOf(name, file.transactions[at])));
   const inputs = ABIS.stakes.find((it) => it.type === 'constructor')?.inputs ?? [];
   try {
-    return foundersSchema.parse(decodeValues(inputs, stakes).at(-1));
+    // Up to the founders, all releases have the same arguments.
+    const common = inputs.slice(0, inputs.findIndex(({ name }) => name === 'founders') + 1);
+    return foundersSchema.parse(decodeValues(common, stakes).at(-1));
   } catch {
     throw wrong('its founders cannot be read');
   }

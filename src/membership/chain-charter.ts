@@ -32,6 +32,8 @@ export interface CharterKey {
 export interface CharterSnapshot {
   readonly period: number;
   readonly weights: readonly { readonly key: Hex; readonly weight: number }[];
+  /** Agreed weight without a deposit. It counts like a key that never signs. */
+  readonly vacant?: number | undefined;
 }
 
 /** A job that the network has accepted, or for which a key holds a bond. */
@@ -151,7 +153,13 @@ export const chainCharterSchema: z.ZodType<ChainCharter> = z.object({
     }),
   ),
   snapshots: z
-    .array(z.object({ period: count, weights: perKey(z.object({ key: chainAddressText, weight: count })) }))
+    .array(
+      z.object({
+        period: count,
+        weights: perKey(z.object({ key: chainAddressText, weight: count })),
+        vacant: count.optional(),
+      }),
+    )
     .max(16)
     .readonly(),
   work: z.array(job).max(MAX_CHARTER_JOBS).readonly(),

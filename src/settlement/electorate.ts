@@ -12,11 +12,11 @@ export class Electorate {
   readonly #weights: ReadonlyMap<Address, number>;
   readonly #total: number;
 
-  constructor({ period, weights }: CharterSnapshot) {
+  constructor({ period, weights, vacant = 0 }: CharterSnapshot) {
     this.period = period;
     this.#weights = new Map(weights.filter(({ weight }) => weight > 0).map(({ key, weight }) => [key, weight]));
     this.keys = [...this.#weights.keys()].sort();
-    this.#total = this.weightOf(this.keys);
+    this.#total = this.weightOf(this.keys) + vacant;
     const text = this.keys.map((key) => `${key} ${this.#weights.get(key)}\n`).join('');
     this.digest = toHex(createHash('sha256').update(text).digest());
   }

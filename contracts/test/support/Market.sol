@@ -44,22 +44,33 @@ abstract contract Market {
 
     /// @dev `count` founders, of which none has deposited. Their secrets are 1 to `count`.
     function deploy(uint256 count) internal {
+        uint40[] memory limits = new uint40[](count);
+        for (uint256 i; i < count; ++i) {
+            limits[i] = 1000;
+        }
+        deploy(limits, false);
+    }
+
+    function deploy(uint40[] memory limits, bool hasFixedDeposits) internal {
         delete keys;
-        Member[] memory founders = new Member[](count);
+        uint256 count = limits.length;
         for (uint256 i; i < count; ++i) {
             address key = vm.addr(i + 1);
             secretOf[key] = i + 1;
-            founders[i] = Member(key, 1000);
             keys.push(key);
             for (uint256 j = i; j > 0 && keys[j - 1] > key; --j) {
                 (keys[j - 1], keys[j]) = (key, keys[j - 1]);
             }
         }
+        Member[] memory founders = new Member[](count);
+        for (uint256 i; i < count; ++i) {
+            founders[i] = Member(keys[i], limits[i]);
+        }
         token = Token(create(vm.getCode("Token.sol:Token")));
         address next = vm.computeCreateAddress(DEPLOYER, vm.getNonce(DEPLOYER) + 1);
         governance = Governance(payable(create("governance", abi.encode(next, DAY, 100, BOND, BOND, CHALLENGE_FEE))));
         rules = governance.rules();
-        stakes = Stakes(create("stakes", abi.encode(token, rules, NETWORK, UNIT, founders)));
+        stakes = Stakes(create("stakes", abi.encode(token, rules, NETWORK, UNIT, founders, hasFixedDeposits)));
         jobs = Jobs(create("jobs", abi.encode(stakes)));
         store = Storage(create("storage", abi.encode(jobs)));
         token.mint(BUYER, RICH);

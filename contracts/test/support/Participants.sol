@@ -6,18 +6,19 @@ import {Pay} from "../../src/PayTree.sol";
 import {Payouts} from "../../src/Payouts.sol";
 import {Certificate, Statement} from "../../src/Stakes.sol";
 import {Market} from "./Market.sol";
+import {Steps} from "./Steps.sol";
 import {Token} from "./Token.sol";
 import {vm} from "./Vm.sol";
 
 /// @notice Four owners, a buyer and a stranger that act at random. Key 0 commits no offence, and keys 0 and 1 give no
 /// notice, so that no key is ever a quorum alone. Quorums may report any work and any pay.
-abstract contract Participants is Market {
+abstract contract Participants is Market, Steps {
     mapping(uint256 id => Pay[]) internal paysOf;
     /// @dev Tokens that arrived in a contract, and that left it.
     mapping(address ledger => uint256) internal tokensIn;
     mapping(address ledger => uint256) internal tokensOut;
 
-    function step(uint256 seed) internal {
+    function step(uint256 seed) internal override {
         uint256 r = uint256(keccak256(abi.encode(seed)));
         (uint256 action, uint256 i) = (r % 20, (r >> 8) % 4);
         uint256 count = jobs.jobCount();

@@ -15,14 +15,15 @@ export async function readDepositors(reader: Reader, known: readonly Address[] =
   return [...known.slice(0, count), ...(await Promise.all(added))];
 }
 
-export async function readKey(reader: Reader, { unit }: Setup, key: Address): Promise<ChainKey> {
+export async function readKey(reader: Reader, { unit, hasFixedDeposits }: Setup, key: Address): Promise<ChainKey> {
   const [limit, { state, ...rest }, nextVerdictIn] = await Promise.all([
     reader.read('stakes', 'limitOf', [key], record.number),
     reader.read('stakes', 'depositOf', [key], record.deposit),
     reader.read('stakes', 'nextVerdictIn', [key], record.number),
   ]);
   if (state === 'None') return { key, limit };
-  const weight = state === 'Active' ? Number(rest.amount / unit) : 0;
+  const units = state === 'Active' ? Number(rest.amount / unit) : 0;
+  const weight = hasFixedDeposits ? Math.min(units, limit) : units;
   if (weight >= 2 ** 40) throw reader.rpc.endpoint.badAnswer(`gave an impossible weight for ${key}`);
   const laterPenalty = state === 'Slashed' ? await reader.read('stakes', 'laterPenalty', [key], record.amount) : 0n;
   return { key, limit, deposit: { ...rest, state, weight, laterPenalty, isJudged: nextVerdictIn > 0 } };
@@ -43,13 +44,14 @@ export async function readSnapshot(
     key,
     weight: await reader.read('stakes', 'weightAt', [key, time], record.number),
   });
-  const [total, all] = await Promise.all([
+  const [total, vacant, all] = await Promise.all([
     reader.read('stakes', 'totalWeightAt', [time], record.number),
+    setup.hasFixedDeposits ? reader.read('stakes', 'vacantWeightAt', [time], record.number) : 0,
     Promise.all(keys.toSorted().map(weigh)),
   ]);
-  if (all.reduce((sum, { weight }) => sum + weight, 0) !== total)
+  if (all.reduce((sum, { weight }) => sum + weight, 0) !== total || 2 * vacant > total)
     throw reader.rpc.endpoint.badAnswer(`gave weights for period ${period} that do not add up`);
-  return { period, weights: all.filter(({ weight }) => weight > 0) };
+  return { period, weights: all.filter(({ weight }) => weight > 0), ...(vacant > 0 && { vacant }) };
 }
 
 export async function readRules(reader: Reader): Promise<ChainRules> {

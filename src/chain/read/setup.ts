@@ -17,7 +17,10 @@ const RELEASES = new Map<string, ContractsRelease>([
 
 /** What never changes in a deployment. */
 export interface Setup
-  extends Pick<ChainView, 'network' | 'contractsRelease' | 'genesis' | 'periodSeconds' | 'unit' | 'token'> {
+  extends Pick<
+    ChainView,
+    'network' | 'contractsRelease' | 'genesis' | 'periodSeconds' | 'unit' | 'hasFixedDeposits' | 'token'
+  > {
   readonly deployment: Deployment;
   readonly addresses: Addresses;
   /** The block that created the last contract. */
@@ -97,8 +100,9 @@ export async function readSetup(rpc: Rpc, given: Deployment): Promise<Setup> {
   if (contractsRelease === undefined)
     throw new ChainError('WrongContracts', 'the contracts are of an unknown release; upgrade murmur');
   const addresses = { ...contracts, rules, token };
-  const [facts] = await Promise.all([
+  const [facts, hasFixedDeposits] = await Promise.all([
     readToken(new Reader(rpc, addresses, block)),
+    contractsRelease !== '0.3.0' && read('stakes', 'hasFixedDeposits', z.boolean()),
     names('governance', 'rules', rules),
   ]);
   // On a chain whose contracts see other block numbers, deposits must still be withdrawn.
@@ -113,6 +117,7 @@ export async function readSetup(rpc: Rpc, given: Deployment): Promise<Setup> {
     genesis,
     periodSeconds,
     unit,
+    hasFixedDeposits,
     token: facts,
   };
 }

@@ -179,8 +179,8 @@ export class Views {
       readOwed(reader, accounts),
     ]);
     const jobs = await this.#challenges[at].addTo(reader, listed);
-    const { network, contractsRelease, genesis, periodSeconds, unit, token } = setup;
-    const fixed = { network, contractsRelease, genesis, periodSeconds, unit, token };
+    const { network, contractsRelease, genesis, periodSeconds, unit, hasFixedDeposits, token } = setup;
+    const fixed = { network, contractsRelease, genesis, periodSeconds, unit, hasFixedDeposits, token };
     const block = { number, hash, time };
     return { block, ...fixed, period, nextPeriod, openedAt, rules, keys, snapshots, jobs, jobCount, owed };
   }

@@ -44,6 +44,8 @@ export async function requestOf(reader: Reader, setup: Setup, from: Address, cal
       if (signature === undefined) throw refused(call.do, 'NotSignedByKey');
       return paying('stakes', amount, addressOfKey(stakeKey), identity, operator, amount, signature);
     }
+    case 'topUp':
+      return paying('stakes', call.amount, call.key, call.amount);
     case 'giveNotice':
     case 'withdraw':
       return to('stakes', call.key);

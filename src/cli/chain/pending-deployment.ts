@@ -33,7 +33,7 @@ export async function pendingDeployment(out: string, given: unknown, io: Io): Pr
   const record = stored && recordIn(stored);
   if (stored !== undefined && record?.settings !== settings) {
     throw failed(
-      `${name} records a deployment that was interrupted, with another chain, wallet, flags or validators.`,
+      `${name} records a deployment that was interrupted, with another chain, wallet, flags, validators or release.`,
       'Repeat the earlier command. Or delete that file to start again: the gas is then lost, but no tokens.',
     );
   }

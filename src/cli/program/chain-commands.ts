@@ -35,9 +35,15 @@ function addDeploy(chain: Command, io: Io): void {
       new Option('--period <duration>', 'time between statements').argParser(readDuration).default(86_400_000, '24h'),
     )
     .option('--keep-name', 'with one owner: succeed the present deployment, so that Models keep their versions')
-    .option('--unit <tokens>', 'deposit that has a weight of 1', '1')
+    .addOption(
+      new Option(
+        '--deposit <tokens>',
+        'fixes deposits: this for the lightest founder, the others by weight (default in a joint network: 100)',
+      ).conflicts('unit'),
+    )
+    .option('--unit <tokens>', 'deposit that has a weight of 1 (default with one owner: 1)')
     .option('--fee <percent>', 'fee on the pay of jobs, which governance can spend; up to 10', readPercent(0, 10), 0);
-  withBondFlags(deploy, ['one unit', 'a tenth of a unit']);
+  withBondFlags(deploy, ['1 % of --deposit, or one unit', '0.1 % of --deposit, or 0.1 units']);
   withExamples(withOutput(withCluster(withWalletFlags(deploy))), [
     ['murmur chain deploy --token 0x… --wallet owner.json --out market.json', 'with periods of a day'],
     ['murmur chain deploy --token 0x… --wallet owner.json --out market.json --fee 1', 'with a fee of 1 %'],

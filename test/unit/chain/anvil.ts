@@ -104,6 +104,7 @@ export interface TestOptions {
   readonly network?: string;
   readonly fee?: number;
   readonly bonds?: Bonds;
+  readonly hasFixedDeposits?: boolean;
   /** Without one, an Anvil is started, which `stop` ends. */
   readonly anvil?: Anvil;
   /** Another token with `mint`. */
@@ -134,7 +135,12 @@ export async function deployerOf(release: '0.3.0'): Promise<typeof deployContrac
 
 /** Deploys a token with 18 decimals and the contracts, and finalizes them. One token has a weight of 1, and bonds are one token. */
 export async function deployForTest(options: TestOptions) {
-  const { periodSeconds = 3600, network = randomBytes(32).toString('hex'), fee = 0 } = options;
+  const {
+    periodSeconds = 3600,
+    network = randomBytes(32).toString('hex'),
+    fee = 0,
+    hasFixedDeposits = false,
+  } = options;
   const { bonds = { job: TOKEN, holding: TOKEN, challenge: TOKEN / 10n } } = options;
   const anvil = options.anvil ?? (await startAnvil());
   const { rpc } = anvil;
@@ -146,7 +152,7 @@ export async function deployForTest(options: TestOptions) {
   await setGas(addressOfAccount(account), 1000n * TOKEN);
   const token = options.token ?? (await deployTestToken({ rpc, account }));
   const founders = options.founders.map(memberOf);
-  const terms = { token, network, unit: TOKEN, periodSeconds, fee, bonds, founders };
+  const terms = { token, network, unit: TOKEN, periodSeconds, fee, bonds, founders, hasFixedDeposits };
   const deploy = options.release === undefined ? deployContracts : await deployerOf(options.release);
   const deployment = await deploy({ rpc, account, ...terms });
   const chain = await connectChain({ rpc, deployment });

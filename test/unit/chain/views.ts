@@ -90,6 +90,7 @@ export function aView(view: Partial<ChainView> = {}): ChainView {
     nextPeriod,
     openedAt: genesis + 1,
     unit: TOKEN,
+    hasFixedDeposits: false,
     token: { address: anAddress(0xc0), symbol: 'TEST', decimals: 18 },
     rules: {
       fee: 0,

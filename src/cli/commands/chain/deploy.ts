@@ -1,14 +1,16 @@
 import { randomBytes } from 'node:crypto';
 import {
   type Address,
+  amountOfWeight,
   type ChainFacts,
   type DeployOptions,
   deployContracts,
   inspectChain,
 } from '../../../chain/index.ts';
-import { ether, percent, readTokens, tokenSummary, tokens } from '../../chain/amounts.ts';
+import { ether, percent, tokenSummary, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, explained, hostOf, neededRpc } from '../../chain/connect.ts';
 import { checkIsFree, writeJson } from '../../chain/deployment-file.ts';
+import { type DepositTermFlags, depositTermsOf } from '../../chain/deposit-terms.ts';
 import { chooseNetwork, type Founding, foundingOf, modelsWithVersions } from '../../chain/founders.ts';
 import { pendingDeployment } from '../../chain/pending-deployment.ts';
 import { type BondFlags, bondsOf, changeValue } from '../../chain/rule-changes.ts';
@@ -22,15 +24,13 @@ import { duration } from '../../render/duration.ts';
 import { printJson } from '../../render/json.ts';
 
 const MAX_PERIOD_MS = 30 * 86_400_000;
-const MAX_UNIT = 2n ** 80n - 1n;
 const MAX_SHOWN_FOUNDERS = 48;
 
-export interface DeployFlags extends ChainFlags, WalletFlags, BondFlags {
+export interface DeployFlags extends ChainFlags, WalletFlags, BondFlags, DepositTermFlags {
   readonly token: Address;
   readonly out: string;
   /** Milliseconds. */
   readonly period: number;
-  readonly unit: string;
   /** Basis points. */
   readonly fee: number;
   readonly keepName?: boolean;
@@ -95,26 +95,26 @@ export async function chainDeploy(flags: DeployFlags, io: Io): Promise<void> {
   );
 }
 
-function settingsOf(flags: DeployFlags, { token }: ChainFacts, { founders }: Founding): Settings {
-  const unit = readTokens('--unit', flags.unit, token);
-  if (unit === 0n || unit > MAX_UNIT) {
-    throw usageError(`The unit must be above 0, and at most ${tokens(MAX_UNIT, token)}.`, 'Correct --unit.');
-  }
+function settingsOf(flags: DeployFlags, { token }: ChainFacts, founding: Founding): Settings {
+  const { unit, hasFixedDeposits, bonds } = depositTermsOf(flags, founding, token);
   return {
     token: token.address,
     unit,
+    hasFixedDeposits,
     periodSeconds: flags.period / 1000,
     fee: flags.fee,
-    bonds: bondsOf(flags, { job: unit, holding: unit, challenge: unit / 10n }, token),
-    founders: founders.map(({ key, limit }) => ({ key, limit })),
+    bonds: bondsOf(flags, bonds, token),
+    founders: founding.founders.map(({ key, limit }) => ({ key, limit })),
   };
 }
 
 function rowsOf(
-  { unit, periodSeconds, fee, bonds }: Settings,
+  { unit, hasFixedDeposits, periodSeconds, fee, bonds }: Settings,
   { token, deploymentFee }: ChainFacts,
   { founders }: Founding,
 ): Rows {
+  const deposit = (limit: number) =>
+    `${hasFixedDeposits ? 'exactly' : 'up to'} ${tokens(amountOfWeight(limit, unit), token)}`;
   const more = founders.length - MAX_SHOWN_FOUNDERS;
   return [
     ['token', `${tokenSummary(token).symbol}, ${token.address}`],
@@ -124,9 +124,7 @@ function rowsOf(
     ['bonds', changeValue({ rule: 'bonds', bonds }, token)],
     ...founders
       .slice(0, MAX_SHOWN_FOUNDERS)
-      .map(
-        ({ name, key, limit }) => ['founder', `${name}, ${key}, up to ${tokens(unit * BigInt(limit), token)}`] as const,
-      ),
+      .map(({ name, key, limit }) => ['founder', `${name}, ${key}, ${deposit(limit)}`] as const),
     ...(more > 0 ? [['founder', `and ${more} more`] as const] : []),
     ['gas', `at most about ${ether(deploymentFee)}`],
   ];

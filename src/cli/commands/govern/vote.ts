@@ -52,6 +52,8 @@ export function governExecute(start: string, flags: Flags, io: Io): Promise<void
     let proposal = await namedProposal(chain, start, io);
     const { id, state, eta } = proposal;
     const name = shortId(id);
+    if (state === 'Expired')
+      throw failed(`Proposal ${name} has expired.`, 'Propose it again, with another description.');
     const step = state === 'Succeeded' ? 'queue' : state === 'Queued' && eta <= block.time ? 'execute' : undefined;
     if (step === undefined && state !== 'Queued' && state !== 'Executed') {
       throw failed(`Proposal ${name} has not passed. ${stateText(proposal)}`);

@@ -56,6 +56,8 @@ export async function jobChallenge(id: number, flags: ChallengeFlags, io: Io): P
       }
       const keys = holders.filter((key) => !own.some((one) => one.key === key));
       const made = keys.length === 0 ? [] : await challenge(id, keys, now, sending, io);
+      if (made.length + own.length === 0)
+        throw failed('No holder can be challenged now.', 'Try again after one period.');
       now = await standingOf(connected, id);
       const deadline = now.view.block.time + now.view.periodSeconds;
       asked = [...own, ...made.map((one) => openIn(now, one) ?? { ...one, deadline })];
@@ -113,7 +115,11 @@ function nobodyHolds(id: number, { view, storage }: Standing, holder: Address | 
 }
 
 async function challenge(id: number, keys: readonly Address[], now: Standing, sending: Sending, io: Io) {
-  const calls = await Promise.all(keys.map((key) => newChallenge(id, key, now.pieces, sending)));
+  const drawn = await Promise.all(keys.map((key) => newChallenge(id, key, now.pieces, sending)));
+  const calls = drawn.filter((call) => call !== undefined);
+  for (const key of keys.filter((_, at) => drawn[at] === undefined))
+    io.err.write(`! ${key} is left out: it has had all challenges that a period allows.\n`);
+  if (calls.length === 0) return calls;
   const fee = tokens(now.storage.challengeFee * BigInt(calls.length), now.view.token);
   const rows = [
     ...calls.map(({ key, index }) => ['holder', `${key}, piece ${index} of ${now.pieces}`] as const),
@@ -128,6 +134,7 @@ async function challenge(id: number, keys: readonly Address[], now: Standing, se
   return calls;
 }
 
+/** Undefined if the holder has no free slot for this account. */
 async function newChallenge(job: number, key: Address, pieces: number, { connected, wallet }: Sending) {
   const first = randomInt(pieces);
   for (let draw = 0; draw < Math.min(pieces, MAX_DRAWS); draw++) {
@@ -137,6 +144,7 @@ async function newChallenge(job: number, key: Address, pieces: number, { connect
       await connected.chain.simulate(call, wallet.address);
       return call;
     } catch (error) {
+      if (error instanceof ChainError && error.contractError === 'TooManyChallenges') return undefined;
       if (!(error instanceof ChainError && error.contractError === 'AlreadyChallenged')) throw error;
     }
   }
