@@ -87,10 +87,10 @@ test('a buyer pays four owners for a model, and the one that cheats is slashed',
   const slashes = await client.getContractEvents({ ...logs, eventName: 'Slashed' });
   expect(slashes.map(({ args }) => args.key.toLowerCase())).toEqual([west!.key]);
   expect(honest.map(({ operator }) => operator)).toContain(slashes[0]!.args.reporter.toLowerCase());
-  // Only the three honest deposits had a weight, and all of them have signed.
+  // Only the three honest deposits had a weight, and all of them have signed. West's agreed weight still counts.
   const statements = await client.getContractEvents({ ...logs, eventName: 'StatementAccepted' });
-  expect(statements.at(0)?.args.total).toBe(400n);
-  expect(statements.at(-1)?.args).toMatchObject({ weight: 300n, total: 300n });
+  expect(statements.at(0)?.args.total).toBe(24_000n);
+  expect(statements.at(-1)?.args).toMatchObject({ weight: 18_000n, total: 24_000n });
   const refused = await client.getContractEvents({ ...logs, address: jobs, abi: jobsAbi, eventName: 'PayRefused' });
   expect(refused).toEqual([]);
 

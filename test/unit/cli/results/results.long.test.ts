@@ -2,6 +2,7 @@ import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { CID } from 'multiformats/cid';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { CHALLENGES_PER_PERIOD } from '../../../../src/chain/index.ts';
 import {
   decodeBlockReply,
   decodeManifest,
@@ -186,13 +187,22 @@ describe('its storage', () => {
     expect(await owed(market.owner.address)).toBe(TOKEN / 10n);
   });
 
+  it('is challenged no more than four times within a period', async () => {
+    for (let made = 1; made < CHALLENGES_PER_PERIOD; made++) {
+      expect((await market.murmur(CHALLENGE)).code).toBe(0);
+      await market.finalize();
+      await operate('answer');
+    }
+    expect(await market.murmur(CHALLENGE)).toMatchObject({ code: 1, err: expect.stringContaining('after one period') });
+  });
+
   it('is paid at its end, with the bond', async () => {
     expect((await market.murmur(KEEP.replace('keep 1', 'keep 2').replace('30', '1 --holders 2'))).code).toBe(0);
     await market.finalize();
     await operate('hold');
     await market.skipPeriods(8);
     await operate('finish');
-    expect(await owed(market.owner.address)).toBe(TOKEN / 10n + 5n * TOKEN + TOKEN);
+    expect(await owed(market.owner.address)).toBe((4n * TOKEN) / 10n + 5n * TOKEN + TOKEN);
   });
 
   it('costs the buyer nothing for a place that stayed vacant', async () => {
