@@ -36,8 +36,17 @@ export interface MatchOptions {
 }
 
 export const jobModelName = (id: number): string => `job-${id}`;
-export const jobUid = (id: number, network: string): string =>
-  `job-${id}-${createHash('sha256').update(network).digest('hex').slice(0, 16)}`;
+
+/** What tells the jobs of a deployment from those of another, which can have the same name. Jobs of older contracts keep their uids. */
+export const scopeOf = ({
+  network,
+  genesis,
+  contractsRelease,
+}: Pick<ChainView, 'network' | 'genesis' | 'contractsRelease'>): string =>
+  contractsRelease === '0.3.0' ? network : `${network}/${genesis}`;
+
+export const jobUid = (id: number, scope: string): string =>
+  `job-${id}-${createHash('sha256').update(scope).digest('hex').slice(0, 16)}`;
 
 /**
  * Decides what to do with each job of a view. Which jobs are trained depends on the view and the policy, and not on what was decided
@@ -50,7 +59,7 @@ export function matchJobs(options: MatchOptions): Match[] {
   return view.jobs.map((job) => {
     const hasModel = placed.has(job.id) || kept.has(job);
     const spec = hasModel ? specOfJob(job) : undefined;
-    const model = spec && { name: jobModelName(job.id), uid: jobUid(job.id, view.network), spec };
+    const model = spec && { name: jobModelName(job.id), uid: jobUid(job.id, scopeOf(view)), spec };
     return { job, ...phaseOf(job, placed.has(job.id), model !== undefined, options), ...(model && { model }) };
   });
 }

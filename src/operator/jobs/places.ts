@@ -18,7 +18,7 @@ const MAX_PAY_ENTRIES = 800;
 const KEYS_PER_TRIAL_PERIOD = 50;
 /** A trial needs an offer of more than this many times what a place brings, so that similar jobs do not interrupt each other. */
 const OUTBID_FACTOR = 2n;
-/** Until a job is so many periods old, the offers of those before it are believed. */
+/** Until one of two jobs is so many periods old, their offers are compared, since neither could pay yet. */
 const PATIENCE_PERIODS = 2;
 
 export interface PlacesOptions {
@@ -60,6 +60,9 @@ function paidRate(job: ChainJob, { nextPeriod }: ChainView): bigint {
   return paid < offer ? paid : offer;
 }
 
+/** The offer of a job that has been trained counts only as far as it has paid. */
+const bidOf = (job: ChainJob): bigint => (hasWork(job) && job.assigned < offerOf(job) ? job.assigned : offerOf(job));
+
 /** The order that governance has set. */
 const orderOf = ({ rules }: ChainView, HighestPrice: Rank): Rank =>
   ({ HighestPrice, LargestBudget: ({ budget }: ChainJob) => budget, Oldest: () => 0 })[rules.order];
@@ -99,8 +102,8 @@ function* firstOf(queue: readonly ChainJob[], { view, accepts, stuck }: PlacesOp
 function trialOf(placed: readonly ChainJob[], waiting: readonly ChainJob[], options: PlacesOptions): ChainJob[] {
   const { view, accepts } = options;
   const outbids = (job: ChainJob, other: ChainJob): boolean => {
-    const isBelieved = view.period < job.start + PATIENCE_PERIODS;
-    return offerOf(job) > OUTBID_FACTOR * (isBelieved ? offerOf(other) : paidRate(other, view));
+    const isBelieved = view.period < Math.min(job.start, other.start) + PATIENCE_PERIODS;
+    return bidOf(job) > OUTBID_FACTOR * (isBelieved ? offerOf(other) : paidRate(other, view));
   };
   const hasBegun = (job: ChainJob): boolean => !hasWork(job) && commitmentOf(job, view) === 2;
   const contenders = waiting
@@ -108,10 +111,10 @@ function trialOf(placed: readonly ChainJob[], waiting: readonly ChainJob[], opti
     .filter((job) => hasBegun(job) || placed.some((other) => outbids(job, other)));
   const periods = Math.ceil(Math.max(STUCK_SECONDS / view.periodSeconds, paidKeys(view) / KEYS_PER_TRIAL_PERIOD));
   const turn = Math.floor(view.period / periods);
-  // Chances grow with the offer, so that many small jobs count no more than one large one.
+  // Chances grow with the bid, so that many small jobs count no more than one large one.
   const priority: Rank = (job) => {
     const lot = createHash('sha256').update(`${view.network} ${turn} ${job.id}`).digest().readBigUInt64BE();
-    return (offerOf(job) << 64n) / (lot + 1n);
+    return (bidOf(job) << 64n) / (lot + 1n);
   };
   return ranked(contenders, priority).slice(0, 1);
 }

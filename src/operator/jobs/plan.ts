@@ -5,12 +5,10 @@ import type { Charter, CharterJob, CharterModel } from '../../membership/index.t
 import type { Model } from '../kinds.ts';
 import type { Action } from '../reconcile/action.ts';
 import { charterJobs } from './charter-jobs.ts';
-import { type JobModel, jobModelName, jobUid, type Match, matchJobs } from './match.ts';
+import { type JobModel, jobModelName, jobUid, type Match, matchJobs, scopeOf } from './match.ts';
 import { isModelOf, type JobNetwork, jobIdOf, jobSpecOf, planJobModels } from './models.ts';
+import { STUCK_SECONDS } from './places.ts';
 import { type Applicant, jobsWithRoom, withoutRoom } from './room.ts';
-
-/** A job whose Model has not begun to train after this time leaves its place to the next. */
-const STUCK_SECONDS = 600;
 
 /** What the jobs of a network depend on. */
 export interface JobsWorld {
@@ -42,6 +40,8 @@ export interface JobsPlan {
 export function planJobs(world: JobsWorld): JobsPlan {
   const { view, accepts, network, models, recorded } = world;
   const name = view?.network ?? recorded?.chain?.network ?? '';
+  const scope = view === undefined ? recordedScope(world) : scopeOf(view);
+  const isJoint = network.quorum !== undefined;
   const before = recorded?.chain?.network === name ? recorded.chain.work : [];
   const objectOf = (wanted: JobModel) => models.find((model) => isModelOf(model, wanted));
   const isTaken = (wanted: JobModel): boolean => objectOf(wanted) === undefined && world.hasModel(wanted.name);
@@ -50,13 +50,13 @@ export function planJobs(world: JobsWorld): JobsPlan {
     const object = model && liveOf(model);
     return network.quorum === undefined ? object && modelUid(object) : model?.uid;
   };
-  const matched = view === undefined ? [] : matchJobs({ ...world, view, ...progressOf(world, name) });
+  const matched = view === undefined ? [] : matchJobs({ ...world, view, isJoint, ...progressOf(world, scope) });
   const listed = view === undefined ? before : charterJobs(matched, { view, accepts, uidOf, recorded: before });
   const byId = new Map(matched.map((match) => [match.job.id, match]));
   const wantedBy = ({ id, model: uid }: CharterJob): JobModel | undefined => {
     if (byId.has(id)) return byId.get(id)?.model;
     const spec = recorded?.models.find((model) => model.uid === uid)?.spec;
-    return spec && { name: jobModelName(id), uid: jobUid(id, name), spec };
+    return spec && { name: jobModelName(id), uid: jobUid(id, scope), spec };
   };
   const applicants = listed.map((entry): Applicant => {
     const one = wantedBy(entry);
@@ -87,11 +87,23 @@ export function planJobs(world: JobsWorld): JobsPlan {
   };
 }
 
-function progressOf({ models, nowSeconds }: JobsWorld, network: string): Record<'present' | 'stuck', Set<number>> {
+/** A charter does not name the release of the contracts, but the uids of its jobs show it. */
+function recordedScope({ recorded, models }: JobsWorld): string {
+  if (recorded?.chain === undefined) return '';
+  const { network, work } = recorded.chain;
+  const scope = scopeOf({ ...recorded.chain, contractsRelease: '0.4.0' });
+  const isUsed = work.some(({ id, model }) => {
+    const wanted = { name: jobModelName(id), uid: jobUid(id, scope) };
+    return model === wanted.uid || models.some((one) => isModelOf(one, wanted));
+  });
+  return isUsed ? scope : network;
+}
+
+function progressOf({ models, nowSeconds }: JobsWorld, scope: string): Record<'present' | 'stuck', Set<number>> {
   const [present, stuck] = [new Set<number>(), new Set<number>()];
   for (const model of models) {
     const id = jobIdOf(model);
-    if (id === undefined || !isModelOf(model, { name: jobModelName(id), uid: jobUid(id, network) })) continue;
+    if (id === undefined || !isModelOf(model, { name: jobModelName(id), uid: jobUid(id, scope) })) continue;
     present.add(id);
     const age = nowSeconds - Date.parse(model.metadata.creationTimestamp ?? '') / 1000;
     if (age > STUCK_SECONDS && (model.status?.updates ?? 0) === 0) stuck.add(id);

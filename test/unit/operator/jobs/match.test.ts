@@ -4,6 +4,7 @@ import { jobCalls, planBonds } from '../../../../src/operator/jobs/calls.ts';
 import { charterJobs } from '../../../../src/operator/jobs/charter-jobs.ts';
 import { type MatchOptions, matchJobs } from '../../../../src/operator/jobs/match.ts';
 import { priceOf } from '../../../../src/operator/jobs/policy.ts';
+import { jobStatuses } from '../../../../src/operator/jobs/status.ts';
 import { anAddress, TOKEN } from '../../chain/views.ts';
 import { ACCEPTS, bonded, job, KEYS, viewOf } from './fixtures.ts';
 
@@ -119,6 +120,23 @@ describe('the calls for jobs', () => {
     expect(calls).toHaveLength(1);
     expect(problems.get(1)).toContain('Send 1 tokens');
     expect(planBonds(optionsOf([job(1, 600)], TOKEN, anAddress(9))).problems.get(1)).toContain('not the operator');
+  });
+
+  it.each([
+    [10n, undefined, 2],
+    [11n, undefined, 0],
+    [11n, '11', 2],
+    [1n, '0', 0],
+  ])('post a bond of %s with maxBond %s for %i keys', (bond, maxBond, keys) => {
+    const options = optionsOf([job(1, 600, { bond: bond * TOKEN })], 99n * TOKEN);
+    expect(jobCalls({ ...options, maxBond })).toHaveLength(keys);
+  });
+
+  it('name maxBond in the status of a job, and of an offer to keep its result', () => {
+    const storage = { vacant: 1, bond: TOKEN } as JobStorage;
+    const { matches, view, ourKeys, account } = optionsOf([job(1, 600), job(2, 600, { closedAt: 1, storage })], TOKEN);
+    const message = expect.stringContaining('at most 0.5 are posted. To risk more, raise spec.chain.maxBond');
+    expect(jobStatuses(matches, view, ourKeys, account, '0.5')).toMatchObject([{ message }, { message }]);
   });
 
   it('close our jobs and not those of strangers, and then take our bonds back', () => {

@@ -94,6 +94,15 @@ describe('the trial', () => {
     expect(won.length).toBeLessThan(75);
   });
 
+  it('is not given again to a job that has paid little of its offer', () => {
+    expect(trained(settled(5, [offering(1, 10, 50), offering(2, 10, 50), offering(3, 600, 1)]))).toEqual([1, 2]);
+  });
+
+  it('begins at once if older jobs do not pay', () => {
+    const jobs = [offering(1, 1000, 1), offering(2, 1000, 1), offering(3, 10, 0, { start: 6 })];
+    expect(trained(settled(5, jobs))).toContain(3);
+  });
+
   it('adds at most one place and a limited number of Models, whatever jobs have paid', () => {
     const one = fc.tuple(fc.integer({ min: 1, max: 999 }), fc.nat(3), fc.nat(4));
     const property = fc.property(fc.array(one, { minLength: 40, maxLength: 60 }), fc.nat(9), (all, periods) => {

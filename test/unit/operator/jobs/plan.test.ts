@@ -25,7 +25,7 @@ function running(more: Partial<JobsWorld> = {}) {
   const model = { ...created, metadata: { ...created.metadata, uid: 'made' } } as Existing<Model>;
   const { work, models } = plan({ ...more, models: [model] });
   const recorded = {
-    chain: { network: view.network, work } as ChainCharter,
+    chain: { network: view.network, genesis: view.genesis, work } as ChainCharter,
     models: models.map((one) => ({ uid: modelUid(one), name: 'job-1', generation: 1, probeSeed: 1, spec: one.spec })),
   };
   return { ...more, model, models: [model], recorded };
@@ -74,8 +74,23 @@ describe('the plan for jobs', () => {
     expect(plan({ models: [own, copy] })).toMatchObject({ actions: [], models: [], matches });
   });
 
-  it('changes nothing while the chain cannot be read', () => {
-    const world = running();
+  it('deletes the Model of an earlier deployment with the same name', () => {
+    const { models } = running();
+    expect(plan({ models, view: { ...view, genesis: view.genesis + 1 } })).toMatchObject({
+      models: [],
+      actions: [{ do: 'delete' }],
+    });
+  });
+
+  it('matches as release 0.3.0 does in a joint network with its contracts', () => {
+    const old = viewOf([job(1, 600, { budget: 1n })], { contractsRelease: '0.3.0' });
+    const network = { namespace: 'a', name: 'a', quorum: '3/4' };
+    expect(plan({ view: old, network }).work).toMatchObject([{ model: 'job-1-271a413bd339c570', isPaused: false }]);
+    expect(plan({ view: old }).work).toEqual([]);
+  });
+
+  it.each(['0.3.0', '0.4.0'] as const)('changes nothing while contracts of %s cannot be read', (contractsRelease) => {
+    const world = running({ view: { ...view, contractsRelease } });
     const { work, models } = plan(world);
     expect(plan({ ...world, view: undefined })).toEqual({ matches: [], work, models, awaited: [], actions: [] });
   });
