@@ -1,0 +1,65 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { hasHistory } from '../../test/unit/releases/sources.ts';
+import { grid } from '../figures.ts';
+import { refuse, wholeNumber } from '../parts.ts';
+import { type Code, CURRENT, releasedCode } from './code.ts';
+import { meetsGoal, type Outcome, outcomesIn } from './outcome.ts';
+import { STRATEGIES } from './strategies.ts';
+
+const HELP = `Simulates owners and buyers who try to profit from a market. docs/benchmarks/market.md explains the table.
+
+    npm run bench:strategies -- [--owners N,...] [--seed N] [--seeds N] [--only TEXT] [--released]
+
+  --owners N,...  sizes of the network, at least 4 (default 4,7,20)
+  --seed N        the first seed (default 1001)
+  --seeds N       number of seeds (default 20)
+  --only TEXT     only the strategies that have this in their name
+  --released      run the code of release 0.3.0
+  --help          show this help`;
+
+const { values } = parseArgs({
+  options: {
+    owners: { type: 'string', default: '4,7,20' },
+    seed: { type: 'string', default: '1001' },
+    seeds: { type: 'string', default: '20' },
+    only: { type: 'string', default: '' },
+    released: { type: 'boolean', default: false },
+    help: { type: 'boolean', default: false },
+  },
+});
+if (values.help) {
+  console.log(HELP);
+  process.exit(0);
+}
+const sizes = values.owners.split(',').map((text) => wholeNumber('owners', text));
+const seeds = Array.from(
+  { length: wholeNumber('seeds', values.seeds) },
+  (_, at) => wholeNumber('seed', values.seed) + at,
+);
+const chosen = Object.entries(STRATEGIES).filter(([name]) => name.includes(values.only));
+if (sizes.some((size) => size < 4)) refuse('--owners: give at least 4, so that one owner has less than a third.');
+if (chosen.length === 0) refuse(`--only: choose from ${Object.keys(STRATEGIES).join('; ')}.`);
+if (values.released && !hasHistory()) refuse('--released needs the history. Run git fetch --unshallow.');
+
+function cell(outcome: Outcome): string {
+  const { advantage, loss, lostBonds } = outcome;
+  const text = `${advantage.toFixed(2)}, ${(100 * loss).toFixed(0)} %, ${lostBonds}`;
+  return meetsGoal(outcome) ? text : `**${text}**`;
+}
+
+const folder = await mkdtemp(join(tmpdir(), 'murmuration-strategies-'));
+try {
+  const code = values.released ? await releasedCode(folder) : CURRENT;
+  const networks = sizes.map((size) => outcomesIn(new Array<Code>(size).fill(code), seeds));
+  const rows = chosen.map(([name, strategy]) => {
+    console.error(name);
+    return [name, ...networks.map((outcomeOf) => cell(outcomeOf(strategy)))];
+  });
+  console.log('Pay of the players for a step, largest loss of an honest owner, lost bonds. Bold misses the goal.\n');
+  console.log(grid(['strategy', ...sizes.map((size) => `${size} owners`)], rows));
+} finally {
+  await rm(folder, { recursive: true });
+}

@@ -1,0 +1,23 @@
+import type { Address } from '../../src/chain/index.ts';
+import type { Ledger } from '../../src/settlement/index.ts';
+import type { JobPace } from '../../src/validator/jobs/job-pace.ts';
+import type { Code } from './code.ts';
+import type { Strategy } from './strategies.ts';
+
+/** One key of an owner, with the state of its validator. */
+export interface Seat {
+  readonly key: Address;
+  readonly owner: string;
+  readonly weight: number;
+  readonly code: Code;
+  readonly isPlayer: boolean;
+  /** Empty unless it is a player. */
+  readonly strategy: Strategy;
+  readonly ledger: Ledger;
+  /** By job. */
+  readonly paces: Map<number, JobPace>;
+  /** By job and key: the claims that it accepted in the last period with that job. */
+  readonly seen: Map<string, number>;
+  /** The steps that it has computed, for training and for audits. */
+  cost: number;
+}
