@@ -4,6 +4,7 @@ import { type Call, ChainError, type ChainView, type JobTerms } from '../../../c
 import { agreedSpecOf, encodeJobSpec, modelProblems, vetJobSpec, withoutLocalFields } from '../../../joint/index.ts';
 import { percent, shown, startOfPeriod, timeText, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
+import { pretrainedWarnings, publishedSpec } from '../../chain/job-offer.ts';
 import { type Order, orderOf, quorumWarnings, type TermsFlags } from '../../chain/job-terms.ts';
 import { checkTokens, inTime, type Rows, transact } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
@@ -39,12 +40,21 @@ export async function jobSubmit(file: string, flags: SubmitFlags, io: Io): Promi
     const { salt, terms, funds } = order;
     await checkTokens({ connected, wallet }, funds, view.token);
     const { peerId, file: keyFile } = await userIdentity(identityFile(flags.identity, io));
-    const call: Call = { do: 'submit', salt, terms, maxFee: view.rules.fee, funds, peerId, spec: bytes };
+    const call: Call = {
+      do: 'submit',
+      salt,
+      terms,
+      maxFee: view.rules.fee,
+      funds,
+      peerId,
+      spec: publishedSpec(bytes, terms.pay),
+    };
     const rows: Rows = [...termsRows(order, view), ['result for', `${peerId}, the key in ${keyFile}`]];
     const warnings = [
       `Up to ${tokens(funds, view.token)} is spent, even if the model learns nothing. The rest returns after the end.`,
       'The spec is public, and stays on the chain.',
       ...(terms.pay === 'gain' ? ['Gain is measured by the validators, and proves less than audits.'] : []),
+      ...pretrainedWarnings(spec, flags),
       ...quorumWarnings(view),
     ];
     const plan = { title: `Submit Model ${name} as a job`, contract: 'jobs', rows, warnings, calls: [call] } as const;
