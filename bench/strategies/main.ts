@@ -45,8 +45,8 @@ if (chosen.length === 0) refuse(`--only: choose from ${Object.keys(STRATEGIES).j
 if (values.released && !hasHistory()) refuse('--released needs the history. Run git fetch --unshallow.');
 
 function cell(outcome: Outcome): string {
-  const { advantage, loss, lostBonds } = outcome;
-  const text = `${advantage.toFixed(2)}, ${(100 * loss).toFixed(0)} %, ${lostBonds}`;
+  const { advantage, lead, loss, lostBonds } = outcome;
+  const text = `${advantage.toFixed(2)} (${lead.toFixed(2)}), ${(100 * loss).toFixed(0)} %, ${lostBonds}`;
   return meetsGoal(outcome) ? text : `**${text}**`;
 }
 
@@ -58,7 +58,9 @@ try {
     console.error(name);
     return [name, ...networks.map((outcomeOf) => cell(outcomeOf(strategy)))];
   });
-  console.log('Pay of the players for a step, largest loss of an honest owner, lost bonds. Bold misses the goal.\n');
+  console.log(
+    'Pay of the players for a step (and their lead), largest loss of an honest owner, lost bonds. Bold misses the goal.\n',
+  );
   console.log(grid(['strategy', ...sizes.map((size) => `${size} owners`)], rows));
 } finally {
   await rm(folder, { recursive: true });

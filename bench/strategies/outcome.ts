@@ -1,4 +1,4 @@
-const CHALLENGES_PER_PERIOD = 4;
+import { CHALLENGES_PER_PERIOD } from '../../src/chain/limits.ts';
 import type { Code } from './code.ts';
 import { Market } from './market.ts';
 import type { Seat } from './seat.ts';
@@ -11,6 +11,8 @@ const AFFORDABLE_ANSWERS = 272;
 export interface Outcome {
   /** What the players get for a computed step, less what they pay as buyers, over all seeds. 1 is honest pay. */
   readonly advantage: number;
+  /** The same, divided by that of the honest owners beside them. What a higher price gives to all is not in it. */
+  readonly lead: number;
   /** The share of its pay that an honest owner loses: the most of any owner in any seed. */
   readonly loss: number;
   /** The bonds that honest owners lose, in all seeds. */
@@ -50,6 +52,7 @@ function play(owners: readonly Code[], strategy: Strategy, seed: number) {
   return {
     profit: sum(players.map(payOf)) - sum(spent.map(Number)) + flooded.profit,
     cost: sum(players.map(({ cost }) => cost)),
+    others: { profit: sum(honest.map(payOf)), cost: sum(honest.map(({ cost }) => cost)) },
     pays: honest.map(payOf),
     lostBonds: honest.flatMap(lostBy).length + flooded.lostBonds,
   };
@@ -57,7 +60,10 @@ function play(owners: readonly Code[], strategy: Strategy, seed: number) {
 
 type Played = readonly ReturnType<typeof play>[];
 
-const payPerStep = (runs: Played): number => sum(runs.map(({ profit }) => profit)) / sum(runs.map(({ cost }) => cost));
+const payPerStep = (runs: readonly Record<'profit' | 'cost', number>[]): number =>
+  sum(runs.map(({ profit }) => profit)) / sum(runs.map(({ cost }) => cost));
+
+const leadIn = (runs: Played): number => payPerStep(runs) / payPerStep(runs.map(({ others }) => others));
 
 /** Measures strategies in one network. The honest runs are made once. */
 export function outcomesIn(owners: readonly Code[], seeds: readonly number[]): (strategy: Strategy) => Outcome {
@@ -71,6 +77,7 @@ export function outcomesIn(owners: readonly Code[], seeds: readonly number[]): (
     const losses = control.flatMap(({ pays }, run) => pays.map((due, at) => 1 - (runs[run]?.pays[at] ?? 0) / due));
     return {
       advantage: payPerStep(runs) / payPerStep(control),
+      lead: leadIn(runs) / leadIn(control),
       loss: Math.max(0, ...losses),
       lostBonds: sum(runs.map(({ lostBonds }) => lostBonds)),
     };

@@ -6,6 +6,8 @@ import type { Seat } from './seat.ts';
 
 /** The steps of one update. */
 const STEPS = 10;
+/** What an honest validator can compute for a job in a period. */
+const MAX_UPDATES = 2 ** 15;
 /** The claims of a period are audited in so many parts. */
 const COMMITMENTS = 3;
 
@@ -58,9 +60,15 @@ function pacedUpdates(seat: Seat, { id, order, period, seats, rules, charterOf }
     now: period * chain.periodSeconds * 1000,
     ...(rules === 2 && { part }),
   };
-  const most = order.flaw === 'slow' ? 1 : Number.POSITIVE_INFINITY;
-  let updates = 0;
-  for (; updates < most && pace.of(options) === 'training'; updates++) pace.count(STEPS, options);
+  if (pace.of(options) !== 'training') return 0;
+  // Asking after each update would take most of the time. So this bisects, and takes back what was too much.
+  let updates = 1;
+  for (let more = order.flaw === 'slow' ? 0 : MAX_UPDATES / 2; more >= 1; more /= 2) {
+    pace.count(more * STEPS, options);
+    if (pace.of(options) === 'training') updates += more;
+    else pace.count(-more * STEPS, options);
+  }
+  pace.count(STEPS, options);
   return updates;
 }
 

@@ -1,12 +1,14 @@
 import type { ChainCharter } from '../../src/membership/index.ts';
 import type { Draft, Facts, Sheet } from '../../src/settlement/index.ts';
-import { sheetSchema } from '../../src/settlement/sheet.ts';
-import { sheetOf } from '../../test/unit/settlement/fixtures.ts';
+import { NEWEST_RULES, type PayRules, sheetSchema } from '../../src/settlement/sheet.ts';
+import { CURRENT } from './code.ts';
 import type { Seat } from './seat.ts';
+
+const EMPTY_SHEET: Sheet = { rows: [], convicted: [], members: [], done: [], unexposed: [] };
 
 export interface VoteOptions extends Pick<Facts, 'earlier' | 'versions'> {
   readonly period: number;
-  readonly rules: 1 | 2;
+  readonly rules: PayRules;
   readonly seats: readonly Seat[];
   readonly online: readonly Seat[];
   readonly charterOf: (seat: Seat) => ChainCharter;
@@ -45,12 +47,13 @@ export function vote(options: VoteOptions): Draft | undefined {
   return undefined;
 }
 
-function ownSheet(seat: Seat, { period, seats, charterOf }: VoteOptions): Sheet {
+function ownSheet(seat: Seat, { period, seats, charterOf, rules: inForce }: VoteOptions): Sheet {
   const chain = charterOf(seat);
   const rows = seat.ledger.rows(Math.min(chain.nextPeriod, period - seat.code.abandonPeriods(chain) + 1), period);
+  const rules = seat.code === CURRENT ? { rules: { newest: NEWEST_RULES, inForce } } : {};
   const { lie } = seat.strategy;
-  if (lie === undefined) return sheetOf({ rows });
+  if (lie === undefined) return { ...EMPTY_SHEET, ...rules, rows };
   const isFriend = (key: string): boolean => seats.some((one) => one.key === key && one.isPlayer);
   const lies = rows.map((row) => ({ ...row, tallies: row.tallies.map((one) => (isFriend(one.key) ? one : lie(one))) }));
-  return sheetSchema.parse(sheetOf({ rows: lies }));
+  return sheetSchema.parse({ ...EMPTY_SHEET, ...rules, rows: lies });
 }
