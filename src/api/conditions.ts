@@ -121,6 +121,8 @@ export const NETWORK_CONDITIONS = {
   GasAvailable: 'GasAvailable',
   /** No statement is overdue. */
   StatementsSettled: 'StatementsSettled',
+  /** Challenges of our keys are answered in time, and no bond was lost within a day. */
+  BondsSafe: 'BondsSafe',
 } as const;
 export type NetworkConditionType = (typeof NETWORK_CONDITIONS)[keyof typeof NETWORK_CONDITIONS];
 
@@ -364,6 +366,16 @@ export const REASONS = {
   WaitingForDeposits: 'WaitingForDeposits',
   /** A statement has not reached the chain within two periods. */
   StatementsOverdue: 'StatementsOverdue',
+  /** The chain or its endpoint lacks something that a market needs. */
+  ChainUnsupported: 'ChainUnsupported',
+  /** Our keys keep results, but the operator cannot read the chain or send transactions. */
+  CannotAnswer: 'CannotAnswer',
+  /** The contract counts a challenge that the operator has not found yet. */
+  ChallengeNotFound: 'ChallengeNotFound',
+  /** A challenge has no answer after half of its time. */
+  ChallengeUnanswered: 'ChallengeUnanswered',
+  /** One of our keys has lost a bond. */
+  BondLost: 'BondLost',
 } as const;
 export type Reason = (typeof REASONS)[keyof typeof REASONS];
 

@@ -412,6 +412,25 @@ groups:
           summary: "The statements of network {{ $labels.namespace }}/{{ $labels.network }} are overdue."
           description: "Work is paid only if a statement arrives before its job can be closed."
           runbook: docs/runbooks.md#murmurationstatementsoverdue
+      - alert: MurmurationBondAtRisk
+        expr: >-
+          max by (namespace, network) (murmuration_network_unmet_condition{condition="BondsSafe", reason=~"CannotAnswer|ChallengeNotFound|ChallengeUnanswered"}) == 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Network {{ $labels.namespace }}/{{ $labels.network }} may lose a bond for storage."
+          description: "A challenge is not found or not answered, or the operator could not answer one. The bond is lost after one period."
+          runbook: docs/runbooks.md#murmurationbondatrisk
+      - alert: MurmurationBondLost
+        expr: >-
+          max by (namespace, network) (murmuration_chain_recently_lost_bonds) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Network {{ $labels.namespace }}/{{ $labels.network }} has lost a bond."
+          description: "A key has missed a challenge, or abandoned a job. The alert ends after a day."
+          runbook: docs/runbooks.md#murmurationbondlost
       - alert: MurmurationDepositPenalized
         expr: >-
           max by (namespace, network, validator) (murmuration_validator_deposit_tokens{state=~"Active|Leaving|Slashed"}) < max by (namespace, network, validator) (max_over_time(murmuration_validator_deposit_tokens[1h]))

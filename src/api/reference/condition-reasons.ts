@@ -260,6 +260,7 @@ const network: Readonly<Record<NetworkConditionType, ConditionReasons>> = {
     reasons: [
       ...[REASONS.Pending, REASONS.ChainUnreachable, REASONS.ChainBehind, REASONS.WrongDeployment],
       ...[REASONS.SecretInvalid, REASONS.ModelInTheWay, REASONS.NoAgreement, REASONS.NotInAgreement],
+      REASONS.ChainUnsupported,
     ],
   },
   GasAvailable: {
@@ -269,6 +270,7 @@ const network: Readonly<Record<NetworkConditionType, ConditionReasons>> = {
     ],
   },
   StatementsSettled: { reasons: [REASONS.Pending, REASONS.WaitingForDeposits, REASONS.StatementsOverdue] },
+  BondsSafe: { reasons: [REASONS.Pending, REASONS.CannotAnswer, REASONS.ChallengeUnanswered, REASONS.ChallengeNotFound, REASONS.BondLost] },
 };
 
 /** Reasons by kind and condition, for the reference. */

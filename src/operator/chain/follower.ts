@@ -1,4 +1,4 @@
-import type { ChainSpec } from '../../api/index.ts';
+import { type ChainSpec, REASONS } from '../../api/index.ts';
 import { type Clock, deepEqual, type Log, sleep } from '../../base/index.ts';
 import {
   type Address,
@@ -15,6 +15,7 @@ import {
 } from '../../chain/index.ts';
 import type { Client, EventRecorder, Existing } from '../../kube/index.ts';
 import type { Network } from '../kinds.ts';
+import { type BondRecord, lossText, NO_BONDS, readBonds, withCalls, withView } from './bonds.ts';
 import { type Earnings, NO_EARNINGS, readEarnings, withPay } from './earnings.ts';
 import { outcomeEvent } from './events.ts';
 import { type Problem, problemOf } from './problem.ts';
@@ -23,6 +24,8 @@ import { ChainSecrets, SecretError } from './secrets.ts';
 
 /** How often the Secrets are read while all is well. */
 const SECRETS_MS = 30_000;
+/** How often a chain is probed after it has passed. Finality can slow down, and an endpoint can drop old logs. */
+const PROBE_MS = 600_000;
 const FIRST_RETRY_MS = 1_000;
 const MAX_WAIT_MS = 30_000;
 
@@ -33,12 +36,15 @@ export interface Followed {
   readonly view?: ChainView | undefined;
   /** Why the last attempt to read failed. */
   readonly problem?: Problem | undefined;
+  /** What the last probe found. The follower then takes no offer for storage, but still serves the bonds that it has. */
+  readonly unsupported?: Problem | undefined;
   /** The balance is in wei. `tokens` are for bonds. */
   readonly gas?: { readonly address: Address; readonly balance: bigint; readonly tokens?: bigint } | undefined;
   /** Why transactions cannot be sent. */
   readonly sendProblem?: Problem | undefined;
   readonly pending: number;
   readonly earnings: Earnings;
+  readonly bonds?: BondRecord | undefined;
 }
 
 /** One round of sending. */
@@ -85,6 +91,11 @@ export interface FollowerOptions extends FollowerTools {
 /** A twentieth of a period, within half a second and half a minute. */
 export const pollMs = (periodSeconds: number): number => Math.min(MAX_WAIT_MS, Math.max(500, periodSeconds * 50));
 
+/** A handler for `catch`. Sending reports a foreign record. */
+function ifTaken(error: unknown): undefined {
+  if (!(error instanceof RecordTakenError)) throw error;
+}
+
 /** Reads the finalized blocks of one Network's deployment, and sends its transactions. Controllers only read `state`, so they never wait. */
 export class ChainFollower {
   readonly #options: FollowerOptions;
@@ -96,6 +107,9 @@ export class ChainFollower {
   /** Monotonic ms. */
   #secretsAt = Number.NEGATIVE_INFINITY;
   #savedEarnings: Earnings | undefined;
+  #savedBonds: BondRecord | undefined;
+  /** The last probe that passed, in monotonic ms. */
+  #probed: { readonly chain: Chain; readonly at: number } | undefined;
   #outcomes: readonly Outcome[] = [];
 
   constructor(options: FollowerOptions) {
@@ -138,24 +152,53 @@ export class ChainFollower {
   }
 
   async #read(isDue: boolean): Promise<{ readonly chain: Chain; readonly view: ChainView }> {
-    const { spec, duties, connect, clock, signal } = this.#options;
+    const { spec, duties, connect, clock, events, network, log, signal } = this.#options;
     const rpc = isDue || this.#connection === undefined ? await this.#secrets.rpc(spec) : this.#connection.rpc;
     if (this.#connection?.rpc !== rpc)
       this.#connection = { rpc, chain: await connect({ rpc, deployment: this.#state.deployment, clock, signal }) };
     const { chain } = this.#connection;
+    await this.#probe(chain);
+    this.#savedBonds ??= await this.#record.bonds.load().then(readBonds, ifTaken);
+    const before = this.#state.bonds ?? this.#savedBonds ?? NO_BONDS;
+    const jobs = [...new Set([...(await duties.jobs()), ...before.jobs])];
     const accounts = this.#sending === undefined ? [] : [this.#sending.sender.address];
-    const view = await chain.view({ keys: await duties.keys(), jobs: await duties.jobs(), accounts, signal });
+    const view = await chain.view({ keys: await duties.keys(), jobs, accounts, signal });
     const last = this.#state.view?.block.number ?? 0;
     if (view.block.number < last)
       throw new ChainError('Behind', `the endpoint has finalized block ${view.block.number}, but ${last} was final`);
-    // The record is read before the first view is shown, or the earnings would seem to fall. Sending reports a foreign record.
-    this.#savedEarnings ??= await this.#record.earnings.load().then(readEarnings, (error: unknown) => {
-      if (error instanceof RecordTakenError) return undefined;
-      throw error;
-    });
-    const earnings = withPay(this.#savedEarnings ?? NO_EARNINGS, view, duties.ours(view));
-    this.#set({ view, earnings, problem: undefined });
+    // The record is read before the first view is shown, or the earnings would seem to fall.
+    this.#savedEarnings ??= await this.#record.earnings.load().then(readEarnings, ifTaken);
+    const ours = duties.ours(view);
+    const earnings = withPay(this.#savedEarnings ?? NO_EARNINGS, view, ours);
+    const bonds = withView(before, view, ours, clock.now());
+    for (const loss of bonds.losses.filter((it) => !before.losses.includes(it))) {
+      events.record(network, { type: 'Warning', reason: REASONS.BondLost, action: 'Observe', note: lossText(loss) });
+      log.warn({ job: loss.job, key: loss.key }, lossText(loss));
+    }
+    this.#set({ view, earnings, bonds, problem: undefined });
     return { chain, view };
+  }
+
+  async #probe(chain: Chain): Promise<void> {
+    const at = this.#options.clock.monotonic();
+    if (this.#probed?.chain === chain && at - this.#probed.at < PROBE_MS) return;
+    try {
+      await chain.probe();
+      this.#probed = { chain, at };
+      this.#set({ unsupported: undefined });
+    } catch (error) {
+      if (!(error instanceof ChainError)) throw error;
+      // Reading reports other faults of the endpoint, if they last.
+      if (error.reason === 'Unsupported') this.#fail('unsupported', error);
+    }
+  }
+
+  async #saveBonds(calls: readonly Call[]): Promise<void> {
+    const bonds = withCalls(this.#state.bonds ?? NO_BONDS, calls);
+    if (deepEqual(bonds, this.#savedBonds)) return;
+    await this.#record.bonds.save(JSON.stringify(bonds));
+    this.#savedBonds = bonds;
+    this.#set({ bonds });
   }
 
   async #send(chain: Chain, view: ChainView, isDue: boolean): Promise<void> {
@@ -165,11 +208,17 @@ export class ChainFollower {
       await this.#record.earnings.save(JSON.stringify(earnings));
       this.#savedEarnings = earnings;
     }
+    await this.#saveBonds([]);
     const sender = await this.#sender(chain, isDue);
     const { address } = sender;
     const { gas: balance, token: tokens } = await chain.balances(address);
     this.#set({ gas: { address, balance, tokens } });
-    const calls = await duties.calls({ chain, view, account: address, outcomes: this.#outcomes, signal, log });
+    const wanted = await duties.calls({ chain, view, account: address, outcomes: this.#outcomes, signal, log });
+    // Few transactions can be pending, and a late answer costs a bond.
+    const calls = wanted
+      .filter((call) => call.do !== 'hold' || this.#state.unsupported === undefined)
+      .sort((a, b) => Number(b.do === 'answer') - Number(a.do === 'answer'));
+    await this.#saveBonds(calls);
     signal.throwIfAborted();
     const outcomes = await sender.send(calls);
     for (const outcome of outcomes) {
@@ -194,7 +243,7 @@ export class ChainFollower {
     return sender;
   }
 
-  #fail(field: 'problem' | 'sendProblem', error: unknown): undefined {
+  #fail(field: 'problem' | 'sendProblem' | 'unsupported', error: unknown): undefined {
     const { signal, log } = this.#options;
     if (signal.aborted) return;
     const found = problemOf(error);

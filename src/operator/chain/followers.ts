@@ -43,7 +43,8 @@ export class ChainFollowers {
     const isSame = last?.network.metadata.uid === network.metadata.uid;
     if (isSame && deepEqual(last?.network.spec.chain, spec)) return;
     const known = isSame && spec && deepEqual(last?.follower.state.deployment, deploymentOf(spec));
-    this.stop(key);
+    if (known) this.#end(key);
+    else this.stop(key);
     if (spec === undefined || this.#term === undefined || this.#term.aborted) return;
     const { onChange, log } = this.#options;
     const stop = new AbortController();
@@ -61,7 +62,19 @@ export class ChainFollowers {
     this.#running.set(keyText(key), { network, follower, stop, stopped });
   }
 
+  /** Leaves a deployment, with a warning if bonds stay behind. */
   stop(key: ObjectKey): void {
+    const last = this.#running.get(keyText(key));
+    const jobs = last?.follower.state.bonds?.jobs ?? [];
+    if (last !== undefined && jobs.length > 0) {
+      const note = `The operator no longer follows the deployment in which we have bonds for the jobs ${jobs.slice(0, 20).join(', ')}. To keep them, restore spec.chain within a period.`;
+      this.#options.events.record(last.network, { type: 'Warning', reason: 'BondsLeftBehind', action: 'Observe', note });
+      this.#options.log.warn({ network: keyText(key) }, note);
+    }
+    this.#end(key);
+  }
+
+  #end(key: ObjectKey): void {
     const last = this.#running.get(keyText(key));
     if (last === undefined) return;
     last.stop.abort();

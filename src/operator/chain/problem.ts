@@ -18,6 +18,8 @@ export function problemOf(error: unknown): Problem {
     case 'WrongChain':
     case 'WrongContracts':
       return { reason: REASONS.WrongDeployment, message: `spec.chain does not fit the endpoint: ${why}.` };
+    case 'Unsupported':
+      return { reason: REASONS.ChainUnsupported, message: `A market cannot work here: ${why}.` };
     case 'Behind':
       return { reason: REASONS.ChainBehind, message: `The endpoint is behind: ${why}.` };
     case 'NoGas':

@@ -11,11 +11,11 @@ export class RecordTakenError extends Error {
   override readonly name = 'RecordTakenError';
 }
 
-type Part = 'journal' | 'earnings';
+type Part = 'journal' | 'earnings' | 'bonds';
 
 /**
- * The ConfigMap `<network>-chain`, with the journal of transactions and the earnings. Each part is stored with what it is about, so that
- * one of another deployment or account is not used.
+ * The ConfigMap `<network>-chain`, with the journal of transactions, the earnings and the bonds. Each part is stored with what it is about,
+ * so that one of another deployment or account is not used.
  */
 export class ChainRecord {
   readonly #client: Pick<Client, 'find' | 'create' | 'patch'>;
@@ -42,6 +42,10 @@ export class ChainRecord {
 
   get earnings(): Journal {
     return this.#part('earnings', this.#deployment);
+  }
+
+  get bonds(): Journal {
+    return this.#part('bonds', this.#deployment);
   }
 
   #part(part: Part, about: string): Journal {

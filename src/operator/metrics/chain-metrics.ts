@@ -16,6 +16,9 @@ export function chainMetrics(gauges: Gauges) {
   const gas = ofNetwork('murmuration_chain_gas_balance_ether', 'Balance of the gas account.');
   const pending = ofNetwork('murmuration_chain_pending_transactions', 'Our transactions that are not final.');
   const earned = ofNetwork('murmuration_network_earned_tokens', 'What our stake keys have earned with jobs.');
+  const holdings = ofNetwork('murmuration_chain_holdings', 'Results that our stake keys keep for a bond.');
+  const challenges = ofNetwork('murmuration_chain_open_challenges', 'Challenges of our holdings without a final answer.');
+  const lost = ofNetwork('murmuration_chain_recently_lost_bonds', 'Our bonds whose loss was seen within the last day.');
   const jobs = gauges.add({
     name: 'murmuration_jobs',
     help: 'Number of jobs in the status of a Network, by phase.',
@@ -37,6 +40,9 @@ export function chainMetrics(gauges: Gauges) {
     show(gas, of, chain.gasAccount && Number(chain.gasAccount.balance));
     show(pending, of, chain.pendingTransactions);
     show(earned, of, Number(chain.earned));
+    show(holdings, of, chain.bonds?.holdings);
+    show(challenges, of, chain.bonds?.openChallenges);
+    show(lost, of, chain.bonds?.recentlyLost);
     for (const [phase, { length }] of Map.groupBy(chain.jobs, (job) => job.phase)) show(jobs, { ...of, phase }, length);
     // Anybody can submit jobs, so refused ones get no series.
     for (const job of chain.jobs.filter(({ phase }) => phase !== 'Refused')) {
