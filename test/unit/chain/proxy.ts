@@ -3,6 +3,8 @@ import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
+import { type Clock, systemClock } from '../../../src/base/index.ts';
+import type { Anvil } from './anvil.ts';
 
 export interface Request {
   readonly id: number;
@@ -70,3 +72,45 @@ export const replacing = (method: string, from: string, to: string): Faults =>
   on(method, async (_, forward) => JSON.parse(JSON.stringify(await forward()).replaceAll(from, to)));
 
 export const refusal = (message: string, code = -32_000): Answer => ({ error: { code, message } });
+
+/** What a provider denies. Ages and ranges are in blocks. docs/market/providers.md has the sources. */
+export interface Limits {
+  readonly logRange: number;
+  readonly stateAge: number;
+  /** Older transactions are not found by their hash. */
+  readonly transactionAge: number;
+  /** Older logs are left out without an error. */
+  readonly logAge: number;
+  /** One of so many HTTP requests is answered with 429. */
+  readonly throttled: number;
+}
+
+const STATE_METHODS = ['eth_call', 'eth_getBalance', 'eth_getCode', 'eth_getTransactionCount'];
+
+/** A provider's free plan, on a node that is no archive. Its index of transactions is far shorter than a real one. */
+export function provider(anvil: Pick<Anvil, 'request'>, limits: Partial<Limits> = {}): Required<Faults> {
+  const { logRange = 10, stateAge = 128, transactionAge = 128, logAge = Infinity, throttled = 25 } = limits;
+  const numberOf = async (block: unknown): Promise<number> =>
+    Number(block === 'finalized' ? (await anvil.request<{ number: string }>('eth_getBlockByNumber', block, false)).number : block);
+  const isOlder = async (block: unknown, age: number): Promise<boolean> =>
+    age < Infinity && Number(await anvil.request('eth_blockNumber')) - (await numberOf(block)) >= age;
+  let posts = 0;
+  return {
+    http: (response) => ++posts % throttled === 0 && Boolean(response.writeHead(429).end()),
+    async rpc({ method, params }, forward) {
+      if (STATE_METHODS.includes(method) && (await isOlder(params[1], stateAge))) return refusal('missing trie node');
+      if (method === 'eth_getLogs') {
+        const { fromBlock, toBlock } = params[0] as Record<string, string>;
+        if (Number(toBlock) - Number(fromBlock) >= logRange) return refusal(`at most ${logRange} blocks`, -32_600);
+        if (await isOlder(toBlock, logAge)) return { result: [] };
+      }
+      const answer = await forward();
+      if (!['eth_getTransactionByHash', 'eth_getTransactionReceipt'].includes(method)) return answer;
+      const block = (answer.result as { blockNumber: string | null } | null)?.blockNumber;
+      return block != null && (await isOlder(block, transactionAge)) ? { result: null } : answer;
+    },
+  };
+}
+
+/** The waits after a rate limit pass at once, and so do those between polls. Time limits do not. */
+export const hastyClock: Clock = { ...systemClock, after: (ms, run) => systemClock.after(ms <= 5000 ? 0 : 10 * ms, run) };

@@ -1,0 +1,73 @@
+// The operator on the embedded API server, behind the limits of a provider. Its validator is scripted.
+import { expect, it, onTestFinished } from 'vitest';
+import { API_VERSION, findCondition } from '../../../../src/api/index.ts';
+import { toHex } from '../../../../src/chain/index.ts';
+import { encodePieceReply, pieceProof } from '../../../../src/chunks/index.ts';
+import { Network } from '../../../../src/operator/kinds.ts';
+import { startEmbeddedPlane } from '../../../apiserver/embedded-plane.ts';
+import { connect, installKinds } from '../../../apiserver/harness.ts';
+import { fleet, setStage } from '../../../apiserver/operator/stage.ts';
+import { FULL } from '../../../full-form.ts';
+import { deployWithHolder } from '../../chain/kept-result.ts';
+import { provider, startProxy } from '../../chain/proxy.ts';
+import { hasHistory } from '../../releases/sources.ts';
+
+const OLD = hasHistory() ? (['0.3.0'] as const) : [];
+
+it.each([...OLD, ...(FULL || OLD.length === 0 ? [undefined] : [])])(
+  'answers an old challenge, and reports a bond that is at risk or was lost in its absence (contracts of %s)',
+  async (release) => {
+    const market = await deployWithHolder({ release, periodSeconds: 10 });
+    onTestFinished(market.stop);
+    const proxy = await startProxy(market.rpc);
+    onTestFinished(proxy.stop);
+    proxy.reset(provider(market.anvil, { logRange: FULL ? 10 : 1 }));
+    const gas = await market.account(0n);
+    // The chain's clock stays ahead of the operator's.
+    await market.skipPeriods(100);
+    await market.challenge(3);
+    await market.mine(FULL ? 2100 : 210);
+
+    const plane = await startEmbeddedPlane();
+    onTestFinished(plane.stop);
+    await installKinds(plane);
+    const stage = await setStage({}, connect(plane));
+    onTestFinished(stage.end);
+    const reply = encodePieceReply(await pieceProof([market.bytes], 3));
+    stage.kubelet.onRunning = ({ metadata }) => {
+      const overlay = stage.overlays.of(`${stage.namespace}/default`);
+      if (overlay === undefined) return;
+      overlay.answer = () => reply;
+      overlay.report(metadata.name, { votes: 2 });
+    };
+    const network = async () => (await stage.get(Network, 'default'))!;
+    const untilBonds = (reason: string) =>
+      stage.until(`BondsSafe has the reason ${reason}`, async () => findCondition(await network(), 'BondsSafe')?.reason === reason);
+    await stage.apply(fleet('flock', 1));
+    const data = { 'account.key': btoa(toHex(gas.secret)) };
+    await stage.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'gas' }, data });
+    const { chainId, contracts } = market.deployment;
+    const chain = { chainId, contracts, rpc: proxy.rpc, gasAccount: { secretRef: { name: 'gas' } } };
+    await stage.apply({ apiVersion: API_VERSION, kind: 'Network', metadata: { name: 'default' }, spec: { chain } });
+    await stage.until('the challenge is answered', async () => {
+      return (await market.chain.job(1, { at: 'latest' }))?.storage?.holdings[0]?.openChallenges === 0;
+    });
+
+    // The validator has no proof for this piece.
+    await market.challenge(4);
+    await market.skipPeriods(2);
+    await untilBonds('ChallengeUnanswered');
+
+    proxy.reset(provider(market.anvil, { stateAge: 1 }));
+    await stage.restart();
+    await untilBonds('CannotAnswer');
+    expect(findCondition(await network(), 'ChainConnected')?.reason).toBe('ChainUnsupported');
+    await market.owner.sender.sendAndWait({ do: 'forfeit', job: 1, key: market.key, index: 4 });
+    await market.skipPeriods(400);
+    expect((await market.chain.view()).jobs).toEqual([]);
+    proxy.reset(provider(market.anvil));
+    await untilBonds('BondLost');
+    expect((await network()).status?.chain?.bonds).toEqual({ holdings: 0, openChallenges: 0, recentlyLost: 1 });
+    EVENTS
+  },
+);
