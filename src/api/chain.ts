@@ -142,6 +142,14 @@ export const ChainStatus = z.object({
   pendingTransactions: count.describe('Number of transactions that are not final.'),
   deposited: amount.describe('Sum of the deposits of our keys.'),
   earned: amount.describe('What our keys have earned with jobs so far.'),
+  bonds: z
+    .object({
+      holdings: count.describe('Number of results that our keys keep for a bond.'),
+      openChallenges: count.describe('Number of their challenges that are not answered in a finalized block.'),
+      recentlyLost: count.describe('Number of bonds for training or storage whose loss was seen within the last day.'),
+    })
+    .optional()
+    .describe('The bonds of our keys.'),
   release: z
     .object({
       version: z.string().max(128).describe('Its version.'),

@@ -6,12 +6,13 @@ import type { Network } from '../kinds.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import { timeText } from '../reconcile/time-text.ts';
+import { bondStatus, bondsCondition } from './bond-status.ts';
 import { earnedBy } from './earnings.ts';
 import type { Followed } from './follower.ts';
 import type { ChainUse } from './use.ts';
 
-const { ChainConnected, GasAvailable, StatementsSettled } = NETWORK_CONDITIONS;
-export const CHAIN_CONDITIONS: readonly string[] = [ChainConnected, GasAvailable, StatementsSettled];
+const { BondsSafe, ChainConnected, GasAvailable, StatementsSettled } = NETWORK_CONDITIONS;
+export const CHAIN_CONDITIONS: readonly string[] = [ChainConnected, GasAvailable, StatementsSettled, BondsSafe];
 
 const ETHER_DECIMALS = 18;
 /** A balance below 0.002 ether is low. */
@@ -64,7 +65,7 @@ export function chainFindings(world: ChainWorld): ChainFindings {
   const payRules = world.payRules ?? (last?.network === use.live?.view.network ? last?.payRules : undefined);
   return {
     status: use.live === undefined ? kept : statusOf(use.live.view, { ...world, payRules }),
-    conditions: [connectedCondition(world), gasCondition(world), settledCondition(world)],
+    conditions: [connectedCondition(world), gasCondition(world), settledCondition(world), bondsCondition(world)],
   };
 }
 
@@ -99,7 +100,7 @@ function statusOf(view: ChainView, { network, followed, ours, jobs, payRules }: 
 }
 
 function connectedCondition({ network, use, followed, now }: ChainWorld): DesiredCondition {
-  const problem = use.refusal ?? followed?.problem;
+  const problem = use.refusal ?? followed?.unsupported ?? followed?.problem;
   if (problem !== undefined) return falseCondition(ChainConnected, problem.reason, problem.message);
   if (use.live === undefined) {
     // What was true before a restart stays, but says nothing about a new deployment.
