@@ -63,13 +63,17 @@ export async function probeChain(rpc: Rpc, periodSeconds: number): Promise<void>
   await Promise.all([probeFees(rpc, latest), probeFinality(rpc, latest, periodSeconds)]);
 }
 
-/** The creation of Stakes wrote logs, which are older than all that are needed. @throws ChainError */
-export async function probeLogs(reader: Reader): Promise<void> {
-  const { rpc, addresses } = reader;
+/** The creation of Stakes wrote logs, which are older than all that are needed. */
+export async function hasOldLogs(reader: Reader): Promise<boolean> {
   const block = await reader.read('stakes', 'deployedIn', [], record.number);
-  const logs = await logsIn(rpc, { address: [addresses.stakes], topics: [] }, block).catch(ifRefused([]));
-  if (logs.length === 0)
-    throw unsupported(
-      `${rpc.endpoint.host} lacks the logs of the deployment in block ${block}; use an endpoint that keeps old logs`,
-    );
+  const filter = { address: [reader.addresses.stakes], topics: [] };
+  return (await logsIn(reader.rpc, filter, block).catch(ifRefused([]))).length > 0;
+}
+
+/** @throws ChainError */
+export async function probeLogs(reader: Reader): Promise<void> {
+  if (await hasOldLogs(reader)) return;
+  throw unsupported(
+    `${reader.rpc.endpoint.host} lacks the first logs of the deployment; use an endpoint that keeps old logs`,
+  );
 }

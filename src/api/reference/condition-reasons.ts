@@ -270,7 +270,15 @@ const network: Readonly<Record<NetworkConditionType, ConditionReasons>> = {
     ],
   },
   StatementsSettled: { reasons: [REASONS.Pending, REASONS.WaitingForDeposits, REASONS.StatementsOverdue] },
-  BondsSafe: { reasons: [REASONS.Pending, REASONS.CannotAnswer, REASONS.ChallengeUnanswered, REASONS.ChallengeNotFound, REASONS.BondLost] },
+  BondsSafe: {
+    reasons: [
+      REASONS.Pending,
+      REASONS.CannotAnswer,
+      REASONS.ChallengeUnanswered,
+      REASONS.ChallengeNotFound,
+      REASONS.BondLost,
+    ],
+  },
 };
 
 /** Reasons by kind and condition, for the reference. */

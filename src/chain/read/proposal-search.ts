@@ -3,6 +3,7 @@ import { keccak256, stringToHex } from 'viem/utils';
 import { z } from 'zod';
 import { decodeEvent, encodeValues, methodOf } from '../abi.ts';
 import type { Journal, ProposalOptions } from '../chain.ts';
+import { hasOldLogs } from '../probe.ts';
 import { blockAt, bytes, findBlock, firstBlockFrom, type Log, logsIn } from '../rpc/blocks.ts';
 import { ifRefused } from '../rpc/endpoint.ts';
 import { Searched, searchLogs } from '../rpc/log-search.ts';
@@ -101,6 +102,8 @@ async function searchBlocks(reader: Reader, setup: Setup, { cursor, onGap }: Pro
   const { blocks, ...saved } = await loadCursor(cursor, of);
   const searched = new Searched(saved.searched);
   const final = (await findBlock(rpc, 'finalized').catch(ifRefused(null)))?.number ?? 0;
+  // Logs that were dropped can look like blocks without proposals.
+  const hasLogs = await hasOldLogs(reader);
   try {
     await searchLogs(rpc, filterOf(reader), { from, to, searched, maxRequests: MAX_LOG_REQUESTS }, (logs) => {
       for (const log of logs) blocks.push(log.blockNumber);
@@ -108,13 +111,13 @@ async function searchBlocks(reader: Reader, setup: Setup, { cursor, onGap }: Pro
     });
   } finally {
     const ranges = searched.ranges.map(([first, last]) => [first, Math.min(last, final)]);
-    await cursor?.save(JSON.stringify({ of, searched: ranges, blocks: blocks.filter((it) => it <= final) }));
+    if (hasLogs)
+      await cursor?.save(JSON.stringify({ of, searched: ranges, blocks: blocks.filter((it) => it <= final) }));
   }
-  const gap = searched.newestGap([from, to]);
+  const gap = hasLogs ? searched.newestGap([from, to])?.[1] : to;
   if (gap !== undefined) {
-    if (onGap === undefined)
-      throw rpc.endpoint.badAnswer('gives logs for too few blocks at a time to find all proposals');
-    onGap((await blockAt(rpc, gap[1])).time);
+    if (onGap === undefined) throw rpc.endpoint.badAnswer('gives too few logs to find all proposals');
+    onGap((await blockAt(rpc, gap)).time);
   }
   return blocks.filter((it) => it <= to);
 }

@@ -38,7 +38,7 @@ export async function listProposals(chain: Chain, io: Io): Promise<ProposalList>
 }
 
 export const gapText = (until: string): string =>
-  `The endpoint gives few logs at a time, so proposals until ${until} may be missing. Run the command again to search on.`;
+  `The endpoint limits its logs, so proposals until ${until} may be missing. Run the command again to search on, or choose another with --rpc.`;
 
 /** @param start an id, or its first digits. @throws CommandError */
 export async function namedProposal(chain: Chain, start: string, io: Io): Promise<Proposal> {

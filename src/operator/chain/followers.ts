@@ -68,7 +68,12 @@ export class ChainFollowers {
     const jobs = last?.follower.state.bonds?.jobs ?? [];
     if (last !== undefined && jobs.length > 0) {
       const note = `The operator no longer follows the deployment in which we have bonds for the jobs ${jobs.slice(0, 20).join(', ')}. To keep them, restore spec.chain within a period.`;
-      this.#options.events.record(last.network, { type: 'Warning', reason: 'BondsLeftBehind', action: 'Observe', note });
+      this.#options.events.record(last.network, {
+        type: 'Warning',
+        reason: 'BondsLeftBehind',
+        action: 'Observe',
+        note,
+      });
       this.#options.log.warn({ network: keyText(key) }, note);
     }
     this.#end(key);

@@ -69,7 +69,8 @@ export function chainFindings(world: ChainWorld): ChainFindings {
   };
 }
 
-function statusOf(view: ChainView, { network, followed, ours, jobs, payRules }: ChainWorld): ChainStatus {
+function statusOf(view: ChainView, world: ChainWorld): ChainStatus {
+  const { network, followed, ours, jobs, payRules } = world;
   const { block, period, nextPeriod, token, rules } = view;
   const { gas, sendProblem, earnings, pending = 0 } = followed ?? {};
   const gasAccount =
@@ -95,6 +96,7 @@ function statusOf(view: ChainView, { network, followed, ours, jobs, payRules }: 
         digest: `sha256:${rules.release.digest.slice(2)}`,
       },
     }),
+    bonds: bondStatus(view, world),
     jobs: [...jobs],
   };
 }

@@ -17,7 +17,10 @@ export function chainMetrics(gauges: Gauges) {
   const pending = ofNetwork('murmuration_chain_pending_transactions', 'Our transactions that are not final.');
   const earned = ofNetwork('murmuration_network_earned_tokens', 'What our stake keys have earned with jobs.');
   const holdings = ofNetwork('murmuration_chain_holdings', 'Results that our stake keys keep for a bond.');
-  const challenges = ofNetwork('murmuration_chain_open_challenges', 'Challenges of our holdings without a final answer.');
+  const challenges = ofNetwork(
+    'murmuration_chain_open_challenges',
+    'Challenges of our holdings without a final answer.',
+  );
   const lost = ofNetwork('murmuration_chain_recently_lost_bonds', 'Our bonds whose loss was seen within the last day.');
   const jobs = gauges.add({
     name: 'murmuration_jobs',

@@ -1,21 +1,18 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { type Clock, systemClock } from '../../../src/base/index.ts';
 import { addressOfKey, type Chain, type ConnectOptions, connectChain } from '../../../src/chain/index.ts';
 import { deployForTest, type TestMarket, TOKEN } from './anvil.ts';
 import { aHash, newKey, submitCall, submitMany } from './calls.ts';
-import { type Faults, type FaultyEndpoint, on, refusal, replacing, startProxy } from './proxy.ts';
+import { type Faults, type FaultyEndpoint, hastyClock, on, refusal, replacing, startProxy } from './proxy.ts';
 
 const keys = [newKey(), newKey()];
 const [first, second] = keys.map((key) => addressOfKey(key.publicKey)) as [`0x${string}`, `0x${string}`];
 const PAY = 123_456_789n;
-/** The waits after a rate limit pass at once. Time limits do not. */
-const clock: Clock = { ...systemClock, after: (ms, run) => systemClock.after(ms <= 5000 ? 0 : 10 * ms, run) };
 
 let market: TestMarket;
 let proxy: FaultyEndpoint;
 let chain: Chain;
 const connect = (options: Partial<ConnectOptions> = {}) =>
-  connectChain({ rpc: proxy.rpc, deployment: market.deployment, clock, ...options });
+  connectChain({ rpc: proxy.rpc, deployment: market.deployment, clock: hastyClock, ...options });
 const failure = (reason: string, message: string | RegExp) => ({ reason, message: expect.stringMatching(message) });
 const truth = () => market.chain.view();
 const answering = (status: number, body = '', headers = {}): Faults => ({

@@ -22,7 +22,10 @@ export async function deployWithHolder(options: Omit<TestOptions, 'founders'>, p
   const digests = { version: aHash(), model: aHash(), parent: ZERO_HASH, spec: aHash(), data: aHash() };
   const versions = [{ job: 1, height: 100, ...digests, ...(await pieceRootOf([bytes])), pieces }];
   const reports = [{ job: 1, work: [0], pays: [], abandoned: [], isDone: true }];
-  await sender.sendAndWait({ do: 'settle', certified: await market.certify([stakeKey], { period, reports, versions }) });
+  await sender.sendAndWait({
+    do: 'settle',
+    certified: await market.certify([stakeKey], { period, reports, versions }),
+  });
   await sender.sendAndWait({ do: 'close', job: 1 });
   await sender.sendAndWait({ do: 'offer', job: 1, holders: 1, periods: 1000, funds: TOKEN });
   await sender.sendAndWait({ do: 'hold', job: 1, key });

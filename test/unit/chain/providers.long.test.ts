@@ -2,7 +2,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type ChainJob, connectChain, deployContracts } from '../../../src/chain/index.ts';
 import { fullId } from '../../../src/cli/chain/proposals.ts';
 import { FULL } from '../../full-form.ts';
@@ -11,7 +11,17 @@ import { hasHistory } from '../releases/sources.ts';
 import { TOKEN } from './anvil.ts';
 import { submitCall, submitMany } from './calls.ts';
 import { deployWithHolder, type KeptResult } from './kept-result.ts';
-import { type Faults, type FaultyEndpoint, hastyClock, type Limits, on, provider, refusal, replacing, startProxy } from './proxy.ts';
+import {
+  type Faults,
+  type FaultyEndpoint,
+  hastyClock,
+  type Limits,
+  on,
+  provider,
+  refusal,
+  replacing,
+  startProxy,
+} from './proxy.ts';
 
 /** Too many to read them all. */
 const PIECES = 1_000_000;
@@ -29,7 +39,11 @@ const connect = () => connectChain({ rpc: proxy.rpc, deployment: market.deployme
 const indexes = (job: ChainJob | undefined) => job?.storage?.challenges.map(({ index }) => index);
 const logRequests = () => proxy.requests.filter(({ method }) => method === 'eth_getLogs').length;
 const murmur = (line: string) =>
-  murmurIn(folder, { MURMURATION_RPC: proxy.rpc, KUBECONFIG: join(folder, 'none') }, line.replace(/^(?!chain).*/, '$& --chain market.json'));
+  murmurIn(
+    folder,
+    { MURMURATION_RPC: proxy.rpc, KUBECONFIG: join(folder, 'none') },
+    line.replace(/^(?!chain).*/, '$& --chain market.json'),
+  );
 async function succeeds(line: string) {
   const end = await murmur(line);
   expect(end.code, end.err).toBe(0);
@@ -47,7 +61,8 @@ function withOldDeployment(release: '0.3.0' | undefined): void {
     await market.challenge(OLD_PIECE);
     const call = { do: 'propose', changes: [{ rule: 'fee', fee: 1 }], description: 'a fee' } as const;
     proposal = (await market.owner.sender.sendAndWait(call)).proposal!;
-    await market.anvil.request('anvil_mine', 210 * NARROW, 1);
+    await market.anvil.request('evm_mine', (await market.chain.view()).block.time + 60);
+    await market.mine(210 * NARROW);
   });
   beforeEach(() => limit());
   afterAll(async () => {
@@ -93,7 +108,12 @@ describe.skipIf(!hasHistory())('an old deployment of 0.3.0', () => {
 
   it('resumes a search for proposals that a rate limit has ended', async () => {
     let text: string | undefined = 'damaged';
-    const cursor = { load: async () => text, async save(next: string) { text = next; } };
+    const cursor = {
+      load: async () => text,
+      async save(next: string) {
+        text = next;
+      },
+    };
     const withQuota = async () => {
       const http: Faults['http'] = (response) => logRequests() > 20 * NARROW && Boolean(response.writeHead(429).end());
       proxy.reset({ ...provider(market.anvil), http });
@@ -103,9 +123,17 @@ describe.skipIf(!hasHistory())('an old deployment of 0.3.0', () => {
     expect(await withQuota()).toMatchObject([{ id: proposal }]);
   });
 
+  it('records no search of an endpoint that has dropped old logs', async () => {
+    limit({ logAge: 128 });
+    const [save, onGap] = [vi.fn(), vi.fn()];
+    await (await connect()).proposals({ cursor: { load: async () => undefined, save }, onGap });
+    expect([save.mock.calls.length, onGap.mock.calls.length]).toEqual([0, 1]);
+  });
+
   it('searches for proposals only in the first command', async () => {
+    limit({ logRange: Infinity });
     await succeeds('govern list');
-    limit({ throttled: Infinity });
+    limit({ logRange: 100, throttled: Infinity });
     const { out } = await succeeds('govern list');
     expect(out).toContain('a fee');
     const governance = market.deployment.contracts.governance;
@@ -118,7 +146,7 @@ describe.skipIf(!hasHistory())('an old deployment of 0.3.0', () => {
     const chain = await connect();
     expect(await chain.proposal(proposal)).toMatchObject({ description: 'a fee' });
     expect(await chain.proposal(1n)).toBeUndefined();
-    expect(logRequests()).toBeLessThan(5);
+    expect(logRequests()).toBeLessThan(6);
   });
 
   it.runIf(FULL)('says that a list of proposals is not complete, and takes votes by the whole id', async () => {
@@ -177,15 +205,23 @@ describe('an old deployment', () => {
     ['keeps old logs', () => provider(market.anvil, { logAge: 128 })],
   ])('is refused with "%s"', async (words, faults) => {
     proxy.reset(faults());
-    await expect((await connect()).probe()).rejects.toMatchObject({ reason: 'Unsupported', message: expect.stringContaining(words) });
+    await expect((await connect()).probe()).rejects.toMatchObject({
+      reason: 'Unsupported',
+      message: expect.stringContaining(words),
+    });
   });
 
   it('gets no contracts and no tokens on a chain that cannot work', async () => {
     proxy.reset(otherNumbers);
     const terms = { ...market, unit: TOKEN, periodSeconds: 3600, fee: 0, founders: [{ key: market.key, limit: 1 }] };
     const bonds = { job: 0n, holding: 0n, challenge: 0n };
-    await expect(deployContracts({ ...terms, bonds, rpc: proxy.rpc, account: market.owner.secret })).rejects.toThrow('use another chain');
-    expect(await murmur('job submit digits.yaml --budget 7 --wallet owner.json')).toMatchObject({ code: 1, err: expect.stringContaining('use another chain') });
+    await expect(deployContracts({ ...terms, bonds, rpc: proxy.rpc, account: market.owner.secret })).rejects.toThrow(
+      'use another chain',
+    );
+    expect(await murmur('job submit digits.yaml --budget 7 --wallet owner.json')).toMatchObject({
+      code: 1,
+      err: expect.stringContaining('use another chain'),
+    });
     expect(proxy.requests.map(({ method }) => method)).not.toContain('eth_sendRawTransaction');
   });
 
@@ -195,13 +231,16 @@ describe('an old deployment', () => {
     expect((await succeeds('stake withdraw --all --wallet owner.json')).err).toContain('are left out');
     await succeeds(`job cancel ${job} --wallet owner.json`);
     await market.skipPeriods(30);
-    expect((await succeeds(`job cancel ${job} --wallet owner.json`)).out).toContain('Paid 200 TEST');
+    expect((await succeeds(`job cancel ${job} --wallet owner.json`)).out).toContain('Paid 100 TEST');
     expect((await succeeds('stake withdraw --wallet owner.json')).out).toContain('Paid 100 TEST');
   });
 
-  it.runIf(FULL)('shows a holding after a restart, although its job earned nothing and spam fills the view', async () => {
-    await submitMany(market, 130, 200n * TOKEN);
-    await market.finalize();
-    expect(indexes((await (await connect()).view()).jobs[0])).toEqual([OLD_PIECE]);
-  });
+  it.runIf(FULL)(
+    'shows a holding after a restart, although its job earned nothing and spam fills the view',
+    async () => {
+      await submitMany(market, 130, 200n * TOKEN);
+      await market.finalize();
+      expect(indexes((await (await connect()).view()).jobs[0])).toEqual([OLD_PIECE]);
+    },
+  );
 });

@@ -91,7 +91,11 @@ const STATE_METHODS = ['eth_call', 'eth_getBalance', 'eth_getCode', 'eth_getTran
 export function provider(anvil: Pick<Anvil, 'request'>, limits: Partial<Limits> = {}): Required<Faults> {
   const { logRange = 10, stateAge = 128, transactionAge = 128, logAge = Infinity, throttled = 25 } = limits;
   const numberOf = async (block: unknown): Promise<number> =>
-    Number(block === 'finalized' ? (await anvil.request<{ number: string }>('eth_getBlockByNumber', block, false)).number : block);
+    Number(
+      block === 'finalized'
+        ? (await anvil.request<{ number: string }>('eth_getBlockByNumber', block, false)).number
+        : block,
+    );
   const isOlder = async (block: unknown, age: number): Promise<boolean> =>
     age < Infinity && Number(await anvil.request('eth_blockNumber')) - (await numberOf(block)) >= age;
   let posts = 0;
@@ -113,4 +117,7 @@ export function provider(anvil: Pick<Anvil, 'request'>, limits: Partial<Limits> 
 }
 
 /** The waits after a rate limit pass at once, and so do those between polls. Time limits do not. */
-export const hastyClock: Clock = { ...systemClock, after: (ms, run) => systemClock.after(ms <= 5000 ? 0 : 10 * ms, run) };
+export const hastyClock: Clock = {
+  ...systemClock,
+  after: (ms, run) => systemClock.after(ms <= 5000 ? 0 : 10 * ms, run),
+};

@@ -234,7 +234,10 @@ export const cases: Readonly<Record<string, AlertCase>> = {
     '1x60 stale',
     unmet('StatementsSettled'),
   ),
-  MurmurationBondAtRisk: one(network, 'murmuration_network_unmet_condition', '1x120', '1x60 stale', { condition: 'BondsSafe', reason: 'ChallengeNotFound' }),
+  MurmurationBondAtRisk: one(network, 'murmuration_network_unmet_condition', '1x120', '1x60 stale', {
+    condition: 'BondsSafe',
+    reason: 'ChallengeNotFound',
+  }),
   MurmurationBondLost: one(network, 'murmuration_chain_recently_lost_bonds', '1x120', '1x60 0x60'),
   MurmurationDepositPenalized: one(node, 'murmuration_validator_deposit_tokens', '100x90 99x30', '100x120', {
     state: 'Active',

@@ -57,7 +57,11 @@ describe('deposits, earnings, prices and gas', () => {
 
 it('shows holdings, challenges and lost bonds in the metrics', async () => {
   const metrics = operatorMetrics();
-  metrics.observeJoint(network, { chain: { ...chain, bonds: { holdings: 3, openChallenges: 2, recentlyLost: 1 } } }, []);
+  metrics.observeJoint(
+    network,
+    { chain: { ...chain, bonds: { holdings: 3, openChallenges: 2, recentlyLost: 1 } } },
+    [],
+  );
   const text = await metrics.registry.metrics();
   for (const [name, value] of Object.entries({ holdings: 3, open_challenges: 2, recently_lost_bonds: 1 }))
     expect(text).toContain(`murmuration_chain_${name}{namespace="d",network="n"} ${value}`);

@@ -753,6 +753,29 @@ spec:
                       type: string
                       maxLength: 100
                       description: What our keys have earned with jobs so far.
+                    bonds:
+                      description: The bonds of our keys.
+                      type: object
+                      properties:
+                        holdings:
+                          type: integer
+                          minimum: 0
+                          description: Number of results that our keys keep for a bond.
+                          format: int64
+                        openChallenges:
+                          type: integer
+                          minimum: 0
+                          description: Number of their challenges that are not answered in a finalized block.
+                          format: int64
+                        recentlyLost:
+                          type: integer
+                          minimum: 0
+                          description: Number of bonds for training or storage whose loss was seen within the last day.
+                          format: int64
+                      required:
+                        - holdings
+                        - openChallenges
+                        - recentlyLost
                     release:
                       description: The release that governance recommends.
                       type: object

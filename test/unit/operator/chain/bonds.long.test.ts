@@ -3,6 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { API_VERSION, findCondition } from '../../../../src/api/index.ts';
 import { toHex } from '../../../../src/chain/index.ts';
 import { encodePieceReply, pieceProof } from '../../../../src/chunks/index.ts';
+import { Event } from '../../../../src/kube/index.ts';
 import { Network } from '../../../../src/operator/kinds.ts';
 import { startEmbeddedPlane } from '../../../apiserver/embedded-plane.ts';
 import { connect, installKinds } from '../../../apiserver/harness.ts';
@@ -42,7 +43,10 @@ it.each([...OLD, ...(FULL || OLD.length === 0 ? [undefined] : [])])(
     };
     const network = async () => (await stage.get(Network, 'default'))!;
     const untilBonds = (reason: string) =>
-      stage.until(`BondsSafe has the reason ${reason}`, async () => findCondition(await network(), 'BondsSafe')?.reason === reason);
+      stage.until(
+        `BondsSafe has the reason ${reason}`,
+        async () => findCondition(await network(), 'BondsSafe')?.reason === reason,
+      );
     await stage.apply(fleet('flock', 1));
     const data = { 'account.key': btoa(toHex(gas.secret)) };
     await stage.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'gas' }, data });
@@ -68,6 +72,11 @@ it.each([...OLD, ...(FULL || OLD.length === 0 ? [undefined] : [])])(
     proxy.reset(provider(market.anvil));
     await untilBonds('BondLost');
     expect((await network()).status?.chain?.bonds).toEqual({ holdings: 0, openChallenges: 0, recentlyLost: 1 });
-    EVENTS
+    await stage.until('each had its event', async () => {
+      const { items } = await stage.client.list(Event, { namespace: stage.namespace });
+      return ['ChallengeUnanswered', 'CannotAnswer', 'BondLost'].every((one) =>
+        items.some(({ reason }) => reason === one),
+      );
+    });
   },
 );

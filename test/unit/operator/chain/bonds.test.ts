@@ -14,8 +14,16 @@ const withJob = (job: Partial<ChainJob>): ChainView => aView({ jobs: [aJob({ id:
 
 /** @param left the part of its period that each challenge has left */
 function held(holding: Partial<Holding>, ...left: number[]): ChainView {
-  const holdings = [{ key, payer: key, state: 'Open', until: 0, openChallenges: left.length, bond: 1n, ...holding } as const];
-  const challenges = left.map((part, index) => ({ key, index, challenger: foreign, deadline: block.time + part * periodSeconds, fee: 0n }));
+  const holdings = [
+    { key, payer: key, state: 'Open', until: 0, openChallenges: left.length, bond: 1n, ...holding } as const,
+  ];
+  const challenges = left.map((part, index) => ({
+    key,
+    index,
+    challenger: foreign,
+    deadline: block.time + part * periodSeconds,
+    fee: 0n,
+  }));
   const offer = { offeredAt: 1, periods: 9, vacant: 0, pay: 1n, bond: 1n, challengeFee: 0n, registerUntil: 0 };
   return withJob({ closedAt: 1, storage: { ...offer, holdings, challenges } });
 }
@@ -24,7 +32,9 @@ describe('the record of bonds', () => {
   it('has a job from the call that posts a bond until that is returned', () => {
     const posted = withView(withCalls(NO_BONDS, [{ do: 'take', job: 1, key }]), withJob({}), ours, now);
     expect(posted.jobs).toEqual([1]);
-    expect(withView(posted, withJob({ closedAt: 1, bonds: [{ key, state: 'Returned' }] }), ours, now)).toEqual(NO_BONDS);
+    expect(withView(posted, withJob({ closedAt: 1, bonds: [{ key, state: 'Returned' }] }), ours, now)).toEqual(
+      NO_BONDS,
+    );
   });
 
   it('has each of our losses once, also after a restart', () => {
@@ -35,7 +45,9 @@ describe('the record of bonds', () => {
 });
 
 const problem = { reason: 'GasLow', message: 'No gas.' } as const;
-const lost = (hoursAgo: number) => ({ bonds: withView(NO_BONDS, held({ state: 'Failed' }), ours, now - hoursAgo * 3_600_000) });
+const lost = (hoursAgo: number) => ({
+  bonds: withView(NO_BONDS, held({ state: 'Failed' }), ours, now - hoursAgo * 3_600_000),
+});
 
 it.each<readonly [string, string, ChainView, Partial<Followed>]>([
   ['Reconciled', 'a new challenge', held({}, 0.9), {}],
