@@ -31,7 +31,7 @@ export async function connectChain(options: ConnectOptions): Promise<Chain> {
     job: (id, how = {}) => views.job(id, how),
 
     async probe() {
-      await probeChain(endpoint.open(), setup.periodSeconds);
+      await probeChain(endpoint.open(), setup);
       await probeLogs(await latest());
     },
 

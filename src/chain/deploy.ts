@@ -134,8 +134,8 @@ export async function deployContracts(options: DeployOptions): Promise<Deploymen
   if (problem !== undefined)
     throw new ChainError('Reverted', `the contracts cannot be deployed: ${problem}`, 'BadSetup');
   const { rpc, from, chainId, first, transactions, create } = await creator(options);
-  await probeChain(rpc, periodSeconds);
-  const { balance, deploymentFee } = await factsOf(rpc, from, token, founders.length);
+  const { balance, deploymentFee, ...facts } = await factsOf(rpc, from, token, founders.length);
+  await probeChain(rpc, { periodSeconds, token: facts.token });
   if (options.record?.progress === undefined && balance < deploymentFee) throw noGas(from, balance, deploymentFee);
   const governance = await create('governance', createdBy(from, first + 1), periodSeconds, fee, bonds);
   const rules = await (await readerOf(rpc, governance)).read('governance', 'rules', [], addressSchema);

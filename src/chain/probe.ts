@@ -4,6 +4,7 @@ import { ChainError } from './errors.ts';
 import { ZERO_ADDRESS } from './keys.ts';
 import type { Reader } from './read/reader.ts';
 import * as record from './read/records.ts';
+import type { Setup } from './read/setup.ts';
 import { type Block, blockAt, bytes, findBlock, hexNumber, logsIn, quantity } from './rpc/blocks.ts';
 import { ifRefused, Refusal, type Rpc } from './rpc/endpoint.ts';
 
@@ -13,6 +14,8 @@ const NUMBER = '4360005260206000f3';
 const CANCUN = '5f5c5f5f5e';
 /** The time between so few blocks says nothing about finality, since a chain may have been idle or stopped. */
 const FEW_BLOCKS = 8;
+/** With more, one token does not fit into 256 bits. */
+const MAX_DECIMALS = 77;
 
 const unsupported = (message: string): ChainError => new ChainError('Unsupported', message);
 
@@ -56,8 +59,13 @@ async function probeFinality(rpc: Rpc, latest: Block, periodSeconds: number): Pr
     );
 }
 
-/** @throws ChainError, with the reason `Unsupported` if a market with such periods cannot work */
-export async function probeChain(rpc: Rpc, periodSeconds: number): Promise<void> {
+/** @throws ChainError, with the reason `Unsupported` if a market with such periods and such a token cannot work */
+export async function probeChain(
+  rpc: Rpc,
+  { periodSeconds, token }: Pick<Setup, 'periodSeconds' | 'token'>,
+): Promise<void> {
+  if (token.decimals > MAX_DECIMALS)
+    throw unsupported(`the token has ${token.decimals} decimals; use one with at most ${MAX_DECIMALS}`);
   const latest = await blockAt(rpc, 'latest');
   await probeMachine(rpc, latest);
   await Promise.all([probeFees(rpc, latest), probeFinality(rpc, latest, periodSeconds)]);

@@ -62,16 +62,24 @@ export class Challenges {
           ({ key, openChallenges }): Challenged => ({ job, key, count: openChallenges, open: [], tried: new Set() }),
         ),
     );
-    await this.#followLeads(reader, all);
-    await this.#search(reader, all).catch((error: unknown) => {
-      if (mustSearch || !(error instanceof ChainError)) throw error;
-    });
+    if (this.#setup.contractsRelease === '0.3.0') {
+      await this.#followLeads(reader, all);
+      await this.#search(reader, all).catch((error: unknown) => {
+        if (mustSearch || !(error instanceof ChainError)) throw error;
+      });
+    } else await Promise.all(all.map((holding) => this.#readList(reader, holding)));
     return jobs.map((job) => {
       const challenges = all
         .filter((it) => it.job === job)
         .flatMap(({ open }) => open.toSorted((a, b) => a.deadline - b.deadline || a.index - b.index));
       return job.storage === undefined ? job : { ...job, storage: { ...job.storage, challenges } };
     });
+  }
+
+  async #readList(reader: Reader, holding: Challenged): Promise<void> {
+    const { job, key, count } = holding;
+    const indexes = await reader.read('storage', 'openChallengesOf', [job.id, key], z.array(z.uint32()).length(count));
+    await this.#try(reader, holding, indexes);
   }
 
   async #search(reader: Reader, all: readonly Challenged[]): Promise<void> {

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { decodeEvent, encodeValues, methodOf } from '../abi.ts';
 import type { Journal, ProposalOptions } from '../chain.ts';
 import { hasOldLogs } from '../probe.ts';
+import { range } from '../rpc/batches.ts';
 import { blockAt, bytes, findBlock, firstBlockFrom, type Log, logsIn } from '../rpc/blocks.ts';
 import { ifRefused } from '../rpc/endpoint.ts';
 import { Searched, searchLogs } from '../rpc/log-search.ts';
@@ -66,7 +67,9 @@ export async function findProposal(reader: Reader, setup: Setup, id: bigint): Pr
 
 /** Oldest first. */
 export async function findProposals(reader: Reader, setup: Setup, options: ProposalOptions): Promise<Created[]> {
-  const blocks = await searchBlocks(reader, setup, options);
+  const blocks = await (setup.contractsRelease === '0.3.0'
+    ? searchBlocks(reader, setup, options)
+    : listedBlocks(reader));
   const newest = [...new Set(blocks)].sort((a, b) => a - b).slice(-MAX_PROPOSALS);
   const all = newest.map(async (block) => {
     const logs = await logsIn(reader.rpc, filterOf(reader), block);
@@ -74,6 +77,12 @@ export async function findProposals(reader: Reader, setup: Setup, options: Propo
     return proposalsIn(logs);
   });
   return (await Promise.all(all)).flat().slice(-MAX_PROPOSALS);
+}
+
+async function listedBlocks(reader: Reader): Promise<number[]> {
+  const count = await reader.read('governance', 'proposalCount', [], record.number);
+  const newest = range(Math.max(0, count - MAX_PROPOSALS), count - 1);
+  return Promise.all(newest.map((at) => reader.read('governance', 'proposedIn', [at], record.number)));
 }
 
 const blockNumber = z.int().min(0);

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type ChainJob, connectChain, deployContracts } from '../../../src/chain/index.ts';
+import { topicOf } from '../../../src/chain/rpc/blocks.ts';
 import { fullId } from '../../../src/cli/chain/proposals.ts';
 import { FULL } from '../../full-form.ts';
 import { modelText, murmurIn, writeWallet } from '../cli/chain/stage.ts';
@@ -198,6 +199,7 @@ describe('an old deployment', () => {
   it.each<readonly [string, () => Faults]>([
     ['see the number', () => otherNumbers],
     ['instructions of Cancun', () => running((code) => code.replace('5c', 'fe'))],
+    ['78 decimals', () => replacing('eth_call', `"${topicOf(18)}"`, `"${topicOf(78)}"`)],
     ['EIP-1559', () => replacing('eth_getBlockByNumber', 'baseFeePerGas', 'other')],
     ['names no finalized block', () => finalized(undefined)],
     ['too late to answer challenges', () => finalized('0x64')],

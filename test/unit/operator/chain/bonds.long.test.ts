@@ -47,12 +47,24 @@ it.each([...OLD, ...(FULL || OLD.length === 0 ? [undefined] : [])])(
         `BondsSafe has the reason ${reason}`,
         async () => findCondition(await network(), 'BondsSafe')?.reason === reason,
       );
+    const untilEvent = (reason: string) =>
+      stage.until(`there is an event ${reason}`, async () => {
+        const { items } = await stage.client.list(Event, { namespace: stage.namespace });
+        return items.some((it) => it.reason === reason);
+      });
     await stage.apply(fleet('flock', 1));
     const data = { 'account.key': btoa(toHex(gas.secret)) };
     await stage.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'gas' }, data });
     const { chainId, contracts } = market.deployment;
     const chain = { chainId, contracts, rpc: proxy.rpc, gasAccount: { secretRef: { name: 'gas' } } };
-    await stage.apply({ apiVersion: API_VERSION, kind: 'Network', metadata: { name: 'default' }, spec: { chain } });
+    const follow = (change = {}) =>
+      stage.apply({
+        apiVersion: API_VERSION,
+        kind: 'Network',
+        metadata: { name: 'default' },
+        spec: { chain: { ...chain, ...change } },
+      });
+    await follow();
     await stage.until('the challenge is answered', async () => {
       return (await market.chain.job(1, { at: 'latest' }))?.storage?.holdings[0]?.openChallenges === 0;
     });
@@ -61,22 +73,23 @@ it.each([...OLD, ...(FULL || OLD.length === 0 ? [undefined] : [])])(
     await market.challenge(4);
     await market.skipPeriods(2);
     await untilBonds('ChallengeUnanswered');
+    await untilEvent('ChallengeUnanswered');
+    await follow({ chainId: chainId + 1 });
+    await untilEvent('BondsLeftBehind');
+    await untilBonds('CannotAnswer');
+    await follow();
+    await untilBonds('ChallengeUnanswered');
 
     proxy.reset(provider(market.anvil, { stateAge: 1 }));
     await stage.restart();
     await untilBonds('CannotAnswer');
-    expect(findCondition(await network(), 'ChainConnected')?.reason).toBe('ChainUnsupported');
+    await untilEvent('ChainUnsupported');
     await market.owner.sender.sendAndWait({ do: 'forfeit', job: 1, key: market.key, index: 4 });
     await market.skipPeriods(400);
     expect((await market.chain.view()).jobs).toEqual([]);
     proxy.reset(provider(market.anvil));
     await untilBonds('BondLost');
     expect((await network()).status?.chain?.bonds).toEqual({ holdings: 0, openChallenges: 0, recentlyLost: 1 });
-    await stage.until('each had its event', async () => {
-      const { items } = await stage.client.list(Event, { namespace: stage.namespace });
-      return ['ChallengeUnanswered', 'CannotAnswer', 'BondLost'].every((one) =>
-        items.some(({ reason }) => reason === one),
-      );
-    });
+    await untilEvent('BondLost');
   },
 );
