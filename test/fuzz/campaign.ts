@@ -307,7 +307,7 @@ function weapons(
           e,
           v,
           CHUNKS_PROTOCOL,
-          Array.from({ length: 300 }, (_, n) => words(open(n, stranger(), 1 + whole(60_000)))),
+          Array.from({ length: 2100 }, (_, n) => words(open(n, stranger(), 1 + whole(60_000)))),
         ),
     },
     {

@@ -2,8 +2,8 @@ import { backoffMs, type Clock } from '../../base/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import type { BufferMap } from '../buffer-map.ts';
 
-/** Maximum number of versions that one peer may follow. */
-const MAX_FOLLOWED = 256;
+/** Maximum number of versions that one peer may follow: eight for each model that a charter can have, since jobs can fill it. */
+const MAX_FOLLOWED = 2048;
 /** How long a peer that broke the protocol is avoided. */
 const AVOID_MS = 5 * 60 * 1000;
 /** Backoff before a peer is contacted again after its connection was lost. It doubles with each failure. */
