@@ -71,7 +71,8 @@ export async function approve(options: ApprovalOptions, io: Io): Promise<readonl
     const isJoining = !current?.owners.some((one) => one.authority === authority);
     // The last signature puts the agreement in force at once.
     if (isJoining && pending.missing.length === 1) await checkNoOtherModels(connection, network.name, agreement);
-    io.err.write(`${reviewLines({ agreement, predecessor: current, authority, costs }).join('\n')}\n\n`);
+    const earlier = chain.map((one) => one.agreement);
+    io.err.write(`${reviewLines({ agreement, earlier, authority, costs }).join('\n')}\n\n`);
     if (flags.yes !== true) await confirm(io);
   }
   const agreements = encodeAgreements([...chain, ...[entryOf(list, digest) ?? []].flat()]);

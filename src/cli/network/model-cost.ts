@@ -4,11 +4,23 @@ import { systemClock } from '../../base/index.ts';
 import { ModelError } from '../../data/index.ts';
 import { type AgreedModel, modelProblems, printable } from '../../joint/index.ts';
 import { graphOf } from '../../learning/index.ts';
+import type { PretrainedSource } from '../../pretrained/index.ts';
 import { reasonOf } from '../errors.ts';
 import type { Io } from '../io.ts';
 
-const MB = 1_000_000;
+/** The memory of a validator without any model. */
+export const PROCESS_BYTES = 250 * 2 ** 20;
 const HUB_TIMEOUT_MS = 15_000;
+
+export interface ModelSize {
+  readonly weights?: number;
+  /** Of one version, or of the files of a pretrained model. */
+  readonly bytes: number;
+  /** What it adds to the memory of a validator, in bytes. */
+  readonly memory: number;
+  /** The part of that for training LoRA adapters. */
+  readonly training?: number;
+}
 
 export interface ModelCost {
   /** Why the model cannot be agreed to. */
@@ -16,11 +28,11 @@ export interface ModelCost {
   /** URLs. */
   readonly downloads: readonly string[];
   /** Its size, or why that is not known. */
-  readonly size: { readonly weights?: number; readonly bytes: number; readonly memory: number } | string;
+  readonly size: ModelSize | string;
 }
 
-/** Bytes of the files of a pretrained model, or why they are not known. */
-export type MeasureBase = (pretrained: Pretrained) => Promise<number | string>;
+/** The size of a pretrained model, or why it is not known. */
+export type MeasureBase = (pretrained: Pretrained) => Promise<ModelSize | string>;
 
 export async function costOf(model: AgreedModel, measureBase: MeasureBase): Promise<ModelCost> {
   const problems = modelProblems(model.spec);
@@ -29,15 +41,11 @@ export async function costOf(model: AgreedModel, measureBase: MeasureBase): Prom
   const { pretrained, from } = spec.architecture;
   const hub = pretrained && `${pretrained.endpoint ?? DEFAULT_HUB}/${pretrained.hub} at commit ${pretrained.revision}`;
   const downloads = [hub, from?.url, spec.data?.source.url].filter((url) => url !== undefined);
-  if (pretrained !== undefined) {
-    const bytes = await measureBase(pretrained);
-    // The rules of thumb for memory are those of the documentation.
-    return { problems, downloads, size: typeof bytes === 'string' ? bytes : { bytes, memory: 250 * MB + 1.3 * bytes } };
-  }
+  if (pretrained !== undefined) return { problems, downloads, size: await measureBase(pretrained) };
   try {
     const weights = weightsOf(spec);
     if (weights === undefined) return { problems, downloads, size: 'it depends on files, and is at most 192 MiB' };
-    return { problems, downloads, size: { weights, bytes: 4 * weights, memory: 200 * MB + 12 * 4 * weights } };
+    return { problems, downloads, size: { weights, bytes: 4 * weights, memory: 12 * 4 * weights } };
   } catch (error) {
     if (!(error instanceof ModelError)) throw error;
     return { problems: [printable(error.message)], downloads, size: 'it is refused' };
@@ -57,19 +65,33 @@ function weightsOf({ task, architecture, data }: ModelSpec): number | undefined 
   return layers.flatMap(({ weights }) => weights).reduce((sum, weight) => sum + product(weight.shape), 0);
 }
 
+/** Reads only the list of files and the headers of the weights. @throws PretrainedError */
+export async function sizeOfBase(
+  source: PretrainedSource,
+  lora: Pretrained['lora'],
+  signal: AbortSignal,
+): Promise<ModelSize> {
+  const { estimateMemory, filesBytes, readSourceHeader } = await import('../../pretrained/index.ts');
+  const pin = await source.pin({ checkFamily: () => undefined, signal });
+  const files = pin.files.filter(({ path }) => path.endsWith('.safetensors'));
+  const headers = await Promise.all(files.map((file) => readSourceHeader(source, pin, file, signal)));
+  const { serving, training } = estimateMemory(headers.flat(), lora);
+  return { bytes: filesBytes(pin), memory: serving + training, ...(lora && { training }) };
+}
+
 /** Asks the default hub only: nothing is sent to an address that another owner has chosen before the administrator agrees. */
 export const askHub =
   (io: Io): MeasureBase =>
-  async ({ hub = '', revision, endpoint = DEFAULT_HUB }) => {
+  async ({ hub = '', revision, lora, endpoint = DEFAULT_HUB }) => {
     if (endpoint !== DEFAULT_HUB) return `only ${DEFAULT_HUB} is asked before you agree`;
-    const { filesBytes, hubSource } = await import('../../pretrained/index.ts');
+    const { hubSource } = await import('../../pretrained/index.ts');
     const { hubFetcher } = await import('../../validator/index.ts');
     await using fetcher = hubFetcher(io.env);
     const { fetch } = fetcher;
     const source = hubSource({ repository: hub, revision, token: async () => undefined, fetch, clock: systemClock });
     try {
       const signal = AbortSignal.any([io.signal, AbortSignal.timeout(HUB_TIMEOUT_MS)]);
-      return filesBytes(await source.pin({ checkFamily: () => undefined, signal }));
+      return await sizeOfBase(source, lora, signal);
     } catch (error) {
       io.signal.throwIfAborted();
       return reasonOf(error);

@@ -15,11 +15,13 @@ import { policyRows } from '../chain/policy.ts';
 import { rowLines } from '../chain/transact.ts';
 import { bytes, count, plural } from '../render/numbers.ts';
 import { cut, table } from '../render/table.ts';
-import type { ModelCost } from './model-cost.ts';
+import { type ModelCost, PROCESS_BYTES } from './model-cost.ts';
+import { privacyOf, totalLines } from './totals.ts';
 
 export interface Review {
   readonly agreement: Agreement;
-  readonly predecessor: Agreement | undefined;
+  /** The agreements from the first to its predecessor. */
+  readonly earlier: readonly Agreement[];
   /** Ours. */
   readonly authority: string;
   /** By uid. */
@@ -32,7 +34,9 @@ const hasFactors = ({ owners }: Agreement): boolean => owners.some(({ factor }) 
 const factorOf = ({ factor = FULL_FACTOR }: Owner): number => factor / FULL_FACTOR;
 
 /** Lines that are safe to print. */
-export function reviewLines({ agreement, predecessor, authority, costs }: Review): string[] {
+export function reviewLines({ agreement, earlier, authority, costs }: Review): string[] {
+  const predecessor = earlier.at(-1);
+  const ours = earlier.filter((one) => one.owners.some((owner) => owner.authority === authority));
   const { name, number, owners, models } = agreement;
   const addressesOf = ({ seats }: Owner) =>
     seats.flatMap(({ addresses }) => addresses).join(' ') || 'none; it dials out';
@@ -52,6 +56,7 @@ export function reviewLines({ agreement, predecessor, authority, costs }: Review
     '',
     ...quorumLines(agreement),
     ...models.flatMap((model) => ['', ...modelLines(model, costs.get(model.uid))]),
+    ...totalLines(agreement, ours, costs),
     ...(agreement.chain === undefined ? [] : ['', ...chainLines(agreement.chain)]),
     ...(changes === undefined ? [] : ['', `Changes since agreement ${predecessor?.number}:`, ...changes]),
   ].map(printable);
@@ -98,6 +103,8 @@ function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost | undefi
   const base = pretrained && `${pretrained.lora === undefined ? 'a head' : 'LoRA adapters'} on ${pretrained.hub}`;
   const { size, downloads } = cost;
   const stored = pretrained === undefined ? 'for each stored version' : 'for the base, and more while it trains';
+  const forTraining =
+    typeof size === 'object' && size.training ? `, of which ${bytes(size.training)} for training` : '';
   const columns = data?.schema?.columns?.map((column) => column.name) ?? data?.text;
   const { privacy } = learning;
   const { localSteps, batchSize } = pretrained?.lora === undefined ? learning : loraSettingsOf(spec);
@@ -109,13 +116,13 @@ function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost | undefi
     cost:
       typeof size === 'string'
         ? 'unknown'
-        : `about ${bytes(size.memory)} of memory in each validator; ${bytes(size.bytes)} of disk ${stored}`,
+        : `about ${bytes(PROCESS_BYTES + size.memory)} of memory in each validator${forTraining}; ${bytes(size.bytes)} of disk ${stored}`,
     training: `${plural(localSteps, 'step')} of ${plural(batchSize, 'row')} every ${count(learning.waitMilliseconds)} ms`,
     reads: `your own rows${columns === undefined ? '' : `: ${columns.join(', ')}`}${data?.label === undefined ? '' : `; label ${data.label}`}`,
     privacy:
       privacy === undefined
         ? 'none. Rows stay here, but the weights reveal information about them'
-        : `epsilon ${privacy.epsilon}, delta ${privacy.delta}`,
+        : `epsilon ${privacy.epsilon}, delta ${privacy.delta}; spent again whenever the model starts again`,
     downloads: downloads.join(', ') || 'nothing',
   };
   return [
@@ -143,6 +150,10 @@ export function changesOf(before: Agreement, after: Agreement): string[] {
     ...compare('model', specs(before), specs(after)),
     ...compare('chain', chains(before), chains(after)),
     ...restarted.map(({ name }) => `model ${name} starts again, once you have deleted its present Model`),
+    ...restarted.flatMap((model) => {
+      const { epsilon } = privacyOf(model) ?? {};
+      return epsilon === undefined ? [] : `model ${model.name} spends epsilon ${epsilon} on top of what it has spent`;
+    }),
   ];
 }
 

@@ -20,9 +20,17 @@ export function costsOf({ nodes, weights }: Graph): Costs {
     const [rows, columns] = (op === 'Gemm' && weights.get(matrix)?.shape) || [];
     return rows === undefined || columns === undefined ? [] : [{ rows, columns }];
   });
+  return costsOfMatrices(matrices, nodes.filter(({ op }) => op === 'Softmax').length);
+}
+
+/** @param attentions the number of layers with attention */
+export function costsOfMatrices(
+  matrices: readonly Readonly<Record<'rows' | 'columns', number>>[],
+  attentions: number,
+): Costs {
   const sides = matrices.reduce((sum, { rows, columns }) => sum + rows + columns, 0);
-  const width = Math.max(...matrices.map(({ rows, columns }) => Math.min(rows, columns)));
-  const heads = nodes.filter(({ op }) => op === 'Softmax').length * Math.ceil(width / HEAD_SIZE);
+  const width = matrices.reduce((widest, { rows, columns }) => Math.max(widest, Math.min(rows, columns)), 0);
+  const heads = attentions * Math.ceil(width / HEAD_SIZE);
   return {
     work: matrices.reduce((sum, { rows, columns }) => sum + rows * columns, 0),
     activationBytes: (sequences, tokens) =>

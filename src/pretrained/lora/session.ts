@@ -2,14 +2,11 @@ import type { NamedTensor } from '../../codec/index.ts';
 import { elementsOf, type Tensor } from '../../graph/index.ts';
 import { adapterFeeds, type LoadModelOptions, loadSession } from '../checkpoint/index.ts';
 import { costsOf } from './costs.ts';
+import { MICRO_BATCH_BYTES, trainingBytes } from './memory.ts';
 import type { AdapterNetwork } from './networks.ts';
 
-/** A micro-batch has more than one sequence only while its activations fit into this. */
-const MICRO_BATCH_BYTES = 192 * 2 ** 20;
 /** A run costs about as much as this number of tokens, since it reads all weights. More padding than that is not worth it. */
 const RUN_TOKENS = 32;
-/** Weights, gradients, moments, averages and messages: a validator has about this many copies of the parameters. */
-const PARAMETER_COPIES = 16;
 
 export interface Gradients {
   /** The weighted sum of the losses. */
@@ -44,8 +41,7 @@ export async function loadAdapterSession<Example>(
   const costs = costsOf(network.evaluation);
   const size = network.parameters.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
   const moreBytes =
-    Math.max(MICRO_BATCH_BYTES, costs.activationBytes(1, longest)) +
-    PARAMETER_COPIES * size * Float32Array.BYTES_PER_ELEMENT +
+    trainingBytes(costs.activationBytes(1, longest), size) +
     // Only onnxruntime shares the weights between the two graphs.
     (executor.name === 'onnxruntime' ? 0 : executor.weightBytes(network.evaluation, options));
   const training = await loadSession(network.training, options, moreBytes);

@@ -1,7 +1,7 @@
 import type { ModelSpec } from '../../api/index.ts';
 import { BLOCK_BYTES, inBlocks } from '../../disk/index.ts';
 import { convertedBytes, FLOAT_BYTES, type StoredTensor } from '../../graph/index.ts';
-import type { SizedFiles } from '../../pretrained/index.ts';
+import { adapterParameters, EMBEDDING_TABLE, type SizedFiles } from '../../pretrained/index.ts';
 import type { Footprint } from '../volume/budget.ts';
 import type { BaseLayout } from './base-format.ts';
 
@@ -12,10 +12,6 @@ const FOLDERS = 6;
 const COPIES_IN_CHECKPOINTS = 3 * 4;
 /** Besides `versions.keep`: the best version, a pinned one, and two proposals. */
 const MORE_VERSIONS = 4;
-/** Embedding tables, which get no adapters and are not quantized. */
-const TABLE = /embed|wte|wpe/;
-/** Holds the default targets of adapters in all families. */
-const ATTENTION = /attn|attention/;
 
 type Spec = Pick<ModelSpec, 'architecture' | 'data' | 'versions'>;
 type Weight = Omit<StoredTensor, 'file'>;
@@ -47,7 +43,7 @@ function conversionsOf(weights: readonly Weight[], specs: readonly Spec[]): numb
   const int8 = uses.some(({ quantize }) => quantize !== undefined);
   const float32 = uses.some(({ quantize, lora }) => quantize === undefined || lora !== undefined);
   const sizes = weights
-    .map((weight) => convertedBytes(weight, { int8, float32, isTable: TABLE.test(weight.name) }))
+    .map((weight) => convertedBytes(weight, { int8, float32, isTable: EMBEDDING_TABLE.test(weight.name) }))
     .filter((bytes) => bytes > 0);
   // Each Model may be served in one thread and trained in another, and all may write a copy of the same tensor at once.
   const threads = sum(specs.map(({ data }) => (data === undefined ? 1 : 2)));
@@ -55,10 +51,7 @@ function conversionsOf(weights: readonly Weight[], specs: readonly Spec[]): numb
   return sum(sizes) + Math.max(0, threads - 1) * largest + inBlocks(ENTRY_BYTES * sizes.length);
 }
 
-/** With `targetModules`, all linear layers count: only the family knows which of them a name means. */
 function adaptersOf(weights: readonly Weight[], { architecture, versions }: Spec): number {
-  const { rank = 0, targetModules } = architecture.pretrained?.lora ?? {};
-  const isTarget = (name: string): boolean => (targetModules === undefined ? ATTENTION.test(name) : !TABLE.test(name));
-  const sides = weights.flatMap(({ name, shape }) => (shape.length === 2 && isTarget(name) ? shape : []));
-  return FLOAT_BYTES.float32 * rank * sum(sides) * (COPIES_IN_CHECKPOINTS + versions.keep + MORE_VERSIONS);
+  const parameters = adapterParameters(weights, architecture.pretrained?.lora);
+  return FLOAT_BYTES.float32 * parameters * (COPIES_IN_CHECKPOINTS + versions.keep + MORE_VERSIONS);
 }
