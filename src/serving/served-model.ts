@@ -149,7 +149,7 @@ export class ServedModel {
     if (version === undefined && cid === undefined) return this.#byPolicy(model);
     const stored = this.#options.store.list(model.uid);
     if (cid !== undefined) {
-      const exact = stored.find((one) => one.cid === cid);
+      const exact = [...stored, ...(this.#options.store.retired?.(model.uid) ?? [])].find((one) => one.cid === cid);
       return exact === undefined ? this.#unknown(model, cid) : this.#exactly(model, exact);
     }
     const age = /^\d{1,15}$/.test(version ?? '') ? Number(version) : Number.NaN;

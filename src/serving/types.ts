@@ -17,6 +17,8 @@ export interface VersionId {
 export interface VersionStore {
   /** The kept, best and pinned versions of a model. */
   list(uid: string): readonly VersionId[];
+  /** Earlier versions that are kept to check receipts. Only validators can ask for them, by their CID. */
+  retired?(uid: string): readonly VersionId[];
   /** The version that the model's policy selects; undefined if there is none, or none is known. */
   served(model: CharterModel): VersionId | undefined;
   /** Fetches missing chunks from neighbours. */

@@ -18,6 +18,7 @@ import type { Pipelines } from '../pipeline/build-pipelines.ts';
 import { steadyBases } from '../pretrained/steady-bases.ts';
 import type { BaseSource, BaseState } from '../pretrained/types.ts';
 import { buildReceipts } from '../receipts/build-receipts.ts';
+import type { RetiredVersions } from '../receipts/retired-versions.ts';
 import { signerIn, signingAs } from '../receipts/signing.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { StoredVersions } from '../versions/stored-versions.ts';
@@ -49,10 +50,11 @@ export function buildServing(
   tasks: Pick<ModelTasks, 'get'>,
   bases: BaseSource,
   pipelines: Pick<Pipelines, 'of' | 'report'>,
+  retired: Pick<RetiredVersions, 'list'>,
 ): Serving {
   const { backend, overlay, roster, neighbours, state, metrics, world, log } = context;
   const models = () => overlay.charter?.models ?? [];
-  const stored = storeOf(versions);
+  const stored = storeOf(versions, retired);
   const cache = world.createModelCache({ backend, clock, log });
   const pretrained = new PretrainedCache({
     backend,
@@ -139,10 +141,14 @@ function baseOf(state: BaseState | undefined): BaseModel | string {
 }
 
 /** Requests and reports name versions by text. */
-function storeOf(versions: Pick<StoredVersions, 'list' | 'served' | 'read'>): VersionStore {
+function storeOf(
+  versions: Pick<StoredVersions, 'list' | 'served' | 'read'>,
+  retired: Pick<RetiredVersions, 'list'>,
+): VersionStore {
   const idOf = ({ cid, age }: { readonly cid: CID; readonly age: number }) => ({ cid: cid.toString(), age });
   return {
     list: (uid) => versions.list(uid).map(idOf),
+    retired: (uid) => retired.list(uid).map(idOf),
     served: (model) => {
       const version = versions.served(model);
       return version && idOf(version);

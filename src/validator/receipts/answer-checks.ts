@@ -23,6 +23,10 @@ const PRETRAINED_SHARE = 1 / 6;
 const RECEIPT_MS = 120 * second;
 const ASK_AGAIN_MS = 2 * second;
 
+/** Whether validators check each other's answers of a model. */
+export const isChecked = (model: CharterModel): boolean =>
+  signsAlways(model) || model.spec.learning.audit !== undefined;
+
 /** `skipped`: the two answers cannot be compared. */
 export type CheckOutcome = 'right' | 'forged' | 'missing' | 'skipped';
 
@@ -70,7 +74,7 @@ export class AnswerChecks {
   async checkOne(signal: AbortSignal): Promise<void> {
     const { models, peers, servedBy, random, onOutcome } = this.#options;
     const pick = <T>(from: readonly T[]): T | undefined => from[Math.floor(random() * from.length)];
-    const model = pick(models().filter((one) => signsAlways(one) || one.spec.learning.audit !== undefined));
+    const model = pick(models().filter(isChecked));
     const peer = model && pick(peers().filter((one) => servedBy(one, model.uid) !== undefined));
     if (model === undefined || peer === undefined) return;
     const isCostly = model.spec.architecture.pretrained !== undefined && !signsAlways(model);
@@ -98,7 +102,8 @@ export class AnswerChecks {
     const theirs = await this.#receiptOf(peer, model, call, signal);
     if (typeof theirs === 'string') return theirs;
     const tokenization = tokenizationOf(theirs.receipt);
-    if (tokenization === undefined) return 'skipped';
+    // Nobody could prove such a receipt wrong, so it is worth as much as none.
+    if (tokenization === undefined) return 'missing';
     const isAlike = theirs.receipt.arithmetic === own.receipt.arithmetic;
     const right = isAlike ? own : (await server.answerAlone(uid, { ...call, tokenization, signal }))?.receipt;
     if (right === undefined) return 'skipped';

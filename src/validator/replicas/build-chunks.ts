@@ -1,11 +1,14 @@
+import path from 'node:path';
 import { systemClock } from '../../base/index.ts';
 import { CHUNKS_PROTOCOL, ChunkFetcher, Holdings, MAX_CHUNKS_FRAME_BYTES, Swarm } from '../../chunks/index.ts';
 import { SharedBlocks } from '../joint/shared-blocks.ts';
 import type { Bases } from '../pretrained/bases.ts';
+import { RetiredVersions } from '../receipts/retired-versions.ts';
 import { reportChunks } from '../report/reporter.ts';
 import { KeptResults } from '../results/kept-results.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { Versions } from '../versions/versions.ts';
+import { roomForChunks } from '../volume/budget.ts';
 import { BaseReplicas } from './base-replicas.ts';
 import { Replicas } from './replicas.ts';
 
@@ -25,6 +28,7 @@ export interface Chunks {
   readonly replicas: Replicas;
   readonly baseReplicas: BaseReplicas;
   readonly results: KeptResults;
+  readonly retired: RetiredVersions;
   readonly sharedBlocks: SharedBlocks;
 }
 
@@ -36,7 +40,7 @@ export interface ChunksLinks {
 }
 
 export function buildChunks(
-  { state, overlay, roster, neighbours, settling, problems, world, log }: ValidatorContext,
+  { options, state, overlay, roster, neighbours, settling, problems, world, log }: ValidatorContext,
   { versions, bases, onHeld }: ChunksLinks,
   opened: AsyncDisposableStack,
 ): Chunks {
@@ -90,6 +94,15 @@ export function buildChunks(
     others: () => roster.others().map(({ peerId }) => peerId),
   });
   const results = new KeptResults({ ...shared, peers: roster.allPeers, log });
+  const retired = new RetiredVersions({
+    ...shared,
+    kept: () => versions().stored.kept(),
+    space: () => ({ capacity: state.volume.capacity, free: roomForChunks(state.volume.budget()) }),
+    disk: world.disk,
+    file: path.join(options.stateDir, 'retired-versions.cbor'),
+    now: world.now,
+    log,
+  });
   const replicas = new Replicas({
     ...shared,
     peers: roster.allPeers,
@@ -98,8 +111,8 @@ export function buildChunks(
     results,
     kept: () => versions().stored.kept(),
     selected: () => versions().stored.selected(),
-    inUse: () => new Set([...versions().inUse(), ...(settling.current?.inUse() ?? [])]),
+    inUse: () => new Set([...versions().inUse(), ...retired.inUse(), ...(settling.current?.inUse() ?? [])]),
     log,
   });
-  return { holdings, swarm, fetcher, replicas, baseReplicas, results, sharedBlocks };
+  return { holdings, swarm, fetcher, replicas, baseReplicas, results, retired, sharedBlocks };
 }

@@ -70,8 +70,14 @@ export async function assemble(
     startRun: auditStore.startRun,
   });
   const { tasks, curves } = learning;
-  const versions: Versions = buildVersions(context, chunks, { task: (uid) => tasks.get(uid), onCertified: onNews });
-  const serving = buildServing(context, versions.stored, tasks, bases, pipelines);
+  const versions: Versions = buildVersions(context, chunks, {
+    task: (uid) => tasks.get(uid),
+    onCertified: () => {
+      chunks.retired.follow();
+      onNews();
+    },
+  });
+  const serving = buildServing(context, versions.stored, tasks, bases, pipelines, chunks.retired);
   const evidence = buildEvidence(context, tasks, onNews);
   const audits = buildAudits(context, auditStore, tasks, versions.stored);
   const reporting: Reporting = buildReporting(context, chunks, versions, learning, bases, serving, evidence, audits);
@@ -126,9 +132,12 @@ export async function assemble(
     reputation: () => problems.writing('reputation', () => saveReputation(state.reputationFile, state.reputation)),
     curves: () => problems.writing('curves', () => curves.save()),
     audits: audits.save,
+    retired: () => problems.writing('retired', () => chunks.retired.save()),
   };
   opened.defer(async () => void (await save.reputation()));
   opened.defer(async () => void (await save.curves()));
+  await chunks.retired.load();
+  opened.defer(async () => void (await save.retired()));
   opened.defer(() => bases.stop());
   opened.defer(() => versions.stop());
   opened.defer(() => tasks.stop());

@@ -30,6 +30,7 @@ const EVIDENCE_MS = 1 * second;
 const USERS_MS = 1 * second;
 const SERVING_MS = 1 * second;
 const REPUTATION_MS = 30 * second;
+const RETIRED_MS = 10 * second;
 const AUDITS_MS = 30 * second;
 /** As often as models are evaluated. */
 const CURVES_MS = 2 * second;
@@ -48,7 +49,7 @@ export interface LoopsOptions {
   readonly userRequests: UserRequests;
   readonly serving: Pick<Serving, 'refresh' | 'checkAnswers'>;
   readonly evidence: Pick<Evidence, 'checkNext'>;
-  readonly save: Readonly<Record<'reputation' | 'curves' | 'audits', () => Promise<unknown>>>;
+  readonly save: Readonly<Record<'reputation' | 'curves' | 'audits' | 'retired', () => Promise<unknown>>>;
 }
 
 /** Runs a validator's periodic work, besides training, until aborted. Resolves when all of it has ended. */
@@ -96,6 +97,7 @@ export async function runLoops(context: ValidatorContext, parts: LoopsOptions, u
     again(VERSIONS_MS, 'finish the versions of jobs', () => learning.jobs.look()),
     again(SAVE_CURVES_MS, 'save learning curves', save.curves),
     again(REPUTATION_MS, 'save reputation', save.reputation),
+    again(RETIRED_MS, 'save which versions are kept as proof', save.retired),
     again(AUDITS_MS, 'save the results of audits', save.audits),
   ]);
 }

@@ -46,6 +46,8 @@ export class SigningStand {
   model: CharterModel = digits({ serving: { version: 'best' } });
   versions = [versionOf(100), versionOf(200)];
   neighbour: SigningStand | undefined;
+  /** What its receipts name in place of the true arithmetic. */
+  arithmetic: number | undefined;
   /** Changes what it sends to a neighbour. */
   meddle: (reply: Uint8Array) => Uint8Array = (reply) => reply;
   /** The weights that are loaded. A test may flip their bits. */
@@ -79,7 +81,7 @@ export class SigningStand {
       },
       training: () => ({ age: 300, spec: this.model.spec, learner: learnerOf() }),
       forward: (...call) => this.forwarder.forward(...call),
-      sign: signingAs(identity, () => charter),
+      sign: (what) => signingAs(identity, () => charter)({ ...what, arithmetic: this.arithmetic ?? what.arithmetic }),
       cache: { load: async (weights) => this.#load(weights) },
       pretrained: {
         base: () => 'There is no base.',

@@ -61,6 +61,13 @@ describe('a check of a neighbour', () => {
     expect(await check(silentOne)).toMatchObject({ outcomes: ['missing'], accusations: [] });
   });
 
+  it.each([
+    [2, 'forged'],
+    [99, 'missing'],
+  ])('does not let a forger escape by naming arithmetic %i', async (arithmetic, outcome) => {
+    expect((await check(Object.assign(forger(), { arithmetic }))).outcomes).toEqual([outcome]);
+  });
+
   it('is made only with learning.audit or receipts: always', async () => {
     expect((await check(forger(), { serving: { version: 'best' } })).outcomes).toEqual([]);
     expect((await check(forger(), { serving: { version: 'best', receipts: 'always' } })).outcomes).toEqual(['forged']);
