@@ -40,5 +40,6 @@ export function addedSpentSeats(successor: Agreement, earlier: readonly Agreemen
   return spentSeats(successor, earlier).filter(({ stakeKey }) => !staying.some((one) => one.stakeKey === stakeKey));
 }
 
-const isSameDeployment = (a: Agreement['chain'], b: Agreement['chain']): boolean =>
+/** Whether two agreements name the same contracts, whatever their policies. */
+export const isSameDeployment = (a: Agreement['chain'], b: Agreement['chain']): boolean =>
   a?.chainId === b?.chainId && a?.contracts.stakes === b?.contracts.stakes;

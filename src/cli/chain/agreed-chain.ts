@@ -2,14 +2,14 @@
 
 import { deepEqual } from '../../base/index.ts';
 import { deploymentOf } from '../../chain/index.ts';
-import type { AgreedChain } from '../../joint/index.ts';
+import { type AgreedChain, printable } from '../../joint/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
 import type { JointNetwork } from '../network/joint-network.ts';
 import { type ChainFlags, withChain } from './connect.ts';
 import { hasPolicy, type PolicyFlags, policyOf } from './policy.ts';
-import { checkFounders } from './verify.ts';
+import { checkDeployment } from './verify.ts';
 
 export interface AgreedChainOptions {
   readonly connection: Connection;
@@ -32,8 +32,8 @@ export async function wishedChain(options: AgreedChainOptions, io: Io): Promise<
   }
   return withChain({ ...flags, network: network.name }, io, async ({ chain, deployment, file }) => {
     if (file !== undefined) {
-      const warnings = await checkFounders(connection, network, file, await chain.verify(file));
-      for (const warning of warnings) io.err.write(`! ${warning}\n`);
+      const { warnings } = await checkDeployment(connection, network, chain, file);
+      for (const warning of warnings) io.err.write(`! ${printable(warning)}\n`);
     }
     const isSame = present !== undefined && deepEqual(deploymentOf(present), deployment);
     if (file === undefined && !isSame) {

@@ -1,12 +1,14 @@
-/** The validators in the cluster that can have deposits, and what a double vote costs. */
+/** The validators in the cluster that can have deposits. */
 import { isJointNetwork, type Network, type ValidatorNode } from '../../api/index.ts';
-import { type Address, addressOfKey, type Penalties } from '../../chain/index.ts';
+import { type Address, addressOfKey } from '../../chain/index.ts';
+import { type Agreement, resolveAgreements } from '../../joint/index.ts';
 import { type Connection, withConnection } from '../cluster/connection.ts';
 import { usageError } from '../errors.ts';
 import { listedKinds } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
+import { readNetwork } from '../network/joint-network.ts';
 import { compareNames } from '../text.ts';
-import { shown, WHOLE } from './amounts.ts';
+import { shown } from './amounts.ts';
 import type { ChainFlags } from './connect.ts';
 import { chainOfNetwork } from './network-chain.ts';
 
@@ -59,8 +61,8 @@ export function keyNamed(keys: readonly StakeKey[], name: string): StakeKey {
   );
 }
 
-/** What a deposit loses if its key alone votes twice. @param all the sum of all deposits, with this one. Pure. */
-export function doubleVoteCost(amount: bigint, all: bigint, { first, multiplier }: Penalties): bigint {
-  const cost = (amount * BigInt(first)) / BigInt(WHOLE) + (amount * BigInt(multiplier) * amount) / all;
-  return cost < amount ? cost : amount;
+/** The agreement in force; undefined with one owner. */
+export async function agreementOf(connection: Connection, network: Network): Promise<Agreement | undefined> {
+  if (!isJointNetwork(network)) return undefined;
+  return resolveAgreements((await readNetwork(connection, network.metadata.name)).record).current;
 }

@@ -1,16 +1,56 @@
 /** Checks a deployment that comes from a file, before it is trusted. */
-import type { DeploymentFile, Member } from '../../chain/index.ts';
+import { deepEqual } from '../../base/index.ts';
+import {
+  type Chain,
+  ChainError,
+  type ChainView,
+  type DeploymentFile,
+  deploymentOf,
+  type Member,
+} from '../../chain/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { failed } from '../errors.ts';
+import { exposuresOf } from './exposures.ts';
 import { type ChosenNetwork, foundingOf } from './founders.ts';
+import { ownerNames } from './quorums.ts';
+import { agreementOf } from './stake-keys.ts';
 import { checkKeysFor } from './successor.ts';
+
+/**
+ * Checks the chain, the code, the founders and the kind of deposits, before a network uses a deployment.
+ * @throws CommandError, ChainError
+ */
+export async function checkDeployment(
+  connection: Connection,
+  network: ChosenNetwork,
+  chain: Chain,
+  file: DeploymentFile,
+): Promise<{ readonly view: ChainView; readonly warnings: readonly string[] }> {
+  const present = network.object?.spec.chain;
+  // A network must be able to change its policy in order to leave such a chain.
+  const isInUse = present !== undefined && deepEqual(deploymentOf(present), deploymentOf(file));
+  const unsupported = await chain.probe().catch((error: unknown) => {
+    if (isInUse && error instanceof ChainError && error.reason === 'Unsupported') return error.message;
+    throw error;
+  });
+  const warnings = await checkFounders(connection, network, file, await chain.verify(file));
+  const names = ownerNames(network.object && (await agreementOf(connection, network.object)));
+  const view = await chain.view({ at: 'latest', keys: [...names.keys()] });
+  if (names.size > 0 && !view.hasFixedDeposits && view.contractsRelease !== '0.3.0') {
+    throw failed(
+      'This deployment lets each owner choose its deposit, so one of them could outweigh the others.',
+      'Make another with `murmur chain deploy`.',
+    );
+  }
+  return { view, warnings: [...(unsupported ? [unsupported] : []), ...warnings, ...exposuresOf(view, names)] };
+}
 
 /**
  * Compares the founders of a deployment with the validators of a network.
  * @returns warnings
  * @throws CommandError if it was made for another network, or its keys have served another deployment of this name
  */
-export async function checkFounders(
+async function checkFounders(
   connection: Connection,
   network: ChosenNetwork,
   file: DeploymentFile,

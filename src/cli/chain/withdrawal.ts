@@ -1,5 +1,5 @@
 /** Decides what `murmur stake withdraw` sends. Pure. */
-import type { Address, Call, ChainView, Deposit, Holder } from '../../chain/index.ts';
+import { type Address, type Call, type ChainView, callId, type Deposit, type Holder } from '../../chain/index.ts';
 
 type Held = Deposit & { readonly key: Address };
 
@@ -12,6 +12,8 @@ export interface Withdrawal {
   readonly waiting: readonly Held[];
   /** Pay and other credits, without the deposits. */
   readonly pay: bigint;
+  /** Bonds and fees that go to gas accounts. */
+  readonly returned: bigint;
   /** What the owner gets in all. */
   readonly total: bigint;
 }
@@ -31,7 +33,16 @@ export function withdrawalOf(view: ChainView, owner: Address, leaving: readonly 
       .filter(({ key, amount, collected }) => amount > collected && own.some((one) => one.key === key))
       .map(({ key, amount, collected }) => ({ job: id, key, amount: amount - collected })),
   );
-  const owed = view.owed.filter(({ account }) => account === owner);
+  // Those of active keys are left to their operator.
+  const left = own.filter(({ state }) => state !== 'Active');
+  const bonds = left.flatMap((one) => freeBonds(view, one));
+  const credits = [
+    ...view.owed.filter(({ account }) => account === owner || left.some(({ operator }) => operator === account)),
+    ...bonds.flatMap((one) => one.credits),
+  ];
+  const owed = credits.filter(({ account }) => account === owner);
+  const returned = credits.filter(({ account }) => account !== owner);
+  const returns = returned.map(({ contract, account }): Call => ({ do: 'payOut', contract, account }));
   const payers = new Set<Holder>(owed.map(({ contract }) => contract));
   if (withdrawn.length > 0) payers.add('stakes');
   if (uncollected.length > 0) payers.add('jobs');
@@ -41,12 +52,54 @@ export function withdrawalOf(view: ChainView, owner: Address, leaving: readonly 
       ...noticed.map(({ key }): Call => ({ do: 'giveNotice', key })),
       ...withdrawn.map(({ key }): Call => ({ do: 'withdraw', key })),
       ...uncollected.map(({ job, key }): Call => ({ do: 'collect', job, key })),
+      ...bonds.map(({ call }) => call),
+      ...new Map(returns.map((call) => [callId(call), call])).values(),
       ...[...payers].map((contract): Call => ({ do: 'payOut', contract, account: owner })),
     ],
     noticed,
     withdrawn,
     waiting: underNotice.filter(({ freeAt }) => freeAt > time),
     pay,
+    returned: sum(returned.map(({ amount }) => amount)),
     total: pay + sum(withdrawn.map(({ amount, laterPenalty }) => amount - laterPenalty)),
   };
+}
+
+/** The keys of an owner whose deposits are no longer active. */
+export const formerKeys = ({ keys }: ChainView, owner: Address): Address[] =>
+  keys.flatMap(({ key, deposit }) => (deposit?.owner === owner && deposit.state !== 'Active' ? key : []));
+
+/** The jobs that must be closed before the bonds of these keys can return. */
+export const jobsToClose = ({ jobs }: ChainView, keys: readonly Address[]): number[] =>
+  jobs
+    .filter(({ isOver, closedAt }) => isOver && closedAt === 0)
+    .filter(({ bonds }) => bonds.some(({ key, state }) => state === 'Held' && keys.includes(key)))
+    .map(({ id }) => id);
+
+interface FreeBond {
+  readonly call: Call;
+  readonly credits: ChainView['owed'];
+}
+
+/** An operator takes bonds back only from the deployment that it uses. */
+function freeBonds({ jobs, block }: ChainView, { key, owner, operator }: Held): FreeBond[] {
+  return jobs.flatMap(({ id: job, closedAt, bond, bonds, storage }) => {
+    const free: FreeBond[] = [];
+    if (closedAt !== 0 && bonds.some((one) => one.key === key && one.state === 'Held'))
+      free.push({
+        call: { do: 'returnBond', job, key },
+        credits: [{ contract: 'jobs', account: operator, amount: bond }],
+      });
+    const holding = storage?.holdings.find((one) => one.key === key);
+    if (storage && holding?.state === 'Open' && holding.until <= block.time && holding.openChallenges === 0) {
+      free.push({
+        call: { do: 'finish', job, key },
+        credits: [
+          { contract: 'storage', account: owner, amount: storage.pay },
+          { contract: 'storage', account: holding.payer, amount: holding.bond },
+        ],
+      });
+    }
+    return free;
+  });
 }

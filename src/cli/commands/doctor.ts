@@ -1,16 +1,17 @@
+import type { ChainFlags } from '../chain/connect.ts';
 import { withConnection } from '../cluster/connection.ts';
 import { examine } from '../doctor/examine.ts';
 import { type Finding, findingsOf } from '../doctor/finding.ts';
+import { examineContracts } from '../doctor/read-contracts.ts';
 import { readFacts } from '../doctor/read-facts.ts';
 import { CommandError, exitCodes, failed, reasonOf } from '../errors.ts';
-import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { findingsText } from '../render/findings.ts';
 import { printJson } from '../render/json.ts';
 import { plural } from '../render/numbers.ts';
 
 /** Checks what fleets need from the cluster. @throws CommandError (code 1) if something must be fixed */
-export async function doctor(flags: ClusterFlags & OutputFlags, io: Io): Promise<void> {
+export async function doctor(flags: ChainFlags, io: Io): Promise<void> {
   const findings = await collectFindings(flags, io);
   if (flags.output === 'json') printJson(io.out, 'Findings', { findings });
   else io.out.write(`${findingsText(findings).join('\n')}\n`);
@@ -19,9 +20,14 @@ export async function doctor(flags: ClusterFlags & OutputFlags, io: Io): Promise
 }
 
 /** A cluster that does not answer is a finding too. */
-async function collectFindings(flags: ClusterFlags, io: Io): Promise<readonly Finding[]> {
+async function collectFindings(flags: ChainFlags, io: Io): Promise<readonly Finding[]> {
   try {
-    return await withConnection(flags, io, async (connection) => examine(await readFacts(connection, io)));
+    return await withConnection(flags, io, async (connection) => {
+      const facts = await readFacts(connection, io);
+      const networks = 'value' in facts.networks ? facts.networks.value : [];
+      const contracts = await Promise.all(networks.map((one) => examineContracts(connection, one, flags, io)));
+      return [...examine(facts), ...contracts.flat()];
+    });
   } catch (error) {
     if (!(error instanceof CommandError) || error.exitCode !== exitCodes.failed) throw error;
     return [findingsOf('cluster').error(reasonOf(error), error.fix ?? 'Check the connection to the cluster.')];

@@ -9,7 +9,19 @@ const { ChainConnected, GasAvailable, StatementsSettled } = NETWORK_CONDITIONS;
 
 export function checkChains({ networks, where }: Facts): readonly Finding[] {
   // The check of the owners says why they cannot be read.
-  return 'unknown' in networks ? [] : networks.value.flatMap((network) => checkOne(network, where));
+  return 'unknown' in networks
+    ? []
+    : networks.value.flatMap((network) => [...checkOne(network, where), ...checkPayRules(network)]);
+}
+
+function checkPayRules({ metadata, status }: Network): readonly Finding[] {
+  if (status?.chain?.payRules !== 1) return [];
+  return [
+    warning(
+      `Network ${metadata.name} pays by the rules of 0.3.0: a key that lies or never rests can take the pay of others, and a job pays without a result.`,
+      'Upgrade validators with more than two thirds of the deposits. The rules then change by themselves.',
+    ),
+  ];
 }
 
 function checkOne(network: Network, where: string): readonly Finding[] {

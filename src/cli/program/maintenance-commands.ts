@@ -10,7 +10,8 @@ export function addDoctor(program: Command, io: Io): void {
     .command('doctor')
     .description(
       'Check what fleets need from the cluster, and say how to fix it. Exit code 1: something must be fixed.',
-    );
+    )
+    .option('--rpc <url>', 'endpoint for checking the contracts (default: MURMURATION_RPC, else that of the Network)');
   withExamples(withOutput(withCluster(doctor)), [
     ['murmur doctor -n vision', 'whether fleets can run in a namespace'],
     ['murmur doctor -o json', 'as JSON (docs/cli.md describes the fields)'],

@@ -15,7 +15,7 @@ export function addStake(program: Command, io: Io): void {
     .command('deposit')
     .description('Make the deposits of validators. A key gets one deposit, ever.')
     .argument('[validators...]', 'names of ValidatorNodes (default: all, or in a joint network your seats)')
-    .requiredOption('--amount <tokens>', 'for each validator');
+    .option('--amount <tokens>', 'for each validator (default: the agreed deposit, if the deployment has one)');
   withExamples(withChainFlags(withWalletFlags(deposit)), [
     ['murmur stake deposit --amount 100 --wallet owner.json', 'for all that have none'],
     ['murmur stake deposit flock-0 --amount 12.5 --wallet owner.json', 'for one'],
@@ -29,7 +29,7 @@ export function addStake(program: Command, io: Io): void {
 
   const withdraw = stake
     .command('withdraw')
-    .description('Give notice for the named deposits. Pay out those whose notice is over, and all pay.')
+    .description('Give notice for the named deposits. Pay out those whose notice is over, all pay, and free bonds.')
     .argument('[validators...]', 'names of ValidatorNodes, or addresses of stake keys (default: give no notice)')
     .option('--all', 'give notice for all deposits of the wallet');
   withExamples(withChainFlags(withWalletFlags(withdraw)), [

@@ -1,16 +1,24 @@
 import { type ChainSpec, KINDS, Network, type SeatSpec } from '../../../api/index.ts';
 import { deepEqual, isRecord } from '../../../base/index.ts';
-import { type Address, type ChainView, type DeploymentFile, deploymentOf } from '../../../chain/index.ts';
-import { tokenSummary, tokens } from '../../chain/amounts.ts';
+import {
+  type Address,
+  type ChainView,
+  type DeploymentFile,
+  deploymentOf,
+  dueDeposit,
+  formatAmount,
+} from '../../../chain/index.ts';
+import { readTokens, tokenSummary, tokens } from '../../chain/amounts.ts';
 import { ensureGasAccount, mayHaveKey, storeRpc } from '../../chain/chain-secrets.ts';
 import { type ChainFlags, hostOf, withChain } from '../../chain/connect.ts';
 import { readDeployment, writeJson } from '../../chain/deployment-file.ts';
+import { LEAVING_RISK } from '../../chain/exposures.ts';
 import { type ChosenNetwork, chooseNetwork, modelsWithVersions } from '../../chain/founders.ts';
 import { waitForNetwork } from '../../chain/network-chain.ts';
 import { hasPolicy, type PolicyFlags, policyOf, policyRows } from '../../chain/policy.ts';
 import { validatorsOf } from '../../chain/stake-keys.ts';
 import { agree, type Rows } from '../../chain/transact.ts';
-import { checkFounders } from '../../chain/verify.ts';
+import { checkDeployment } from '../../chain/verify.ts';
 import { type Connection, withConnection } from '../../cluster/connection.ts';
 import { failed, usageError } from '../../errors.ts';
 import type { Io } from '../../io.ts';
@@ -22,6 +30,8 @@ import { printJson } from '../../render/json.ts';
 export interface ConnectFlags extends ChainFlags, PolicyFlags, SeatFlags {
   readonly withdrawalAddress?: Address;
   readonly slashing?: ChainSpec['slashing'];
+  /** `none` restores the default. */
+  readonly maxBond?: string;
   readonly gasSecret?: string;
   readonly operatorRpc?: string;
   readonly yes?: boolean;
@@ -36,8 +46,7 @@ export async function chainConnect(fileName: string, flags: ConnectFlags, io: Io
     withConnection(flags, io, async (connection) => {
       const network = await chooseNetwork(connection, flags.network);
       const { name, object } = network;
-      const founders = await connected.chain.verify(file);
-      const view = await connected.chain.view({ at: 'latest' });
+      const { view, warnings: found } = await checkDeployment(connection, network, connected.chain, file);
       // The operator may reach the chain under another address than MURMURATION_RPC.
       const keepsRpc = object?.spec.chain?.chainId === file.chainId && flags.rpc === undefined;
       const rpc = flags.operatorRpc ?? (keepsRpc ? undefined : connected.rpc);
@@ -47,7 +56,7 @@ export async function chainConnect(fileName: string, flags: ConnectFlags, io: Io
       const spec = { ...object?.spec, chain, ...(seats && { seats }) };
       const wanted = validNetwork(name, connection.namespace, spec);
       const warnings = [
-        ...(await checkFounders(connection, network, file, founders)),
+        ...found,
         ...(await checkChange(connection, network, file)),
         "Stake keys consent to deposits of the withdrawal address. Its owner gets all of the validators' pay.",
       ];
@@ -69,7 +78,7 @@ export async function chainConnect(fileName: string, flags: ConnectFlags, io: Io
       io.out.write(
         `Network ${name} names the deployment. Its gas account is ${gasAccount}.\n` +
           `Send it the chain's own currency for gas, and ${tokens(view.rules.bonds.job, view.token)} for each validator and job, for bonds.\n` +
-          `Then make the deposits: murmur stake deposit --amount N --wallet FILE ${connection.where}\n`,
+          `Then make the deposits: murmur stake deposit ${view.hasFixedDeposits ? '' : '--amount N '}--wallet FILE ${connection.where}\n`,
       );
     }),
   );
@@ -94,6 +103,7 @@ function chainSpecOf(
     throw usageError('The deposits need an owner.', 'Add --withdrawal-address with the address of your wallet.');
   }
   const accepts = policyOf(flags, present?.accepts, view.token);
+  const maxBond = flags.maxBond === undefined ? present?.maxBond : maxBondOf(flags.maxBond, view);
   const isInSecret = rpc === undefined ? present?.rpc === undefined : mayHaveKey(rpc);
   const rpcSecretRef = present?.rpcSecretRef ?? { name: `${name}-rpc` };
   return {
@@ -102,9 +112,13 @@ function chainSpecOf(
     gasAccount: { secretRef: { name: flags.gasSecret ?? present?.gasAccount.secretRef.name ?? `${name}-gas` } },
     withdrawalAddress,
     slashing: flags.slashing ?? present?.slashing ?? 'Report',
+    ...(maxBond && { maxBond }),
     ...(accepts && { accepts }),
   };
 }
+
+const maxBondOf = (text: string, { token }: ChainView): string | undefined =>
+  text === 'none' ? undefined : formatAmount(readTokens('--max-bond', text, token), token.decimals);
 
 /** A merge patch that also removes what is no longer there. */
 function patchOf(before: unknown, after: unknown): unknown {
@@ -147,21 +161,28 @@ async function checkChange(
   if (models.length > 0) {
     throw failed(
       `Votes carry the name of the deployment, so the versions of these Models would be lost: ${models.join(', ')}.`,
-      `Save them with \`murmur pull\`, and delete them: kubectl delete model ${models.join(' ')} ${connection.where}`,
+      `${present === undefined ? 'Save' : 'To keep them, see docs/market/moving.md. Or save'} them with \`murmur pull\`, and delete them: kubectl delete model ${models.join(' ')} ${connection.where}`,
     );
   }
   return present === undefined
     ? []
-    : [`This replaces the deployment ${present.contracts.stakes}. Keep its file, to withdraw your deposits there.`];
+    : [
+        `This replaces the deployment ${present.contracts.stakes}. Keep its file, to withdraw your deposits there.`,
+        LEAVING_RISK,
+      ];
 }
 
 function reviewRows(chain: ChainSpec, view: ChainView, host: string, isJoint: boolean): Rows {
   const { symbol, address } = tokenSummary(view.token);
+  const amounts = new Set(view.keys.map(({ key, limit }) => dueDeposit(view, { key, limit })));
+  const due = [...amounts].filter((amount) => amount > 0n).map((amount) => tokens(amount, view.token));
   return [
     ['chain', `${chain.chainId}, through ${host}`],
     ['contract', `${chain.contracts.stakes} (stakes)`],
     ['token', `${symbol}, ${address}`],
     ['period', duration(1000 * view.periodSeconds)],
+    ...(due.length > 0 ? [['deposit', `${due.join(' or ')} for a seat`] as const] : []),
+    ...(chain.maxBond === undefined ? [] : [['bonds', `up to ${chain.maxBond} ${symbol} each`] as const]),
     ['withdrawal', chain.withdrawalAddress ?? ''],
     [
       'double votes',

@@ -1,43 +1,48 @@
-import type { Network, ValidatorNode } from '../../../api/index.ts';
+import type { Network } from '../../../api/index.ts';
 import { deepEqual } from '../../../base/index.ts';
-import { type Address, type Call, type ChainView, formatAmount, lowerCase } from '../../../chain/index.ts';
-import { percent, readTokens, tokens, WHOLE } from '../../chain/amounts.ts';
+import { type Address, type ChainView, formatAmount, lowerCase } from '../../../chain/index.ts';
+import { readTokens, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
+import { consentOf, depositCalls } from '../../chain/deposit-plan.ts';
+import { depositRisks } from '../../chain/deposit-risks.ts';
 import { chainOfNetwork, waitForNetwork } from '../../chain/network-chain.ts';
-import { doubleVoteCost, keyNamed, NOTICE_PERIODS, type StakeKey, stakeKeysOf } from '../../chain/stake-keys.ts';
+import { ownerNames } from '../../chain/quorums.ts';
+import { agreementOf, keyNamed, stakeKeysOf } from '../../chain/stake-keys.ts';
 import { checkTokens, type Rows, transact } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
 import { withConnection } from '../../cluster/connection.ts';
 import { failed, usageError } from '../../errors.ts';
 import type { Io } from '../../io.ts';
 import { isObserved } from '../../network/joint-network.ts';
-import { duration } from '../../render/duration.ts';
 import { printJson } from '../../render/json.ts';
 
 /** Validators consent within seconds of reading their charter. */
 const CONSENT_MS = 120_000;
 
 export interface DepositFlags extends ChainFlags, WalletFlags {
-  readonly amount: string;
+  readonly amount?: string;
 }
 
-interface Terms {
-  readonly view: ChainView;
+interface Payment {
+  readonly name: string;
+  readonly key: Address;
   readonly amount: bigint;
-  readonly owner: Address;
-  /** The gas account. */
-  readonly operator: Address;
 }
 
-/** Deposits for validators that have no deposit yet. */
+const namesOf = (some: readonly { readonly name: string }[]): string => some.map(({ name }) => name).join(', ');
+
+/** Deposits for validators that have no deposit yet, or less than the agreed one. */
 export async function stakeDeposit(names: readonly string[], flags: DepositFlags, io: Io): Promise<void> {
-  const { keys, operator, withdrawal, deployment, where } = await readCluster(names, flags, io);
+  const { keys, ours, agreement, operator, withdrawal, deployment, where } = await readCluster(names, flags, io);
   await withChain(flags, io, async (connected) => {
     if (!deepEqual(connected.deployment, deployment)) {
       throw usageError(`The Network uses another deployment than ${flags.chain}.`, 'Leave out --chain.');
     }
-    const view = await connected.chain.view({ at: 'latest', keys: keys.flatMap(({ key }) => key ?? []) });
-    const amount = readTokens('--amount', flags.amount, view.token);
+    const view = await connected.chain.view({
+      at: 'latest',
+      keys: [...new Set([...ours, ...ownerNames(agreement).keys()])],
+    });
+    const amount = flags.amount === undefined ? undefined : readTokens('--amount', flags.amount, view.token);
     const wallet = await openWallet(flags, io);
     if (withdrawal !== wallet.address) {
       throw failed(
@@ -46,33 +51,38 @@ export async function stakeDeposit(names: readonly string[], flags: DepositFlags
       );
     }
     const terms = { view, amount, owner: wallet.address, operator };
-    const steps = keys.map((one) => ({ name: one.name, call: callFor(one, terms) }));
-    const namesOf = (what: Call['do'] | undefined) =>
-      steps.filter(({ call }) => call?.do === what).map(({ name }) => name);
-    const [deposited, calls] = [namesOf('deposit'), steps.flatMap(({ call }) => call ?? [])];
-    const total = amount * BigInt(deposited.length);
+    const steps = keys.flatMap((one) => depositCalls(one, terms).map((call) => ({ ...one, call })));
+    const payments = steps.flatMap(({ name, key, call }) =>
+      key && 'amount' in call ? { name, key, amount: call.amount } : [],
+    );
+    const [deposited, calls] = [payments.map(({ name }) => name), steps.map(({ call }) => call)];
+    const total = payments.reduce((sum, one) => sum + one.amount, 0n);
     await checkTokens({ connected, wallet }, total, view.token);
     // Otherwise, each deposit would get an approval of its own.
     if (deposited.length > 1 && (await connected.chain.allowance(wallet.address, 'stakes')) === 0n) {
       calls.unshift({ do: 'approve', contract: 'stakes', amount: total });
     }
     const rows: Rows = [['operator', `${operator}, the gas account. It cannot move deposits or pay`]];
+    const paid = new Map(payments.map((one) => [one.key, one.amount]));
     const review =
       total === 0n
-        ? { title: `Name a new operator for ${namesOf('setOperator').join(', ')}`, rows }
+        ? { title: `Name a new operator for ${namesOf(steps)}`, rows }
         : {
             title: `Deposit for ${deposited.join(', ')}`,
-            rows: [...amountRows(terms, total), ...rows],
-            warnings: risks(terms, total),
+            rows: [...amountRows(view, payments, total), ...rows],
+            warnings: depositRisks({ view, payments: paid, wallet: wallet.address, ours, agreement }),
           };
     if (calls.length > 0) await transact({ connected, wallet, flags }, { ...review, contract: 'stakes', calls }, io);
-    const existing = steps.map(({ name }) => name).filter((name) => !deposited.includes(name));
+    const existing = keys.map(({ name }) => name).filter((name) => !deposited.includes(name));
     if (flags.output === 'json') {
-      return printJson(io.out, 'Deposited', { amount: formatAmount(amount, view.token.decimals), deposited, existing });
+      const text = (value: bigint): string => formatAmount(value, view.token.decimals);
+      const each = amount ?? payments[0]?.amount ?? 0n;
+      return printJson(io.out, 'Deposited', { amount: text(each), total: text(total), deposited, existing });
     }
     if (existing.length > 0)
       io.out.write(`A key gets only one deposit, and these have had theirs: ${existing.join(', ')}.\n`);
-    if (total > 0n) io.out.write(`Deposited ${tokens(amount, view.token)} for each of ${deposited.join(', ')}.\n`);
+    for (const [each, some] of Map.groupBy(payments, (one) => one.amount))
+      io.out.write(`Deposited ${tokens(each, view.token)} for each of ${namesOf(some)}.\n`);
   });
 }
 
@@ -93,76 +103,29 @@ function readCluster(names: readonly string[], flags: DepositFlags, io: Io) {
       silent = keys
         .filter(({ node }) => !node.status?.stake?.deposit && !consentOf(node, withdrawal))
         .map(({ name }) => name);
-      return silent.length === 0 && operator !== undefined ? { keys, operator: lowerCase(operator) } : undefined;
+      const ours = all.flatMap(({ key }) => key ?? []);
+      return silent.length === 0 && operator !== undefined ? { keys, ours, operator: lowerCase(operator) } : undefined;
     };
     const what = () => `reported ${silent.length === 0 ? 'the gas account' : `the consent of ${silent.join(', ')}`}`;
     const timeout = Math.min(flags.timeout, CONSENT_MS);
     const found = await waitForNetwork(connection, network.metadata.name, { what, timeout, result }, io);
-    return { ...found, withdrawal, deployment, where: connection.where };
+    return {
+      ...found,
+      agreement: await agreementOf(connection, network),
+      withdrawal,
+      deployment,
+      where: connection.where,
+    };
   });
 }
 
-function consentOf({ status }: ValidatorNode, owner: Address) {
-  const consent = status?.stake?.consent;
-  return consent !== undefined && lowerCase(consent.owner) === owner ? consent : undefined;
-}
-
-/** @returns undefined if there is nothing to do. @throws CommandError */
-function callFor({ name, node, key }: StakeKey, { view, amount, owner, operator }: Terms): Call | undefined {
-  const { limit = 0, deposit } = view.keys.find((one) => one.key === key) ?? {};
-  if (key !== undefined && deposit !== undefined) {
-    const isStale = deposit.state === 'Active' && deposit.owner === owner && deposit.operator !== operator;
-    return isStale ? { do: 'setOperator', key, operator } : undefined;
-  }
-  const [publicKey, consent] = [node.status?.stake?.publicKey, consentOf(node, owner)];
-  if (publicKey === undefined || consent === undefined) {
-    throw failed(
-      `${name} has not consented to a deposit of ${owner} yet.`,
-      'It does so once it runs and the operator has read the chain. Check `murmur status`, and try again.',
-    );
-  }
-  if (limit === 0) {
-    throw failed(
-      `The key of ${name} is not admitted on the chain.`,
-      'A key that is not a founder is admitted by the next statement. Try again after the next period, or name only the other validators.',
-    );
-  }
-  const { unit, token } = view;
-  if (amount < unit || amount / unit > limit) {
-    throw usageError(
-      `The deposit of ${name} must be from ${tokens(unit, token)} to ${tokens(unit * BigInt(limit), token)}.`,
-      'Choose another --amount.',
-    );
-  }
-  const [identity, signature] = [consent.identity, consent.signature].map((text) => text.replace(/^0x/, ''));
-  return {
-    do: 'deposit',
-    stakeKey: publicKey,
-    identity: `0x${identity}`,
-    operator,
-    amount,
-    signature: Buffer.from(signature ?? '', 'hex'),
-  };
-}
-
-const amountRows = ({ view: { token, unit }, amount }: Terms, total: bigint): Rows => [
-  ['token', token.address],
-  ['each', `${tokens(amount, token)}, which is a weight of ${amount / unit}`],
-  ['total', tokens(total, token)],
-];
-
-function risks({ view, amount }: Terms, total: bigint): string[] {
-  const { keys, token, periodSeconds, rules } = view;
-  const all = keys.reduce(
-    (sum, { deposit }) => sum + (deposit && deposit.state !== 'Withdrawn' ? deposit.principal : 0n),
-    total,
+function amountRows({ token, unit, keys }: ChainView, payments: readonly Payment[], total: bigint): Rows {
+  const byText = Map.groupBy(payments, ({ key, amount }) => {
+    const before = keys.find((one) => one.key === key)?.deposit?.amount;
+    return `${tokens(amount, token)}${before === undefined ? '' : ' more'}, which is a weight of ${(amount + (before ?? 0n)) / unit}`;
+  });
+  const each = [...byText].map(
+    ([text, some]) => ['each', byText.size === 1 ? text : `${text}, for ${namesOf(some)}`] as const,
   );
-  const share = percent(Number((amount * BigInt(WHOLE)) / all));
-  const cost = tokens(doubleVoteCost(amount, all, rules.penalties), token);
-  return [
-    `A key with this deposit has ${share} of all deposits. If it votes twice, even by accident, it loses ${cost}, and more if others do too.`,
-    `False training or a forged answer costs ${percent(rules.penalties.verdict)}.`,
-    `A deposit cannot be raised. It returns ${duration(1000 * NOTICE_PERIODS * periodSeconds)} after notice.`,
-    'No independent party has audited the contracts.',
-  ];
+  return [['token', token.address], ...each, ['total', tokens(total, token)]];
 }

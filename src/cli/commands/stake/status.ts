@@ -1,6 +1,7 @@
 import { type ChainKey, type ChainView, formatAmount } from '../../../chain/index.ts';
 import { timeText, tokenSummary, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
+import { openBonds } from '../../chain/open-bonds.ts';
 import { ownKeys, type StakeKey } from '../../chain/stake-keys.ts';
 import type { Io } from '../../io.ts';
 import { printJson } from '../../render/json.ts';
@@ -39,6 +40,10 @@ export async function stakeStatus(flags: ChainFlags, io: Io): Promise<void> {
       }),
       ...view.owed.map(
         ({ contract, account, amount }) => `${account} is owed ${tokens(amount, token)} by ${contract}.`,
+      ),
+      ...openBonds(
+        view,
+        keys.map(({ key }) => key),
       ),
       ...(openedAt === 0
         ? ['Deposits count once founders with more than two thirds of the limits have made theirs.']

@@ -1,10 +1,11 @@
 import { type Address, type ChainView, formatAmount, lowerCase } from '../../../chain/index.ts';
 import { timeText, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
+import { openBonds } from '../../chain/open-bonds.ts';
 import { keyNamed, NOTICE_PERIODS, ownKeys } from '../../chain/stake-keys.ts';
 import { type Review, transact } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
-import { type Withdrawal, withdrawalOf } from '../../chain/withdrawal.ts';
+import { formerKeys, jobsToClose, type Withdrawal, withdrawalOf } from '../../chain/withdrawal.ts';
 import { failed, usageError } from '../../errors.ts';
 import type { Io } from '../../io.ts';
 import { duration } from '../../render/duration.ts';
@@ -14,7 +15,7 @@ export interface WithdrawFlags extends ChainFlags, WalletFlags {
   readonly all?: boolean;
 }
 
-/** Gives notice for the named validators or keys, and pays out all deposits that are free and all pay. */
+/** Gives notice for the named validators or keys, and pays out all deposits that are free, all pay, and the bonds of former keys. */
 export async function stakeWithdraw(names: readonly string[], flags: WithdrawFlags, io: Io): Promise<void> {
   if (flags.all === true && names.length > 0) throw usageError('--all takes no names.', 'Leave out one or the other.');
   const own = await ownKeys(flags, io);
@@ -26,15 +27,26 @@ export async function stakeWithdraw(names: readonly string[], flags: WithdrawFla
   await withChain(flags, io, async (connected) => {
     const wallet = await openWallet(flags, io);
     const read = () => connected.chain.view({ at: 'latest', accounts: [wallet.address] });
-    const view = await read();
+    let view = await read();
     for (const { name, key } of named) {
       const owner = view.keys.find((one) => one.key === key)?.deposit?.owner;
       if (owner === undefined) throw failed(`${name} has no deposit.`, 'See `murmur stake status`.');
       if (owner !== wallet.address) throw failed(`The deposit of ${name} belongs to ${owner}.`, 'Use that wallet.');
     }
+    const former = formerKeys(view, wallet.address);
+    const over = jobsToClose(view, former);
+    if (over.length > 0) {
+      const calls = over.map((job) => ({ do: 'close', job }) as const);
+      const review: Review = {
+        title: 'Close jobs that are over, to free their bonds',
+        rows: [['jobs', over.join(', ')]],
+      };
+      await transact({ connected, wallet, flags }, { ...review, contract: 'jobs', calls }, io);
+      view = await read();
+    }
     const leaving = (flags.all === true ? view.keys : named).flatMap(({ key }) => key ?? []);
     const withdrawal = withdrawalOf(view, wallet.address, leaving);
-    const { calls, total } = withdrawal;
+    const { calls, total, returned } = withdrawal;
     const isDeposits = withdrawal.noticed.length + withdrawal.withdrawn.length > 0;
     const plan = { ...reviewOf(withdrawal, view, nameOf), contract: isDeposits ? 'stakes' : 'jobs', calls } as const;
     if (calls.length > 0) await transact({ connected, wallet, flags }, plan, io);
@@ -42,12 +54,15 @@ export async function stakeWithdraw(names: readonly string[], flags: WithdrawFla
     const waiting = after.waiting.map(({ key, freeAt }) => ({ key, freeAt: timeText(freeAt) }));
     if (flags.output === 'json') {
       const withdrawn = withdrawal.withdrawn.map(({ key }) => key);
-      return printJson(io.out, 'Withdrawn', { paid: formatAmount(total, view.token.decimals), withdrawn, waiting });
+      const text = (amount: bigint): string => formatAmount(amount, view.token.decimals);
+      return printJson(io.out, 'Withdrawn', { paid: text(total), returned: text(returned), withdrawn, waiting });
     }
     const lines = [
       total > 0n
         ? `Paid ${tokens(total, view.token)} to ${wallet.address}.`
         : `Nothing is due to ${wallet.address} now.`,
+      ...(returned > 0n ? [`Returned ${tokens(returned, view.token)} to the gas account.`] : []),
+      ...openBonds(view, former),
       ...waiting.map(
         ({ key, freeAt }) => `The deposit of ${nameOf(key)} is free at ${freeAt}. Run this command again then.`,
       ),
@@ -57,7 +72,7 @@ export async function stakeWithdraw(names: readonly string[], flags: WithdrawFla
 }
 
 function reviewOf(withdrawal: Withdrawal, view: ChainView, nameOf: (key: Address) => string): Review {
-  const { noticed, withdrawn, pay } = withdrawal;
+  const { noticed, withdrawn, pay, returned } = withdrawal;
   const { token, keys, periodSeconds } = view;
   const stays = keys.some(({ key, deposit }) => deposit?.state === 'Active' && !noticed.some((one) => one.key === key));
   return {
@@ -69,6 +84,7 @@ function reviewOf(withdrawal: Withdrawal, view: ChainView, nameOf: (key: Address
         return ['deposit', `${tokens(amount - laterPenalty, token)} of ${nameOf(key)}${burned}`] as const;
       }),
       ...(pay > 0n ? [['owed', tokens(pay, token)] as const] : []),
+      ...(returned > 0n ? [['bonds', `${tokens(returned, token)}, to the gas account`] as const] : []),
     ],
     warnings:
       noticed.length === 0
@@ -76,9 +92,15 @@ function reviewOf(withdrawal: Withdrawal, view: ChainView, nameOf: (key: Address
         : [
             'Notice cannot be taken back. The key loses its weight at once, and can never have another deposit.',
             `The deposit can still be slashed for ${duration(1000 * NOTICE_PERIODS * periodSeconds)}.`,
+            ...openBonds(
+              view,
+              noticed.map(({ key }) => key),
+            ),
             ...(stays
               ? []
-              : ['No deposit is left. The network then certifies no version until it has a new deployment, or none.']),
+              : [
+                  'No deposit is left. After this period, the network signs no statement until it has a new deployment.',
+                ]),
           ],
   };
 }
