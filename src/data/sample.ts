@@ -31,11 +31,22 @@ export class Sample {
     return this.#rows.length;
   }
 
+  /** Whether it is small enough to keep its scaled rows. */
+  get isCached(): boolean {
+    return this.size * this.#table.columns <= MAX_CACHED_VALUES;
+  }
+
+  /** The rows at these positions, with a cache of their own. */
+  subset(positions: Int32Array): Sample {
+    const rows = positions.map((at) => this.#rows[at] as number);
+    return new Sample(this.#table, rows, this.#scaling);
+  }
+
   /** Like `slice`, but cached: for rows that are needed repeatedly. Do not change the result. */
   cachedSlice(start: number, end: number): Examples {
     const key = `${start}-${end}`;
     const examples = this.#cache.get(key) ?? this.slice(start, end);
-    if (this.size * this.#table.columns <= MAX_CACHED_VALUES) this.#cache.set(key, examples);
+    if (this.isCached) this.#cache.set(key, examples);
     return examples;
   }
 
@@ -47,7 +58,7 @@ export class Sample {
   /** Scaled features and labels of the rows at these positions. The next call may overwrite the features. */
   at(positions: Int32Array): Examples {
     const { columns } = this.#table;
-    if (this.size * columns > MAX_CACHED_VALUES) return this.#read(positions.map((at) => this.#rows[at] as number));
+    if (!this.isCached) return this.#read(positions.map((at) => this.#rows[at] as number));
     const all = this.cachedSlice(0, this.size);
     const length = positions.length * columns;
     if (this.#features.length !== length) this.#features = new Float32Array(length);

@@ -53,6 +53,8 @@ export class AuditedRows {
   readonly #sample: Sample;
   /** Of each row, computed with the digest. They find damage in the table, the scaling, the order and the cache of the sample. */
   readonly #checksums: Uint32Array;
+  /** See `cache`. */
+  #cached: (PartitionSlot & { readonly sample: Sample }) | undefined;
 
   constructor(options: AuditedRowsOptions) {
     const { table, watched, rows, scaling, partition } = options;
@@ -78,6 +80,14 @@ export class AuditedRows {
     return this.#hash(draw, 'update', draw.counter).readUInt32BE(0);
   }
 
+  /** Keeps the scaled rows of this one part, if all rows are too many for that. The part must exist. */
+  cache(partition: PartitionSlot): void {
+    if (this.#sample.isCached || this.#cachedOf(partition) !== undefined) return;
+    const { first, stride, count } = this.#partOf(partition);
+    const positions = new Int32Array(count).map((_, place) => first + stride * place);
+    this.#cached = { ...partition, sample: this.#sample.subset(positions) };
+  }
+
   /** The mini-batches of an update, by step. Its part must exist. */
   batchesOf(draw: Draw): (step: number) => Batch {
     const { batchSize, localSteps } = this.#options;
@@ -90,13 +100,18 @@ export class AuditedRows {
       const epoch = Math.floor(nth / perEpoch);
       if (shuffled?.epoch !== epoch) shuffled = { epoch, at: permutationOf(count, this.#hash(draw, 'epoch', epoch)) };
       const from = (nth % perEpoch) * size;
-      const positions = new Int32Array(size);
-      for (let i = 0; i < size; i++) positions[i] = first + stride * shuffled.at(from + i);
-      const examples = this.#sample.at(positions);
+      const places = new Int32Array(size);
+      for (let i = 0; i < size; i++) places[i] = shuffled.at(from + i);
+      const positions = places.map((place) => first + stride * place);
+      const examples = this.#cachedOf(draw.partition)?.at(places) ?? this.#sample.at(positions);
       const isIntact = (): boolean =>
         checksumsOf(examples).every((sum, i) => sum === this.#checksums[positions[i] as number]);
       return { features: examples.features, labels: examples.labels, isIntact };
     };
+  }
+
+  #cachedOf({ index, of }: PartitionSlot): Sample | undefined {
+    return this.#cached?.index === index && this.#cached.of === of ? this.#cached.sample : undefined;
   }
 
   /** The positions of the rows that `partitionRows` gives a part. Computing them takes no time, whatever part a peer names. */

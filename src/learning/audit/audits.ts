@@ -9,7 +9,7 @@ import type { AuditedRows } from './audited-rows.ts';
 import { isChangedByRows } from './effort.ts';
 import { KeptStates, type KeptStatesOptions } from './kept-states.ts';
 import type { Repeater } from './repeater.ts';
-import { fastDigest, writeState } from './start-state.ts';
+import { beginState, fastDigest } from './start-state.ts';
 import type { Stepper } from './stepper.ts';
 import { OTHER_TERMS } from './terms.ts';
 import type { Claimant, ClaimedUpdate, Committed, Repeated } from './types.ts';
@@ -98,8 +98,9 @@ export class Audits {
     }
     const update = { counter: this.#counter, partition: { index: partition.index, of: partition.of } };
     const draw = { ...claimant, ...update };
+    rows.cache(partition);
     const began = now();
-    writeState({ weights, optimizer: compiled.state() }, state);
+    compiled.state(beginState(weights, state));
     const start = fastDigest([state]);
     compiled.reseed(rows.seedOf(draw));
     const result = train(rows.batchesOf(draw));

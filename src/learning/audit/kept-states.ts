@@ -1,3 +1,5 @@
+import { free } from './start-state.ts';
+
 const second = 1000;
 /** How long auditors have to ask for a state, from the time at which its claim is taken to be signed. */
 export const KEEP_MS = 10 * second;
@@ -19,6 +21,8 @@ export class KeptStates {
   readonly #options: KeptStatesOptions;
   /** By counter, the oldest first. */
   readonly #kept = new Map<number, { readonly state: Uint8Array; takenAt: number }>();
+  /** Memory for the next states. Claims are taken in groups, so states are dropped in groups. */
+  readonly #spare: Uint8Array[] = [];
 
   constructor(options: KeptStatesOptions) {
     this.#options = options;
@@ -29,13 +33,17 @@ export class KeptStates {
     const { stateBytes, budget, now } = this.#options;
     const room = Math.max(1, Math.floor(budget() / (stateBytes + OVERHEAD_BYTES)));
     const time = now();
-    let free: Uint8Array | undefined;
     for (const [counter, { state, takenAt }] of this.#kept) {
       if (time - takenAt < (this.#kept.size >= room ? KEEP_MS : LINGER_MS)) break;
       this.#kept.delete(counter);
-      free = state;
+      this.#spare.push(state);
     }
-    return this.#kept.size >= room ? undefined : (free ?? new Uint8Array(stateBytes));
+    const left = Math.max(0, room - this.#kept.size);
+    for (const surplus of this.#spare.splice(left)) free(surplus);
+    // V8 marks its whole heap whenever arrays have grown by a few megabytes, so they grow in few steps.
+    const more = this.#spare.length > 0 ? 0 : Math.min(left, Math.max(1, this.#kept.size));
+    for (let i = 0; i < more; i++) this.#spare.push(new Uint8Array(stateBytes));
+    return this.#spare.pop();
   }
 
   keep(counter: number, state: Uint8Array): void {

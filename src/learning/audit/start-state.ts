@@ -17,6 +17,11 @@ export interface Start {
 export const bytesOf = ({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array =>
   new Uint8Array(buffer, byteOffset, byteLength);
 
+/** Frees the whole buffer of an array at once. A few megabytes of dead arrays make V8 mark its whole heap, which takes longer than an update. */
+export function free({ buffer }: ArrayBufferView): void {
+  if (buffer instanceof ArrayBuffer) buffer.transfer(0);
+}
+
 /** The first 256 bits of BLAKE2b-512, in hex. It is twice as fast as SHA-256 on processors without SHA instructions. */
 export function fastDigest(parts: Iterable<ArrayBufferView>): string {
   const hash = createHash('blake2b512');
@@ -27,11 +32,11 @@ export function fastDigest(parts: Iterable<ArrayBufferView>): string {
 export const stateBytesOf = (weights: number, optimizerBytes: number): number =>
   SALT_BYTES + weights * Float32Array.BYTES_PER_ELEMENT + optimizerBytes;
 
-/** Writes salt, weights and the optimizer's state. @param into has `stateBytesOf` bytes */
-export function writeState({ weights, optimizer }: Start, into: Uint8Array): void {
+/** Writes salt and weights. @param into has `stateBytesOf` bytes @returns the rest of it, which is for the optimizer's state */
+export function beginState(weights: Float32Array, into: Uint8Array): Uint8Array {
   randomFillSync(into, 0, SALT_BYTES);
   into.set(bytesOf(weights), SALT_BYTES);
-  into.set(optimizer, SALT_BYTES + weights.byteLength);
+  return into.subarray(SALT_BYTES + weights.byteLength);
 }
 
 /** Copies the parts of a state whose length was checked. @param size number of weights */

@@ -1,7 +1,7 @@
 import { seeded } from '../../base/index.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
 import type { AuditedRows, Draw } from './audited-rows.ts';
-import { fastDigest, type Start } from './start-state.ts';
+import { fastDigest, free, type Start } from './start-state.ts';
 
 /** Two steps also use what the optimizer keeps. */
 const SELF_TEST_STEPS = 2;
@@ -46,6 +46,7 @@ export class Stepper {
     } finally {
       // The own state can have overflowed or be damaged. Then the optimizer starts again.
       if (!compiled.restore(own)) compiled.restore(new Uint8Array(this.optimizerBytes));
+      free(own);
     }
   }
 

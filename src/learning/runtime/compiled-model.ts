@@ -111,8 +111,8 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
     return this.#trainer.read(into);
   }
 
-  state(): Uint8Array {
-    return this.#trainer.state();
+  state(into?: Uint8Array): Uint8Array {
+    return this.#trainer.state(into);
   }
 
   restore(state: Uint8Array): boolean {
@@ -127,8 +127,8 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
     return this.#trainer.step(features, labels, age);
   }
 
-  logits(features: Float32Array): Float32Array {
-    return this.#trainer.logits(features);
+  logits(features: Float32Array, arithmetic?: 'fastest'): Float32Array {
+    return this.#trainer.logits(features, arithmetic);
   }
 
   dispose(): void {

@@ -10,7 +10,7 @@ export interface OptimizerState {
 
 /** An optimizer whose state can be copied. */
 export interface Restorable {
-  state(): Uint8Array;
+  state(into?: Uint8Array): Uint8Array;
   /** See Trainer.restore. */
   restore(state: Uint8Array): boolean;
 }
@@ -27,30 +27,31 @@ export function unsignZeros(values: Float32Array): Float32Array {
   return values;
 }
 
-export function encodeState({ counters, arrays }: OptimizerState): Uint8Array {
-  let at = counters.length * COUNTER_BYTES;
-  const bytes = new Uint8Array(arrays.reduce((sum, { byteLength }) => sum + byteLength, at));
-  new Float64Array(bytes.buffer, 0, counters.length).set(counters);
-  for (const array of arrays) {
-    new Float32Array(bytes.buffer, at, array.length).set(array);
-    at += array.byteLength;
+/** The arrays may come in pieces. @param into see Trainer.state. It need not be aligned */
+export function encodeState({ counters, arrays }: OptimizerState, into?: Uint8Array): Uint8Array {
+  const parts = [Float64Array.from(counters), ...arrays];
+  const bytes = into ?? new Uint8Array(parts.reduce((sum, { byteLength }) => sum + byteLength, 0));
+  let at = 0;
+  for (const { buffer, byteOffset, byteLength } of parts) {
+    bytes.set(new Uint8Array(buffer, byteOffset, byteLength), at);
+    at += byteLength;
   }
   return bytes;
 }
 
-/** @returns undefined if the size is wrong, or a value is not finite */
+/** The arrays may be views of the bytes. @returns undefined if the size is wrong, or a value is not finite */
 export function decodeState(
   bytes: Uint8Array,
   sizes: { readonly counters: number; readonly arrays: number; readonly weights: number },
 ): OptimizerState | undefined {
   const [start, step] = [sizes.counters * COUNTER_BYTES, sizes.weights * FLOAT_BYTES];
   if (bytes.length !== start + sizes.arrays * step) return undefined;
-  // The copy is aligned.
-  const { buffer } = new Uint8Array(bytes);
-  const counters = [...new Float64Array(buffer, 0, sizes.counters)];
+  // A copy is aligned.
+  const { buffer, byteOffset } = bytes.byteOffset % COUNTER_BYTES === 0 ? bytes : new Uint8Array(bytes);
+  const counters = [...new Float64Array(buffer, byteOffset, sizes.counters)];
   const arrays = Array.from(
     { length: sizes.arrays },
-    (_, i) => new Float32Array(buffer, start + i * step, sizes.weights),
+    (_, i) => new Float32Array(buffer, byteOffset + start + i * step, sizes.weights),
   );
   return counters.every(Number.isFinite) && arrays.every(allFinite) ? { counters, arrays } : undefined;
 }

@@ -13,16 +13,22 @@ export interface Trainer {
   follow(from: Float32Array, to: Float32Array, share: number, age: number): void;
   /** Copies the weights out if all are finite numbers. @returns whether they are */
   read(into: Float32Array): boolean;
-  /** The state of the optimizer. With the weights, it is all that later steps depend on, besides their arguments and the seed. */
-  state(): Uint8Array;
+  /**
+   * The state of the optimizer. With the weights, it is all that later steps depend on, besides their arguments and the seed.
+   * @param into memory of the state's size to write it to. Default: new memory
+   */
+  state(into?: Uint8Array): Uint8Array;
   /** Replaces the state of the optimizer. @returns false, and changes nothing, if the size is wrong or a value is impossible */
   restore(state: Uint8Array): boolean;
   /** All randomness in the following steps (dropout) follows from this 32-bit seed. */
   reseed(seed: number): void;
   /** Trains one step on rows of scaled features; `age` is the model's age after it. @returns the mean loss before the step */
   step(features: Float32Array, labels: Labels, age: number): number;
-  /** The outputs of the last layer for rows of scaled features, without the task's activation and scaling. */
-  logits(features: Float32Array): Float32Array;
+  /**
+   * The outputs of the last layer for rows of scaled features, without the task's activation and scaling.
+   * @param arithmetic with `fastest`, even an exact model may give other bits on another processor
+   */
+  logits(features: Float32Array, arithmetic?: 'fastest'): Float32Array;
   dispose(): void;
 }
 

@@ -43,7 +43,7 @@ export class Evaluator {
     let accuracy = 0;
     for (let start = 0; start < sample.size; start += BATCH) {
       const { features, labels } = sample.cachedSlice(start, start + BATCH);
-      const logits = this.#compiled.logits(features);
+      const logits = this.#compiled.logits(features, 'fastest');
       labels.forEach((label, i) => {
         const row = this.#row(logits, i);
         const weight = task.weight(label);

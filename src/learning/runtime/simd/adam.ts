@@ -13,7 +13,7 @@ import {
 } from '../../../simd/index.ts';
 import { decodeState, encodeState } from '../optimizer-state.ts';
 import { FLUSH_THRESHOLD, type Optimizer, type OptimizerMemory } from './optimizer.ts';
-import { countWeights, gather, type Placement, scatter } from './placement.ts';
+import { countWeights, type Placement, piecesOf, scatter } from './placement.ts';
 
 /** Constants of Adam (Kingma and Ba 2015), as in TensorFlow.js. */
 const BETA_1 = 0.9;
@@ -86,10 +86,10 @@ export class Adam implements Optimizer {
     this.#update([weights, state + weights, state + all + weights, gradients], count, scalars);
   }
 
-  state(): Uint8Array {
+  state(into?: Uint8Array): Uint8Array {
     const { heap, layers, state, weights } = this.#space;
-    const arrays = [state, state + weights].map((at) => gather(layers, heap.subarray(at)));
-    return encodeState({ counters: [this.#steps], arrays });
+    const arrays = [state, state + weights].flatMap((at) => piecesOf(layers, heap.subarray(at)));
+    return encodeState({ counters: [this.#steps], arrays }, into);
   }
 
   restore(bytes: Uint8Array): boolean {

@@ -13,7 +13,7 @@ import {
 import type { MomentumOptions } from '../momentum.ts';
 import { decodeState, encodeState } from '../optimizer-state.ts';
 import { FLUSH_THRESHOLD, type Optimizer, type OptimizerMemory } from './optimizer.ts';
-import { countWeights, eachRange, gather, type Placement, scatter } from './placement.ts';
+import { countWeights, eachRange, type Placement, piecesOf, scatter } from './placement.ts';
 import { loadSumOfSquares, type SumOfSquares } from './sum-of-squares.ts';
 
 const addGradients = (madd: Madd): Elementwise => ({
@@ -75,9 +75,9 @@ export class Momentum implements Optimizer {
     this.#update([0, state], weights, scalars);
   }
 
-  state(): Uint8Array {
+  state(into?: Uint8Array): Uint8Array {
     const { heap, layers, state } = this.#space;
-    return encodeState({ counters: [], arrays: [gather(layers, heap.subarray(state))] });
+    return encodeState({ counters: [], arrays: piecesOf(layers, heap.subarray(state)) }, into);
   }
 
   restore(bytes: Uint8Array): boolean {

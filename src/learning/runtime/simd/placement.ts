@@ -179,14 +179,14 @@ export function countWeights(layers: readonly PlacedLayer[]): number {
   return count;
 }
 
-/** Copies out an array that is padded like the weights. */
-export function gather(layers: readonly PlacedLayer[], padded: Float32Array): Float32Array {
-  const flat = new Float32Array(countWeights(layers));
-  eachRange(layers, (position, start, end) => flat.set(padded.subarray(position, position + end - start), start));
-  return flat;
+/** Views of an array that is padded like the weights. One after another, they are the flat array. */
+export function piecesOf(layers: readonly PlacedLayer[], padded: Float32Array): readonly Float32Array[] {
+  const pieces: Float32Array[] = [];
+  eachRange(layers, (position, start, end) => pieces.push(padded.subarray(position, position + end - start)));
+  return pieces;
 }
 
-/** The inverse of `gather`. */
+/** Copies a flat array into one that is padded like the weights. */
 export function scatter(layers: readonly PlacedLayer[], flat: Float32Array, padded: Float32Array): void {
   eachRange(layers, (position, start, end) => padded.set(flat.subarray(start, end), position));
 }

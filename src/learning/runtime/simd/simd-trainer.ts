@@ -46,6 +46,8 @@ export class SimdTrainer implements Trainer, ClippingTrainer {
   readonly #first: PlacedLayer;
   readonly #last: PlacedLayer;
   readonly #layers: readonly SimdLayer[];
+  /** The same layers on the same memory, with fused multiply-adds where the processor has them. */
+  readonly #fastest: readonly SimdLayer[];
   readonly #heap: Float32Array;
   readonly #block: number;
   /** Undefined for plain SGD. */
@@ -63,9 +65,13 @@ export class SimdTrainer implements Trainer, ClippingTrainer {
     this.#placement = placement;
     this.#first = placement.layers[0] as PlacedLayer;
     this.#last = placement.layers.at(-1) as PlacedLayer;
-    this.#layers = placement.layers.map((layer) =>
-      layer.kind === 'pooling' ? new SimdPooling(layer, space) : new SimdWeighted(layer, space),
-    );
+    const layersIn = (used: Workspace): readonly SimdLayer[] =>
+      placement.layers.map((layer) =>
+        layer.kind === 'pooling' ? new SimdPooling(layer, used) : new SimdWeighted(layer, used),
+      );
+    this.#layers = layersIn(space);
+    const fused = options.isExact ? loadMultiplyAdd(memory, placement.strip) : undefined;
+    this.#fastest = fused === undefined ? this.#layers : layersIn({ ...space, multiplyAdd: fused });
     this.#heap = space.heap;
     this.#block = space.block;
     this.#optimizer = optimizer;
@@ -115,8 +121,8 @@ export class SimdTrainer implements Trainer, ClippingTrainer {
     return true;
   }
 
-  state(): Uint8Array {
-    return (this.#optimizer ?? STATELESS).state();
+  state(into?: Uint8Array): Uint8Array {
+    return (this.#optimizer ?? STATELESS).state(into);
   }
 
   restore(state: Uint8Array): boolean {
@@ -182,7 +188,8 @@ export class SimdTrainer implements Trainer, ClippingTrainer {
     this.#optimizer.end?.(rate);
   }
 
-  logits(features: Float32Array): Float32Array {
+  logits(features: Float32Array, arithmetic?: 'fastest'): Float32Array {
+    const layers = arithmetic === 'fastest' ? this.#fastest : this.#layers;
     const { height, width, channels } = this.#first.input;
     const { at, pixel, channels: classes } = this.#last.output;
     const columns = height * width * channels;
@@ -190,7 +197,7 @@ export class SimdTrainer implements Trainer, ClippingTrainer {
     const logits = new Float32Array(rows * classes);
     for (let start = 0; start < rows; start += this.#placement.records) {
       const end = Math.min(start + this.#placement.records, rows);
-      this.#forward(features.subarray(start * columns, end * columns), end - start);
+      this.#forward(features.subarray(start * columns, end * columns), end - start, layers);
       for (let row = start, from = at; row < end; row++, from += pixel) {
         logits.set(this.#heap.subarray(from, from + classes), row * classes);
       }
@@ -202,9 +209,9 @@ export class SimdTrainer implements Trainer, ClippingTrainer {
     // The memory is freed with this object.
   }
 
-  #forward(features: Float32Array, rows: number): void {
+  #forward(features: Float32Array, rows: number, layers = this.#layers): void {
     this.#heap.set(features, this.#first.input.at);
-    for (const layer of this.#layers) layer.forward(rows);
+    for (const layer of layers) layer.forward(rows);
   }
 
   /** Updates `count` weights. @param addGradients accumulates their gradients at a position */

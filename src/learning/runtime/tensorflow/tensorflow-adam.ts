@@ -39,8 +39,8 @@ export class TensorFlowAdam implements Restorable {
     this.#powers = [Math.fround(first * Math.fround(BETA_1)), Math.fround(second * Math.fround(BETA_2))];
   }
 
-  state(): Uint8Array {
-    return encodeState({ counters: this.#powers, arrays: [this.#means.read(), this.#squares.read()] });
+  state(into?: Uint8Array): Uint8Array {
+    return encodeState({ counters: this.#powers, arrays: [this.#means.read(), this.#squares.read()] }, into);
   }
 
   restore(state: Uint8Array): boolean {

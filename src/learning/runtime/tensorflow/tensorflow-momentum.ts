@@ -50,8 +50,8 @@ export class TensorFlowMomentum implements Restorable {
     core.tidy(() => velocity?.assign(core.add(velocity, core.tensor(values, weight.shape))));
   }
 
-  state(): Uint8Array {
-    return encodeState({ counters: [], arrays: [this.#velocities.read()] });
+  state(into?: Uint8Array): Uint8Array {
+    return encodeState({ counters: [], arrays: [this.#velocities.read()] }, into);
   }
 
   restore(state: Uint8Array): boolean {

@@ -95,8 +95,8 @@ export class TensorFlowTrainer implements Trainer, ClippingTrainer {
     return true;
   }
 
-  state(): Uint8Array {
-    return this.#restorable.state();
+  state(into?: Uint8Array): Uint8Array {
+    return this.#restorable.state(into);
   }
 
   restore(state: Uint8Array): boolean {

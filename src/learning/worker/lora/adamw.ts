@@ -54,8 +54,8 @@ export class AdamW implements Restorable {
     return true;
   }
 
-  state(): Uint8Array {
-    return encodeState({ counters: [this.#steps], arrays: [this.#first, this.#second] });
+  state(into?: Uint8Array): Uint8Array {
+    return encodeState({ counters: [this.#steps], arrays: [this.#first, this.#second] }, into);
   }
 
   restore(state: Uint8Array): boolean {

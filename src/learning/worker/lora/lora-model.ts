@@ -84,8 +84,8 @@ export class LoraModel<Example> implements Compiled {
     return true;
   }
 
-  state(): Uint8Array {
-    return this.#optimizer.state();
+  state(into?: Uint8Array): Uint8Array {
+    return this.#optimizer.state(into);
   }
 
   restore(state: Uint8Array): boolean {

@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Opening } from '../../../../src/audit/index.ts';
-import { fastDigest, readState, writeState } from '../../../../src/learning/audit/start-state.ts';
+import { beginState, fastDigest, readState } from '../../../../src/learning/audit/start-state.ts';
 import { type ClaimedUpdate, createLearner, repeatOffline } from '../../../../src/learning/index.ts';
 import { runCampaign } from '../../../fault/audits/campaign.ts';
 import { auditedSpec, type MachineOptions, machine, tableOf } from '../../../fault/audits/machine.ts';
@@ -30,7 +30,7 @@ const KINDS: Record<string, () => MachineOptions> = {
 function overflowing(update: ClaimedUpdate, size: number): ClaimedUpdate {
   const [start, state] = [readState(update.state, size), update.state.slice()];
   start.weights.set(start.weights.map((weight) => (weight < 0 ? -3e38 : 3e38)));
-  writeState(start, state);
+  beginState(start.weights, state).set(start.optimizer);
   return { ...update, state, claim: { ...update.claim, start: fastDigest([state]) } };
 }
 

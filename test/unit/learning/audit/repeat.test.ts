@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { type Claim, claimSchema } from '../../../../src/audit/index.ts';
-import { fastDigest, readState, type Start, writeState } from '../../../../src/learning/audit/start-state.ts';
+import { beginState, fastDigest, readState, type Start } from '../../../../src/learning/audit/start-state.ts';
 import type { ClaimedUpdate } from '../../../../src/learning/index.ts';
 import { auditedSpec, type Machine, machine, roundsOtherwise, tableOf } from '../../../fault/audits/machine.ts';
 
@@ -24,7 +24,7 @@ const verdictOf = (changes: Partial<Claim>, update = honest) =>
 function startingFrom(change: (start: Start) => void): ClaimedUpdate {
   const [start, state] = [readState(honest.state, size), honest.state.slice()];
   change(start);
-  writeState(start, state);
+  beginState(start.weights, state).set(start.optimizer);
   return { ...honest, state, claim: { ...honest.claim, start: fastDigest([state]) } };
 }
 

@@ -59,6 +59,57 @@ describe('audited rows', () => {
   });
 });
 
+describe.each(['iid', 'byLabel'] as const)('the cached part of a large table, cut %s,', (partition) => {
+  const [rows, columns] = [Int32Array.from(upTo(1025)).reverse(), 4096];
+  let reads = 0;
+  let damage = 0;
+  const table: Dataset = {
+    ...{ rows: rows.length, columns, shape: [columns], classes: 3, kind: 'float32' },
+    labels: rows.map((row) => row % 3),
+    read(wanted) {
+      reads++;
+      const features = new Float32Array(wanted.length * columns);
+      for (const [i, row] of wanted.entries()) features[i * columns] = row + damage;
+      return features;
+    },
+    close: () => undefined,
+  };
+  const scaling = { offset: new Float32Array(columns), factor: new Float32Array(columns).fill(1) };
+  const audited = new AuditedRows({
+    model: 'uid',
+    table,
+    watched: table,
+    rows,
+    scaling,
+    partition,
+    batchSize: 1,
+    localSteps: 5,
+  });
+  const batches = (index: number, of: number) =>
+    audited.batchesOf({ validator: 'a', run: 1, counter: 3, partition: { index, of } });
+  const drawn = (index: number, of: number) => upTo(5).map((step) => batches(index, of)(step).features[0]);
+
+  it('is read once, and changes no batch of any part', () => {
+    const before = [drawn(1, 16), drawn(2, 16), drawn(1, 17)];
+    reads = 0;
+    for (const _update of upTo(2)) {
+      audited.cache({ index: 1, of: 16 });
+      drawn(1, 16);
+    }
+    expect(reads).toBe(1);
+    expect([drawn(1, 16), drawn(2, 16), drawn(1, 17)]).toEqual(before);
+    expect(batches(1, 16)(0).isIntact()).toBe(true);
+  });
+
+  it('is found to be damaged while the table is intact', () => {
+    audited.cache({ index: 3, of: 16 });
+    damage = 1;
+    drawn(3, 16);
+    damage = 0;
+    expect(batches(3, 16)(0).isIntact()).toBe(false);
+  });
+});
+
 describe('the digest of data', () => {
   const folderWith = (files: Record<string, Uint8Array | string>): string => {
     const folder = mkdtempSync(join(scratch, 'digest-'));

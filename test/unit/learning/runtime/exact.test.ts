@@ -35,6 +35,19 @@ describe('an exact step', () => {
     expect(bitsOf(other)).toBe(bitsOf(model));
   });
 
+  it.each(['simd mlp', 'simd cnn'])(
+    'of %s is the same after an evaluation with the fastest arithmetic',
+    async (name) => {
+      const [model, other, sample] = [await modelOf(name), await modelOf(name), sampleOf(name)];
+      const features = featuresOf(sample, seeded(1), 3);
+      other.write(weightsOf(model));
+      const exact = other.logits(features);
+      expect([...model.logits(features, 'fastest')]).toEqual([...exact].map((logit) => expect.closeTo(logit, 4)));
+      for (const one of [model, other]) train(one, sample, 1);
+      expect(bitsOf(model)).toBe(bitsOf(other));
+    },
+  );
+
   it('drops other units with another seed', async () => {
     const model = await modelOf('regularizers');
     const [start, features] = [weightsOf(model), featuresOf(sampleOf('regularizers'), seeded(1), 3)];
@@ -64,6 +77,22 @@ describe('an exact step', () => {
 describe('the state of an optimizer', () => {
   const last = (value: number) => (view: DataView) => view.setFloat32(view.byteLength - 4, value, true);
   const first = (value: number) => (view: DataView) => view.setFloat64(0, value, true);
+
+  it.each(['simd mlp', 'simd regression', 'branches', 'text'])(
+    'of %s is written to and read from any offset',
+    async (name) => {
+      const model = await modelOf(name);
+      train(model, sampleOf(name), 1);
+      const state = Buffer.from(model.state());
+      for (const offset of [4, 8]) {
+        const into = new Uint8Array(offset + state.length).fill(255).subarray(offset);
+        model.state(into);
+        expect(model.restore(into)).toBe(true);
+        into.fill(0);
+        expect(state.equals(model.state())).toBe(true);
+      }
+    },
+  );
 
   it.each([
     ['simd mlp', [last(Number.NaN)]],
