@@ -236,7 +236,7 @@ spec:
                         - Report
                         - Submit
                     maxBond:
-                      description: "Largest bond that the gas account posts for one key and one job or result, in tokens. Default: 10 units of the deployment."
+                      description: "Largest bond that the gas account posts for one key and one job or result, in tokens. Default: 10 units of the deployment, or a tenth of its smallest fixed deposit."
                       type: string
                       maxLength: 49
                       x-kubernetes-validations:

@@ -93,7 +93,7 @@ export const ChainSpec = withRules(
     maxBond: tokens('chain.maxBond')
       .optional()
       .describe(
-        `Largest bond that the gas account posts for one key and one job or result, in tokens. Default: ${DEFAULT_MAX_BOND_UNITS} units of the deployment.`,
+        `Largest bond that the gas account posts for one key and one job or result, in tokens. Default: ${DEFAULT_MAX_BOND_UNITS} units of the deployment, or a tenth of its smallest fixed deposit.`,
       ),
     accepts: Accepts.optional().describe('Which jobs the network takes. Default: none.'),
   }),

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { amountOfWeight, dueDeposit, wantedLimits } from '../../../../src/chain/index.ts';
 import { type DepositTermFlags, depositTermsOf } from '../../../../src/cli/chain/deposit-terms.ts';
+import { bondRefusal } from '../../../../src/operator/jobs/max-bond.ts';
 import { Electorate } from '../../../../src/settlement/index.ts';
 import { aKey, anAddress, aView, TOKEN } from '../../chain/views.ts';
 
@@ -29,6 +30,17 @@ describe('the deposits of a joint network', () => {
       due: [100n, 50n, 50n, 200n].map((amount) => amount * whole),
       bonds: { job: whole / 2n },
     });
+  });
+
+  it('come with bonds that operators post, up to a tenth of the smallest', () => {
+    const { unit, bonds, due } = deploy([12, 6]);
+    const view = aView({
+      unit,
+      hasFixedDeposits: true,
+      keys: due.map((amount, at) => aKey(anAddress(at), { amount })),
+    });
+    expect(bondRefusal(bonds.job, undefined, view)).toBeUndefined();
+    expect(bondRefusal(11n * TOKEN, undefined, view)).toContain('at most 10 are posted');
   });
 
   it('are also fixed with --unit', () => {
