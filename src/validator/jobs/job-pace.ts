@@ -1,8 +1,11 @@
 import type { ChainCharter, CharterJob } from '../../membership/index.ts';
 import { SURPLUS, WORK_UNITS } from '../../settlement/index.ts';
+import { OPENING_TIMEOUT_MS } from '../audit/protocol.ts';
 
 /** Version 1 of the rules divides pay by steps, and validators of release 0.3.0 offer this much more than is paid for. */
 const FORMER_SURPLUS = 1.25;
+/** Training ends this long before a job, or a quarter of a period: audits that end later are not paid, and later versions are no result. */
+const CLOSING_MS = OPENING_TIMEOUT_MS;
 
 /** `resting`: the work of this period is done. `finished`: no more work is expected, so the last weights should be certified. */
 export type Pace = 'training' | 'resting' | 'finished';
@@ -35,8 +38,9 @@ export class JobPace {
   of(options: PaceOptions): Pace {
     const { chain, job, workers, part } = options;
     const period = periodAt(options);
+    const soon = options.now + Math.min(CLOSING_MS, (1000 * chain.periodSeconds) / 4);
     // The clock is ahead of the finalized blocks, and goes on while the chain cannot be read.
-    if (job.isPaused || period >= job.end) return 'finished';
+    if (job.isPaused || periodAt({ chain, now: soon }) >= job.end) return 'finished';
     const wanted = job.pay === 'audits' ? job.work : job.steps;
     if (wanted === undefined) return 'training';
     const offered = part === undefined ? FORMER_SURPLUS / workers : SURPLUS * part;

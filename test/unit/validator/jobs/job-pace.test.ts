@@ -24,6 +24,20 @@ it('a job is finished when it is paused, by the clock at its end, and with the w
   expect(paceAfter([0, 500], { end: 3 })).toBe('finished');
 });
 
+it.each([
+  [10, 2500],
+  [86_400, 120_000],
+])(
+  'with periods of %i s, a slow validator leaves %i ms for the last audits and the last version',
+  (periodSeconds, left) => {
+    const paceAt = (period: number, before: number) => {
+      const now = (chain.genesis + period * periodSeconds) * 1000 - before;
+      return new JobPace().of({ chain: { ...chain, periodSeconds }, job: JOB as CharterJob, workers: 2, now });
+    };
+    expect([paceAt(4, 1), paceAt(5, left + 1), paceAt(5, left)]).toEqual(['training', 'training', 'finished']);
+  },
+);
+
 it('a validator stops at the budget before a statement says so, and goes on if some of it is left', () => {
   expect(paceAfter([500, 200], { budget: '1000' })).toBe('finished');
   expect(paceAfter([500, 200], { budget: '1000', earned: '400' }, 2)).toBe('training');
