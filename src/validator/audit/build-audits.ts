@@ -1,5 +1,6 @@
 import { type Unaudited, unauditedBySpec } from '../../api/index.ts';
 import { tallyOf } from '../../audit/index.ts';
+import { updatesOf } from '../../chunks/index.ts';
 import type { Snapshot } from '../../learning/index.ts';
 import { parseIdentity, wireName } from '../../membership/index.ts';
 import { type AuditReport, reportLimits } from '../../overlay/index.ts';
@@ -174,8 +175,9 @@ export function buildAudits(
   };
 }
 
-async function readCertified(
-  { log }: ValidatorContext,
+/** The newest version, with the age of its weights. They can be far younger than the version, and so have a far lower norm. */
+export async function readCertified(
+  { log }: Pick<ValidatorContext, 'log'>,
   versions: Pick<StoredVersions, 'newest' | 'read'>,
   uid: string,
   signal: AbortSignal,
@@ -187,7 +189,7 @@ async function readCertified(
       cid,
       AbortSignal.any([signal, AbortSignal.timeout(READ_VERSION_MS)]),
     );
-    return { age: manifest.age, tensors };
+    return { age: updatesOf(manifest), tensors };
   } catch (error) {
     signal.throwIfAborted();
     log.debug({ err: error, model: uid }, 'could not read the certified version for an audit');

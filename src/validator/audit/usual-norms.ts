@@ -23,6 +23,8 @@ export interface Reference {
   readonly norm: number;
   /** Number of weights. */
   readonly size: number;
+  /** Whether they are the auditor's own. They give no lower limit: next to inflated ones, all honest weights would seem to vanish. */
+  readonly isOwn?: boolean;
 }
 
 /**
@@ -36,7 +38,7 @@ export function isUsualNorm(norm: number, reference: Reference, task: Pick<Audit
   if (reference.age === 0) return true;
   const most = MAX_RATIO * reference.norm * Math.max(1, (age + lead) / reference.age);
   const least = MIN_RATIO * reference.norm * Math.max(0, 1 - lag / Math.max(1, age));
-  return least <= norm && norm <= most;
+  return (reference.isOwn === true || least <= norm) && norm <= most;
 }
 
 /**
@@ -84,7 +86,7 @@ export class UsualNorms {
     const own = referenceOf(await task.learner.snapshot());
     const version = await this.#options.certified(task.model.uid, signal);
     const certified = version && referenceOf(version);
-    return certified?.size === own.size && isRecent(certified, task) ? certified : own;
+    return certified?.size === own.size && isRecent(certified, task) ? certified : { ...own, isOwn: true };
   }
 }
 

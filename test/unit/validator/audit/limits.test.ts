@@ -33,6 +33,12 @@ describe('the norm of start weights', () => {
     const task = audited(taskOf(new ScriptedLearner(), 1000))!;
     expect(await norms.isUsual(9, task, new AbortController().signal)).toBe(isUsual);
   });
+
+  it('must not vanish next to the certified version', async () => {
+    const norms = new UsualNorms({ certified: async () => version(10_000, 3, 4), monotonic: () => 0 });
+    const task = audited(taskOf(new ScriptedLearner(), 10_000))!;
+    expect(await norms.isUsual(0.05, task, new AbortController().signal)).toBe(false);
+  });
 });
 
 it('a validator whose claims are costly to repeat gets only its share of the time', () => {
