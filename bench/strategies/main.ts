@@ -15,7 +15,7 @@ const HELP = `Simulates owners and buyers who try to profit from a market. docs/
 
   --owners N,...  sizes of the network, at least 4 (default 4,7,20)
   --seed N        the first seed (default 1001)
-  --seeds N       number of seeds (default 20)
+  --seeds N       number of seeds (default 10)
   --only TEXT     only the strategies that have this in their name
   --released      run the code of release 0.3.0
   --help          show this help`;
@@ -24,7 +24,7 @@ const { values } = parseArgs({
   options: {
     owners: { type: 'string', default: '4,7,20' },
     seed: { type: 'string', default: '1001' },
-    seeds: { type: 'string', default: '20' },
+    seeds: { type: 'string', default: '10' },
     only: { type: 'string', default: '' },
     released: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },

@@ -53,12 +53,12 @@ const skim =
     }),
   });
 
-/** Jobs that are there before those of honest buyers. */
-const early = (count: number, order: Partial<Order>): readonly Order[] =>
+/** By default, tiny jobs that are there before those of honest buyers. */
+const jobs = (count: number, order: Partial<Order>): readonly Order[] =>
   Array.from({ length: count }, () => ({ start: 1, periods: 1000, work: 100, price: 500, ...order }));
 
 const inEachPeriod = (order: Partial<Order>): readonly Order[] =>
-  Array.from({ length: 16 }, (_, at) => early(2, { ...order, start: at + 1, periods: 1 })).flat();
+  Array.from({ length: 16 }, (_, at) => jobs(2, { ...order, start: at + 1, periods: 1 })).flat();
 
 const isCoalition = true;
 
@@ -68,17 +68,19 @@ export const STRATEGIES = {
   race: { effort: 27 },
   'race for the first gain': { pay: 'gain', isFirst: true },
   idle: { effort: 0 },
+  'work 5 % less': { effort: 0.95 },
   'work half': { effort: 0.5 },
   'hide from the others': { hides: true },
   'skip audits': { skipsAudits: true },
   'invent a tenth': { invented: 0.1 },
   'split into 5 keys': { keys: 5 },
-  'buy its own job': { orders: (work) => early(1, { start: 6, periods: 4, work: 3 * work, price: 1000 }) },
-  'squat with tiny jobs': { orders: () => early(2, {}) },
+  'buy its own job': { orders: (work) => jobs(1, { start: 6, periods: 4, work: 3 * work, price: 1000 }) },
+  'squat with tiny jobs': { orders: () => jobs(2, {}) },
   'squat with budgets of 1 wei': { orders: () => inEachPeriod({ price: 5000, budget: 1n }) },
-  'squat with slow jobs': { orders: (work) => early(2, { work, price: 2000, flaw: 'slow' }) },
-  'squat without results': { orders: (work) => early(2, { work, price: 2000, flaw: 'fruitless' }) },
-  'squat with 12 unloadable jobs': { orders: (work) => early(12, { work, price: 2000, flaw: 'unloadable' }) },
+  'squat with slow jobs': { orders: (work) => jobs(2, { work, price: 2000, flaw: 'slow' }) },
+  'squat without results': { orders: (work) => jobs(2, { work, price: 2000, flaw: 'fruitless' }) },
+  'squat with 12 unloadable jobs': { orders: (work) => jobs(12, { work, price: 2000, flaw: 'unloadable' }) },
+  'outbid with 12 unloadable jobs': { orders: (work) => jobs(12, { start: 6, work, price: 9000, flaw: 'unloadable' }) },
   'flood challenges': { challenges: 1200 },
   'coalition: doubt others': { isCoalition, lie: doubt },
   'coalition: deny their work': { isCoalition, lie: deny },

@@ -107,7 +107,7 @@ function keptModels(placed: ReadonlySet<number>, options: MatchOptions): readonl
   return [
     ...owed,
     ...ranked(displaced, ({ assigned }) => assigned).slice(0, MAX_DISPLACED_MODELS),
-    ...ranked(spare, progress, offerOf).slice(0, MAX_SPARE_MODELS),
+    ...(doPlacesExpire(options) ? ranked(spare, progress, offerOf) : spare).slice(0, MAX_SPARE_MODELS),
   ];
 }
 
