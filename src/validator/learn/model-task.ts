@@ -18,6 +18,7 @@ import type { LeaseReport, ProblemReport } from '../../overlay/index.ts';
 import { PretrainedError } from '../../pretrained/index.ts';
 import type { LastWeights } from '../../serving/index.ts';
 import type { Problems } from '../problems.ts';
+import { NoRoomError } from '../volume/budget.ts';
 import { Crashes } from './crashes.ts';
 import { type DataWatch, POLL_MS } from './data-watch.ts';
 import { Deliveries } from './deliveries.ts';
@@ -379,7 +380,7 @@ export class ModelTask {
       this.#setProblem(this.ownData.conceal(error));
     } else if (error instanceof DataError || error instanceof PretrainedError) {
       this.#setProblem({ reason: error.reason, message: error.message });
-    } else if (isVolumeFull(error)) {
+    } else if (isVolumeFull(error) || error instanceof NoRoomError) {
       this.#setProblem({ reason: REASONS.VolumeFull, message: error.message });
     } else if (error instanceof ModelError) {
       this.#setProblem({ reason: REASONS.ArchitectureInvalid, message: error.message });

@@ -8,6 +8,7 @@ import type { ModelReport, PretrainedReport, ProblemReport } from '../../overlay
 import type { ValidatorContext } from '../start/context.ts';
 import { BaseFolder } from './base-folder.ts';
 import { versionOf } from './base-format.ts';
+import { GrantedUses } from './granted-uses.ts';
 import { keyOf, PretrainedModel, type PretrainedModelOptions } from './pretrained-model.ts';
 import { StoredBase, type StoredBaseOptions } from './stored-base.ts';
 import type { BaseSource, BaseState } from './types.ts';
@@ -28,12 +29,14 @@ export interface BasesOptions
 export interface SharedBase {
   readonly pin: PretrainedPin;
   readonly stored: StoredBase;
+  readonly uses: GrantedUses;
   readonly models: readonly CharterModel[];
 }
 
 interface Running {
   readonly pin: PretrainedPin;
   readonly stored: StoredBase;
+  readonly uses: GrantedUses;
   readonly paths: Omit<BaseModel, 'cid'>;
   readonly stop: () => Promise<void>;
 }
@@ -68,9 +71,10 @@ export class Bases implements BaseSource {
   }
 
   list(): readonly SharedBase[] {
-    return [...this.#running].map(([key, { pin, stored }]) => ({
+    return [...this.#running].map(([key, { pin, stored, uses }]) => ({
       pin,
       stored,
+      uses,
       models: this.#naming(key).map(({ model }) => model),
     }));
   }
@@ -86,7 +90,10 @@ export class Bases implements BaseSource {
     if (running === undefined) return { kind: 'pending', progress: 'waiting for the validators to agree on its files' };
     if (cid === undefined || entry?.isInspected(running.paths.folder) !== true)
       return { kind: 'pending', progress: progressOf(running.stored.download) };
-    return { kind: 'ready', base: { cid, ...running.paths } };
+    if (running.uses.has(model)) return { kind: 'ready', base: { cid, ...running.paths } };
+    const message = running.uses.refusal(model);
+    if (message === undefined) return { kind: 'pending', progress: 'checking the room on the volume' };
+    return { kind: 'failed', problem: { reason: REASONS.VolumeFull, message } };
   }
 
   async ready(model: Pick<CharterModel, 'uid'>, signal: AbortSignal): Promise<BaseModel> {
@@ -127,7 +134,7 @@ export class Bases implements BaseSource {
 
   /** Follows the charter. Call it regularly, one call at a time. */
   async sync(): Promise<void> {
-    const { overlay, roster, folders, world } = this.#options;
+    const { overlay, roster, folders, volume, world } = this.#options;
     const { charter } = overlay;
     const isValidator = roster.ids().includes(overlay.peerId);
     await this.#followModels();
@@ -139,7 +146,12 @@ export class Bases implements BaseSource {
       const { running } = this.#find(entry.model);
       if (running?.stored.verified !== undefined) entry.inspect(running.paths.folder);
     }
-    for (const [key, pin] of pins) if (!this.#running.has(key)) this.#running.set(key, this.#start(key, pin));
+    for (const [key, pin] of pins) {
+      if (this.#running.has(key)) continue;
+      const uses = await GrantedUses.open(path.join(folders, key, 'uses.bin'), world.disk);
+      this.#running.set(key, this.#start(key, pin, uses));
+    }
+    for (const { stored, uses, models } of this.list()) if (stored.isGranted) uses.review(models, volume);
     // A Model that is not pinned yet, or that only a newer release can read, may turn out to need what is here.
     const unpinned = [...this.#models.values()].filter(({ pin }) => pin === undefined);
     const isKnown =
@@ -150,6 +162,7 @@ export class Bases implements BaseSource {
       await this.#keepOnly([...pins.keys(), ...unpinned.flatMap(({ found }) => (found ? keyOf(found) : []))]);
     const isAllOpen = async () => (await namesIn(world.disk, folders)).every((key) => this.#running.has(key));
     this.#isSettled = charter !== undefined && (isKnown || (await isAllOpen()));
+    for (const { uses } of this.#running.values()) await uses.save();
   }
 
   async stop(): Promise<void> {
@@ -187,7 +200,7 @@ export class Bases implements BaseSource {
     return lead > 0 ? found : undefined;
   }
 
-  #start(key: string, pin: PretrainedPin): Running {
+  #start(key: string, pin: PretrainedPin, uses: GrantedUses): Running {
     const { overlay, roster, folders, caches, source, world, log } = this.#options;
     const folder = new BaseFolder(path.join(folders, key), pin, world.disk);
     const cache = path.join(caches, key);
@@ -223,7 +236,7 @@ export class Bases implements BaseSource {
       abort.abort();
       return ended;
     };
-    return { pin, stored, paths: { folder: folder.files, cache, files: pin.files }, stop };
+    return { pin, stored, uses, paths: { folder: folder.files, cache, files: pin.files }, stop };
   }
 
   async #keepOnly(keys: readonly string[]): Promise<void> {

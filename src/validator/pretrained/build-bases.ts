@@ -6,7 +6,6 @@ import type { Chunks } from '../replicas/build-chunks.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { Demand } from '../volume/budget.ts';
 import { Bases, type SharedBase } from './bases.ts';
-import { footprintOf } from './footprint.ts';
 import { keyOf } from './pretrained-model.ts';
 import { hubFetcher, jobSourceOf, sourceOf } from './sources.ts';
 
@@ -21,7 +20,7 @@ export function buildBases(
   const { volume, chunks } = state;
   const folders = path.resolve(options.stateDir, 'bases');
   const caches = path.resolve(options.stateDir, 'converted', options.name);
-  const demandOf = ({ pin, stored, models }: SharedBase): Demand => {
+  const demandsOf = ({ pin, stored, uses, models }: SharedBase): readonly Demand[] => {
     const key = keyOf(pin);
     const blocks = stored.saved?.manifest.chunks.map(String) ?? [...stored.protectedBlocks];
     const present = {
@@ -30,9 +29,7 @@ export function buildBases(
       chunks: blocks.reduce((sum, block) => sum + chunks.sizeOf(block), 0),
       adapters: models.reduce((sum, { uid }) => sum + volume.bytesIn(state.checkpoints(uid)), 0),
     };
-    const specs = models.map(({ spec }) => spec);
-    const peak = footprintOf(pin, stored.layout, specs);
-    return { key, peak, present, models: models.length, isGranted: stored.isGranted };
+    return uses.demands({ key, pin, layout: stored.layout, models, present, isGranted: stored.isGranted });
   };
   const bases: Bases = new Bases({
     overlay,
@@ -56,7 +53,7 @@ export function buildBases(
     onReceived: (source, bytes) => metrics.pretrainedDownloadBytes.inc({ source }, bytes),
     onChange,
   });
-  volume.demands = () => bases.list().map(demandOf);
+  volume.addDemands(() => bases.list().flatMap(demandsOf));
   overlay.onCharter(() => {
     volume.size =
       roster.validators().find(({ peerId }) => peerId === overlay.peerId)?.storage ?? Number.POSITIVE_INFINITY;

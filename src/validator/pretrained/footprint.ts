@@ -21,8 +21,14 @@ const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a +
 /**
  * The most that a pretrained model takes on a volume, for all Models that name it. Stages move between validators, so a pipeline counts whole.
  * @param layout undefined until the headers of the weights are read. The weights are then taken to have 16 bits, which needs the most
+ * @param forms into which the weights are converted
  */
-export function footprintOf(pin: SizedFiles, layout: BaseLayout | undefined, specs: readonly Spec[]): Footprint {
+export function footprintOf(
+  pin: SizedFiles,
+  layout: BaseLayout | undefined,
+  specs: readonly Spec[],
+  forms: readonly string[] = specs.flatMap(formsOf),
+): Footprint {
   const files = sum(pin.files.map(({ bytes }) => inBlocks(bytes))) + FOLDERS * BLOCK_BYTES;
   if (layout === undefined) return { files, chunks: files, converted: 3 * files, adapters: 0 };
   const { pieces, bytes, chunkBytes } = layout;
@@ -33,15 +39,19 @@ export function footprintOf(pin: SizedFiles, layout: BaseLayout | undefined, spe
   return {
     files: files + manifest,
     chunks: inBlocks(bytes) + manifest,
-    converted: conversionsOf(weights, specs),
+    converted: conversionsOf(weights, specs, forms),
     adapters: sum(specs.map((spec) => adaptersOf(weights, spec))),
   };
 }
 
-function conversionsOf(weights: readonly Weight[], specs: readonly Spec[]): number {
-  const uses = specs.flatMap(({ architecture }) => architecture.pretrained ?? []);
-  const int8 = uses.some(({ quantize }) => quantize !== undefined);
-  const float32 = uses.some(({ quantize, lora }) => quantize === undefined || lora !== undefined);
+/** The forms in which a Model reads the weights. */
+export function formsOf({ architecture: { pretrained } }: Spec): readonly string[] {
+  if (pretrained?.quantize === undefined) return ['float32'];
+  return pretrained.lora === undefined ? ['int8'] : ['int8', 'float32'];
+}
+
+function conversionsOf(weights: readonly Weight[], specs: readonly Spec[], forms: readonly string[]): number {
+  const [int8, float32] = [forms.includes('int8'), forms.includes('float32')];
   const sizes = weights
     .map((weight) => convertedBytes(weight, { int8, float32, isTable: EMBEDDING_TABLE.test(weight.name) }))
     .filter((bytes) => bytes > 0);

@@ -3,6 +3,7 @@ import { backoffMs, errorMessage } from '../../base/index.ts';
 import { isVolumeFull } from '../../disk/index.ts';
 import { type ProblemReport, reportLimits } from '../../overlay/index.ts';
 import { PretrainedError } from '../../pretrained/index.ts';
+import { NoRoomError } from '../volume/budget.ts';
 
 const second = 1000;
 const FIRST_DELAY_MS = 2 * second;
@@ -10,11 +11,6 @@ const MAX_DELAY_MS = 60 * second;
 /** After these, an attempt reads or downloads the whole model again, so they are repeated less often by this factor. */
 const COSTLY: readonly string[] = [REASONS.PretrainedDigestMismatch, REASONS.PretrainedMalformed];
 const COSTLY_FACTOR = 30;
-
-/** When thrown, a pretrained model was refused before its download. */
-export class NoRoomError extends Error {
-  override readonly name = 'NoRoomError';
-}
 
 export function problemOf(error: unknown): ProblemReport {
   const problem = (reason: string, message: string) => ({ reason, message: message.slice(0, reportLimits.message) });

@@ -6,14 +6,14 @@ import { type ChunkFetcher, type ChunkStore, FetchStalledError, matches, parseBl
 import { removeUnfinished } from '../../graph/index.ts';
 import type { PretrainedReport, ProblemReport } from '../../overlay/index.ts';
 import { checkPin, filesBytes, PretrainedError, type PretrainedSource } from '../../pretrained/index.ts';
-import { refusalOf } from '../volume/budget.ts';
+import { NoRoomError, refusalOf } from '../volume/budget.ts';
 import type { Volume } from '../volume/volume.ts';
 import type { World } from '../world.ts';
 import type { BaseFolder } from './base-folder.ts';
 import { type BaseLayout, type Extent, extentsOf, type KnownBase } from './base-format.ts';
 import { DownloadTurn, type TurnInput } from './download-turn.ts';
 import { type FillOptions, fillFromPeers, fillFromSource } from './fill-folder.ts';
-import { NoRoomError, Retry } from './retry.ts';
+import { Retry } from './retry.ts';
 
 const second = 1000;
 const POLL_MS = 250;

@@ -14,10 +14,26 @@ export interface Footprint {
   readonly chunks: number;
   /** Checkpoints and versions of its adapters. */
   readonly adapters: number;
+  readonly embeddings?: number;
 }
 
-/** A pretrained model that has room on the volume, or wants it. */
+export const NO_FOOTPRINT: Footprint = { files: 0, converted: 0, chunks: 0, adapters: 0 };
+
+/** When thrown, work was refused before it began. The message is that of {@link refusalOf}. */
+export class NoRoomError extends Error {
+  override readonly name = 'NoRoomError';
+}
+
+const REFUSED = {
+  base: (parts: string) => `The pretrained model (${parts}) does not fit on the volume, and is not downloaded.`,
+  use: (parts: string) =>
+    `What this Model adds to the stored pretrained model (${parts}) does not fit on the volume, so it is not loaded.`,
+  embeddings: (parts: string) => `What the rows still need (${parts}) does not fit on the volume, and is not computed.`,
+} as const;
+
+/** What has room on the volume, or wants it: a pretrained model, a further use of one, or the embeddings of a Model. */
 export interface Demand {
+  readonly kind: keyof typeof REFUSED;
   readonly key: string;
   readonly peak: Footprint;
   readonly present: Footprint;
@@ -53,8 +69,11 @@ const mebibytes = (bytes: number): string => `${Math.ceil(bytes / MIB)}Mi`;
 
 const unwritten = (
   demands: readonly Demand[],
-  parts: readonly (keyof Footprint)[] = ['files', 'converted', 'chunks', 'adapters'],
-): number => sum(demands.flatMap(({ peak, present }) => parts.map((part) => Math.max(0, peak[part] - present[part]))));
+  parts: readonly (keyof Footprint)[] = ['files', 'converted', 'chunks', 'adapters', 'embeddings'],
+): number =>
+  sum(
+    demands.flatMap(({ peak, present }) => parts.map((part) => Math.max(0, (peak[part] ?? 0) - (present[part] ?? 0)))),
+  );
 
 const room = ({ size, space, used }: Budget): number =>
   Math.min(size - used - reservedBytes(size), space.freeBytes - reservedBytes(space.totalBytes));
@@ -68,7 +87,7 @@ export function roomForChunks(budget: Budget): number {
   return room({ ...budget, used: budget.chunks + sum(granted(budget).map(({ peak }) => peak.files)) });
 }
 
-/** A `storage.size` for what is on the volume, and for all pretrained models at once. */
+/** A `storage.size` for what is on the volume, and for all demands at once. */
 export function neededSize({ used, demands }: Pick<Budget, 'used' | 'demands'>): number {
   // Models with the same files share their chunks, but the placement counts them for each.
   const placed = sum(demands.map(({ peak, models }) => Math.max(0, models - 1) * peak.chunks));
@@ -77,13 +96,20 @@ export function neededSize({ used, demands }: Pick<Budget, 'used' | 'demands'>):
   return Math.ceil(size / SIZE_STEP) * SIZE_STEP;
 }
 
-/** Why a pretrained model does not fit beside those that have room; undefined if it fits. */
+/** Why a demand does not fit beside those that have room; undefined if it fits. */
 export function refusalOf(budget: Budget, key: string): string | undefined {
   const own = budget.demands.find((demand) => demand.key === key);
-  if (own === undefined || unwritten([...new Set([own, ...granted(budget)])]) <= room(budget)) return undefined;
+  if (own === undefined || fits(own, budget)) return undefined;
   const parts = Object.entries(own.peak).filter(([, bytes]) => bytes > 0);
   const shown = parts.map(([part, bytes]) => `${part} ${mebibytes(bytes)}`).join(', ');
-  return `The pretrained model (${shown}) does not fit on the volume, and is not downloaded. ${adviceOn(budget)}`;
+  return `${REFUSED[own.kind](shown)} ${adviceOn(budget)}`;
+}
+
+function fits(own: Demand, budget: Budget): boolean {
+  if (unwritten([own]) === 0) return true;
+  // Changed data must not stop a Model that works above the size.
+  if (budget.isLegacy && own.kind === 'embeddings') return unwritten([own]) <= roomForChunks(budget);
+  return unwritten([...new Set([own, ...granted(budget)])]) <= room(budget);
 }
 
 /** Why the volume is full; undefined if it is not. */

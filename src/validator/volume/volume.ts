@@ -18,7 +18,7 @@ type Chunks = Pick<ChunkStore, 'usedBytes' | 'allocatedBytes' | 'maxBytes'>;
 export class Volume {
   /** `storage.size` in bytes. */
   size = Number.POSITIVE_INFINITY;
-  demands: () => readonly Demand[] = () => [];
+  readonly #demands: (() => readonly Demand[])[] = [];
   readonly #root: string;
   readonly #disk: Disk;
   readonly #chunks: Chunks;
@@ -64,6 +64,11 @@ export class Volume {
     return this.#folders.get(path.resolve(this.#root, folder)) ?? 0;
   }
 
+  /** @param list is asked for each budget. Keys must differ from those of other lists */
+  addDemands(list: () => readonly Demand[]): void {
+    this.#demands.push(list);
+  }
+
   budget(): Budget {
     const freeBytes = this.#space.freeBytes + this.#chunksThen - this.#chunks.allocatedBytes;
     return {
@@ -71,7 +76,7 @@ export class Volume {
       space: { ...this.#space, freeBytes },
       used: this.usedBytes,
       chunks: this.#chunks.usedBytes,
-      demands: this.demands(),
+      demands: this.#demands.flatMap((list) => list()),
       isLegacy: this.#isLegacy,
     };
   }

@@ -4,6 +4,7 @@ import type { EmbeddingKeeper } from '../../../learning/index.ts';
 import type { CharterModel, TrainingModel } from '../../../membership/index.ts';
 import type { ValidatorContext } from '../../start/context.ts';
 import { answerEmbeddings, embeddingPeers } from './embedding-peers.ts';
+import { EmbeddingRoom } from './embedding-room.ts';
 import { PartExchange } from './part-exchange.ts';
 
 /** Makes the keeper for one learner; undefined if the model has no frozen embeddings. `signal` ends with the model's task. */
@@ -19,15 +20,17 @@ export function buildEmbeddings(context: ValidatorContext): EmbeddingKeepers {
   const { state, overlay, roster, problems, log } = context;
   /** Models that have found the volume full. */
   const starved = new Set<string>();
+  const room = new EmbeddingRoom(state.volume);
   answerEmbeddings(overlay, state.embeddings, roster.isValidator);
   overlay.onCharter(({ models, unreadable = [] }) => {
     const uids = new Set([...models.filter(hasFrozenEmbeddings), ...unreadable].map(({ uid }) => uid));
     for (const uid of starved) if (!uids.has(uid) && starved.delete(uid)) problems.clear(placeOf(uid));
+    room.keepOnly(uids);
     state.embeddings.keepOnly(uids).catch((error: unknown) => log.error({ err: error }, 'could not delete embeddings'));
   });
   return (model, signal) =>
     hasFrozenEmbeddings(model)
-      ? keeperOf(model, context, signal, (error) => {
+      ? keeperOf(model, context, room, signal, (error) => {
           if (isVolumeFull(error)) {
             starved.add(model.uid);
             problems.set(placeOf(model.uid), { reason: REASONS.VolumeFull, message: error.message });
@@ -40,6 +43,7 @@ export function buildEmbeddings(context: ValidatorContext): EmbeddingKeepers {
 function keeperOf(
   { uid, name }: TrainingModel,
   { state, overlay, roster, problems, world, log }: ValidatorContext,
+  room: EmbeddingRoom,
   signal: AbortSignal,
   failed: (error: unknown) => never,
 ): EmbeddingKeeper {
@@ -53,6 +57,7 @@ function keeperOf(
       const keys = { shared: plan.shared.map(({ key }) => key), own: plan.own.map(({ key }) => key) };
       shared = new Set(keys.shared);
       await store.use(uid, keys).catch(failed);
+      await room.reserve(uid, await store.unwritten([...plan.shared, ...plan.own]));
       exchange = new PartExchange(plan.shared, {
         self: overlay.peerId,
         validators: () => roster.ids().filter(isTrusted),
@@ -83,6 +88,9 @@ function keeperOf(
       exchange?.refuse();
     },
     read: (key) => store.read(key),
-    write: (key, bytes) => (shared.has(key) ? store.writeShared(key, bytes) : store.writeOwn(key, bytes)).catch(failed),
+    async write(key, bytes) {
+      await (shared.has(key) ? store.writeShared(key, bytes) : store.writeOwn(key, bytes)).catch(failed);
+      room.written(key);
+    },
   };
 }

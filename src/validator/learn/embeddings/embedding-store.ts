@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { type ChunkStore, cidOf, parseBlockCid } from '../../../chunks/index.ts';
 import { decodeChecked, encode, MalformedError } from '../../../codec/index.ts';
 import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile } from '../../../disk/index.ts';
+import type { EmbeddingPart } from '../../../learning/index.ts';
 
 const keys = z.array(z.string().regex(/^[0-9a-f]{64}$/)).readonly();
 const partKeys = z.object({ shared: keys, own: keys }).readonly();
@@ -94,6 +95,12 @@ export class EmbeddingStore {
       for (const uid of this.#models.keys()) if (!uids.has(uid)) this.#models.delete(uid);
       await this.#sweep();
     });
+  }
+
+  /** The parts that were never written. Damage is found only when a part is read. */
+  async unwritten(parts: readonly EmbeddingPart[]): Promise<readonly EmbeddingPart[]> {
+    const files = new Set(await namesIn(this.#disk, this.#folder));
+    return parts.filter(({ key }) => !this.#blocks.has(key) && !files.has(`${key}.own`));
   }
 
   async hasShared(key: string): Promise<boolean> {

@@ -23,6 +23,7 @@ const ROOT = path.join(import.meta.dirname, '../../../..');
 const NOTHING: Footprint = { files: 0, converted: 0, chunks: 0, adapters: 0 };
 
 const demand = (key: string, peak: Footprint, isGranted = false): Demand => ({
+  kind: 'base',
   key,
   peak,
   present: NOTHING,

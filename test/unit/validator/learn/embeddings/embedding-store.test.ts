@@ -29,6 +29,8 @@ describe('the embeddings on a volume', () => {
     const store = await open();
     expect(Buffer.concat([(await store.read(SHARED))!, (await store.read(OWN))!]).toString()).toBe('of allsecret');
     expect(await store.read(LATER)).toBeUndefined();
+    const parts = [SHARED, LATER, OWN].map((key) => ({ key, bytes: 6 }));
+    expect(await store.unwritten(parts)).toEqual([{ key: LATER, bytes: 6 }]);
     expect(store.sets()).toEqual([setOf(KEYS.shared)]);
     expect(store.blocksOf(setOf(KEYS.shared)).map(String)).toEqual([cidOf(OF_ALL).toString(), 'null']);
     expect(store.blocksOf(setOf(KEYS.own))).toEqual([]);
