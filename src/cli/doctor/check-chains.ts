@@ -5,7 +5,7 @@ import type { Facts } from './facts.ts';
 import { type Finding, findingsOf } from './finding.ts';
 
 const { ok, warning, error } = findingsOf('chain');
-const { ChainConnected, GasAvailable, StatementsSettled } = NETWORK_CONDITIONS;
+const { BondsSafe, ChainConnected, GasAvailable, StatementsSettled } = NETWORK_CONDITIONS;
 
 export function checkChains({ networks, where }: Facts): readonly Finding[] {
   // The check of the owners says why they cannot be read.
@@ -26,7 +26,7 @@ function checkPayRules({ metadata, status }: Network): readonly Finding[] {
 
 function checkOne(network: Network, where: string): readonly Finding[] {
   const { name } = network.metadata;
-  const [connected, ...others] = [ChainConnected, GasAvailable, StatementsSettled].map((type) =>
+  const [connected, ...others] = [ChainConnected, GasAvailable, StatementsSettled, BondsSafe].map((type) =>
     findCondition(network, type),
   );
   if (network.spec.chain === undefined && connected === undefined) return [];

@@ -118,6 +118,21 @@ describe('a view', () => {
     expect(await (await connect()).view()).toEqual(await truth());
   });
 
+  it.each([
+    [10_000, {}],
+    [15_000, { 'retry-after': '15' }],
+  ])('outlasts a rate limit of %i ms with the headers %o', async (ms, headers) => {
+    const timeoutMs = 60_000;
+    let waited = 0;
+    const after: typeof hastyClock.after = (wait, run) => {
+      if (wait < timeoutMs) waited += wait;
+      return hastyClock.after(wait < timeoutMs ? 0 : wait, run);
+    };
+    proxy.reset({ http: (response) => waited < ms && Boolean(response.writeHead(429, headers).end()) });
+    await connect({ timeoutMs, clock: { ...hastyClock, after } });
+    expect(waited).toBeGreaterThanOrEqual(ms);
+  });
+
   it('refuses a finalized block that goes back, or is replaced', async () => {
     const { block } = await chain.view();
     proxy.reset(on('eth_getBlockByNumber', (_, forward) => forward([`0x${(block.number - 1).toString(16)}`, false])));
