@@ -6,11 +6,13 @@ import {
   type AgreedModel,
   type Agreement,
   agreementDigest,
+  isSameDeployment,
   type Owner,
   printable,
   quorumOf,
 } from '../../joint/index.ts';
 import { isMajority, quorumWeight } from '../../trust/index.ts';
+import { LEAVING_RISK } from '../chain/exposures.ts';
 import { policyRows } from '../chain/policy.ts';
 import { rowLines } from '../chain/transact.ts';
 import { bytes, count, plural } from '../render/numbers.ts';
@@ -48,6 +50,7 @@ export function reviewLines({ agreement, earlier, authority, costs }: Review): s
     { head: 'AUTHORITY', cell: (one: Owner) => one.authority },
     { head: 'ADDRESSES THAT ARE DIALED', cell: addressesOf },
   ];
+  const isLeaving = predecessor?.chain !== undefined && !isSameDeployment(predecessor.chain, agreement.chain);
   const changes = predecessor && changesOf(predecessor, agreement).map((line) => `  ${line}`);
   return [
     `Agreement ${number} of ${name}, digest ${agreementDigest(agreement)}`,
@@ -59,6 +62,7 @@ export function reviewLines({ agreement, earlier, authority, costs }: Review): s
     ...totalLines(agreement, ours, costs),
     ...(agreement.chain === undefined ? [] : ['', ...chainLines(agreement.chain)]),
     ...(changes === undefined ? [] : ['', `Changes since agreement ${predecessor?.number}:`, ...changes]),
+    ...(isLeaving ? [`! ${LEAVING_RISK}`] : []),
   ].map(printable);
 }
 

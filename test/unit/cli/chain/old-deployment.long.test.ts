@@ -174,7 +174,7 @@ describe.runIf(hasHistory())('one of four owners, with contracts of 0.3.0,', () 
 
   it('deploys again only with new keys', async () => {
     const leaving = await murmurIn(folder, env, 'network propose --remove-chain', { openPrompt: typing('no') });
-    expect(leaving.err).toMatch(/chain \d+ is removed/);
+    expect(leaving.err).toMatch(/chain \d+ is removed.*missed challenges cost bonds/s);
     await agreeOn({});
     expect((await murmurIn(folder, env, DEPLOY)).err).toContain('a.0, b.0, c.0, d.0 have served another deployment');
     await agreeOn({ owners: ownersWithSeat(1) });
