@@ -27,9 +27,12 @@ export function objectionTo(draft: Draft, facts: Facts, options: CheckOptions): 
   if (!lists.every(isAscending) || !isAscending(draft.reports.map(({ job }) => job))) return 'its lists are not sorted';
   const bytes = callBytes(draft, facts.electorate.keys.length);
   if (bytes > MAX_CALL_BYTES) return `its ${bytes} bytes do not fit into a transaction; lower maxJobs`;
+  // A job can be closed during the vote. Its result is then no longer checked, but voters may have committed to the draft.
+  const isFinal = ({ job }: Attestation): boolean =>
+    isApproved && facts.chain.work.some(({ id, isClosed }) => id === job && isClosed);
   const [first] = [
     ...wrongKeys(draft, facts),
-    ...wrongVersions(draft, isChecked),
+    ...wrongVersions(draft, (version) => isFinal(version) || isChecked(version)),
     ...wrongJobs(draft, facts, isApproved),
     ...(isApproved ? [] : omissions(draft, facts)),
   ];

@@ -73,3 +73,10 @@ it('a draft that would be too large attests only the results of jobs', () => {
   const others = Array.from({ length: 460 }, (_, at) => ({ ...versionOf(at + 8, 0), model: word(at + 8) }));
   expect(draftOf({ ...facts, versions: [...facts.versions, ...others] })).toEqual(honest);
 });
+
+it('a voter still signs an approved draft if a job with a result in it has been closed since', () => {
+  const closed = { ...facts, chain: { ...chain, work: [jobOf({ isClosed: true })] } };
+  const draft = { ...honest, versions: [versionOf(100)] };
+  expect(objection(draft, closed)).toMatch(/not known as the best certified one/);
+  expect(objection(draft, closed, true)).toBeUndefined();
+});
