@@ -9,14 +9,17 @@ export class Electorate {
   readonly keys: readonly Address[];
   /** The voting set that votes name. The contract takes no weights from it. */
   readonly digest: Hex;
+  /** All weight, and the part of it that was agreed but not deposited. */
+  readonly total: number;
+  readonly vacant: number;
   readonly #weights: ReadonlyMap<Address, number>;
-  readonly #total: number;
 
   constructor({ period, weights, vacant = 0 }: CharterSnapshot) {
     this.period = period;
     this.#weights = new Map(weights.filter(({ weight }) => weight > 0).map(({ key, weight }) => [key, weight]));
     this.keys = [...this.#weights.keys()].sort();
-    this.#total = this.weightOf(this.keys) + vacant;
+    this.vacant = vacant;
+    this.total = this.weightOf(this.keys) + vacant;
     const text = this.keys.map((key) => `${key} ${this.#weights.get(key)}\n`).join('');
     this.digest = toHex(createHash('sha256').update(text).digest());
   }
@@ -28,16 +31,16 @@ export class Electorate {
 
   /** More than two thirds. */
   isQuorum(keys: Iterable<Address>): boolean {
-    return 3 * this.weightOf(keys) > 2 * this.#total;
+    return 3 * this.weightOf(keys) > 2 * this.total;
   }
 
   isMajority(keys: Iterable<Address>): boolean {
-    return 2 * this.weightOf(keys) > this.#total;
+    return 2 * this.weightOf(keys) > this.total;
   }
 
   /** More than a third, so that one of them is honest. */
   hasHonest(keys: Iterable<Address>): boolean {
-    return 3 * this.weightOf(keys) > this.#total;
+    return 3 * this.weightOf(keys) > this.total;
   }
 
   proposerOf(turn: number): Address | undefined {

@@ -12,6 +12,7 @@ export * from './fetch-statements.ts';
 export * from './ledger.ts';
 export * from './messages.ts';
 export * from './next-step.ts';
+export { ownPart } from './own-part.ts';
 export * from './periods.ts';
 export { type PricedJob, quote, WORK_UNITS } from './price.ts';
 export { rulesOf } from './rules.ts';

@@ -124,6 +124,11 @@ export class Ledger {
     if (still.length !== known.length) this.#period(job, period).row.bonded = still;
   }
 
+  /** The steps that a key has claimed. */
+  claimed(entry: Entry): number {
+    return this.#jobs.get(entry.job)?.periods[entry.period]?.[stepsListOf(entry)]?.[entry.key]?.claimed ?? 0;
+  }
+
   /** The rows of the periods from `first` to `last`, oldest first. */
   rows(first: number, last: number): readonly Row[] {
     const rows = [...this.#jobs].flatMap(([job, { periods }]) =>

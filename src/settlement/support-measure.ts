@@ -24,23 +24,25 @@ export class SupportMeasure implements Measure {
 
   credited(job: CharterJob, period: number): Credited {
     const weights = this.#weightsIn(period);
-    const steps = effortsOf(this.#steps({ job, period, list: job.pay === 'gain' ? 'steps' : 'tallies' }), weights);
+    const { credited, supported } = this.#steps(stepsColumn(job, period));
+    const steps = effortsOf(credited, weights);
     if (job.pay === 'audits') {
-      const done = sumOf([...steps.values()].map(({ value }) => value));
+      const done = totalOf(steps);
+      // A surplus costs the buyer nothing and lowers the price. A minority must not remove it by doubts, or add much to it.
+      const offered = Math.min(totalOf(effortsOf(supported, weights)), SURPLUS * job.work);
       return {
-        // More would let one key lower the price for all.
-        work: Math.min(done, Math.round(SURPLUS * job.work)),
+        work: done < job.work ? done : Math.round(offered),
         parts: (funded) => fairParts(steps, funded * Math.min(done, job.work)),
       };
     }
     const isAudited = weights.hasHonest(steps.keys());
     const efforts = isAudited ? steps : effortsOf(this.#merges(job, period, 'claimed'), weights);
-    const parts = levelledParts(efforts, weights.weightOf(weights.keys));
+    const parts = levelledParts(efforts, weights.total);
     return { work: parts.size === 0 ? 0 : this.#gain(job, period), parts: () => parts };
   }
 
   working(job: CharterJob, period: number): readonly Address[] {
-    const column = { job, period, list: job.pay === 'gain' ? 'steps' : 'tallies' } as const;
+    const column = stepsColumn(job, period);
     const merged = new Map(job.pay === 'gain' ? this.#merges(job, period, 'audited') : []);
     return this.#witnesses.payable.filter(
       (key) => (merged.get(key) ?? 0) > 0 || supportedSteps(this.#witnesses.testimony(key, column)) > 0,
@@ -54,20 +56,23 @@ export class SupportMeasure implements Measure {
     return snapshot === undefined ? electorate : new Electorate(snapshot);
   }
 
-  #steps(column: Column): ByKey {
+  #steps(column: Column): Record<'supported' | 'credited', ByKey> {
     const testimonies = this.#witnesses.payable.map((key) => ({ key, ...this.#witnesses.testimony(key, column) }));
     /** By auditor: the weight of the working keys whose steps it has seen, less that of the others. */
     const attention = new Map<Address, number>();
+    const supported: [Address, number][] = [];
     for (const testimony of testimonies) {
       const steps = supportedSteps(testimony);
+      supported.push([testimony.key, steps]);
       const weight = steps > 0 ? this.#facts.electorate.weightOf([testimony.key]) : 0;
       for (const { auditor, claimed } of testimony.tallies)
         attention.set(auditor, (attention.get(auditor) ?? 0) + (claimed >= ATTENTION * steps ? weight : -weight));
     }
-    return testimonies.map((testimony) => {
+    const credited: ByKey = testimonies.map((testimony) => {
       const attentive = testimony.tallies.filter(({ auditor }) => (attention.get(auditor) ?? 0) > 0);
       return [testimony.key, creditedSteps(testimony, attentive)];
     });
+    return { supported, credited };
   }
 
   /** The gain of each key's models, or how many were merged. */
@@ -87,12 +92,20 @@ export class SupportMeasure implements Measure {
       for (const { auditor, claimed } of this.#witnesses.testimony(key, { job, period, list: 'tallies' }).tallies)
         sums.set(auditor, (sums.get(auditor) ?? 0) + claimed);
     const figures = [...sums].map(([auditor, value]) => ({ value, weight: electorate.weightOf([auditor]) }));
-    const total = electorate.weightOf(electorate.keys);
+    const { total } = electorate;
     // As with steps, nobody sets the figure alone.
     const limited = figures.map(({ value, weight }) => ({ value, weight: Math.min(weight, total / 3) }));
     return reachedByThird(limited, total) ?? 0;
   }
 }
+
+const stepsColumn = (job: CharterJob, period: number): Column => ({
+  job,
+  period,
+  list: job.pay === 'gain' ? 'steps' : 'tallies',
+});
+
+const totalOf = (efforts: Efforts): number => sumOf([...efforts.values()].map(({ value }) => value));
 
 /** A key without weight has nothing at stake, or soon will not. It earns nothing. */
 function effortsOf(work: ByKey, weights: Electorate): Efforts {

@@ -65,6 +65,8 @@ export function creditedSteps(testimony: Testimony, attentive: Testimony['tallie
   const start = Math.min(supported, ceilingOf(balancesOf(attentive), testimony.total) ?? supported);
   const limited = testimony.tallies.map((tally) => ({
     ...tally,
+    // What the others have missed says nothing about the key. Their doubts do.
+    ...(!attentive.includes(tally) && { claimed: Math.max(tally.claimed, start), audited: Math.max(tally.audited, 1) }),
     stride: Math.min(tally.stride ?? 0, start / STRIDES_IN_A_PERIOD),
   }));
   return creditOf(limited, start).credited;

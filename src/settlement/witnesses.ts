@@ -77,7 +77,8 @@ export class Witnesses {
     // Release 0.3.0 lists no own steps, and a seat lists none for the other seats of its owner. They agree with any figure.
     const isSilent = sheet === undefined ? seats.some((one) => sheets.has(one)) : sheet.rules === undefined;
     const value = tallyOf(key)?.claimed ?? (isSilent ? Number.MAX_SAFE_INTEGER : 0);
-    return { tallies, own: { value, weight }, total: weight + electorate.weightOf(this.#allAuditorsOf(key)) };
+    const total = weight + electorate.weightOf(this.#allAuditorsOf(key)) + electorate.vacant;
+    return { tallies, own: { value, weight }, total };
   }
 
   #allAuditorsOf(key: Address): readonly Address[] {

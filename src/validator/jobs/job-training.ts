@@ -76,7 +76,10 @@ export class JobTraining {
     // Metrics show that a validator has loaded the model. Before that, it can neither train nor audit.
     const working = colleagues(uid).filter(({ metrics, unaudited }) => metrics && !(isAudited && unaudited));
     const workers = 1 + working.length;
-    const part = settling.current?.partAmong(working.map(({ peerId }) => peerId));
+    const part = settling.current?.partOf(
+      job,
+      working.map(({ peerId }) => peerId),
+    );
     const pace = this.#stateOf(uid).steps.of({ chain: charter.chain, job, workers, part, now: now() });
     const audit = tasks().find(({ model }) => model.uid === uid)?.learner?.audit;
     // Work that nobody measures is not paid.

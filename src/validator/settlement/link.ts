@@ -1,5 +1,6 @@
 import type { Findings } from '../../audit/index.ts';
 import type { MergeOutcome } from '../../learning/index.ts';
+import type { CharterJob } from '../../membership/index.ts';
 import type { Report } from '../../overlay/index.ts';
 
 /** What the rest of a validator needs of the making of statements. Models are named by uid. */
@@ -8,8 +9,8 @@ export interface Settling {
   merged(model: string, peer: string, losses: NonNullable<MergeOutcome['losses']>): void;
   /** This validator has taken steps. */
   trained(model: string, steps: number): void;
-  /** Its part of the work that it shares with these peers, by deposits. Undefined if it has no weight, or the rules know no shares. */
-  partAmong(peers: readonly string[]): number | undefined;
+  /** See `ownPart`. Undefined also under rules that know no shares. @param peers those that train the job too */
+  partOf(job: CharterJob, peers: readonly string[]): number | undefined;
   reported(): Pick<Report, 'statement' | 'payRules'>;
   /** The blocks of results that are being attested, until the charter names them. */
   inUse(): readonly string[];

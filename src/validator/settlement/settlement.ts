@@ -1,7 +1,7 @@
 import type { Findings } from '../../audit/index.ts';
 import type { CertifiedStatement, Encodings } from '../../chain/index.ts';
 import { MalformedError } from '../../codec/index.ts';
-import { type ChainCharter, jobOf, parseIdentity } from '../../membership/index.ts';
+import { type ChainCharter, type CharterJob, jobOf, parseIdentity } from '../../membership/index.ts';
 import { RequestError } from '../../overlay/index.ts';
 import {
   Electorate,
@@ -9,6 +9,7 @@ import {
   endOf,
   mayGoOn,
   NEWEST_RULES,
+  ownPart,
   type PayRules,
   periodAt,
   periodsFrom,
@@ -89,14 +90,13 @@ export class Settlement implements Settling {
     if (entry !== undefined) this.books.ledger.addOwn(entry, steps);
   }
 
-  partAmong(peers: readonly string[]): number | undefined {
+  partOf(job: CharterJob, peers: readonly string[]): number | undefined {
     const { context, voters } = this.#options;
-    const chain = context.overlay.charter?.chain;
-    if (chain === undefined || this.#rules(chain) === 1) return undefined;
-    const weights = new Map(chain.snapshots.at(-1)?.weights.map(({ key, weight }) => [key, weight]));
-    const weightOf = (peer: string): number => weights.get(voters.of(peer)?.key ?? '0x') ?? 0;
-    const own = weightOf(context.overlay.peerId);
-    return own === 0 ? undefined : own / peers.reduce((sum, peer) => sum + weightOf(peer), own);
+    const [chain, self] = [context.overlay.charter?.chain, voters.of(context.overlay.peerId)?.key];
+    if (chain === undefined || self === undefined || this.#rules(chain) === 1) return undefined;
+    const working = peers.flatMap((peer) => voters.of(peer)?.key ?? []);
+    const [period, weights] = [periodAt(chain, context.world.now()), chain.snapshots.at(-1)?.weights ?? []];
+    return ownPart({ job, period, self, working, weights, ledger: this.books.ledger });
   }
 
   reported(): ReturnType<Settling['reported']> {
