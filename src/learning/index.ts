@@ -61,6 +61,7 @@ export type {
   StartModel,
   TargetScaling,
   TrainingBackend,
+  Updated,
   ValidatedSnapshot,
 } from './types.ts';
 export { checkData } from './worker/check-data.ts';

@@ -79,6 +79,8 @@ export interface Updated {
   readonly loss: number;
   /** With `learning.privacy`: how many of the leased steps were not taken. */
   readonly unused?: number;
+  /** With `learning.audit`: no claim was made, so the update earns nothing. */
+  readonly isUnclaimed?: true;
 }
 
 /** The sender of a message. */

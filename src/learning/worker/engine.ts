@@ -191,6 +191,7 @@ export class Engine {
     const isPrivate = unused !== undefined;
     // Without steps, the age at which the next validation is due may never come.
     this.#validation?.observe(this.#participant.average, updated.age, isPrivate && leased === 0);
+    if (this.#training.isUnclaimed) return { ...updated, isUnclaimed: true };
     return isPrivate ? { ...updated, loss: Number.NaN, unused } : updated;
   }
 

@@ -27,6 +27,8 @@ export class LocalTraining {
   readonly #options: LocalTrainingOptions;
   /** Steps that the next update takes with privacy. */
   #leased = 0;
+  /** See Updated.isUnclaimed. It is about the last update. */
+  isUnclaimed = false;
 
   constructor(options: LocalTrainingOptions) {
     this.#options = options;
@@ -54,7 +56,9 @@ export class LocalTraining {
         return compiled.step(features, labels, age + step + 1);
       });
     const partition = rows.hasUserRows || age < firstClaimedAge ? undefined : rows.partition;
-    return audits?.train(weights, age, partition, trainOn) ?? trainOn(() => rows.next());
+    const claimed = audits?.train(weights, age, partition, trainOn);
+    this.isUnclaimed = audits !== undefined && claimed === undefined;
+    return claimed ?? trainOn(() => rows.next());
   }
 
   #take(steps: number, weights: Float32Array, age: number, lossOf: (step: number) => number): Trained {

@@ -35,7 +35,8 @@ export function isUsualNorm(norm: number, reference: Reference, task: Pick<Audit
   const { model, age, steps } = task;
   const lead = LEAD_UPDATES * steps;
   const lag = lead + (LAG_MS / model.spec.learning.waitMilliseconds) * steps;
-  if (reference.age === 0) return true;
+  // After one update, the running average still has the first weights, which are zero in a head.
+  if (reference.age <= steps) return true;
   const most = MAX_RATIO * reference.norm * Math.max(1, (age + lead) / reference.age);
   const least = MIN_RATIO * reference.norm * Math.max(0, 1 - lag / Math.max(1, age));
   return (reference.isOwn === true || least <= norm) && norm <= most;

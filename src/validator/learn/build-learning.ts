@@ -89,8 +89,9 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
     now: world.now,
     log,
   });
-  const aged = (task: ModelTask): void => {
-    jobs.updated(task);
+  const aged = (task: ModelTask, isUnclaimed = false): void => {
+    // A validator that is short of memory for claims must not rest before it has earned its share.
+    if (!isUnclaimed) jobs.updated(task);
     options.aged(task);
   };
   const tasks: ModelTasks = new ModelTasks((model, slot) => new ModelTask(model, slot, { ...options, aged }), log);

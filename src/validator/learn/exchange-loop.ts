@@ -1,4 +1,13 @@
-import type { Learner, MergeOutcome, OwnerTurns, Routing, Sender, SendPolicy, View } from '../../learning/index.ts';
+import type {
+  Learner,
+  MergeOutcome,
+  OwnerTurns,
+  Routing,
+  Sender,
+  SendPolicy,
+  Updated,
+  View,
+} from '../../learning/index.ts';
 
 /** What the loop works with. */
 export interface ExchangeLoopOptions {
@@ -46,7 +55,7 @@ export interface ExchangeLoopOptions {
   readonly on: {
     readonly sent: (peer: string, bytes: number, error?: unknown) => void;
     readonly merged: (peer: string, bytes: number, outcome: MergeOutcome) => void;
-    readonly updated: (result: { readonly age: number; readonly loss: number; readonly milliseconds: number }) => void;
+    readonly updated: (result: Updated & { readonly milliseconds: number }) => void;
   };
 }
 
@@ -140,8 +149,8 @@ export class ExchangeLoop {
       return;
     }
     const started = monotonic();
-    const [{ age, loss }, sendings] = await Promise.all([learner.update(), this.#prepare(messages), merging]);
-    on.updated({ age, loss, milliseconds: monotonic() - started });
+    const [updated, sendings] = await Promise.all([learner.update(), this.#prepare(messages), merging]);
+    on.updated({ ...updated, milliseconds: monotonic() - started });
     for (const { to, message } of sendings) for (const peer of to) this.#sendTo(peer, message, signal);
   }
 

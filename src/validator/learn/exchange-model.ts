@@ -73,7 +73,7 @@ export interface ExchangeEvents {
   /** A neighbour's model was merged. */
   readonly merged: (outcome: MergeOutcome) => void;
   /** The local model was trained. */
-  readonly updated: (age: number) => void;
+  readonly updated: (age: number, isUnclaimed: boolean) => void;
 }
 
 /** The loop that trains a model and exchanges it with neighbours, as its spec says; counted in the metrics. */
@@ -130,9 +130,9 @@ export function exchangeLoopOf(
         // A few percent of honest models are refused as well, so this is not logged as a warning. Metrics show the reputation of each peer.
         else log.debug({ peer, reason: outcome.reason }, "refused a neighbour's model");
       },
-      updated: ({ age, milliseconds }) => {
+      updated: ({ age, milliseconds, isUnclaimed = false }) => {
         metrics.updateSeconds.observe({ model: name }, milliseconds / 1000);
-        updated(age);
+        updated(age, isUnclaimed);
       },
     },
   });

@@ -66,7 +66,7 @@ export interface ModelTaskOptions
   /** The manifest of the newest certified version that is stored here. */
   readonly newestManifest?: (uid: string, signal: AbortSignal) => Promise<Manifest | undefined>;
   /** The age has grown; called after every update. */
-  readonly aged: (task: ModelTask) => void;
+  readonly aged: (task: ModelTask, isUnclaimed?: boolean) => void;
   /** User rows that the model is trained on too. */
   readonly users?: UserRowsSource;
   readonly problems: Problems;
@@ -346,10 +346,10 @@ export class ModelTask {
         const divergence = movedDivergence(this.#progress.divergence, distance);
         this.#progress = { ...this.#progress, age, divergence };
       },
-      updated: (age) => {
+      updated: (age, isUnclaimed) => {
         this.#progress = { ...this.#progress, age };
         if (this.#divergedAt !== undefined && age > this.#divergedAt) this.#clearProblem();
-        this.#options.aged(this);
+        this.#options.aged(this, isUnclaimed);
       },
     });
   }

@@ -54,11 +54,11 @@ describe('the claims of a validator', () => {
     one.update();
     const claims = one.engine.takeClaims();
     time += KEEP_MS - 1;
-    expect(one.engine.update().age).toBe(15);
+    expect(one.engine.update()).toMatchObject({ age: 15, isUnclaimed: true });
     expect(claims.map((claim) => one.open(claim)?.claim.counter)).toEqual([0, 1]);
     expect(counters(one)).toEqual([]);
     time += 1;
-    one.update();
+    expect(one.engine.update().isUnclaimed).toBeUndefined();
     expect(counters(one)).toEqual([2]);
     expect(claims.map((claim) => one.open(claim)?.claim.counter)).toEqual([undefined, 1]);
     expect(warnings).toEqual([expect.stringMatching(/not claimed/)]);

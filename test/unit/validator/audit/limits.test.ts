@@ -17,6 +17,10 @@ describe('the norm of start weights', () => {
     expect(isUsualNorm(norm, { age, norm: 10, size: 1 }, { model: MODEL, age, steps: STEPS })).toBe(isUsual);
   });
 
+  it('is usual next to a head that has had one update', () => {
+    expect(isUsualNorm(1, { age: STEPS, norm: 0, size: 1 }, { model: MODEL, age: STEPS, steps: STEPS })).toBe(true);
+  });
+
   const version = (age: number, ...data: number[]): Snapshot => ({
     age,
     tensors: [{ name: 'w', shape: [data.length], data: Float32Array.from(data) }],
