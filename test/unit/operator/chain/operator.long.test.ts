@@ -131,7 +131,7 @@ it('turns deposits into weights, sends each transaction once, and changes nothin
   const period = (await market.skipPeriods(2)) - 1;
   const certified = await market.certify(keys, { period });
   overlay()!.answer = () => encodeStatements([certified]);
-  said = { ...said, statement: { period } };
+  said = { ...said, statement: { period }, payRules: 2 };
   await stage.until('the statement is settled, and the reward for the evidence paid', async () => {
     await market.finalize();
     const isSettled = (await network()).status?.chain?.settledPeriod === period;
@@ -150,7 +150,7 @@ it('turns deposits into weights, sends each transaction once, and changes nothin
   expect(charter()?.chain).toMatchObject({ network: market.network, nextPeriod: period + 1 });
   expect(await stake('flock-0')).toMatchObject({ deposit: { amount: '500' } });
   const { status } = await network();
-  expect(status?.chain).toMatchObject({ settledPeriod: period });
+  expect(status?.chain).toMatchObject({ settledPeriod: period, payRules: 2 });
   expect(JSON.stringify(status)).not.toContain(API_KEY);
   endpoint.isDown = false;
   await untilCondition('ChainConnected', 'Reconciled');

@@ -102,6 +102,7 @@ it('three owners are paid, and the fourth, which signs nothing, pays for false t
   expect(first.accounts.reports).toMatchObject([{ job: 1, abandoned: [] }]);
   await stage.settle(first);
   await eventually('the report', 30, async () => reportOf(c)?.statement?.period === 1 || undefined);
+  expect(honest.map((owner) => reportOf(owner)?.payRules)).toEqual([2, 2, 2]);
 
   // For c, the first statement has not arrived. So the verdicts may be repeated.
   await follow([a, b]);

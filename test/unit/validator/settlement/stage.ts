@@ -32,19 +32,24 @@ export class Stage implements AsyncDisposable {
   /** Each key deposits so many tokens, and takes the job. */
   static async open(
     deposits: readonly (readonly [Egg, number])[],
-    job: { readonly model: string; readonly pay: JobTerms['pay']; readonly network?: string },
+    job: {
+      readonly model: string;
+      readonly pay: JobTerms['pay'];
+      readonly network?: string;
+      readonly release?: '0.3.0';
+    },
   ): Promise<Stage> {
     const founders = deposits.map(([egg, limit]) => ({ key: keyOf(egg), limit }));
-    const network = job.network === undefined ? {} : { network: job.network };
-    const market = await deployForTest({ founders, periodSeconds: PERIOD_SECONDS, ...network });
-    const terms = { pay: job.pay, work: 10 ** 7, periods: 100, firstPrice: TOKEN, maxPrice: 2n * TOKEN };
+    const { model, pay, ...deployment } = job;
+    const market = await deployForTest({ founders, periodSeconds: PERIOD_SECONDS, ...deployment });
+    const terms = { pay, work: 10 ** 7, periods: 100, firstPrice: TOKEN, maxPrice: 2n * TOKEN };
     await market.owner.sender.sendAndWait(submitCall({ terms }));
     for (const [egg, tokens] of deposits) {
       const key = new StakeKey(await readFile(join(egg.folder, 'stake.key')));
       await market.deposit(key, { amount: BigInt(tokens) * TOKEN });
       await market.owner.sender.sendAndWait({ do: 'take', job: 1, key: keyOf(egg) });
     }
-    return new Stage(market, job.model);
+    return new Stage(market, model);
   }
 
   readonly now = (): number => Date.now() + this.#offset;
