@@ -1,6 +1,7 @@
 import type { AuditOutcome } from '../../src/audit/index.ts';
 import { type Random, shuffle } from '../../src/base/index.ts';
 import type { ChainCharter, CharterJob } from '../../src/membership/index.ts';
+import { ownPart } from '../../src/settlement/index.ts';
 import type { Order } from './chain.ts';
 import type { Seat } from './seat.ts';
 
@@ -52,13 +53,14 @@ function pacedUpdates(seat: Seat, { id, order, period, seats, rules, charterOf }
   if (job === undefined || known.length < 2) return 0;
   const pace = seat.paces.get(id) ?? new seat.code.JobPace();
   seat.paces.set(id, pace);
-  const part = seat.weight / known.reduce((sum, { weight }) => sum + weight, 0);
+  const [working, weights] = [known.map(({ key }) => key), chain.snapshots.at(-1)?.weights ?? []];
+  const part = () => ownPart({ job, period, self: seat.key, working, weights, ledger: seat.ledger });
   const options = {
     chain,
     job,
     workers: known.length,
     now: period * chain.periodSeconds * 1000,
-    ...(rules === 2 && { part }),
+    ...(rules === 2 && { part: part() }),
   };
   if (pace.of(options) !== 'training') return 0;
   // Asking after each update would take most of the time. So this bisects, and takes back what was too much.

@@ -49,7 +49,9 @@ export function vote(options: VoteOptions): Draft | undefined {
 
 function ownSheet(seat: Seat, { period, seats, charterOf, rules: inForce }: VoteOptions): Sheet {
   const chain = charterOf(seat);
-  const rows = seat.ledger.rows(Math.min(chain.nextPeriod, period - seat.code.abandonPeriods(chain) + 1), period);
+  const isDeferred = inForce === 2 && chain.work.some((job) => !job.isClosed && seat.code.needsOldRows(chain, job));
+  const first = isDeferred ? 0 : Math.min(chain.nextPeriod, period - seat.code.abandonPeriods(chain) + 1);
+  const rows = seat.ledger.rows(first, period);
   const rules = seat.code === CURRENT ? { rules: { newest: NEWEST_RULES, inForce } } : {};
   const { lie } = seat.strategy;
   if (lie === undefined) return { ...EMPTY_SHEET, ...rules, rows };
