@@ -49,7 +49,7 @@ async function probeFinality(rpc: Rpc, latest: Block, periodSeconds: number): Pr
   await rpc.ask('eth_getBalance', [ZERO_ADDRESS, hexNumber(final.number)], quantity).catch((error: unknown) => {
     if (!(error instanceof Refusal)) throw error;
     throw unsupported(
-      `${host} lacks the state of the finalized block, which is ${blocks} blocks old (${error.text}); use an archive node`,
+      `${host} lacks the state of the finalized block, which is ${blocks} blocks old (${error.text}); if that lasts, use an archive node`,
     );
   });
   if (blocks > FEW_BLOCKS && seconds > periodSeconds / 2)
