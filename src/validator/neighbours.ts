@@ -5,6 +5,8 @@ import { type HeldReport, type ModelReport, ModelsInTurn, type Report } from '..
 
 /** Reports that are older than this are ignored. */
 const STALE_MS = 20_000;
+/** Jobs can fill a charter, and each model is then reported only about once a minute. */
+const MODEL_KEPT_MS = 120_000;
 
 /** The last report of each other member, until it is stale. */
 export class Neighbours {
@@ -21,7 +23,7 @@ export class Neighbours {
 
   onReport(from: string, report: Report): void {
     const at = this.#clock();
-    const models = this.#reports.get(from)?.models ?? new ModelsInTurn(STALE_MS);
+    const models = this.#reports.get(from)?.models ?? new ModelsInTurn(MODEL_KEPT_MS);
     this.#reports.set(from, { report: models.complete(report, at), models, at });
   }
 

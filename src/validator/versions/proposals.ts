@@ -54,7 +54,8 @@ export class Proposals {
       network,
       age: height,
       ...content,
-      chunkBytes: model.spec.shards.chunkBytes,
+      // A spec may name any size, but a manifest only whole float32 numbers.
+      chunkBytes: 4 * Math.floor(model.spec.shards.chunkBytes / 4),
       ...(parent === undefined ? {} : { parent }),
     });
     this.protected.protect(uid, height, blocksOf(built.cid, built.manifest));

@@ -41,6 +41,22 @@ it('gives the recently reported ages of a model', () => {
   expect(neighbours.agesOf('digits')).toEqual([500]);
 });
 
+it('remembers a model while those of many jobs have their turn in reports', () => {
+  const { neighbours, pass } = heard();
+  for (let turn = 0; turn < 16; turn++) {
+    const models = Array.from({ length: 16 }, (_, at) => ({
+      uid: `${turn}-${at}`,
+      age: 7,
+      loss: null,
+      accuracy: null,
+      divergence: null,
+    }));
+    pass(4000);
+    neighbours.onReport('anna', report({ models }));
+  }
+  expect(neighbours.agesOf('0-0')).toEqual([7]);
+});
+
 it('gives what a neighbour holds of a version as a map', () => {
   const { neighbours } = heard();
   const built = version(5);

@@ -1,0 +1,19 @@
+import { expect, it } from 'vitest';
+import { FULL } from '../../../full-form.ts';
+import { fuzzLive } from '../../../fuzz/jobs/live.ts';
+import { fuzzPlanned } from '../../../fuzz/jobs/planned.ts';
+
+it('random jobs prevent no charter and no status', async () => {
+  let chartered = 0;
+  for (let seed = FULL ? 1 : 91; seed <= 100; seed++) {
+    const counts = await fuzzPlanned(seed).catch((cause: unknown) => {
+      throw new Error(`npm run fuzz:jobs -- --seed ${seed} --minutes 0`, { cause });
+    });
+    chartered += counts.chartered;
+  }
+  expect(chartered).toBeGreaterThan(30);
+});
+
+it('a validator goes on certifying beside random jobs from the chain', async () => {
+  expect((await fuzzLive(1, FULL ? 24 : 8)).chartered).toBeGreaterThan(0);
+});
