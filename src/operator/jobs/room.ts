@@ -81,7 +81,8 @@ function rankOf({ entry: { bonded, isClosed }, match, model }: Applicant, ourKey
   return isBonded ? 2 : 3;
 }
 
-function entryBytes(entry: CharterJob, keys: number): number {
+/** The uid counts with the model. If a job grew when its Model is created, two jobs could push each other out for ever. */
+function entryBytes({ model: _, ...entry }: CharterJob, keys: number): number {
   const listed = Math.max(entry.pays.length, entry.bonded.length);
   const bytes = listed > MAX_CHARTER_KEYS ? undefined : roundTrip(entry)?.bytes;
   return Math.max(bytes ?? Number.POSITIVE_INFINITY, entry.isClosed ? 0 : BYTES.job + keys * BYTES.payAndBond);
