@@ -5,6 +5,9 @@ import { ModelError } from '../../data/index.ts';
 import { cannotBuild, GRAPH_INPUT } from './graph-layer.ts';
 import { inSnakeCase, isObject, type Json, type JsonObject, shown } from './layer-json.ts';
 
+/** Keras writes about ten levels. */
+const MAX_DEPTH = 64;
+
 /** A layer as Keras or a user has written it. */
 export interface GivenLayer {
   readonly class_name: string;
@@ -63,7 +66,19 @@ export function layersOfModel({ config }: z.output<typeof kerasModel>): readonly
 
 /** The layers in `architecture.keras` or `architecture.layers`; undefined for a preset. @throws ModelError */
 export function givenLayersOf({ keras, layers }: Architecture): readonly GivenLayer[] | undefined {
-  if (keras === undefined) return layers;
+  const given = keras === undefined ? layers : layersOfText(keras);
+  if (isConvertible(given, MAX_DEPTH)) return given;
+  throw cannotBuild(`a layer has a field toString, or more than ${MAX_DEPTH} levels`, 'Remove that argument.');
+}
+
+/** Whether a value can be turned into a number or a text without an exception, which would count as a crash. */
+function isConvertible(value: unknown, levels: number): boolean {
+  if (typeof value !== 'object' || value === null) return true;
+  if (levels === 0 || Object.hasOwn(value, 'toString')) return false;
+  return Object.values(value).every((inner) => isConvertible(inner, levels - 1));
+}
+
+function layersOfText(keras: string): readonly GivenLayer[] {
   const fix = 'Set it to the output of model.to_json() of a sequential or functional model.';
   let json: unknown;
   try {

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { graphOf } from '../../../../src/learning/index.ts';
 import { FULL } from '../../../full-form.ts';
 import { fuzzLive } from '../../../fuzz/jobs/live.ts';
 import { fuzzPlanned } from '../../../fuzz/jobs/planned.ts';
@@ -12,6 +13,14 @@ it('random jobs prevent no charter and no status', async () => {
     chartered += counts.chartered;
   }
   expect(chartered).toBeGreaterThan(30);
+});
+
+it.each([
+  ['has a field toString', '{"toString":1}'],
+  ['is nested deeply', `${'['.repeat(12_000)}${']'.repeat(12_000)}`],
+])('a layer whose argument %s is refused by name', (_, json) => {
+  const keras = `{"class_name":"Sequential","config":{"layers":[{"class_name":"Dense","config":{"units":10,"batch_shape":[null,${json}]}}]}}`;
+  expect(() => graphOf({ architecture: { keras }, classes: 10, columns: 64 })).toThrow('Remove that argument');
 });
 
 it('a validator goes on certifying beside random jobs from the chain', async () => {
