@@ -28,6 +28,8 @@ import { charterContent } from '../../../src/operator/network/plan.ts';
 import { anAddress } from '../../unit/chain/views.ts';
 import { aSpec, useOf } from '../../unit/operator/chain/worlds.ts';
 
+/** Matching admits only some new Models at once. */
+const MAX_ROUNDS = 32;
 const namespace = 'test';
 const network = `${namespace}/default`;
 /** The name of the Model that belongs to no job. */
@@ -63,7 +65,7 @@ export async function startOwner(accepts: Accepts, quorum?: string): Promise<(vi
   let recorded: Charter | undefined;
 
   function converge(view: ChainView): JobsPlan {
-    for (let round = 0; round < 4; round++) {
+    for (let round = 0; round < MAX_ROUNDS; round++) {
       const plan = planJobs({
         ...{
           network: { namespace, name: 'default', quorum },
@@ -77,6 +79,8 @@ export async function startOwner(accepts: Accepts, quorum?: string): Promise<(vi
         hasModel: (name) => store.find(resource, { namespace, name }) !== undefined,
       });
       if (plan.actions.length === 0) return plan;
+      // The operator records its charter before it acts.
+      if (recorded?.chain) recorded = { ...recorded, chain: { ...recorded.chain, work: plan.work } };
       for (const action of plan.actions) {
         if (action.do === 'create') create(action.object);
         else if (action.do === 'delete') store.delete(resource, action.key);

@@ -62,7 +62,10 @@ describe('in a full charter', () => {
   });
 
   it('cheap results give way to one that was paid more, and to one that we hold', async () => {
-    const storage = { holdings: [{ key: KEYS[0], state: 'Open' }] } as unknown as JobStorage;
+    const storage = {
+      holdings: [{ key: KEYS[0], state: 'Open', bond: TOKEN, until: 0, openChallenges: 0 }],
+      challenges: [],
+    } as unknown as JobStorage;
     const cheap = { ...closed, spec: large };
     const { names } = await chartered([
       ...many(15, cheap),

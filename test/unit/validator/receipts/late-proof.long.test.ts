@@ -13,28 +13,30 @@ it('a forged answer is proven after its version was replaced, and the checker wa
   await using flock = await Flock.make();
   const [honest, forger] = [await flock.hatch('flock-0'), await flock.hatch('flock-1')];
   const model = digits({
-    learning: { waitMilliseconds: 100 },
-    versions: { everyAge: 100, minimumVoters: 1, keep: 1 },
-    serving: { version: 'best', receipts: 'always' },
+    learning: { waitMilliseconds: 100, audit: {} },
+    versions: { everyAge: 200, minimumVoters: 1, keep: 1 },
+    serving: { version: 'latest' },
   });
-  await flock.charter([honest.member, { ...forger.member, weight: 0 }], [model]);
+  await flock.charter([honest.member], [model]);
   await flock.start(honest);
   const post = (path: string, body: string | Uint8Array<ArrayBuffer>) =>
     fetch(`${flock.birds.get('flock-0')!.running.url}${path}`, {
       method: 'POST',
       body,
-      headers: { 'content-type': 'application/json' },
+      headers: { 'content-type': 'application/json', [RECEIPT_HEADER]: 'required' },
     });
   const input = new TextEncoder().encode(JSON.stringify({ instances: [new Array(64).fill(1)] }));
-  const signed = async () =>
-    receiptInHeader((await post('/v1/models/digits:predict', input)).headers.get(RECEIPT_HEADER) ?? '')?.receipt;
-  const right = await eventually('a signed answer', 90, signed);
-  const served = new Set([right.version]);
-  await eventually('two better versions', 90, async () => {
-    served.add((await signed())?.version ?? right.version);
-    return served.size > 2 || undefined;
-  });
+  const predict = (age: number) => post(`/v1/models/digits/versions/${age}:predict`, input);
+  const newest = async (): Promise<number> => (await flock.status('flock-0')).models[0]?.certified?.age ?? 0;
+  const signed = async () => {
+    const age = await newest();
+    const right = receiptInHeader((await predict(age)).headers.get(RECEIPT_HEADER) ?? '')?.receipt;
+    return right && { age, right };
+  };
+  const { age, right } = await eventually('a signed answer', 90, signed);
+  await eventually('its version to be replaced', 90, async () => (await predict(age)).status === 404 || undefined);
   await flock.stop('flock-0');
+  await flock.charter([honest.member, forger.member], [model]);
   await flock.start(honest);
   await eventually('an answer after the restart', 90, signed);
 
