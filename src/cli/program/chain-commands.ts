@@ -65,7 +65,7 @@ function addConnect(chain: Command, io: Io): void {
         'Submit',
       ]),
     )
-    .option('--max-bond <tokens>', 'largest bond that the gas account posts; none for the default of 10 units')
+    .option('--max-bond <tokens>', 'largest bond that the gas account posts; none restores the default')
     .option('--gas-secret <name>', 'Secret with the gas account, created if missing (default: <network>-gas)')
     .option('-y, --yes', 'connect without asking');
   withSeatFlags(withPolicyFlags(connect), 'buyers fetch results from');
