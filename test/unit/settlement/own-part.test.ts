@@ -5,7 +5,7 @@ import { jobOf, KEYS } from './fixtures.ts';
 const [self, ...others] = KEYS;
 
 /** The part of the first key in period 2. @param last the steps of the last key from period 0 on */
-function partBeside(last: readonly number[], working = others, weight = 1) {
+function partBeside(last: readonly number[], working = KEYS.slice(1), weight = 1) {
   const claimed = ({ key, period }: Entry): number => (key === KEYS[3] ? (last[period] ?? 0) : 2625);
   const weights = KEYS.map((key) => ({ key, weight: key === self ? weight : 1 }));
   return ownPart({ job: jobOf(), period: 2, self, working, weights, ledger: { claimed } });
