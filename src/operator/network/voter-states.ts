@@ -1,6 +1,8 @@
 import { reservationName } from '../../api/index.ts';
-import type { Stores } from '../../kube/index.ts';
+import { Pod, type Stores } from '../../kube/index.ts';
 import { StakeKeyReservation, type ValidatorNode } from '../kinds.ts';
+import { stakeKeyOf } from '../node/children/pod.ts';
+import { revokedAt } from '../node/children/reservation.ts';
 import type { StoppedSigners } from './stopped-signers.ts';
 import type { ValidatorReports } from './validator-reports.ts';
 import type { VoterStates } from './voting-sets.ts';
@@ -26,12 +28,18 @@ export function voterStates(
   const convicted = new Set(nodes.filter(isConvicted).map(({ status }) => status?.stake?.publicKey));
   return {
     reportOf: (stakeKey) => lastReports.get(stakeKey),
-    // A reservation is deleted only when no pod can sign with its key any more.
-    isStopped: (stakeKey) =>
-      !lastReports.has(stakeKey) &&
-      stores.of(StakeKeyReservation).get({ namespace: '', name: reservationName(stakeKey) }) === undefined,
+    isStopped: (stakeKey) => !lastReports.has(stakeKey) && isOutOfUse(stakeKey, stores),
     lastVoteOf,
     isConvicted: (stakeKey) => convicted.has(stakeKey),
     isListening: reports.isListening(network),
   };
+}
+
+/** A reservation is deleted only when no pod can sign with its key any more. That of a revoked key stays, so the holder's pod has to tell. */
+function isOutOfUse(stakeKey: string, stores: Stores): boolean {
+  const reservation = stores.of(StakeKeyReservation).get({ namespace: '', name: reservationName(stakeKey) });
+  if (reservation === undefined) return true;
+  if (revokedAt(reservation) === undefined) return false;
+  const pod = stores.of(Pod).get(reservation.spec.nodeRef);
+  return pod !== undefined && (stakeKeyOf(pod) ?? stakeKey) !== stakeKey;
 }
