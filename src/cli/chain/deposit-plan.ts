@@ -1,11 +1,21 @@
 /** Decides what `murmur stake deposit` sends. Pure. */
 import type { ValidatorNode } from '../../api/index.ts';
-import { type Address, type Call, type ChainKey, type ChainView, dueDeposit, lowerCase } from '../../chain/index.ts';
+import {
+  type Address,
+  type Call,
+  type ChainKey,
+  type ChainView,
+  type Deployment,
+  depositDigest,
+  dueDeposit,
+} from '../../chain/index.ts';
+import { verifySignature } from '../../trust/index.ts';
 import { failed, usageError } from '../errors.ts';
 import { tokens } from './amounts.ts';
 import type { StakeKey } from './stake-keys.ts';
 
 export interface DepositTerms {
+  readonly deployment: Deployment;
   readonly view: ChainView;
   /** That of --amount, for each key. */
   readonly amount: bigint | undefined;
@@ -14,10 +24,20 @@ export interface DepositTerms {
   readonly operator: Address;
 }
 
-/** The consent of a validator to a deposit of this owner. */
-export function consentOf({ status }: ValidatorNode, owner: Address) {
-  const consent = status?.stake?.consent;
-  return consent !== undefined && lowerCase(consent.owner) === owner ? consent : undefined;
+type Consent = Pick<Extract<Call, { do: 'deposit' }>, 'stakeKey' | 'identity' | 'signature'>;
+
+/** The consent of a validator to a deposit of this owner. Just after a move, its status still has the one for the old deployment. */
+export function consentOf(
+  { status }: ValidatorNode,
+  owner: Address,
+  { chainId, contracts }: Deployment,
+): Consent | undefined {
+  const { publicKey: stakeKey, consent } = status?.stake ?? {};
+  if (stakeKey === undefined || consent === undefined) return undefined;
+  const identity = `0x${consent.identity.replace(/^0x/, '')}` as const;
+  const signature = Buffer.from(consent.signature.replace(/^0x/, ''), 'hex');
+  const digest = depositDigest({ chainId, stakes: contracts.stakes, identity, owner });
+  return verifySignature(digest, signature, stakeKey) ? { stakeKey, identity, signature } : undefined;
 }
 
 /** The calls for one validator; none if there is nothing to do. @throws CommandError */
@@ -32,8 +52,8 @@ export function depositCalls({ name, node, key }: StakeKey, terms: DepositTerms)
     if (found.deposit.operator !== operator) calls.push({ do: 'setOperator', key: found.key, operator });
     return calls;
   }
-  const [publicKey, consent] = [node.status?.stake?.publicKey, consentOf(node, owner)];
-  if (publicKey === undefined || consent === undefined) {
+  const consent = consentOf(node, owner, terms.deployment);
+  if (consent === undefined) {
     throw failed(
       `${name} has not consented to a deposit of ${owner} yet.`,
       'It does so once it runs and the operator has read the chain. Check `murmur status`, and try again.',
@@ -45,17 +65,8 @@ export function depositCalls({ name, node, key }: StakeKey, terms: DepositTerms)
       'A key that is not a founder is admitted by the next statement. Try again after the next period, or name only the other validators.',
     );
   }
-  const [identity, signature] = [consent.identity, consent.signature].map((text) => text.replace(/^0x/, ''));
-  return [
-    {
-      do: 'deposit',
-      stakeKey: publicKey,
-      identity: `0x${identity}`,
-      operator,
-      amount: (view.hasFixedDeposits ? fixedAmount : chosenAmount)(name, found, terms),
-      signature: Buffer.from(signature ?? '', 'hex'),
-    },
-  ];
+  const amount = (view.hasFixedDeposits ? fixedAmount : chosenAmount)(name, found, terms);
+  return [{ do: 'deposit', ...consent, operator, amount }];
 }
 
 function fixedAmount(name: string, key: ChainKey, { view, amount }: DepositTerms): bigint {

@@ -56,7 +56,7 @@ export async function agree({ title, rows, warnings = [] }: Review, yes: boolean
 export async function transact({ connected, wallet, flags }: Sending, plan: Plan, io: Io): Promise<Receipt[]> {
   const { chain, deployment, file, host } = connected;
   // Only these calls give tokens to a contract.
-  const paysIn = plan.calls.some((call) => ['deposit', 'submit', 'offer', 'challenge'].includes(call.do));
+  const paysIn = plan.calls.some((call) => ['deposit', 'topUp', 'submit', 'offer', 'challenge'].includes(call.do));
   if (paysIn) await chain.probe();
   if (paysIn && file !== undefined) await chain.verify(file);
   const estimates = await Promise.all(plan.calls.map((call) => chain.simulate(call, wallet.address)));

@@ -50,7 +50,7 @@ export async function stakeDeposit(names: readonly string[], flags: DepositFlags
         `Use that wallet, or name this one: murmur chain connect FILE --withdrawal-address ${wallet.address} ${where}`,
       );
     }
-    const terms = { view, amount, owner: wallet.address, operator };
+    const terms = { deployment, view, amount, owner: wallet.address, operator };
     const steps = keys.flatMap((one) => depositCalls(one, terms).map((call) => ({ ...one, call })));
     const payments = steps.flatMap(({ name, key, call }) =>
       key && 'amount' in call ? { name, key, amount: call.amount } : [],
@@ -101,7 +101,7 @@ function readCluster(names: readonly string[], flags: DepositFlags, io: Io) {
       const keys = names.length === 0 ? all : [...new Set(names)].map((name) => keyNamed(all, name));
       const operator = isObserved(now) ? now.status?.chain?.gasAccount?.address : undefined;
       silent = keys
-        .filter(({ node }) => !node.status?.stake?.deposit && !consentOf(node, withdrawal))
+        .filter(({ node }) => !node.status?.stake?.deposit && !consentOf(node, withdrawal, deployment))
         .map(({ name }) => name);
       const ours = all.flatMap(({ key }) => key ?? []);
       return silent.length === 0 && operator !== undefined ? { keys, ours, operator: lowerCase(operator) } : undefined;
