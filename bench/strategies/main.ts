@@ -44,9 +44,11 @@ if (sizes.some((size) => size < 4)) refuse('--owners: give at least 4, so that o
 if (chosen.length === 0) refuse(`--only: choose from ${Object.keys(STRATEGIES).join('; ')}.`);
 if (values.released && !hasHistory()) refuse('--released needs the history. Run git fetch --unshallow.');
 
+const ratio = (value: number): string => (Number.isNaN(value) ? '-' : value.toFixed(2));
+
 function cell(outcome: Outcome): string {
   const { advantage, lead, loss, lostBonds } = outcome;
-  const text = `${advantage.toFixed(2)} (${lead.toFixed(2)}), ${(100 * loss).toFixed(0)} %, ${lostBonds}`;
+  const text = `${ratio(advantage)} (${ratio(lead)}), ${(100 * loss).toFixed(0)} %, ${lostBonds}`;
   return meetsGoal(outcome) ? text : `**${text}**`;
 }
 
