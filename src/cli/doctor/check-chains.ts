@@ -31,17 +31,19 @@ function checkOne(network: Network, where: string): readonly Finding[] {
   );
   if (network.spec.chain === undefined && connected === undefined) return [];
   const see = `See kubectl describe net ${name} ${where}.`;
+  // Bonds are most at risk while the chain cannot be read.
+  const unmet = others
+    .filter((one) => connected?.status === 'True' || one?.type === BondsSafe)
+    .flatMap((one) => (one?.status === 'False' ? warning(`Network ${name}: ${printable(one.message)}`, see) : []));
   if (connected?.status === 'False') {
     const isCutOff = connected.reason === REASONS.ChainUnreachable;
     const policy = 'If the port of the endpoint is not 443, add it to networkPolicy.operator.rpcPorts of the chart.';
     return [
       error(`Network ${name} does not follow its chain. ${printable(connected.message)}`, isCutOff ? policy : see),
+      ...unmet,
     ];
   }
   if (connected?.status !== 'True')
-    return [warning(`The operator has not read the chain of network ${name} yet.`, see)];
-  const unmet = others.flatMap((one) => (one?.status === 'False' ? [printable(one.message)] : []));
-  return unmet.length === 0
-    ? [ok(`Network ${name} follows its chain.`)]
-    : unmet.map((message) => warning(`Network ${name}: ${message}`, see));
+    return [warning(`The operator has not read the chain of network ${name} yet.`, see), ...unmet];
+  return unmet.length === 0 ? [ok(`Network ${name} follows its chain.`)] : unmet;
 }

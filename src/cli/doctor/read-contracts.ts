@@ -1,5 +1,5 @@
 /** Reads the deployments of Networks from their chains, and checks them. */
-import { findCondition, NETWORK_CONDITIONS, type Network } from '../../api/index.ts';
+import { findCondition, NETWORK_CONDITIONS, type Network, REASONS } from '../../api/index.ts';
 import type { Chain } from '../../chain/index.ts';
 import { Forbidden } from '../../kube/index.ts';
 import { type ChainFlags, explained, withChain } from '../chain/connect.ts';
@@ -22,7 +22,9 @@ export async function examineContracts(
   flags: ChainFlags,
   io: Io,
 ): Promise<readonly Finding[]> {
-  if (findCondition(network, NETWORK_CONDITIONS.ChainConnected)?.status !== 'True') return [];
+  const connected = findCondition(network, NETWORK_CONDITIONS.ChainConnected);
+  // After a failed probe, the operator still uses the deployment.
+  if (connected?.status !== 'True' && connected?.reason !== REASONS.ChainUnsupported) return [];
   const { name } = network.metadata;
   const timeout = AbortSignal.timeout(TIMEOUT_MS);
   const limited = { ...io, signal: AbortSignal.any([io.signal, timeout]) };

@@ -42,8 +42,8 @@ async function agreeOn(change: Partial<Agreement>): Promise<void> {
 }
 
 /** The findings of `murmur doctor` about chain and contracts, while the operator follows them. */
-async function findings(rpc?: string): Promise<string> {
-  const status = { conditions: [{ type: 'ChainConnected', status: 'True' }], chain: { payRules: 1 } } as never;
+async function findings(rpc?: string, connected: object = { status: 'True' }): Promise<string> {
+  const status = { conditions: [{ type: 'ChainConnected', ...connected }], chain: { payRules: 1 } } as never;
   const [network, io] = [{ ...cluster.network!, status }, fakeIo({ env: { HOME: folder, ...env }, folder })];
   const found = await withConnection({}, io, (connection) => examineContracts(connection, network, { rpc }, io));
   return [...checkChains({ ...healthy(), networks: { value: [network] } }), ...found]
@@ -103,6 +103,8 @@ describe.runIf(hasHistory())('one of four owners, with contracts of 0.3.0,', () 
     ])
       expect(found).toMatch(pattern);
     expect(found).not.toMatch(/^(error|unknown)/m);
+    const unsupported = { status: 'False', reason: 'ChainUnsupported', message: '' };
+    expect(await findings(undefined, unsupported)).toContain('roles of the timelock');
     expect(await findings('no address')).toMatch(/^unknown The contracts of network ward were not checked.*--rpc/m);
   });
 
