@@ -20,8 +20,13 @@ export interface Withdrawal {
 
 const sum = (amounts: readonly bigint[]): bigint => amounts.reduce((all, amount) => all + amount, 0n);
 
-/** Gives notice for the keys in `leaving`, and takes everything that is free. */
-export function withdrawalOf(view: ChainView, owner: Address, leaving: readonly Address[]): Withdrawal {
+/** Gives notice for the keys in `leaving`, and takes everything that is free. @param refused gas accounts that cannot be paid */
+export function withdrawalOf(
+  view: ChainView,
+  owner: Address,
+  leaving: readonly Address[],
+  refused: readonly Address[] = [],
+): Withdrawal {
   const { time } = view.block;
   const own = view.keys.flatMap(({ key, deposit }) => (deposit?.owner === owner ? { ...deposit, key } : []));
   const noticed = own.filter(({ key, state }) => state === 'Active' && leaving.includes(key));
@@ -41,7 +46,7 @@ export function withdrawalOf(view: ChainView, owner: Address, leaving: readonly 
     ...bonds.flatMap((one) => one.credits),
   ];
   const owed = credits.filter(({ account }) => account === owner);
-  const returned = credits.filter(({ account }) => account !== owner);
+  const returned = credits.filter(({ account }) => account !== owner && !refused.includes(account));
   const returns = returned.map(({ contract, account }): Call => ({ do: 'payOut', contract, account }));
   const payers = new Set<Holder>(owed.map(({ contract }) => contract));
   if (withdrawn.length > 0) payers.add('stakes');
@@ -53,8 +58,9 @@ export function withdrawalOf(view: ChainView, owner: Address, leaving: readonly 
       ...withdrawn.map(({ key }): Call => ({ do: 'withdraw', key })),
       ...uncollected.map(({ job, key }): Call => ({ do: 'collect', job, key })),
       ...bonds.map(({ call }) => call),
-      ...new Map(returns.map((call) => [callId(call), call])).values(),
       ...[...payers].map((contract): Call => ({ do: 'payOut', contract, account: owner })),
+      // These come last, so that their failure keeps nothing from the owner.
+      ...new Map(returns.map((call) => [callId(call), call])).values(),
     ],
     noticed,
     withdrawn,

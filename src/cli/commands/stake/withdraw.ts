@@ -1,4 +1,4 @@
-import { type Address, type ChainView, formatAmount, lowerCase } from '../../../chain/index.ts';
+import { type Address, type Chain, ChainError, type ChainView, formatAmount, lowerCase } from '../../../chain/index.ts';
 import { timeText, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { openBonds } from '../../chain/open-bonds.ts';
@@ -45,7 +45,10 @@ export async function stakeWithdraw(names: readonly string[], flags: WithdrawFla
       view = await read();
     }
     const leaving = (flags.all === true ? view.keys : named).flatMap(({ key }) => key ?? []);
-    const withdrawal = withdrawalOf(view, wallet.address, leaving);
+    const refused = await refusedAccounts(connected.chain, view, wallet.address);
+    for (const account of refused)
+      io.err.write(`! The token refuses the gas account ${account}. Its bonds stay credited to it.\n`);
+    const withdrawal = withdrawalOf(view, wallet.address, leaving, refused);
     const { calls, total, returned } = withdrawal;
     const isDeposits = withdrawal.noticed.length + withdrawal.withdrawn.length > 0;
     const plan = { ...reviewOf(withdrawal, view, nameOf), contract: isDeposits ? 'stakes' : 'jobs', calls } as const;
@@ -69,6 +72,19 @@ export async function stakeWithdraw(names: readonly string[], flags: WithdrawFla
     ];
     io.out.write(`${lines.join('\n')}\n`);
   });
+}
+
+/** The gas accounts whose payment would fail, and with it the whole plan. */
+async function refusedAccounts(chain: Chain, view: ChainView, owner: Address): Promise<Address[]> {
+  const refused = new Set<Address>();
+  for (const call of withdrawalOf(view, owner, []).calls) {
+    if (call.do !== 'payOut' || call.account === owner) continue;
+    await chain.simulate(call, owner).catch((error: unknown) => {
+      if (!(error instanceof ChainError && error.reason === 'Reverted')) throw error;
+      refused.add(call.account);
+    });
+  }
+  return [...refused];
 }
 
 function reviewOf(withdrawal: Withdrawal, view: ChainView, nameOf: (key: Address) => string): Review {

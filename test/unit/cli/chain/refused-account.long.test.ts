@@ -1,0 +1,46 @@
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { concat, pad, toFunctionSelector } from 'viem';
+import { expect, it, onTestFinished } from 'vitest';
+import { addressOfKey } from '../../../../src/chain/index.ts';
+import { deployForTest, startAnvil, TOKEN } from '../../chain/anvil.ts';
+import { submitCall } from '../../chain/calls.ts';
+import { anAddress } from '../../chain/views.ts';
+import { a } from '../../joint/owners.ts';
+import { murmurIn, writeWallet } from './stage.ts';
+
+it('pays out a deposit although the token refuses the gas account', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'murmur-refused-account-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const anvil = await startAnvil();
+  onTestFinished(anvil.stop);
+  const [token, stakeKey] = [anAddress(0x70c), a.stakeKeys[0]!];
+  const code = await readFile(new URL('../../chain/odd-token.hex', import.meta.url), 'utf8');
+  await anvil.request('anvil_setCode', token, code.trim());
+  const market = await deployForTest({ founders: [stakeKey], anvil, token });
+  const [key, gas, { owner }] = [addressOfKey(stakeKey.publicKey), await market.account(), market];
+  await market.deposit(stakeKey, { operator: gas.address });
+  await market.skipPeriods(1);
+  await (await market.account()).sender.sendAndWait(submitCall());
+  await gas.sender.sendAndWait({ do: 'take', job: 1, key });
+  await owner.sender.sendAndWait({ do: 'giveNotice', key });
+  await market.skipPeriods(107);
+  const data = concat([toFunctionSelector('setBlocked(address,bool)'), pad(gas.address), pad('0x01')]);
+  await anvil.request('anvil_impersonateAccount', gas.address);
+  await anvil.request('eth_sendTransactionSync', { from: gas.address, to: token, data });
+
+  await writeFile(join(folder, 'market.json'), JSON.stringify(market.deployment));
+  await writeWallet(folder, 'owner.json', owner.secret);
+  const withdraw = () =>
+    murmurIn(folder, { MURMURATION_RPC: market.rpc }, 'stake withdraw --chain market.json --wallet owner.json -o json');
+  const balance = async () => (await market.chain.balances(owner.address)).token;
+  const before = await balance();
+  // The refusal shows only once the bond is credited.
+  const first = await withdraw();
+  expect.soft((await balance()) - before, first.err).toBe(100n * TOKEN);
+  const { code: exitCode, err, json } = await withdraw();
+  expect(exitCode, err).toBe(0);
+  expect(err).toContain(`The token refuses the gas account ${gas.address}`);
+  expect(json.returned).toBe('0');
+});
