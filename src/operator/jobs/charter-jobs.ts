@@ -73,6 +73,7 @@ function charterJob(match: Match, { view, accepts, uidOf }: CharterJobsOptions):
 function stepsFor({ terms, price, budget }: ChainJob, accepts: Accepts, { token }: ChainView): number | undefined {
   const minPrice = priceOf(accepts.minPrice, token);
   if (minPrice === 0n) return undefined;
-  const pays = [BigInt(terms.work) * price, (budget * WORK_UNITS) / BigInt(terms.periods)];
-  return Math.min(...pays.map((pay) => Number(pay / minPrice)), Number.MAX_SAFE_INTEGER);
+  // Owners on release 0.3.0 ignore the budget. Beside them, a key that takes no step would lose its bond.
+  const funded = Math.max(1, Number((budget * WORK_UNITS) / BigInt(terms.periods) / minPrice));
+  return Math.min(Number((BigInt(terms.work) * price) / minPrice), funded, Number.MAX_SAFE_INTEGER);
 }

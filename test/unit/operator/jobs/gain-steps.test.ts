@@ -26,3 +26,10 @@ it.each([1, 10, 50])(
     expect(4 * steps).toBe(200_000);
   },
 );
+
+it('a budget of less than a step for each period still gets one, since owners on release 0.3.0 train it', () => {
+  const terms = { ...job(1, 0).terms, pay: 'gain', work: 1e9, periods: 1000 } as const;
+  const thin = job(1, 500, { budget: TOKEN / 10n, terms, start: 0, end: 1000, ...bonded(4) });
+  const options = { view: viewOf([thin]), accepts: ACCEPTS, uidOf: () => 'uid' };
+  expect(charterJobs([{ job: thin, phase: 'Training' }], options)).toMatchObject([{ steps: 1 }]);
+});
