@@ -6,8 +6,10 @@ import { OPENING_TIMEOUT_MS } from '../audit/protocol.ts';
 const FORMER_SURPLUS = 1.25;
 /** Training ends this long before a job, or a quarter of a period: audits that end later are not paid, and later versions are no result. */
 const CLOSING_MS = OPENING_TIMEOUT_MS;
+/** Half of the time for which a claim holds its memory. */
+const UNCLAIMED_REST_MS = 5000;
 
-/** `resting`: the work of this period is done. `finished`: no more work is expected, so the last weights should be certified. */
+/** `resting`: the work of this period is done, or claims have no room. `finished`: no more work is expected, so the last weights should be certified. */
 export type Pace = 'training' | 'resting' | 'finished';
 
 export interface PaceOptions {
@@ -28,11 +30,20 @@ const periodAt = ({ chain, now }: Pick<PaceOptions, 'chain' | 'now'>): number =>
 export class JobPace {
   /** By period, for those that are not settled. */
   readonly #steps = new Map<number, number>();
+  /** The steps without a claim in the last period that had any, and the time of the last. */
+  #unclaimed = { period: -1, steps: 0, at: 0 };
 
   count(steps: number, options: Pick<PaceOptions, 'chain' | 'now'>): void {
     const period = periodAt(options);
     this.#steps.set(period, (this.#steps.get(period) ?? 0) + steps);
     for (const old of this.#steps.keys()) if (old < options.chain.nextPeriod) this.#steps.delete(old);
+  }
+
+  /** Such steps earn nothing, so they do not count towards the share. */
+  countUnclaimed(steps: number, options: Pick<PaceOptions, 'chain' | 'now'>): void {
+    const period = periodAt(options);
+    const before = this.#unclaimed.period === period ? this.#unclaimed.steps : 0;
+    this.#unclaimed = { period, steps: before + steps, at: options.now };
   }
 
   of(options: PaceOptions): Pace {
@@ -49,8 +60,14 @@ export class JobPace {
     // Statements come late, and work beyond the budget is not paid. What a gain will cost cannot be foreseen.
     const unsettled = [...this.#steps].reduce((sum, [of, steps]) => (of < chain.nextPeriod ? sum : sum + steps), 0);
     if (job.pay === 'audits' && unsettled > offered * affordable(job)) return 'finished';
-    if ((this.#steps.get(period) ?? 0) < share) return 'training';
+    if ((this.#steps.get(period) ?? 0) < share) return this.#awaitsRoom(share, options) ? 'resting' : 'training';
     return period + 1 >= job.end ? 'finished' : 'resting';
+  }
+
+  /** A buyer could choose a model for which few claims fit into memory, and would get all other updates for nothing. */
+  #awaitsRoom(share: number, { now }: PaceOptions): boolean {
+    const { steps, at } = this.#unclaimed;
+    return steps > share && Math.abs(now - at) < UNCLAIMED_REST_MS;
   }
 }
 

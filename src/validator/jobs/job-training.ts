@@ -40,11 +40,16 @@ export class JobTraining {
   }
 
   /** Counts an update. */
-  updated({ model: { uid, spec } }: Pick<Task, 'model'>): void {
+  updated({ model: { uid, spec } }: Pick<Task, 'model'>, isUnclaimed: boolean): void {
     const charter = this.#options.charter();
     if (charter?.chain === undefined || jobOf(charter, uid) === undefined) return;
     const { localSteps } = spec.architecture.pretrained?.lora === undefined ? spec.learning : loraSettingsOf(spec);
-    this.#stateOf(uid).steps.count(localSteps, { chain: charter.chain, now: this.#options.now() });
+    const [{ steps }, at] = [this.#stateOf(uid), { chain: charter.chain, now: this.#options.now() }];
+    if (isUnclaimed) {
+      steps.countUnclaimed(localSteps, at);
+      return;
+    }
+    steps.count(localSteps, at);
     this.#options.settling.current?.trained(uid, localSteps);
   }
 

@@ -90,8 +90,7 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
     log,
   });
   const aged = (task: ModelTask, isUnclaimed = false): void => {
-    // A validator that is short of memory for claims must not rest before it has earned its share.
-    if (!isUnclaimed) jobs.updated(task);
+    jobs.updated(task, isUnclaimed);
     options.aged(task);
   };
   const tasks: ModelTasks = new ModelTasks((model, slot) => new ModelTask(model, slot, { ...options, aged }), log);

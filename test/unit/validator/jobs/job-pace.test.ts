@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { KeptStates } from '../../../../src/learning/audit/kept-states.ts';
 import type { CharterJob } from '../../../../src/membership/index.ts';
 import { JobPace } from '../../../../src/validator/jobs/job-pace.ts';
 
@@ -46,4 +47,28 @@ it('a validator stops at the budget before a statement says so, and goes on if s
 it('a job that pays by gain gets the steps that its pay is worth', () => {
   expect(paceAfter([5000], { pay: 'gain' })).toBe('training');
   expect(paceAfter([5000], { pay: 'gain', steps: 8000 })).toBe('resting');
+});
+
+it.each(['audits', 'gain'])('with pay by %s, a model with little room for claims gets few free steps', (pay) => {
+  const job = { ...JOB, pay, work: 8000, steps: 10_000 } as CharterJob;
+  const daily = { genesis: 0, periodSeconds: 86_400, nextPeriod: 0 };
+  const states = new KeptStates({ stateBytes: 0, budget: () => 10 * 1024, now: () => now });
+  const pace = new JobPace();
+  let [now, claimed, unclaimed] = [0, 0, 0];
+  for (; now < 1_000_000; now += 50) {
+    const at = { chain: daily, job, workers: 2, now };
+    if (pace.of(at) !== 'training') continue;
+    const state = states.allocate();
+    if (state === undefined) {
+      pace.countUnclaimed(10, at);
+      unclaimed += 10;
+      continue;
+    }
+    states.keep(now, state);
+    states.markTaken(now);
+    pace.count(10, at);
+    claimed += 10;
+  }
+  expect(claimed).toBe(5000);
+  expect(unclaimed).toBeLessThan(1.25 * claimed);
 });
