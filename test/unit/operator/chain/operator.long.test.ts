@@ -157,7 +157,11 @@ it('turns deposits into weights, sends each transaction once, and changes nothin
   expect(await sent()).toBe(3);
 });
 
-it.runIf(FULL)('uses the deployment of an agreement that has no model, and no other', async () => {
+// In two networks, since keys cannot serve a second deployment.
+it.runIf(FULL).each([
+  ['uses the deployment of an agreement that has no model, and no other', true],
+  ['refuses an agreed deployment with another name', false],
+])('%s', async (_, hasItsName) => {
   let aheadMs = 0;
   const clock = { ...systemClock, monotonic: () => performance.now() + aheadMs };
   const { stage, charter, weights, network, untilCondition, secret } = await start(clock);
@@ -196,13 +200,11 @@ it.runIf(FULL)('uses the deployment of an agreement that has no model, and no ot
   await untilSaid('Agreement 1 names no chain');
   // The operator signs a successor only after it has listened for the other owners.
   aheadMs = LISTEN_MS;
-  agree(misnamed);
+  agree(hasItsName ? market : misnamed);
   await connectTo(misnamed);
-  await untilSaid('whose name is not the id');
-  agree(market);
-  await connectTo(misnamed);
-  await untilSaid('spec.chain has another deployment');
+  await untilSaid(hasItsName ? 'spec.chain has another deployment' : 'whose name is not the id');
   expect(charter()?.chain).toBeUndefined();
+  if (!hasItsName) return;
   await connectTo(market);
   await untilCondition('StatementsSettled', 'WaitingForDeposits');
   const chain = await stage.until('the charter names the chain', async () => charter()?.chain);
