@@ -60,9 +60,10 @@ describe.runIf(!FULL || (await hubIsReachable(TITLE)))(TITLE, { concurrent: !FUL
   function manifestOf(base: string): string {
     const shown = guide.match(/(?<=```yaml\n)[^`]+/g)!.find((block) => block.includes(base))!;
     const data = files[/url: .*\/(.+)/.exec(shown)![1]!]!;
-    // The tiny decoder needs more steps, and takes them quickly.
+    // The tiny decoder needs more and larger steps, and takes them quickly.
     const faster = shown
       .replace('  learning:\n', '$&    waitMilliseconds: 50\n')
+      .replace(/(?<=learningRate: )"[\d.]+"/, '"0.015"')
       .replace(/everyAge: 20$/m, 'everyAge: 100');
     return (FULL ? shown : faster)
       .replace(/(?<=revision: )\w+/, hub.commit(base))
