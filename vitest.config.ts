@@ -34,7 +34,7 @@ const embedded = {
 const MARKET = 'test/scenario/market.long.test.ts';
 
 const LONG =
-  /\/test\/(scenario\/|models\/|package\/|apiserver\/operator\/|fault\/(\w+-faults|stale|crash\/crash|health)\.test\.ts$|unit\/data\/costly-files)/;
+  /\/test\/(scenario\/|models\/|package\/|apiserver\/operator\/|fault\/(\w+-faults|stale)\.test\.ts$|unit\/data\/costly-files)/;
 
 /** Starts the files that take minutes first, so that no worker runs one of them alone at the end. */
 class LongFilesFirst extends BaseSequencer {
