@@ -115,7 +115,7 @@ describe.runIf(!FULL || (await hubIsReachable(TITLE)))(TITLE, { concurrent: !FUL
   });
 
   test('gives its buyer a LoRA adapter that answers in the style of the chats', async () => {
-    const folder = await buy('pirate', DECODER, FULL ? 40 : 300);
+    const folder = await buy('pirate', DECODER, FULL ? 20 : 300);
     const config = { base_model_name_or_path: DECODER, revision: hub.commit(DECODER) };
     expect(await readJson(folder, 'adapter_config.json')).toMatchObject(config);
     // The tiny base writes noise, and learns only how all answers begin.
