@@ -11,6 +11,7 @@ import { JobTraining } from '../jobs/job-training.ts';
 import { encodeLearn, LEARN_PROTOCOL } from '../member-protocols.ts';
 import type { Pipelines } from '../pipeline/build-pipelines.ts';
 import type { BaseSource } from '../pretrained/types.ts';
+import { StepLeases } from '../privacy/step-leases.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { UserRows } from '../users/index.ts';
@@ -24,7 +25,6 @@ import { ModelTasks } from './model-tasks.ts';
 import { ownFilesOf } from './own/own-files.ts';
 import { TrainingPause } from './pause-training.ts';
 import { buildSplits } from './split/build-splits.ts';
-import { StepLeases } from './step-leases.ts';
 
 /** How long a neighbour may take to receive a model. */
 const SEND_MS = 10_000;

@@ -11,11 +11,11 @@ import {
 } from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
+import { privateUpdates } from '../privacy/private-updates.ts';
+import type { StepLease } from '../privacy/step-leases.ts';
 import type { ValidatorMetrics } from '../report/metrics.ts';
 import type { Deliveries } from './deliveries.ts';
 import { ExchangeLoop } from './exchange-loop.ts';
-import { privateUpdates } from './private-updates.ts';
-import type { StepLease } from './step-leases.ts';
 
 /** What an exchange of models with neighbours needs; the same for all models of a validator. */
 export interface NeighbourOptions {

@@ -1,11 +1,11 @@
 import path from 'node:path';
 import { systemClock } from '../../base/index.ts';
 import { CHUNKS_PROTOCOL, ChunkFetcher, Holdings, MAX_CHUNKS_FRAME_BYTES, Swarm } from '../../chunks/index.ts';
+import { KeptResults } from '../jobs/kept-results.ts';
 import { SharedBlocks } from '../joint/shared-blocks.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import { RetiredVersions } from '../receipts/retired-versions.ts';
 import { reportChunks } from '../report/reporter.ts';
-import { KeptResults } from '../results/kept-results.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { Versions } from '../versions/versions.ts';
 import { roomForChunks } from '../volume/budget.ts';

@@ -11,9 +11,9 @@ import {
   planRetention,
 } from '../../chunks/index.ts';
 import type { Charter } from '../../membership/index.ts';
+import type { KeptResults } from '../jobs/kept-results.ts';
 import type { Neighbours } from '../neighbours.ts';
 import type { Problems } from '../problems.ts';
-import type { KeptResults } from '../results/kept-results.ts';
 import type { BaseReplicas } from './base-replicas.ts';
 import { assignedChunks, notYetElsewhere, pinnedVersions } from './placement.ts';
 

@@ -33,7 +33,7 @@ import { StakeKey } from '../../../../src/trust/index.ts';
 import { deployForTest, TOKEN } from '../../chain/anvil.ts';
 import { memberOf } from '../../overlay/fleet.ts';
 import { digits, eventually, Flock } from '../../validator/flock.ts';
-import { aChainCharter, aCharterJob } from '../../validator/results/charters.ts';
+import { aChainCharter, aCharterJob } from '../../validator/jobs/charters.ts';
 import { fakeIo } from '../fake-io.ts';
 
 const SPEC = {

@@ -17,7 +17,7 @@ import { startBuyerNode } from '../../../../src/overlay/index.ts';
 import { TOKEN } from '../../chain/anvil.ts';
 import { Owners } from '../../overlay/joint/owners.ts';
 import { eventually } from '../../validator/flock.ts';
-import { aChainCharter, aCharterJob } from '../../validator/results/charters.ts';
+import { aChainCharter, aCharterJob } from '../../validator/jobs/charters.ts';
 import { type Market, startMarket } from './market.ts';
 
 const page = await readFile(new URL('../../../../docs/market/results.md', import.meta.url), 'utf8');

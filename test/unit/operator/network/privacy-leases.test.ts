@@ -5,7 +5,7 @@ import type { PrivacyLedger } from '../../../../src/membership/index.ts';
 import { budgetSpent, privacyStatus } from '../../../../src/operator/model/privacy-status.ts';
 import type { ModelWorld, RecentReport } from '../../../../src/operator/model/world.ts';
 import { type LeaseWorld, planLeases } from '../../../../src/operator/network/privacy-leases.ts';
-import { StepLease } from '../../../../src/validator/learn/step-leases.ts';
+import { StepLease } from '../../../../src/validator/privacy/step-leases.ts';
 
 const model = Model.parse({
   apiVersion: 'murmuration.dev/v1alpha1',

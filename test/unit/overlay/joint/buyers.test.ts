@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { generateIdentity, parseIdentity } from '../../../../src/membership/index.ts';
 import { isEndpoint, type Overlay, startBuyerNode } from '../../../../src/overlay/index.ts';
 import { encryption } from '../../../../src/overlay/peers/encryption.ts';
-import { aChainCharter, aCharterJob } from '../../validator/results/charters.ts';
+import { aChainCharter, aCharterJob } from '../../validator/jobs/charters.ts';
 import { eventually } from '../fleet.ts';
 import { connected, type OwnedPeer, Owners } from './owners.ts';
 

@@ -1,6 +1,6 @@
 import type { Learner } from '../../learning/index.ts';
 import type { LeaseReport, ModelReport } from '../../overlay/index.ts';
-import type { ExchangeLoopOptions } from './exchange-loop.ts';
+import type { ExchangeLoopOptions } from '../learn/exchange-loop.ts';
 import type { StepLease } from './step-leases.ts';
 
 /** Rounds without a step and without news in which a validator still exchanges models, so that all get the last steps of the others. */
