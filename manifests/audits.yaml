@@ -1,4 +1,4 @@
-# Four validators that learn handwritten digits, and audit each other's training: see docs/audits.md.
+# Four validators that learn handwritten digits, and audit each other's training: see docs/guides/audits.md.
 #   kubectl apply -f manifests/audits.yaml
 #   murmur status
 apiVersion: murmuration.dev/v1alpha1

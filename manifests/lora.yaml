@@ -49,7 +49,7 @@ spec:
         limits:
           memory: 3Gi # training and serving each load the model in float32
       storage:
-        size: 2Gi # the files, their chunks, and the weights in float32: see docs/volumes.md
+        size: 2Gi # the files, their chunks, and the weights in float32: see docs/operations/volumes.md
 ---
 apiVersion: v1
 kind: ConfigMap

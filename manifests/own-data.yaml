@@ -1,5 +1,5 @@
 # Three validators that share no data. Each has a table of invented patients, with its columns in another order. The Model declares
-# how rows are encoded, and each validator holds its test and validation rows out of its own table. See docs/own-data.md.
+# how rows are encoded, and each validator holds its test and validation rows out of its own table. See docs/guides/own-data.md.
 #   kubectl apply -f manifests/own-data.yaml
 apiVersion: murmuration.dev/v1alpha1
 kind: Model

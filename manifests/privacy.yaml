@@ -1,4 +1,4 @@
-# Three validators that learn to detect spam with differential privacy, and stop when the budget is spent: see docs/privacy.md.
+# Three validators that learn to detect spam with differential privacy, and stop when the budget is spent: see docs/guides/privacy.md.
 # The private rows are in a ConfigMap. To try it out, use the public file for them:
 #   kubectl create configmap private-mail --from-file=data.csv=data/spambase.csv.gz
 #   kubectl apply -f manifests/privacy.yaml

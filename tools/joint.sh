@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# joint.sh up|down: the demo of docs/joint-networks.md. Three post offices, each with an embedded cluster and a third of the
+# joint.sh up|down: the demo of docs/guides/joint-networks.md. Three post offices, each with an embedded cluster and a third of the
 # handwritten digits, train one model. North and south listen on 127.0.0.1, at JOINT_PORTS; west only dials out.
 demo=joint
 owners=(north south west)
@@ -101,5 +101,5 @@ Next:
   ./murmur network status                             # owners and their results
   ./murmur ui                                         # the same in a web page
   ./murmur predict digits --file samples/seven.json   # use the model
-  ./murmur network block south                        # cut a connection; docs/joint-networks.md has more
+  ./murmur network block south                        # cut a connection; docs/guides/joint-networks.md has more
   make down                                           # remove everything"

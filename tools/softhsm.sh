@@ -4,7 +4,7 @@
 # with the package.
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-# Not in versions.env, since a change of that file builds everything else again. Also in docs/keys.md.
+# Not in versions.env, since a change of that file builds everything else again. Also in docs/operations/keys.md.
 version=2.1.7
 folder=$CACHE/pkcs11js-$version
 

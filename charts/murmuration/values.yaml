@@ -51,7 +51,7 @@ rbac:
     aggregate: true
 
 admissionPolicy:
-  # Refuse a spec that uses Secrets which its author may not read; see docs/security.md. Kubernetes 1.29 needs a feature gate for it.
+  # Refuse a spec that uses Secrets which its author may not read; see docs/operations/security.md. Kubernetes 1.29 needs a feature gate for it.
   enabled: true
 
 crds:
@@ -149,7 +149,7 @@ metrics:
 
 ui:
   # Serve the web page, at port 80 of the Service <release>-ui. Viewers sign in with a token of the cluster and see what it may
-  # read. For an Ingress, see docs/ui.md.
+  # read. For an Ingress, see docs/guides/ui.md.
   enabled: false
 
 networkPolicy:

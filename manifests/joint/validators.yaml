@@ -1,4 +1,4 @@
-# The validators of one owner. Their rows are in the ConfigMap `rows`. See docs/joint-networks.md.
+# The validators of one owner. Their rows are in the ConfigMap `rows`. See docs/guides/joint-networks.md.
 apiVersion: murmuration.dev/v1alpha1
 kind: ValidatorFleet
 metadata:

@@ -39,7 +39,10 @@ export function generatedFiles(): ReadonlyMap<string, string> {
   }
   const [, operator = ''] = readFileSync(INSTALL_FILE, 'utf8').split(OPERATOR);
   files.set(INSTALL_FILE, withOperator(operator));
-  files.set(join('docs', 'kinds.md'), referencePage(readFileSync(join('src', 'api', 'conditions.ts'), 'utf8')));
+  files.set(
+    join('docs', 'reference', 'kinds.md'),
+    referencePage(readFileSync(join('src', 'api', 'conditions.ts'), 'utf8')),
+  );
   return files;
 }
 
@@ -63,6 +66,6 @@ export async function generate(root: string): Promise<readonly string[]> {
 if (process.argv[1] !== undefined && import.meta.url === pathToFileURL(process.argv[1]).href) {
   const changed = await generate(process.cwd());
   process.stdout.write(
-    changed.length === 0 ? 'crds and docs/kinds.md are up to date\n' : `wrote ${changed.join(', ')}\n`,
+    changed.length === 0 ? 'crds and docs/reference/kinds.md are up to date\n' : `wrote ${changed.join(', ')}\n`,
   );
 }

@@ -1,4 +1,4 @@
-// The client of a network's contracts on an EVM chain (docs/contracts.md): views of their state, and a sender of transactions.
+// The client of a network's contracts on an EVM chain (docs/reference/contracts.md): views of their state, and a sender of transactions.
 // This file loads neither viem nor the files in compiled/, which are generated from contracts/. Its async functions do.
 // Other modules import this file only.
 

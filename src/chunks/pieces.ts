@@ -1,4 +1,4 @@
-// The tree with which the contract Storage checks that a validator keeps a version (docs/contracts.md#storage): the tree of merkle.ts,
+// The tree with which the contract Storage checks that a validator keeps a version (docs/reference/contracts.md#storage): the tree of merkle.ts,
 // over pieces of 1 KiB in place of chunks. It is computed from a stream, and keeps one hash for each level.
 
 import { hash } from 'node:crypto';

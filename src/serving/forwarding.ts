@@ -8,7 +8,7 @@ import { errorAnswer } from './answers.ts';
 import type { Answer, Call } from './types.ts';
 import { VERBS } from './verbs.ts';
 
-/** A client's call that the sender cannot answer: see docs/protocols.md. */
+/** A client's call that the sender cannot answer: see docs/reference/protocols.md. */
 export const PREDICT_PROTOCOL = '/murmuration/predict/1.0.0';
 
 /** The same messages, with which a seat checks the signed answers of another owner. */

@@ -12,11 +12,11 @@ const NAME = FULL || process.env.KEEP === '1' ? 'murmuration-by-hand' : process.
 const STOP_DAEMON = 'tools/docker.sh stop';
 
 export const byHand = (): void => {
-  describe('the commands in docs/cluster.md', () => {
+  describe('the commands in docs/reference/cluster.md', () => {
     afterAll(() => command('tools/cluster.sh', ['delete', NAME]));
 
     test('work as written', async () => {
-      const page = await readFile(new URL('../../docs/cluster.md', import.meta.url), 'utf8');
+      const page = await readFile(new URL('../../docs/reference/cluster.md', import.meta.url), 'utf8');
       const lines = page.split('\n').flatMap((line) => /^\$ (tools\/.*)$/.exec(line)?.[1] ?? []);
       expect(lines.length).toBeGreaterThan(3);
       for (const line of lines.filter((one) => FULL || !one.startsWith(STOP_DAEMON)))

@@ -23,7 +23,7 @@ export const docs = (): void => {
       }
     });
 
-    test.each([['README.md'], ['docs/cli.md']])('%s: work as written', async (page) => {
+    test.each([['README.md'], ['docs/reference/cli.md']])('%s: work as written', async (page) => {
       const commands = await commandsOf(page);
       expect(commands.length).toBeGreaterThan(1);
       for (const line of commands) {

@@ -14,11 +14,11 @@ export interface Way {
   readonly gpuOf: (cluster: Cluster, validator: string) => Promise<string>;
 }
 
-const page = await readFile('docs/gpu.md', 'utf8');
+const page = await readFile('docs/operations/gpu.md', 'utf8');
 const documents = [...page.matchAll(/```yaml\n([\s\S]*?)```/g)].flatMap(([, text]) =>
   parseAllDocuments(text ?? '').map((document) => document.toJS()),
 );
-/** `spec.resources.gpu` of a fleet in docs/gpu.md. */
+/** `spec.resources.gpu` of a fleet in docs/operations/gpu.md. */
 const gpuOfFleet = (name: string): object =>
   documents.find(({ metadata }) => metadata?.name === name).spec.template.spec.resources.gpu;
 

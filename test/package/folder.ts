@@ -39,7 +39,7 @@ export class Folder implements AsyncDisposable {
         PATH: [dirname(process.execPath), env.PATH].join(delimiter),
         MURMURATION_CACHE: join(this.path, 'cache'),
         XDG_CONFIG_HOME: join(this.path, 'config'),
-        // As in docs/install.md.
+        // As in docs/operations/install.md.
         ONNXRUNTIME_NODE_INSTALL: 'skip',
         // Remove the variables that `npm run` sets for the checkout.
         ...Object.fromEntries(

@@ -49,7 +49,7 @@ describe('the package, installed into an empty folder', () => {
     const files = await readdir(join(folder.path, installed));
     expect(files).toEqual(expect.arrayContaining(['LICENSE', 'NOTICE', 'charts', 'data', 'manifests', 'samples']));
     const help = await Promise.all([[], ['up'], ['status'], ['user']].map((words) => murmur('help', ...words)));
-    const pages = new Set(help.join('\n').match(/\b(docs|manifests|samples)\/[\w.-]+\w/g));
+    const pages = new Set(help.join('\n').match(/\b(docs|manifests|samples)\/[\w./-]+\w/g));
     expect(pages.size).toBeGreaterThan(1);
     for (const page of pages) expect(await read(join(installed, page))).not.toBe('');
   });
@@ -78,14 +78,14 @@ describe('the package, installed into an empty folder', () => {
     laterLife(() => home);
   });
 
-  it('includes a library with which the example in docs/users.md works', async () => {
+  it('includes a library with which the example in docs/guides/users.md works', async () => {
     const fleet = await read(`${installed}/manifests/validator.yaml`);
     await writeFile(join(folder.path, 'fleet.yaml'), fleet.replace(/^ {4}classes: 10$/m, '$&\n    users: {}'));
     await murmur('up', '--manifest', 'fleet.yaml');
     await murmur('user', 'invite', 'digits', '--out', 'jane.json', '--name', 'jane');
     const rows = gunzipSync(await readFile(join(folder.path, installed, 'data', 'digits.csv.gz'))).toString();
     await writeFile(join(folder.path, 'mine.csv'), rows.split('\n').slice(0, 60).join('\n'));
-    const [, example = ''] = /^```ts\n(.*?)^```$/ms.exec(await read(`${installed}/docs/users.md`)) ?? [];
+    const [, example = ''] = /^```ts\n(.*?)^```$/ms.exec(await read(`${installed}/docs/guides/users.md`)) ?? [];
     await compile('example', example);
     expect(await folder.printed(process.execPath, 'example.mjs')).toMatch(
       /^(flock-\d 60 (true|false) undefined\n){3}$/,

@@ -1,4 +1,4 @@
-/** Runs `make joint`, and then the further commands of docs/joint-networks.md, as they are written there, on its clusters. */
+/** Runs `make joint`, and then the further commands of docs/guides/joint-networks.md, as they are written there, on its clusters. */
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -26,7 +26,7 @@ const make = (target: string) =>
 
 /** The commands below a heading of the guide, such as `west$ murmur network status`. */
 function commandsOf(heading: string): readonly string[] {
-  const sections = readFileSync('docs/joint-networks.md', 'utf8').split(/^#+ /m);
+  const sections = readFileSync('docs/guides/joint-networks.md', 'utf8').split(/^#+ /m);
   const lines = sections.find((text) => text.startsWith(`${heading}\n`))?.match(/^\w+\$ murmur .*$/gm) ?? [];
   expect(lines, heading).not.toEqual([]);
   return lines.map((line) => line.replace(/3040[12]$/, (port) => String(ports[port])));

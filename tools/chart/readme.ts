@@ -72,7 +72,7 @@ $ helm install murmuration charts/murmuration -n murmuration-system --create-nam
 $ helm test murmuration -n murmuration-system
 \`\`\`
 
-[Installation](../../docs/install.md) describes private registries, OpenShift, upgrades and uninstalling.
+[Installation](../../docs/operations/install.md) describes private registries, OpenShift, upgrades and uninstalling.
 
 ## Values
 

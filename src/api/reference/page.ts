@@ -33,7 +33,7 @@ break a rule, and answers with the text of the rule.
 `;
 
 /**
- * The page docs/kinds.md.
+ * The page docs/reference/kinds.md.
  * @param source text of conditions.ts, whose comments describe conditions and reasons
  */
 export function referencePage(source: string): string {

@@ -48,7 +48,7 @@ const WORDS: Readonly<Record<string, string>> = {
   OnlyBuyer: 'only the buyer of the job can do this',
   OnlyOwner: 'only the owner of the deposit can do this',
   OtherAccounts: 'the accounts are not those that the statement names',
-  OutOfLimits: 'a value is outside of the limits in docs/contracts.md',
+  OutOfLimits: 'a value is outside of the limits in docs/reference/contracts.md',
   PeriodNotOver: 'the period is not over on the chain',
   SafeERC20FailedOperation: 'the token refused the transfer',
   StatementExpired: 'the statement is more than seven periods old',

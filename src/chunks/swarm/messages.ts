@@ -61,7 +61,7 @@ export interface BlockFrame {
 }
 
 /**
- * Encodes messages as plain big-endian numbers: the kind (1 byte), n (4 bytes) and the fields in docs/protocols.md. DAG-CBOR would be too
+ * Encodes messages as plain big-endian numbers: the kind (1 byte), n (4 bytes) and the fields in docs/reference/protocols.md. DAG-CBOR would be too
  * slow for them, because dozens of messages are sent for each chunk.
  */
 export function encodeMessages(messages: readonly Message[]): readonly Uint8Array[] {

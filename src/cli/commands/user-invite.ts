@@ -65,7 +65,7 @@ export async function userInvite(flags: UserInviteFlags, io: Io): Promise<void> 
   const count = plural(Object.keys(invited.addresses).length, 'validator');
   io.out.write(
     `Wrote ${flags.out}, an invitation for ${flags.name}, valid until ${invited.until}. Anyone who has the file can use it: treat it like a password.\n` +
-      `It contains the addresses of ${count}. The user's machine must be able to reach them (docs/users.md).\n`,
+      `It contains the addresses of ${count}. The user's machine must be able to reach them (docs/guides/users.md).\n`,
   );
 }
 

@@ -9,7 +9,7 @@ import { type Finding, findingsOf, whyUnknown } from './finding.ts';
 const MIN_MINOR_VERSION = 29;
 /** A lease is renewed every few seconds. An older one has no working holder. */
 const LEASE_DURATION_MS = 60_000;
-const upgrade = 'Upgrade the installation, which upgrades the kinds too: docs/install.md, "Upgrade".';
+const upgrade = 'Upgrade the installation, which upgrades the kinds too: docs/operations/install.md, "Upgrade".';
 
 export function checkVersion({ version, server }: Facts): readonly Finding[] {
   const { ok, error, unknown } = findingsOf('cluster');
@@ -32,7 +32,7 @@ export function checkAdmission({ admission, isEmbedded }: Facts): readonly Findi
   return [
     findingsOf('admission').warning(
       'No admission policy was found. Without it, everyone who may write Models or fleets can get at the Secrets of their namespace.',
-      'Install it, on Kubernetes 1.30 or later: docs/security.md, "Secrets in specs".',
+      'Install it, on Kubernetes 1.30 or later: docs/operations/security.md, "Secrets in specs".',
     ),
   ];
 }
@@ -56,7 +56,7 @@ export function checkKinds({ definitions }: Facts): readonly Finding[] {
     return [
       error(
         `Not installed: ${absent.join(', ')}.`,
-        absent.length === names.length ? 'Install the operator: `murmur up`, or docs/install.md.' : upgrade,
+        absent.length === names.length ? 'Install the operator: `murmur up`, or docs/operations/install.md.' : upgrade,
       ),
     ];
   }
@@ -89,7 +89,10 @@ export function checkOperator(facts: Facts): readonly Finding[] {
   const [first, ...others] = operators.value;
   if (first === undefined) {
     return [
-      error('No operator is installed, so fleets are not reconciled.', 'Install it: `murmur up`, or docs/install.md.'),
+      error(
+        'No operator is installed, so fleets are not reconciled.',
+        'Install it: `murmur up`, or docs/operations/install.md.',
+      ),
     ];
   }
   const place = `-n ${first.metadata.namespace}`;
@@ -118,7 +121,7 @@ export function checkOperator(facts: Facts): readonly Finding[] {
     leader,
     warning(
       `The operator is release ${running}, this program ${release}.`,
-      'Upgrade the older one: docs/install.md, "Upgrade".',
+      'Upgrade the older one: docs/operations/install.md, "Upgrade".',
     ),
   ];
 }

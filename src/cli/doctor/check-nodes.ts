@@ -37,7 +37,7 @@ export function checkGpus({ listed, nodes, devices }: Facts): readonly Finding[]
       findings.push(
         error(
           `Validators ask for ${count} ${resource}, which no node offers.`,
-          'Install the device plugin on the nodes with GPUs: docs/gpu.md. Or remove resources.gpu.',
+          'Install the device plugin on the nodes with GPUs: docs/operations/gpu.md. Or remove resources.gpu.',
         ),
       );
     } else if (offered < count) {
@@ -57,12 +57,15 @@ function checkDeviceClaims(devices: Facts['devices']): Finding {
   if ('unknown' in devices) {
     return error(
       'Validators claim devices, but this cluster has no dynamic resource allocation.',
-      'Use resources.gpu.resourceName with a device plugin, or Kubernetes 1.34 or later: docs/gpu.md.',
+      'Use resources.gpu.resourceName with a device plugin, or Kubernetes 1.34 or later: docs/operations/gpu.md.',
     );
   }
   return devices.value > 0
     ? ok(`Drivers offer ${plural(devices.value, 'device')} for claims.`)
-    : error('Validators claim devices, but no driver offers any.', 'Install the DRA driver of your GPUs: docs/gpu.md.');
+    : error(
+        'Validators claim devices, but no driver offers any.',
+        'Install the DRA driver of your GPUs: docs/operations/gpu.md.',
+      );
 }
 
 export function checkDns({ dnsPods, isEmbedded }: Facts): readonly Finding[] {

@@ -53,7 +53,7 @@ export function addStatus(program: Command, io: Io): void {
   const status = program.command('status').description('Show models, validators and problems.');
   withExamples(withOutput(withCluster(status)), [
     ['murmur status', 'as a table'],
-    ['murmur status -o json', 'as JSON (docs/cli.md describes the fields)'],
+    ['murmur status -o json', 'as JSON (docs/reference/cli.md describes the fields)'],
   ]).action(async (flags) => (await import('../commands/status.ts')).status(flags, io));
 }
 

@@ -14,7 +14,7 @@ export function addEvidence(program: Command, io: Io): void {
   const list = evidence.command('list').description('List the evidence that the validators of a namespace have.');
   withExamples(withOutput(withCluster(list)), [
     ['murmur evidence list', 'as a table'],
-    ['murmur evidence list -o json', 'as JSON (docs/cli.md describes the fields)'],
+    ['murmur evidence list -o json', 'as JSON (docs/reference/cli.md describes the fields)'],
   ]).action(async (flags) => (await import('../commands/evidence.ts')).evidenceList(flags, io));
   const get = evidence
     .command('get')

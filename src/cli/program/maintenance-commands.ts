@@ -14,7 +14,7 @@ export function addDoctor(program: Command, io: Io): void {
     .option('--rpc <url>', 'endpoint for checking the contracts (default: MURMURATION_RPC, else that of the Network)');
   withExamples(withOutput(withCluster(doctor)), [
     ['murmur doctor -n vision', 'whether fleets can run in a namespace'],
-    ['murmur doctor -o json', 'as JSON (docs/cli.md describes the fields)'],
+    ['murmur doctor -o json', 'as JSON (docs/reference/cli.md describes the fields)'],
   ]).action(async (flags) => (await import('../commands/doctor.ts')).doctor(flags, io));
 }
 
@@ -48,7 +48,7 @@ export function addPeers(program: Command, io: Io): void {
     .argument('<validator>', 'name of the ValidatorNode');
   withExamples(withOutput(withCluster(peers)), [
     ['murmur peers flock-0', 'as a table'],
-    ['murmur peers flock-0 -o json', 'as JSON (docs/cli.md describes the fields)'],
+    ['murmur peers flock-0 -o json', 'as JSON (docs/reference/cli.md describes the fields)'],
   ]).action(async (validator, flags) => (await import('../commands/peers.ts')).peers({ ...flags, validator }, io));
 }
 

@@ -9,7 +9,7 @@ export interface WithInvitation {
   readonly invitation: string;
 }
 
-/** Connects with access to the cluster, see docs/users.md. Defaults are those of `murmur user join`. */
+/** Connects with access to the cluster, see docs/guides/users.md. Defaults are those of `murmur user join`. */
 export interface WithKubeconfig {
   /** Name of the Model. */
   readonly model: string;

@@ -26,7 +26,7 @@ const historySchema = z.strictObject({
     .max(1000),
 });
 
-/** The slashing protection interchange file: what stake keys have signed. The format is described in docs/protocols.md. */
+/** The slashing protection interchange file: what stake keys have signed. The format is described in docs/reference/protocols.md. */
 export type VoteHistory = z.infer<typeof historySchema>;
 
 /** The text is not a vote history. */

@@ -1,6 +1,6 @@
 import type { Space } from '../../disk/index.ts';
 
-// The arithmetic of a validator's volume; see docs/volumes.md. All numbers are bytes.
+// The arithmetic of a validator's volume; see docs/operations/volumes.md. All numbers are bytes.
 
 const MIB = 2 ** 20;
 /** A file system keeps up to an eighth of a volume for itself, and the placement of shards leaves a margin. */

@@ -56,9 +56,9 @@ describe.runIf(helm.found)('a release of the chart', () => {
     return (await promisify(execFile)('bash', ['-c', command], { env, timeout: patient(120_000) })).stdout;
   };
 
-  /** The commands for helm and kubectl in a section of docs/install.md. */
+  /** The commands for helm and kubectl in a section of docs/operations/install.md. */
   const commandsOf = async (section: string): Promise<readonly string[]> => {
-    const page = await readFile('docs/install.md', 'utf8');
+    const page = await readFile('docs/operations/install.md', 'utf8');
     const text = page.split(/^### /m).find((part) => part.startsWith(`${section}\n`)) ?? '';
     return [...text.matchAll(/^\$ ((?:helm|kubectl) .*)$/gm)].map(([, command]) => command ?? '');
   };

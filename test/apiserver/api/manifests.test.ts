@@ -11,8 +11,8 @@ afterAll(() => api.close());
 const files = [...readdirSync('manifests').filter((name) => name.endsWith('.yaml'))].map(
   (name) => [`manifests/${name}`, readFileSync(`manifests/${name}`, 'utf8')] as const,
 );
-const examples = [...readFileSync('docs/models.md', 'utf8').matchAll(/```yaml\n([\s\S]*?)```/g)].map(
-  ([, text = ''], i) => [`example ${i + 1} of docs/models.md`, text] as const,
+const examples = [...readFileSync('docs/guides/models.md', 'utf8').matchAll(/```yaml\n([\s\S]*?)```/g)].map(
+  ([, text = ''], i) => [`example ${i + 1} of docs/guides/models.md`, text] as const,
 );
 
 test.each([...files, ...examples])(

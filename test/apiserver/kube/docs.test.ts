@@ -8,9 +8,9 @@ import { apiServer } from '../harness.ts';
 import { eventually } from './eventually.ts';
 import { configFor } from './proxy.ts';
 
-const page = new URL('../../../docs/kube.md', import.meta.url);
+const page = new URL('../../../docs/reference/kube.md', import.meta.url);
 
-describe('the controller in docs/kube.md', () => {
+describe('the controller in docs/reference/kube.md', () => {
   const api = apiServer();
   const client = Client.from(configFor(api));
   let folder: string;

@@ -14,7 +14,7 @@ const found = await run('kubectl', ['version', '--client'], { env: { PATH: path 
   () => true,
   () => false,
 );
-if (!found) it.skip('docs/backup.md (there is no kubectl on PATH)');
+if (!found) it.skip('docs/operations/backup.md (there is no kubectl on PATH)');
 
 let stage: Stage;
 let folder: string;
@@ -32,7 +32,7 @@ afterEach(async () => {
 
 /** Runs the commands in a section of the page. */
 async function follow(section: string): Promise<void> {
-  const page = await readFile('docs/backup.md', 'utf8');
+  const page = await readFile('docs/operations/backup.md', 'utf8');
   const text = page.split(/^## /m).find((part) => part.startsWith(`${section}\n`)) ?? '';
   const commands = [...text.matchAll(/^\$ (.*)$/gm)].map(([, command]) => command ?? '');
   expect(commands.length).toBeGreaterThanOrEqual(3);
@@ -56,34 +56,37 @@ const running = async (): Promise<void> => {
   });
 };
 
-it.runIf(found)('the commands in docs/backup.md restore the gas account and the endpoint of a chain', async () => {
-  await stage.apply(node('robin'));
-  await stage.until('robin has a key', async () => (await identities()).robin?.[0] !== undefined);
-  await stage.operator.stop();
-  const [names, data, address] = [['gas', 'rpc'], { value: btoa('secret') }, `0x${'ab'.repeat(20)}`];
-  for (const name of names)
-    await stage.client.create(Secret, { apiVersion: 'v1', kind: 'Secret', metadata: stage.key(name), data });
-  const chain = {
-    rpcSecretRef: { name: 'rpc' },
-    chainId: 31_337,
-    contracts: { stakes: address, jobs: address, storage: address, governance: address },
-    gasAccount: { secretRef: { name: 'gas' } },
-  };
-  const network = {
-    apiVersion: 'murmuration.dev/v1alpha1',
-    kind: 'Network',
-    metadata: stage.key('market'),
-    spec: { chain },
-  };
-  await stage.client.create<KubeObject>(Network, network);
-  await follow('Back up');
-  for (const name of names) await stage.client.delete(Secret, stage.key(name));
-  await follow('Restore');
-  for (const name of names) expect((await stage.client.get(Secret, stage.key(name))).data).toEqual(data);
-});
+it.runIf(found)(
+  'the commands in docs/operations/backup.md restore the gas account and the endpoint of a chain',
+  async () => {
+    await stage.apply(node('robin'));
+    await stage.until('robin has a key', async () => (await identities()).robin?.[0] !== undefined);
+    await stage.operator.stop();
+    const [names, data, address] = [['gas', 'rpc'], { value: btoa('secret') }, `0x${'ab'.repeat(20)}`];
+    for (const name of names)
+      await stage.client.create(Secret, { apiVersion: 'v1', kind: 'Secret', metadata: stage.key(name), data });
+    const chain = {
+      rpcSecretRef: { name: 'rpc' },
+      chainId: 31_337,
+      contracts: { stakes: address, jobs: address, storage: address, governance: address },
+      gasAccount: { secretRef: { name: 'gas' } },
+    };
+    const network = {
+      apiVersion: 'murmuration.dev/v1alpha1',
+      kind: 'Network',
+      metadata: stage.key('market'),
+      spec: { chain },
+    };
+    await stage.client.create<KubeObject>(Network, network);
+    await follow('Back up');
+    for (const name of names) await stage.client.delete(Secret, stage.key(name));
+    await follow('Restore');
+    for (const name of names) expect((await stage.client.get(Secret, stage.key(name))).data).toEqual(data);
+  },
+);
 
 it.runIf(found)(
-  'the commands in docs/backup.md restore a lost namespace with its keys, in a new cluster too',
+  'the commands in docs/operations/backup.md restore a lost namespace with its keys, in a new cluster too',
   async () => {
     for (const object of [model('digits'), fleet('flock', 2), node('robin')]) await stage.apply(object);
     await running();

@@ -3,13 +3,13 @@ import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { ValidatorFleet } from '../../../src/api/index.ts';
 
-const page = readFileSync('docs/gpu.md', 'utf8');
+const page = readFileSync('docs/operations/gpu.md', 'utf8');
 const documents = [...page.matchAll(/```yaml\n([\s\S]*?)```/g)].flatMap(([, text]) =>
   parseAllDocuments(text ?? '').map((document) => document.toJS()),
 );
 const fleets = documents.filter(({ kind }) => kind === 'ValidatorFleet').map((fleet) => [fleet.metadata.name, fleet]);
 
-describe('docs/gpu.md', () => {
+describe('docs/operations/gpu.md', () => {
   it.each(fleets)('has a valid fleet %s that gets GPUs', (_, fleet) => {
     const parsed = ValidatorFleet.parse(fleet);
     expect(parsed).toMatchObject(fleet);

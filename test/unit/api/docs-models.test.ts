@@ -4,14 +4,14 @@ import { parse } from 'yaml';
 import { LAYERS, Model, PRESETS, REASONS, ValidatorNode } from '../../../src/api/index.ts';
 import { DATA_FORMATS } from '../../../src/api/model/data.ts';
 
-const page = readFileSync('docs/models.md', 'utf8');
+const page = readFileSync('docs/guides/models.md', 'utf8');
 const examples = [
-  ...(page + readFileSync('docs/own-data.md', 'utf8') + readFileSync('docs/privacy.md', 'utf8')).matchAll(
+  ...(page + readFileSync('docs/guides/own-data.md', 'utf8') + readFileSync('docs/guides/privacy.md', 'utf8')).matchAll(
     /```yaml\n([\s\S]*?)```/g,
   ),
 ].map(([, text]) => parse(text ?? ''));
 
-describe('docs/models.md', () => {
+describe('docs/guides/models.md', () => {
   it.each(examples.map((example) => [example.metadata.name, example]))(
     'has a valid example %s without unknown fields',
     (_, example) => {

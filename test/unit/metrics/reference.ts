@@ -21,14 +21,14 @@ function deprecated(metrics: readonly Declared[], of: string): readonly string[]
     .toSorted();
 }
 
-/** The page docs/metrics.md. */
+/** The page docs/reference/metrics.md. */
 export function reference(): string {
   const [operator, validator] = [declared(ofOperator()), declared(ofValidator())];
   return [
     '<!-- Generated from the code: npx vitest run --project unit test/unit/metrics/reference.test.ts -u -->',
     '# Metrics',
     '',
-    'All metrics of the operator and of validators. [monitoring.md](monitoring.md) describes how to read them, and the alerts and dashboards',
+    'All metrics of the operator and of validators. [monitoring.md](../operations/monitoring.md) describes how to read them, and the alerts and dashboards',
     'that use them. Both also have the metrics `process_*` and `nodejs_*` of their Node process: CPU, memory, event loop, garbage collection.',
     '',
     '## Operator',

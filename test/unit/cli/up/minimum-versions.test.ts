@@ -20,7 +20,7 @@ describe('the oldest programs that are taken from the PATH', () => {
 
   it('are those that the manual names', () => {
     const [kind, helm, kubectl] = ['KIND', 'HELM', 'KUBECTL'].map((name) => minorOf(`${name}_MINIMUM`));
-    const page = readFileSync('docs/cluster.md', 'utf8').replaceAll('\n', ' ');
+    const page = readFileSync('docs/reference/cluster.md', 'utf8').replaceAll('\n', ' ');
     expect(page).toContain(`at least kind ${kind}, helm ${helm} and kubectl ${kubectl}`);
   });
 });

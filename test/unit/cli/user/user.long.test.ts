@@ -9,8 +9,8 @@ import type { Member } from '../../../../src/membership/index.ts';
 import { digits, eventually, Flock } from '../../validator/flock.ts';
 import { FakeCluster } from '../pull/fake-cluster.ts';
 
-/** What docs/users.md says to type. */
-const lines = readFileSync(new URL('../../../../docs/users.md', import.meta.url), 'utf8')
+/** What docs/guides/users.md says to type. */
+const lines = readFileSync(new URL('../../../../docs/guides/users.md', import.meta.url), 'utf8')
   .split('\n')
   .flatMap((line) => /^\$ \.\/murmur (user .*)$/.exec(line)?.[1] ?? [])
   .map((line) => line.split(' '));
@@ -177,7 +177,7 @@ describe('murmur user', () => {
     await expect(refused).rejects.toMatchObject({ name: 'UserError', reason: 'cluster' });
   });
 
-  it('does what docs/users.md says', async () => {
+  it('does what docs/guides/users.md says', async () => {
     expect(lines.length).toBeGreaterThan(2);
     for (const words of lines) {
       // One round shows it as well as ten.
