@@ -1,0 +1,40 @@
+import type { FastifyInstance } from 'fastify';
+import type { CharterModel } from '../membership/index.ts';
+import type { ModelReport, Report } from '../overlay/index.ts';
+
+/** Work that goes on while the validator runs. `until` is aborted when it stops. */
+export interface Loop {
+  /** For the log, as it reads after "could not". */
+  readonly what: string;
+  /** The pause before each call. Without it, `run` is called once and keeps its own pace. */
+  readonly everyMs?: number;
+  readonly run: (until: AbortSignal) => unknown;
+}
+
+/**
+ * A component of a validator, as the rest of the process sees it. start/services.ts builds all of them before any starts. So the function
+ * that builds one can register protocols and listeners with the overlay, and metrics with the registry, and misses nothing.
+ */
+export interface Service {
+  /** Called in the order of the list. @throws StartError */
+  start?(): Promise<unknown>;
+  /** They begin when all services have started. */
+  readonly loops?: readonly Loop[];
+  /** Lets clients move to other validators, while all loops still run. */
+  drain?(): Promise<unknown>;
+  /** Called in the reverse order when all loops have ended. After a failed start it is called too, whether or not `start` was. */
+  stop?(): Promise<unknown>;
+
+  routes?(http: FastifyInstance): void;
+  /** Sets gauges, before the metrics are read. */
+  refreshMetrics?(): void;
+  /** Fetches what the next report needs. The report itself waits for nothing, so that all of it is about one charter. */
+  prepareReport?(): Promise<void>;
+  /** Fields of the report to other members. Here and below, those of a later service replace those of an earlier one. */
+  report?(): Partial<Report>;
+  modelReport?(model: CharterModel): Partial<ModelReport>;
+  /** Fields of a model in `GET /status`. */
+  modelStatus?(model: CharterModel): object;
+  /** CIDs of blocks that must not be deleted. */
+  blocksInUse?(): Iterable<string>;
+}

@@ -1,0 +1,43 @@
+import type { Logger } from 'pino';
+import type { Loop, Service } from '../service.ts';
+import type { World } from '../world.ts';
+
+interface RunOptions {
+  readonly sleep: World['sleep'];
+  readonly log: Logger;
+}
+
+/**
+ * Starts services and their loops. Disposing of `opened` drains them, ends the loops and stops them, and goes on if one of them fails.
+ * @throws StartError
+ */
+export async function runServices(
+  services: readonly Service[],
+  options: RunOptions,
+  opened: AsyncDisposableStack,
+): Promise<void> {
+  // All at once: the overlay delivers the saved charter when it starts, and that sets services to work before their turn.
+  for (const service of services) opened.defer(async () => void (await service.stop?.()));
+  for (const service of services) await service.start?.();
+  const running = new AbortController();
+  const ended = services.flatMap(({ loops = [] }) => loops).map((loop) => runLoop(loop, options, running.signal));
+  opened.defer(async () => {
+    running.abort();
+    await Promise.all(ended);
+  });
+  for (const service of services) opened.defer(async () => void (await service.drain?.()));
+}
+
+/** Never rejects. */
+async function runLoop({ what, everyMs, run }: Loop, { sleep, log }: RunOptions, until: AbortSignal): Promise<void> {
+  const repeats = everyMs !== undefined;
+  do {
+    try {
+      if (repeats) await sleep(everyMs, until);
+      if (!until.aborted) await run(until);
+    } catch (error) {
+      if (!repeats) log.error({ err: error }, `could not ${what}`);
+      else if (!until.aborted) log.error({ err: error }, `could not ${what}; trying again`);
+    }
+  } while (repeats && !until.aborted);
+}
