@@ -61,7 +61,7 @@ try {
     return [name, ...networks.map((outcomeOf) => cell(outcomeOf(strategy)))];
   });
   console.log(
-    'Pay of the players for a step (and their lead), largest loss of an honest owner, lost bonds. Bold misses the goal.\n',
+    'Pay of the players for a step (and their lead), largest loss of an honest owner, lost bonds. Bold cells win.\n',
   );
   console.log(grid(['strategy', ...sizes.map((size) => `${size} owners`)], rows));
 } finally {
