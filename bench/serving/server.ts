@@ -19,7 +19,7 @@ await opened.disposeAsync();
 /** A fastify handler that computes the same model on its own thread, and does nothing else. */
 async function startPlain(): Promise<string> {
   const { engine, wasm } = await import('../../test/unit/learning/fleet.ts');
-  const { InferenceModel } = await import('../../src/learning/inference/inference-model.ts');
+  const { InferenceModel } = await import('../../src/learning/runtime/inference-model.ts');
   const { spec } = digits();
   const trainer = await engine({ spec });
   for (let update = 0; update < 20; update++) trainer.update();

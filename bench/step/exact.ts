@@ -1,7 +1,7 @@
 import { type Architecture, ModelSpec } from '../../src/api/index.ts';
-import { InferenceModel } from '../../src/learning/inference/inference-model.ts';
 import type { ModelDescription } from '../../src/learning/model/description.ts';
 import { CompiledModel } from '../../src/learning/runtime/compiled-model.ts';
+import { InferenceModel } from '../../src/learning/runtime/inference-model.ts';
 import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
 import { buildModel } from '../../src/learning/runtime/tensorflow/build-model.ts';
 import { taskOf } from '../../src/learning/task/tasks.ts';

@@ -21,8 +21,3 @@ export class CheckpointsUnusableError extends Error {
   override readonly name = 'CheckpointsUnusableError';
   readonly reason = 'CheckpointUnusable';
 }
-
-/** The inference worker cannot answer now: it has stopped, its queue is full, or the weights were evicted. A later attempt may succeed. */
-export class InferenceUnavailableError extends Error {
-  override readonly name = 'InferenceUnavailableError';
-}

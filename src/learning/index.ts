@@ -1,14 +1,13 @@
 /**
  * Learning: tasks, models, the runtimes that compute them, the exchange of models between validators, and the training worker.
  * It does not use the network: messages are bytes, and files are fetched by a function that is passed in. Other modules import only
- * this file. TensorFlow.js is loaded only in the worker.
+ * this file, and compute.ts in their worker threads. TensorFlow.js is loaded only in the worker.
  */
 
 export type { Auditability, Claimant, ClaimedUpdate, Committed, Repeated } from './audit/types.ts';
 export {
   BackendUnavailableError,
   CheckpointsUnusableError,
-  InferenceUnavailableError,
   LearnerStoppedError,
   TrainingDivergedError,
 } from './errors.ts';
@@ -22,17 +21,7 @@ export { kerasFile } from './export/keras.ts';
 export { onnxFile } from './export/onnx.ts';
 export { headFiles, peftFiles } from './export/peft.ts';
 export type { EmbeddingKeeper, EmbeddingPart, EmbeddingPlan, EmbeddingWork } from './head/embedding-keeper.ts';
-export { ModelCache, type ModelCacheOptions, type Predictor } from './inference/model-cache.ts';
-export { PretrainedCache, type PretrainedPredictor } from './inference/pretrained/cache.ts';
-export { BaseUnusableError, OverloadedError } from './inference/pretrained/errors.ts';
-export type {
-  BaseInfo,
-  BaseUse,
-  CompletionPiece,
-  CompletionRequest,
-  RawInput,
-  TrainedWeights,
-} from './inference/pretrained/protocol.ts';
+export { headOf } from './head/predict-with-head.ts';
 export { convertWeights, needsConversion } from './model/convert-weights.ts';
 export { describeModel, descriptionOf, type ModelDescription, withoutAccess } from './model/description.ts';
 export { GRAPH_INPUT, type Graph, type GraphLayer, graphOf } from './model/graph.ts';
@@ -40,9 +29,8 @@ export { type LayersModelParts, layersModelOf } from './model/layers-model.ts';
 export { MANIFEST_FILE, pulledField, weightFilesOf } from './model/pulled-files.ts';
 export { sha256OfJson, specSha256Of } from './model/spec-digest.ts';
 export { loadStart, type StartContext } from './model/start-files.ts';
+export { vocabularyOf } from './model/topology.ts';
 export { type LearnableModelSpec, maxLossOf } from './spec.ts';
-export type { StageAnswer, StageUse } from './stages/protocol.ts';
-export { StageThread, type StageThreadOptions } from './stages/stage-thread.ts';
 export type {
   BackendName,
   BaseModel,
@@ -68,4 +56,5 @@ export { checkData } from './worker/check-data.ts';
 export { type CheckpointOptions, CheckpointStore } from './worker/checkpoint.ts';
 export { freeSnapshot } from './worker/free-memory.ts';
 export { createLearner } from './worker/learner.ts';
+export { fromWire, memoryOf, type WireError } from './worker/protocol.ts';
 export { type OfflineModel, repeatOffline } from './worker/repeat-offline.ts';

@@ -1,10 +1,6 @@
 import { BadInputError } from '../data/index.ts';
-import {
-  BaseUnusableError,
-  InferenceUnavailableError,
-  LearnerStoppedError,
-  TrainingDivergedError,
-} from '../learning/index.ts';
+import { BaseUnusableError, InferenceUnavailableError } from '../inference/index.ts';
+import { LearnerStoppedError, TrainingDivergedError } from '../learning/index.ts';
 import type { CharterModel } from '../membership/index.ts';
 import { labelOf, metadataAnswer, predictAnswer, statusAnswer } from './answers.ts';
 import { pretrainedAnswer, refusalOf } from './pretrained/pretrained-answer.ts';

@@ -1,7 +1,7 @@
 import { servingPolicyOf } from '../api/index.ts';
 import { deadline, sleep } from '../base/index.ts';
 import { BadInputError } from '../data/index.ts';
-import { BaseUnusableError, InferenceUnavailableError } from '../learning/index.ts';
+import { BaseUnusableError, InferenceUnavailableError } from '../inference/index.ts';
 import type { CharterModel } from '../membership/index.ts';
 import type { ProblemReport } from '../overlay/index.ts';
 import { answerWith } from './answer-with.ts';

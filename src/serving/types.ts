@@ -3,7 +3,8 @@ import type { Tokenization } from '../base/index.ts';
 import type { Manifest } from '../chunks/index.ts';
 import type { NamedTensor } from '../codec/index.ts';
 import type { Instance } from '../data/index.ts';
-import type { BaseInfo, Learner, ModelDescription, PretrainedPredictor, TrainedWeights } from '../learning/index.ts';
+import type { BaseInfo, PretrainedPredictor, TrainedWeights } from '../inference/index.ts';
+import type { Learner, ModelDescription } from '../learning/index.ts';
 import type { CharterModel } from '../membership/index.ts';
 import type { Verb } from './verbs.ts';
 

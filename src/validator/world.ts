@@ -3,15 +3,8 @@ import { totalmem } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../base/index.ts';
 import { type Disk, realDisk } from '../disk/index.ts';
-import {
-  createLearner,
-  type Learner,
-  type LearnerInit,
-  ModelCache,
-  type ModelCacheOptions,
-  StageThread,
-  type StageThreadOptions,
-} from '../learning/index.ts';
+import { ModelCache, type ModelCacheOptions, StageThread, type StageThreadOptions } from '../inference/index.ts';
+import { createLearner, type Learner, type LearnerInit } from '../learning/index.ts';
 
 /** Time, randomness, disk and threads of a validator; tests pass in their own. */
 export interface World {

@@ -12,6 +12,7 @@ const layers = [
   ['chunks', 'data', 'graph', 'kube', 'membership', 'pipeline', 'trust'],
   ['audit', 'chain', 'joint', 'pretrained'],
   ['learning', 'overlay', 'settlement'],
+  ['inference'],
   ['serving', 'user'],
   ['operator', 'validator', 'embedded', 'ui'],
   ['cli'],
@@ -20,19 +21,8 @@ const layers = [
 const folders: Readonly<Record<string, readonly string[]>> = {
   kube: ['objects', 'client', 'cache', 'manager'],
   pretrained: ['checkpoint', 'hub', 'encoder', 'decoder', 'lora', 'stages'],
-  learning: [
-    'task',
-    'model',
-    'export',
-    'runtime',
-    'privacy',
-    'head',
-    'exchange',
-    'audit',
-    'worker',
-    'inference',
-    'stages',
-  ],
+  learning: ['task', 'model', 'export', 'runtime', 'privacy', 'head', 'exchange', 'audit', 'worker'],
+  inference: ['layers', 'pretrained', 'stages'],
 };
 /** Modules that may import fewer modules than their layer allows, besides `base`. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {
@@ -50,8 +40,10 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
 const reputation = 'src/trust/reputation/reputation.ts';
 /** The operator computes the spent epsilon, but must not load the rest of learning. */
 const privacyBudget = 'src/learning/privacy/budget.ts';
+/** Worker threads compute with TensorFlow.js, which the users' library must not reach through learning's index.ts. */
+const compute = 'src/learning/compute.ts';
 /** Entries besides a module's index.ts. The command line uses the first two to answer --help without loading the kinds. */
-const otherEntries = ['src/api/pod-layout.ts', 'src/api/listen-address.ts', reputation, privacyBudget];
+const otherEntries = ['src/api/pod-layout.ts', 'src/api/listen-address.ts', reputation, privacyBudget, compute];
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const files = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {

@@ -14,7 +14,7 @@ import {
 } from '../../audit/index.ts';
 import { silent, systemClock, TOKENIZATION } from '../../base/index.ts';
 import { BadInputError, ModelError } from '../../data/index.ts';
-import { BaseUnusableError } from '../../learning/index.ts';
+import { BaseUnusableError } from '../../inference/index.ts';
 import { Repeater } from '../../serving/index.ts';
 import { withConnection } from '../cluster/connection.ts';
 import { failed } from '../errors.ts';

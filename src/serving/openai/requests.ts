@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { deepEqual, errorMessage, isRecord } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
-import type { CompletionRequest } from '../../learning/index.ts';
+import type { CompletionRequest } from '../../inference/index.ts';
 
 /** The bodies of requests to OpenAI's API. */
 

@@ -1,5 +1,6 @@
 import type { Clock, Random } from '../../base/index.ts';
-import type { BaseInfo, BaseModel, PretrainedCache } from '../../learning/index.ts';
+import type { BaseInfo, PretrainedCache } from '../../inference/index.ts';
+import type { BaseModel } from '../../learning/index.ts';
 import type { Call, Opened } from '../types.ts';
 
 /** Counts for metrics, by the name of the model. */

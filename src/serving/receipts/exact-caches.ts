@@ -1,4 +1,4 @@
-import type { ModelCache } from '../../learning/index.ts';
+import type { ModelCache } from '../../inference/index.ts';
 import type { PretrainedOptions } from '../pretrained/types.ts';
 
 const EXACT = { isExact: true } as const;

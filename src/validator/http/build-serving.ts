@@ -1,6 +1,7 @@
 import { CID } from 'multiformats/cid';
 import { systemClock as clock } from '../../base/index.ts';
-import { type BaseModel, PretrainedCache } from '../../learning/index.ts';
+import { PretrainedCache } from '../../inference/index.ts';
+import type { BaseModel } from '../../learning/index.ts';
 import { parseIdentity } from '../../membership/index.ts';
 import type { ProblemReport } from '../../overlay/index.ts';
 import {

@@ -1,6 +1,7 @@
 /** Which stages a validator loads, and which ones a model has. Pure. */
 import { type LayerRange, type LayerSizes, REASONS } from '../../api/index.ts';
-import type { BaseModel, StageUse } from '../../learning/index.ts';
+import type { StageUse } from '../../inference/index.ts';
+import type { BaseModel } from '../../learning/index.ts';
 import type { Charter, CharterModel } from '../../membership/index.ts';
 import type { ProblemReport } from '../../overlay/index.ts';
 import {

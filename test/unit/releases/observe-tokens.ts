@@ -1,6 +1,6 @@
 /** Training and signed answers that depend on tokens. record-tokens.ts runs them in a release, and the tests in this checkout. */
 import { TrainingSpec } from '../../../src/api/index.ts';
-import type { PretrainedCache } from '../../../src/learning/index.ts';
+import type { PretrainedCache } from '../../../src/inference/index.ts';
 import { Engine, type EngineOptions } from '../../../src/learning/worker/engine.ts';
 import { wasm } from '../learning/fleet.ts';
 import { tickets } from '../learning/head/tickets.ts';

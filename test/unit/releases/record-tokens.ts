@@ -2,7 +2,7 @@
 import { tmpdir } from 'node:os';
 import { receiptHeaderOf } from '../../../src/audit/index.ts';
 import { silent, systemClock } from '../../../src/base/index.ts';
-import { PretrainedCache } from '../../../src/learning/index.ts';
+import { PretrainedCache } from '../../../src/inference/index.ts';
 import { observeTraining, REQUESTS, signerOf, TRAININGS, type Training } from './observe-tokens.ts';
 
 const trainings: Record<string, object> = {};

@@ -1,8 +1,9 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import { silent, systemClock } from '../../../src/base/index.ts';
-import { describeModel, type ModelInput, PretrainedCache } from '../../../src/learning/index.ts';
-import type { InferenceWorker } from '../../../src/learning/inference/inference-thread.ts';
-import { startPretrainedWorker } from '../../../src/learning/inference/pretrained/thread.ts';
+import { PretrainedCache } from '../../../src/inference/index.ts';
+import type { InferenceWorker } from '../../../src/inference/layers/inference-thread.ts';
+import { startPretrainedWorker } from '../../../src/inference/pretrained/thread.ts';
+import { describeModel, type ModelInput } from '../../../src/learning/index.ts';
 import type { CharterModel } from '../../../src/membership/index.ts';
 import { scratchFolder } from '../graph/executors.ts';
 import { largestDifference, tinyRecord } from '../pretrained/recorded-encoders.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ModelSpec } from '../../../src/api/index.ts';
-import { InferenceUnavailableError, OverloadedError, type PretrainedPredictor } from '../../../src/learning/index.ts';
+import { InferenceUnavailableError, OverloadedError, type PretrainedPredictor } from '../../../src/inference/index.ts';
 import { ManualClock, settled } from '../chunks/manual-clock.ts';
 import { Stand } from './fixtures.ts';
 

@@ -1,7 +1,8 @@
 import { silent, systemClock } from '../../../src/base/index.ts';
 import { type Manifest, manifestCid } from '../../../src/chunks/index.ts';
 import { encode, type NamedTensor } from '../../../src/codec/index.ts';
-import type { ModelCache, ModelDescription } from '../../../src/learning/index.ts';
+import type { ModelCache } from '../../../src/inference/index.ts';
+import type { ModelDescription } from '../../../src/learning/index.ts';
 import { type Charter, type CharterModel, generateIdentity, parseIdentity } from '../../../src/membership/index.ts';
 import type { RequestHandler } from '../../../src/overlay/index.ts';
 import { answerForwarded, type Call, Forwarder, ModelServer } from '../../../src/serving/index.ts';

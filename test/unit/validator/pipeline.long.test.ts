@@ -2,7 +2,7 @@ import { cp, mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { ModelSpec } from '../../../src/api/index.ts';
-import { StageThread } from '../../../src/learning/index.ts';
+import { StageThread } from '../../../src/inference/index.ts';
 import type { CharterModel, Placement } from '../../../src/membership/index.ts';
 import type { StageCall } from '../../../src/pipeline/index.ts';
 import type { World } from '../../../src/validator/world.ts';

@@ -5,7 +5,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { LAYERS, PRESETS } from '../../../../src/api/index.ts';
 import { seeded } from '../../../../src/base/random.ts';
 import { graphOf, type ModelDescription, type NamedTensor } from '../../../../src/learning/index.ts';
-import { InferenceModel } from '../../../../src/learning/inference/inference-model.ts';
+import { InferenceModel } from '../../../../src/learning/runtime/inference-model.ts';
 import { wasm } from '../../learning/fleet.ts';
 import { MODELS, VOCABULARY } from './exported-models.ts';
 import { StoredModel } from './stored-model.ts';

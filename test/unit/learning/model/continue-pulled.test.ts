@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { InferenceModel } from '../../../../src/learning/inference/inference-model.ts';
 import { describeModel } from '../../../../src/learning/model/description.ts';
 import { layersModelOf } from '../../../../src/learning/model/layers-model.ts';
+import { InferenceModel } from '../../../../src/learning/runtime/inference-model.ts';
 import { digitsSpec, engine, wasm } from '../fleet.ts';
 
 it('the files of `murmur pull` can be trained further with data.scale: "1", since they scale the input themselves', async () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { seeded } from '../../../../src/base/index.ts';
-import { InferenceEngine } from '../../../../src/learning/inference/inference-engine.ts';
+import { InferenceEngine } from '../../../../src/inference/layers/inference-engine.ts';
 import type { CompiledModel } from '../../../../src/learning/runtime/compiled-model.ts';
 import { outsideWasm } from '../../../../src/learning/runtime/tensorflow/backend.ts';
 import { TensorFlowAdam } from '../../../../src/learning/runtime/tensorflow/tensorflow-adam.ts';

@@ -1,6 +1,6 @@
-import { deepEqual, TOKENIZATION, type Tokenization } from '../../../base/index.ts';
-import { BadInputError } from '../../../data/index.ts';
-import { PretrainedError } from '../../../pretrained/index.ts';
+import { deepEqual, TOKENIZATION, type Tokenization } from '../../base/index.ts';
+import { BadInputError } from '../../data/index.ts';
+import { PretrainedError } from '../../pretrained/index.ts';
 import { tokensOf } from './generation-queue.ts';
 import type { Driven } from './loaded-bases.ts';
 import type { Work } from './protocol.ts';

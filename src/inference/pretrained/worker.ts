@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
-import type { LearnerLog } from '../../types.ts';
+import type { LearnerLog } from '../../learning/index.ts';
 import { PretrainedEngine } from './engine.ts';
 import { inferenceExecutors } from './executors.ts';
 import type { Command, Notice, PretrainedWorkerOptions } from './protocol.ts';

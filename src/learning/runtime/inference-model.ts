@@ -2,12 +2,12 @@ import { ModelSpec } from '../../api/index.ts';
 import { applyScaling, givenScaling, ModelError, originsOf, type Scaling } from '../../data/index.ts';
 import type { ModelDescription } from '../model/description.ts';
 import { allFinite, fromTensors } from '../model/weight-layout.ts';
-import { CompiledModel } from '../runtime/compiled-model.ts';
-import type { Backend } from '../runtime/tensorflow/backend.ts';
-import { buildModel } from '../runtime/tensorflow/build-model.ts';
-import { withinRange } from '../runtime/tensorflow/range-guard.ts';
 import { taskOf } from '../task/tasks.ts';
 import type { NamedTensor } from '../types.ts';
+import { CompiledModel } from './compiled-model.ts';
+import type { Backend } from './tensorflow/backend.ts';
+import { buildModel } from './tensorflow/build-model.ts';
+import { withinRange } from './tensorflow/range-guard.ts';
 
 /** Rows that are computed at once. It bounds the memory of activations. */
 const BATCH_ROWS = 128;

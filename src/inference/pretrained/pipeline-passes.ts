@@ -1,8 +1,8 @@
-import { REASONS } from '../../../api/index.ts';
-import { BadInputError } from '../../../data/index.ts';
-import { type Pipeline, type Sequence, StageError } from '../../../pipeline/index.ts';
-import type { NamedTensor } from '../../types.ts';
-import { BaseUnusableError, OverloadedError } from './errors.ts';
+import { REASONS } from '../../api/index.ts';
+import { BadInputError } from '../../data/index.ts';
+import type { NamedTensor } from '../../learning/index.ts';
+import { type Pipeline, type Sequence, StageError } from '../../pipeline/index.ts';
+import { BaseUnusableError, OverloadedError } from '../errors.ts';
 import type { Pass } from './protocol.ts';
 
 /** Sends the passes of one job through a pipeline. The passes of a generation belong to one sequence. */

@@ -1,8 +1,6 @@
 import { deepEqual } from '../../base/index.ts';
-import type { ModelDescription } from '../model/description.ts';
-import { type Backend, insideWasm } from '../runtime/tensorflow/backend.ts';
-import { toWire } from '../worker/protocol.ts';
-import { InferenceModel } from './inference-model.ts';
+import { type Backend, InferenceModel, insideWasm, toWire } from '../../learning/compute.ts';
+import type { ModelDescription } from '../../learning/index.ts';
 import type { InferenceRequest, InferenceResult, Weights } from './protocol.ts';
 
 /** Unloaded models are kept for the next version with the same layers, since building them takes much longer than writing weights. */

@@ -1,11 +1,10 @@
 import { Worker } from 'node:worker_threads';
-import { type Clock, errorMessage, type Log } from '../../../base/index.ts';
-import { BadInputError } from '../../../data/index.ts';
-import { startComputeThread } from '../../../graph/index.ts';
-import { InferenceUnavailableError } from '../../errors.ts';
-import type { WireError } from '../../worker/protocol.ts';
-import type { InferenceWorker } from '../inference-thread.ts';
-import { BaseUnusableError, OverloadedError } from './errors.ts';
+import { type Clock, errorMessage, type Log } from '../../base/index.ts';
+import { BadInputError } from '../../data/index.ts';
+import { startComputeThread } from '../../graph/index.ts';
+import type { WireError } from '../../learning/index.ts';
+import { BaseUnusableError, InferenceUnavailableError, OverloadedError } from '../errors.ts';
+import type { InferenceWorker } from '../layers/inference-thread.ts';
 import type { Command, Notice, Pass, PretrainedWorkerOptions, Result, Work } from './protocol.ts';
 
 /** A worker that has jobs and sends nothing for this time is stopped as hung. Converting the weights of a large model takes minutes. */

@@ -1,7 +1,7 @@
-import type { Tokenization } from '../../../base/index.ts';
-import { BadInputError } from '../../../data/index.ts';
-import type { PreparedInput } from '../../../pretrained/index.ts';
-import type { NamedTensor } from '../../types.ts';
+import type { Tokenization } from '../../base/index.ts';
+import { BadInputError } from '../../data/index.ts';
+import type { NamedTensor } from '../../learning/index.ts';
+import type { PreparedInput } from '../../pretrained/index.ts';
 import type { LoadedEncoder } from './loaded-bases.ts';
 import type { Encoded, RawInput } from './protocol.ts';
 

@@ -1,8 +1,8 @@
 import { parentPort, workerData } from 'node:worker_threads';
+import { toWire } from '../../learning/compute.ts';
+import type { LearnerLog } from '../../learning/index.ts';
 import { StageError } from '../../pipeline/index.ts';
-import { inferenceExecutors } from '../inference/pretrained/executors.ts';
-import type { LearnerLog } from '../types.ts';
-import { toWire } from '../worker/protocol.ts';
+import { inferenceExecutors } from '../pretrained/executors.ts';
 import type { StageCommand, StageNotice, StageWorkerOptions } from './protocol.ts';
 import { StageEngine } from './stage-engine.ts';
 

@@ -1,8 +1,7 @@
 import type { LayerRange } from '../../api/index.ts';
+import type { BackendName, LearnerLog, WireError } from '../../learning/index.ts';
 import type { StageCall, StageError, StageResult } from '../../pipeline/index.ts';
-import type { BaseUse } from '../inference/pretrained/protocol.ts';
-import type { BackendName, LearnerLog } from '../types.ts';
-import type { WireError } from '../worker/protocol.ts';
+import type { BaseUse } from '../pretrained/protocol.ts';
 
 /** `workerData` of the worker for stages. */
 export interface StageWorkerOptions {

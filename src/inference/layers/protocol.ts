@@ -1,6 +1,4 @@
-import type { ModelDescription } from '../model/description.ts';
-import type { BackendName, NamedTensor } from '../types.ts';
-import type { WireError } from '../worker/protocol.ts';
+import type { BackendName, ModelDescription, NamedTensor, WireError } from '../../learning/index.ts';
 
 /** `workerData` of the inference worker. */
 export interface InferenceWorkerOptions {

@@ -13,3 +13,8 @@ export class BaseUnusableError extends Error {
     this.reason = reason;
   }
 }
+
+/** The inference worker cannot answer now: it has stopped, its queue is full, or the weights were evicted. A later attempt may succeed. */
+export class InferenceUnavailableError extends Error {
+  override readonly name = 'InferenceUnavailableError';
+}

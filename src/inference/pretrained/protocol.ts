@@ -1,9 +1,14 @@
-import type { Lora } from '../../../api/index.ts';
-import type { Tokenization } from '../../../base/index.ts';
-import type { EncoderBatch, Widths } from '../../../pipeline/index.ts';
-import type { ModelDescription } from '../../model/description.ts';
-import type { BackendName, BaseModel, LearnerLog, NamedTensor } from '../../types.ts';
-import type { WireError } from '../../worker/protocol.ts';
+import type { Lora } from '../../api/index.ts';
+import type { Tokenization } from '../../base/index.ts';
+import type {
+  BackendName,
+  BaseModel,
+  LearnerLog,
+  ModelDescription,
+  NamedTensor,
+  WireError,
+} from '../../learning/index.ts';
+import type { EncoderBatch, Widths } from '../../pipeline/index.ts';
 
 // Nothing here names a type of the module `pretrained`: those reach TensorFlow.js, and the users' library must not.
 

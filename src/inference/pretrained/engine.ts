@@ -1,9 +1,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type Elementary, mathOf } from '../../../base/index.ts';
-import { isAdapterTensor } from '../../../pretrained/index.ts';
-import { headOf } from '../../head/predict-with-head.ts';
-import type { NamedTensor } from '../../types.ts';
-import { toWire } from '../../worker/protocol.ts';
+import { type Elementary, mathOf } from '../../base/index.ts';
+import { headOf, toWire } from '../../learning/compute.ts';
+import type { NamedTensor } from '../../learning/index.ts';
+import { isAdapterTensor } from '../../pretrained/index.ts';
 import { DrivenModels } from './driven-models.ts';
 import { EncoderQueue } from './encoder-queue.ts';
 import { GenerationQueue } from './generation-queue.ts';

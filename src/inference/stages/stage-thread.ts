@@ -2,8 +2,8 @@ import { Worker } from 'node:worker_threads';
 import { type Clock, errorMessage, type Log } from '../../base/index.ts';
 import { startComputeThread } from '../../graph/index.ts';
 import { StageError } from '../../pipeline/index.ts';
-import type { InferenceWorker } from '../inference/inference-thread.ts';
-import { BaseUnusableError } from '../inference/pretrained/errors.ts';
+import { BaseUnusableError } from '../errors.ts';
+import type { InferenceWorker } from '../layers/inference-thread.ts';
 import type { StageAnswer, StageCommand, StageNotice, StageWorkerOptions } from './protocol.ts';
 
 /** A worker that has commands and answers none for this time is stopped as hung. Converting the weights of a stage takes minutes. */

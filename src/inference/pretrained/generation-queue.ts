@@ -1,7 +1,7 @@
-import type { Tokenization } from '../../../base/index.ts';
-import { BadInputError } from '../../../data/index.ts';
-import type { DecoderModel, Generation } from '../../../pretrained/index.ts';
-import type { NamedTensor } from '../../types.ts';
+import type { Tokenization } from '../../base/index.ts';
+import { BadInputError } from '../../data/index.ts';
+import type { NamedTensor } from '../../learning/index.ts';
+import type { DecoderModel, Generation } from '../../pretrained/index.ts';
 import type { LoadedDecoder } from './loaded-bases.ts';
 import type { CompletionPiece, CompletionRequest } from './protocol.ts';
 

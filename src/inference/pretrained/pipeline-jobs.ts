@@ -1,5 +1,5 @@
-import { BadInputError } from '../../../data/index.ts';
-import { MAX_BATCH_TOKENS } from '../../../pipeline/index.ts';
+import { BadInputError } from '../../data/index.ts';
+import { MAX_BATCH_TOKENS } from '../../pipeline/index.ts';
 import {
   batchesOf,
   type DecoderModel,
@@ -9,7 +9,7 @@ import {
   openDecoder,
   openEncoder,
   type PreparedInput,
-} from '../../../pretrained/index.ts';
+} from '../../pretrained/index.ts';
 import { DEFAULT_MAX_TOKENS, tokensOf } from './generation-queue.ts';
 import type { Driven } from './loaded-bases.ts';
 import type { BaseUse, CompletionPiece, CompletionRequest, Encoded, Pass, RawInput } from './protocol.ts';

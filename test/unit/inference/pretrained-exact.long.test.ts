@@ -1,22 +1,16 @@
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { Executor } from '../../../../src/graph/index.ts';
-import { PretrainedEngine } from '../../../../src/learning/inference/pretrained/engine.ts';
-import { inferenceExecutors } from '../../../../src/learning/inference/pretrained/executors.ts';
-import { GenerationQueue } from '../../../../src/learning/inference/pretrained/generation-queue.ts';
-import type { BaseUse, Encoded, Notice, Work } from '../../../../src/learning/inference/pretrained/protocol.ts';
-import {
-  claimSource,
-  loadDecoder,
-  openCheckpoint,
-  openDecoder,
-  openEncoder,
-} from '../../../../src/pretrained/index.ts';
-import { scratchFolder } from '../../graph/executors.ts';
-import { editedCheckpoint } from '../../pretrained/edited-checkpoint.ts';
-import { tinyFolder } from '../../pretrained/recorded-encoders.ts';
-import { wasm } from '../fleet.ts';
+import type { Executor } from '../../../src/graph/index.ts';
+import { PretrainedEngine } from '../../../src/inference/pretrained/engine.ts';
+import { inferenceExecutors } from '../../../src/inference/pretrained/executors.ts';
+import { GenerationQueue } from '../../../src/inference/pretrained/generation-queue.ts';
+import type { BaseUse, Encoded, Notice, Work } from '../../../src/inference/pretrained/protocol.ts';
+import { claimSource, loadDecoder, openCheckpoint, openDecoder, openEncoder } from '../../../src/pretrained/index.ts';
+import { scratchFolder } from '../graph/executors.ts';
+import { wasm } from '../learning/fleet.ts';
+import { editedCheckpoint } from '../pretrained/edited-checkpoint.ts';
+import { tinyFolder } from '../pretrained/recorded-encoders.ts';
 
 const MIB = 2 ** 20;
 const scratch = scratchFolder();

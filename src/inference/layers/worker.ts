@@ -1,6 +1,5 @@
 import { parentPort, workerData } from 'node:worker_threads';
-import { loadBackend } from '../runtime/tensorflow/backend.ts';
-import { garbageCollector } from '../worker/free-memory.ts';
+import { garbageCollector, loadBackend } from '../../learning/compute.ts';
 import { InferenceEngine } from './inference-engine.ts';
 import type { InferenceRequest, InferenceWorkerOptions } from './protocol.ts';
 

@@ -1,7 +1,6 @@
-import type { Executor } from '../../../graph/index.ts';
-import { chooseExecutor, exactExecutorOf } from '../../runtime/executor.ts';
-import { type Backend, loadBackend } from '../../runtime/tensorflow/backend.ts';
-import type { BackendName, LearnerLog } from '../../types.ts';
+import type { Executor } from '../../graph/index.ts';
+import { type Backend, chooseExecutor, exactExecutorOf, loadBackend } from '../../learning/compute.ts';
+import type { BackendName, LearnerLog } from '../../learning/index.ts';
 
 /** The ordinary and the exact executor of this thread. Each is loaded when it is first needed. Calls must take turns. */
 export function inferenceExecutors(

@@ -1,4 +1,5 @@
-import type { Executor } from '../../../graph/index.ts';
+import type { Executor } from '../../graph/index.ts';
+import { loadOptionsOf } from '../../learning/compute.ts';
 import {
   type Decoder,
   type DecoderModel,
@@ -12,9 +13,8 @@ import {
   openDecoder,
   openEncoder,
   PretrainedError,
-} from '../../../pretrained/index.ts';
-import { loadOptionsOf } from '../../runtime/executor.ts';
-import { OverloadedError } from './errors.ts';
+} from '../../pretrained/index.ts';
+import { OverloadedError } from '../errors.ts';
 import { type BaseInfo, type BaseUse, keyOf } from './protocol.ts';
 
 const MIB = 2 ** 20;

@@ -1,8 +1,7 @@
-import type { Pipeline } from '../../../pipeline/index.ts';
-import { InferenceUnavailableError } from '../../errors.ts';
-import { headOf } from '../../head/predict-with-head.ts';
-import type { InferenceWorker } from '../inference-thread.ts';
-import { OverloadedError } from './errors.ts';
+import { headOf } from '../../learning/index.ts';
+import type { Pipeline } from '../../pipeline/index.ts';
+import { InferenceUnavailableError, OverloadedError } from '../errors.ts';
+import type { InferenceWorker } from '../layers/inference-thread.ts';
 import { PipelinePasses } from './pipeline-passes.ts';
 import type {
   BaseInfo,

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { type Executor, loadOnnxRuntime } from '../../../../src/graph/index.ts';
-import { PretrainedEngine } from '../../../../src/learning/inference/pretrained/engine.ts';
-import { GenerationQueue } from '../../../../src/learning/inference/pretrained/generation-queue.ts';
-import type { BaseUse, Notice, Work } from '../../../../src/learning/inference/pretrained/protocol.ts';
-import { loadDecoder, openCheckpoint, openDecoder } from '../../../../src/pretrained/index.ts';
-import { scratchFolder } from '../../graph/executors.ts';
-import { tinyFolder } from '../../pretrained/recorded-encoders.ts';
+import { type Executor, loadOnnxRuntime } from '../../../src/graph/index.ts';
+import { PretrainedEngine } from '../../../src/inference/pretrained/engine.ts';
+import { GenerationQueue } from '../../../src/inference/pretrained/generation-queue.ts';
+import type { BaseUse, Notice, Work } from '../../../src/inference/pretrained/protocol.ts';
+import { loadDecoder, openCheckpoint, openDecoder } from '../../../src/pretrained/index.ts';
+import { scratchFolder } from '../graph/executors.ts';
+import { tinyFolder } from '../pretrained/recorded-encoders.ts';
 
 const MIB = 2 ** 20;
 const scratch = scratchFolder();

@@ -1,8 +1,8 @@
 import type { EventEmitter } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { type Clock, errorMessage } from '../../base/index.ts';
+import { fromWire, memoryOf } from '../../learning/index.ts';
 import { InferenceUnavailableError } from '../errors.ts';
-import { fromWire, memoryOf } from '../worker/protocol.ts';
 import type { InferenceRequest, InferenceResult, InferenceWorkerOptions } from './protocol.ts';
 
 /** After this time without results the worker is stopped as hung. The first list includes loading TensorFlow.js on a busy core. */

@@ -1,7 +1,7 @@
 import type { Executor } from '../../graph/index.ts';
+import { loadOptionsOf } from '../../learning/compute.ts';
 import { StageError, type StageResult } from '../../pipeline/index.ts';
 import { loadStage, openCheckpoint, type Stage, type StageSession } from '../../pretrained/index.ts';
-import { loadOptionsOf } from '../runtime/executor.ts';
 import type { StageAnswer, StageCommand } from './protocol.ts';
 import { Sessions } from './sessions.ts';
 

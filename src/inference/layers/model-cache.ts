@@ -1,9 +1,8 @@
 import type { Clock, Log } from '../../base/index.ts';
 import { BadInputError, featuresOf, type Instance, overflowMessage } from '../../data/index.ts';
+import type { BackendName, ModelDescription } from '../../learning/index.ts';
+import { vocabularyOf } from '../../learning/index.ts';
 import { InferenceUnavailableError } from '../errors.ts';
-import type { ModelDescription } from '../model/description.ts';
-import { vocabularyOf } from '../model/topology.ts';
-import type { BackendName } from '../types.ts';
 import { InferenceThread, type InferenceWorker, startInferenceWorker } from './inference-thread.ts';
 import type { InferenceWorkerOptions, Weights } from './protocol.ts';
 

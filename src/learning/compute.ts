@@ -1,0 +1,11 @@
+/**
+ * The entry for worker threads of other modules: backends, executors, and models that predict.
+ * It is apart from index.ts because its types reach TensorFlow.js, and those of the users' library must not.
+ */
+
+export { headOf } from './head/predict-with-head.ts';
+export { chooseExecutor, exactExecutorOf, loadOptionsOf } from './runtime/executor.ts';
+export { InferenceModel } from './runtime/inference-model.ts';
+export { type Backend, insideWasm, loadBackend } from './runtime/tensorflow/backend.ts';
+export { garbageCollector } from './worker/free-memory.ts';
+export { toWire } from './worker/protocol.ts';
