@@ -6,7 +6,7 @@ import type { Reporting } from '../report/build-report.ts';
 import { refreshMetrics } from '../report/metrics-refresh.ts';
 import { describeStatus } from '../report/status.ts';
 import type { ValidatorContext } from '../start/context.ts';
-import type { UserRows } from '../users/index.ts';
+import type { UserRows } from '../users/build-users.ts';
 import type { Versions } from '../versions/versions.ts';
 import { createGateway } from './block-gateway.ts';
 import type { Serving } from './build-serving.ts';

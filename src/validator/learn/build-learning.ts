@@ -14,7 +14,7 @@ import type { BaseSource } from '../pretrained/types.ts';
 import { StepLeases } from '../privacy/step-leases.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { ValidatorContext } from '../start/context.ts';
-import type { UserRows } from '../users/index.ts';
+import type { UserRows } from '../users/build-users.ts';
 import type { Versions } from '../versions/versions.ts';
 import { stopsEarly } from './early-stopping.ts';
 import { buildEmbeddings, type EmbeddingKeepers } from './embeddings/build-embeddings.ts';

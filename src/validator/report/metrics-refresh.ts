@@ -3,7 +3,7 @@ import type { ChunkStore, Swarm } from '../../chunks/index.ts';
 import type { Member } from '../../membership/index.ts';
 import { filesBytes } from '../../pretrained/index.ts';
 import type { Replicas } from '../replicas/replicas.ts';
-import type { UserRows } from '../users/index.ts';
+import type { UserRows } from '../users/build-users.ts';
 import type { ValidatorMetrics } from './metrics.ts';
 import type { ReportOptions } from './report.ts';
 

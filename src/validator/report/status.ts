@@ -1,6 +1,6 @@
 import type { Overlay } from '../../overlay/index.ts';
 import type { Replicas } from '../replicas/replicas.ts';
-import type { UserRows } from '../users/index.ts';
+import type { UserRows } from '../users/build-users.ts';
 import { modelsWithoutData, type ReportOptions, servingProblemOf } from './report.ts';
 
 /** The answer to `GET /status`: the content of the report to members, with names instead of keys. */

@@ -17,7 +17,7 @@ import { buildReporting, type Reporting } from '../report/build-report.ts';
 import { saveReputation } from '../report/reputation-file.ts';
 import { slotOf } from '../roster.ts';
 import { followChain } from '../settlement/follow-chain.ts';
-import { answerUsers, openUserRows } from '../users/index.ts';
+import { answerUsers, openUserRows } from '../users/build-users.ts';
 import { buildVersions } from '../versions/build-versions.ts';
 import type { Versions } from '../versions/versions.ts';
 import type { World } from '../world.ts';
