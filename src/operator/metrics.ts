@@ -1,8 +1,8 @@
 import { Registry } from 'prom-client';
 import { processMetrics } from '../metrics/index.ts';
+import { jointMetrics } from './joint/metrics.ts';
 import { fleetMetrics } from './metrics/fleet-metrics.ts';
 import { Gauges } from './metrics/gauges.ts';
-import { jointMetrics } from './metrics/joint-metrics.ts';
 import { modelMetrics } from './metrics/model-metrics.ts';
 import { nodeMetrics } from './metrics/node-metrics.ts';
 import { shardMetrics } from './metrics/shard-metrics.ts';

@@ -6,7 +6,6 @@ import type { Dependencies } from '../dependencies.ts';
 import { jobCalls, reportedWork } from '../jobs/calls.ts';
 import { readJobs, type UsedChain } from '../jobs/read-jobs.ts';
 import type { Terms } from '../joint/terms.ts';
-import { StorageCalls } from '../storage/calls.ts';
 import { lookup } from '../watch/watched.ts';
 import { planCalls } from './calls.ts';
 import type { Duties, Round } from './follower.ts';
@@ -14,6 +13,7 @@ import { admittedKeys, ourKeys } from './keys.ts';
 import { readChainUse } from './read-use.ts';
 import { type Reporting, reporting } from './reporting.ts';
 import { Statements } from './statements.ts';
+import { StorageCalls } from './storage/calls.ts';
 
 /** A round of sending, for a deployment that the network uses. */
 export interface CallContext extends Round, UsedChain {

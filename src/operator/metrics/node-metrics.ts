@@ -1,11 +1,11 @@
 import { isTrue, type ValidatorNodeStatus } from '../../api/index.ts';
+import { workMetrics } from '../audit/metrics.ts';
+import { depositMetrics } from '../chain/metrics.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { isFresh, type ReceivedReport } from '../network/received-report.ts';
 import { isStopped } from '../node/stopped.ts';
-import { depositMetrics } from './chain-metrics.ts';
 import { type Gauges, set } from './gauges.ts';
 import { UNMET_HELP, unmetConditions } from './unmet-conditions.ts';
-import { workMetrics } from './work-metrics.ts';
 
 /** Parts of a reputation, as label values. */
 const PARTS = ['score', 'storage', 'learning', 'interactions'] as const;

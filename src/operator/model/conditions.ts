@@ -1,7 +1,9 @@
 import { findCondition, isTraining, meets, metricOf, REASONS } from '../../api/index.ts';
+import { auditedCondition } from '../audit/condition.ts';
 import type { ModelShard } from '../kinds.ts';
 import { STUCK_MS } from '../network/received-report.ts';
 import { DELETION_WARNING } from '../node/deletion-warning.ts';
+import { budgetSpent, waitsForLease } from '../privacy/status.ts';
 import {
   type DesiredCondition,
   falseCondition,
@@ -11,13 +13,11 @@ import {
 } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
-import { auditedCondition } from './audited-condition.ts';
 import { differingData } from './data-status.ts';
 import { shardCountOf } from './division.ts';
 import type { Findings } from './findings.ts';
 import { EARLY_STOPPED, isEarlyStopped, JOB_PAUSED } from './improving.ts';
 import { notStored, reportedProblem } from './pretrained-condition.ts';
-import { budgetSpent, waitsForLease } from './privacy-status.ts';
 import { reportingVotes } from './reporting-votes.ts';
 import { servingCondition, WRONG_SERVING } from './serving-condition.ts';
 import { storedCondition } from './stored-condition.ts';

@@ -11,6 +11,7 @@ import {
 } from '../../api/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import { faultTolerance } from '../../trust/index.ts';
+import { privacyStatus } from '../privacy/status.ts';
 import { updateConditions } from '../reconcile/conditions.ts';
 import { formatMeasurement, mean } from '../reconcile/numbers.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
@@ -25,7 +26,6 @@ import { majorityAmong } from './majority.ts';
 import { aloneMetrics, formatMetrics, worstMetrics } from './measurements.ts';
 import { dataInUse } from './observed-data.ts';
 import { pretrainedStatus } from './pretrained-status.ts';
-import { privacyStatus } from './privacy-status.ts';
 import { servedBase, servedStatus } from './served-version.ts';
 import { predictUrl } from './service.ts';
 import { startedAt, type TargetProgress, targetProgress } from './target-progress.ts';

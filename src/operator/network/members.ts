@@ -2,10 +2,10 @@ import { PORTS } from '../../api/index.ts';
 import { parseQuantity } from '../../base/index.ts';
 import type { ConfigMap, Pod } from '../../kube/index.ts';
 import type { Member } from '../../membership/index.ts';
+import { jointValidators } from '../joint/charter.ts';
 import type { Terms } from '../joint/terms.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { withdrawn } from '../node/stopped.ts';
-import { jointValidators } from './joint-charter.ts';
 import { MAX_USERS, usersOf } from './users.ts';
 
 /** A validator of a network. */

@@ -13,19 +13,19 @@ import {
 import { withDeposits } from '../chain/charter.ts';
 import { jobIdOf } from '../jobs/models.ts';
 import type { JobsPlan } from '../jobs/plan.ts';
+import { agreedModels, awaitedModels } from '../joint/charter.ts';
 import type { Terms } from '../joint/terms.ts';
 import type { Model, ModelShard } from '../kinds.ts';
 import { isManaged } from '../labels.ts';
 import { effectiveSpec } from '../model/default-version.ts';
 import { isPodReady } from '../node/pod-state.ts';
 import { withdrawn } from '../node/stopped.ts';
+import { type LeaseWorld, type RecordedLeases, withLeases } from '../privacy/leases.ts';
 import { digestOf } from '../reconcile/digest.ts';
 import { FACTOR_SECONDS, type RecordedFactors, withFactors } from './factors.ts';
-import { agreedModels, awaitedModels } from './joint-charter.ts';
 import { certifiedOf, startingAgain } from './lost-versions.ts';
 import { type MemberWorld, membersOf, type NetworkNode } from './members.ts';
 import { fittingModels, labelsOf, pretrainedOf } from './model-room.ts';
-import { type LeaseWorld, type RecordedLeases, withLeases } from './privacy-leases.ts';
 import { planVoting, type RecordedVoting, type VoterStates, type VotingPlan } from './voting-sets.ts';
 
 /** The content of a charter, without its number and date. */

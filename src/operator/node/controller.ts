@@ -14,6 +14,7 @@ import {
   Service,
   type Stores,
 } from '../../kube/index.ts';
+import { workEvents, workStatus } from '../audit/work.ts';
 import { depositEvents } from '../chain/events.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
@@ -38,7 +39,6 @@ import { isControlledBy } from './ownership.ts';
 import { planNode, whyUpdateWaits } from './plan.ts';
 import { nodeStatus } from './status.ts';
 import { mustStop } from './stopped.ts';
-import { workEvents, workStatus } from './work.ts';
 import type { NodeWorld } from './world.ts';
 
 /** More rounds than any validator needs to get its pod. */

@@ -7,8 +7,8 @@ import {
   type ValidatorNodeStatus,
 } from '../../api/index.ts';
 import { EARLY_STOPPED, JOB_PAUSED } from '../model/improving.ts';
-import { BUDGET_SPENT } from '../model/privacy-status.ts';
 import { isFresh, type ReceivedReport, STUCK_MS } from '../network/received-report.ts';
+import { BUDGET_SPENT } from '../privacy/status.ts';
 import {
   type DesiredCondition,
   falseCondition,

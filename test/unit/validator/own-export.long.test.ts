@@ -4,7 +4,7 @@ import { setTimeout } from 'node:timers/promises';
 import { gunzipSync } from 'node:zlib';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
-import { planLeases } from '../../../src/operator/network/privacy-leases.ts';
+import { planLeases } from '../../../src/operator/privacy/leases.ts';
 import { startValidator } from '../../../src/validator/index.ts';
 import { POLL_MS } from '../../../src/validator/learn/data-watch.ts';
 import { LOAN_DATA, loans } from '../data/own/loans.ts';

@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { createLearner, type LearnerInit } from '../../../src/learning/index.ts';
 import type { PrivacyLedger } from '../../../src/membership/index.ts';
-import { planLeases } from '../../../src/operator/network/privacy-leases.ts';
+import { planLeases } from '../../../src/operator/privacy/leases.ts';
 import { patient } from '../../time-limits.ts';
 import { DIGITS } from '../learning/fleet.ts';
 import { digits, eventually, Flock } from './flock.ts';

@@ -27,7 +27,7 @@ import {
   generateIdentity,
   memoryCharterStore,
 } from '../../../../src/membership/index.ts';
-import { StorageCalls } from '../../../../src/operator/storage/calls.ts';
+import { StorageCalls } from '../../../../src/operator/chain/storage/calls.ts';
 import { createOverlay, jointAddress } from '../../../../src/overlay/index.ts';
 import { StakeKey } from '../../../../src/trust/index.ts';
 import { deployForTest, TOKEN } from '../../chain/anvil.ts';

@@ -8,6 +8,7 @@ import {
   type SignedAgreement,
 } from '../../../../src/joint/index.ts';
 import type { Charter, Member } from '../../../../src/membership/index.ts';
+import { jointValidators } from '../../../../src/operator/joint/charter.ts';
 import { buildModel } from '../../../../src/operator/joint/children/model.ts';
 import { HAND_OVER_MS } from '../../../../src/operator/joint/hand-over.ts';
 import { Mail } from '../../../../src/operator/joint/mail.ts';
@@ -20,7 +21,6 @@ import { jointStatus } from '../../../../src/operator/joint/status.ts';
 import { modelsOf, notAgreed, type TermsWorld, termsOf } from '../../../../src/operator/joint/terms.ts';
 import { updateRecord } from '../../../../src/operator/joint/update-record.ts';
 import type { JointWorld } from '../../../../src/operator/joint/world.ts';
-import { jointValidators } from '../../../../src/operator/network/joint-charter.ts';
 import { NetworkReports } from '../../../../src/operator/network/network-reports.ts';
 import { charterContent } from '../../../../src/operator/network/plan.ts';
 import { agreementOf, DIGITS, signedBy, type TestOwner, testOwner } from './other-owners.ts';

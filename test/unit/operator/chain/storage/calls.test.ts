@@ -9,10 +9,10 @@ import {
   type JobStorage,
   keptSeconds,
   ZERO_HASH,
-} from '../../../../src/chain/index.ts';
-import { decodePieceRequest, encodePieceReply, pieceProof, pieceRootOf } from '../../../../src/chunks/index.ts';
-import { StorageCalls, type StorageRound } from '../../../../src/operator/storage/calls.ts';
-import { aJob, aKey, anAddress, aView, TOKEN } from '../../chain/views.ts';
+} from '../../../../../src/chain/index.ts';
+import { decodePieceRequest, encodePieceReply, pieceProof, pieceRootOf } from '../../../../../src/chunks/index.ts';
+import { StorageCalls, type StorageRound } from '../../../../../src/operator/chain/storage/calls.ts';
+import { aJob, aKey, anAddress, aView, TOKEN } from '../../../chain/views.ts';
 
 const [A, B, FOREIGN] = [anAddress(1), anAddress(2), anAddress(3)];
 const BYTES = randomBytes(5000);

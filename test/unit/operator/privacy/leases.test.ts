@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Model } from '../../../../src/api/index.ts';
 import type { PrivacyLedger } from '../../../../src/membership/index.ts';
-import { budgetSpent, privacyStatus } from '../../../../src/operator/model/privacy-status.ts';
 import type { ModelWorld, RecentReport } from '../../../../src/operator/model/world.ts';
-import { type LeaseWorld, planLeases } from '../../../../src/operator/network/privacy-leases.ts';
+import { type LeaseWorld, planLeases } from '../../../../src/operator/privacy/leases.ts';
+import { budgetSpent, privacyStatus } from '../../../../src/operator/privacy/status.ts';
 import { StepLease } from '../../../../src/validator/privacy/step-leases.ts';
 
 const model = Model.parse({

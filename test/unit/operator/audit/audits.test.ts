@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { findCondition, Model, type ModelStatus, type WorkStatus } from '../../../src/api/index.ts';
-import type { Tally } from '../../../src/audit/index.ts';
-import { type Charter, generateIdentity } from '../../../src/membership/index.ts';
-import { operatorMetrics } from '../../../src/operator/metrics.ts';
-import { type Learner, type ModelWorld, modelStatus } from '../../../src/operator/model/status.ts';
-import { AuditTallies, TALLY_KEPT_MS } from '../../../src/operator/network/audit-tallies.ts';
-import { NetworkReports } from '../../../src/operator/network/network-reports.ts';
-import { workEvents, workStatus } from '../../../src/operator/node/work.ts';
-import { isRater, type ModelReport, type Report } from '../../../src/overlay/index.ts';
-import { NOW, nodeOf, receivedReport, reportOf } from './cluster.ts';
+import { findCondition, Model, type ModelStatus, type WorkStatus } from '../../../../src/api/index.ts';
+import type { Tally } from '../../../../src/audit/index.ts';
+import { type Charter, generateIdentity } from '../../../../src/membership/index.ts';
+import { AuditTallies, TALLY_KEPT_MS } from '../../../../src/operator/audit/tallies.ts';
+import { workEvents, workStatus } from '../../../../src/operator/audit/work.ts';
+import { operatorMetrics } from '../../../../src/operator/metrics.ts';
+import { type Learner, type ModelWorld, modelStatus } from '../../../../src/operator/model/status.ts';
+import { NetworkReports } from '../../../../src/operator/network/network-reports.ts';
+import { isRater, type ModelReport, type Report } from '../../../../src/overlay/index.ts';
+import { NOW, nodeOf, receivedReport, reportOf } from '../cluster.ts';
 
 const UID = 'uid-1';
 const modelOf = (learning: object = { audit: {} }, data: object = {}): Model =>

@@ -1,8 +1,8 @@
 import { agreedUidOf, REASONS, unauditedBySpec } from '../../api/index.ts';
+import type { Findings } from '../model/findings.ts';
+import { counts, isScaledToZero, outdatedLearners } from '../model/world.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
-import type { Findings } from './findings.ts';
-import { counts, isScaledToZero, outdatedLearners } from './world.ts';
 
 /** Whether the work of all validators is audited. Undefined without `learning.audit`. */
 export function auditedCondition(found: Findings): DesiredCondition | undefined {

@@ -1,9 +1,9 @@
 import { type NetworkStatus, parseMetrics } from '../../api/index.ts';
-import type { OwnerState } from '../joint/owners.ts';
+import { chainMetrics } from '../chain/metrics.ts';
 import type { Network } from '../kinds.ts';
-import { chainMetrics } from './chain-metrics.ts';
-import { type Gauges, SeriesSets } from './gauges.ts';
-import { UNMET_HELP, unmetConditions } from './unmet-conditions.ts';
+import { type Gauges, SeriesSets } from '../metrics/gauges.ts';
+import { UNMET_HELP, unmetConditions } from '../metrics/unmet-conditions.ts';
+import type { OwnerState } from './owners.ts';
 
 const NETWORK = ['namespace', 'network'] as const;
 const OWNER = [...NETWORK, 'owner'] as const;

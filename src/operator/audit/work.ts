@@ -3,7 +3,7 @@ import type { Credit } from '../../audit/index.ts';
 import type { EventNote } from '../../kube/index.ts';
 import { isCurrent } from '../model/world.ts';
 import { modelReport } from '../network/received-report.ts';
-import type { NodeWorld } from './world.ts';
+import type { NodeWorld } from '../node/world.ts';
 
 /** Limit of `status.work`. */
 const MAX_MODELS = 64;

@@ -1,6 +1,6 @@
 import type { ChainStatus, DepositStatus } from '../../api/index.ts';
 import type { Network } from '../kinds.ts';
-import { type Gauges, SeriesSets, set } from './gauges.ts';
+import { type Gauges, SeriesSets, set } from '../metrics/gauges.ts';
 
 const NETWORK = ['namespace', 'network'] as const;
 const JOB = [...NETWORK, 'job_id'] as const;

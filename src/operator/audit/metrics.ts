@@ -1,5 +1,5 @@
 import type { WorkStatus } from '../../api/index.ts';
-import type { Gauges } from './gauges.ts';
+import type { Gauges } from '../metrics/gauges.ts';
 
 const STATES = ['claimed', 'audited', 'failed', 'credited'] as const;
 const OF_NODE = ['namespace', 'network', 'validator'] as const;

@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto';
-import { errorMessage } from '../../base/index.ts';
-import type { Address, Call, Chain, JobResult } from '../../chain/index.ts';
+import { errorMessage } from '../../../base/index.ts';
+import type { Address, Call, Chain, JobResult } from '../../../chain/index.ts';
 import {
   decodePieceReply,
   encodePieceRequest,
@@ -8,9 +8,9 @@ import {
   PIECE_PROTOCOL,
   type PieceProof,
   provesPiece,
-} from '../../chunks/index.ts';
-import type { RequestOptions } from '../../overlay/index.ts';
-import type { Round } from '../chain/follower.ts';
+} from '../../../chunks/index.ts';
+import type { RequestOptions } from '../../../overlay/index.ts';
+import type { Round } from '../follower.ts';
 import { holdCalls, planStorage, type StorageWorld } from './plan.ts';
 
 /** A proof reads the whole version, so few are asked for at the same time. */

@@ -6,9 +6,9 @@ import {
   type JobResult,
   type JobStorage,
   keptSeconds,
-} from '../../chain/index.ts';
-import { bondRefusal } from '../jobs/max-bond.ts';
-import { priceOf } from '../jobs/policy.ts';
+} from '../../../chain/index.ts';
+import { bondRefusal } from '../../jobs/max-bond.ts';
+import { priceOf } from '../../jobs/policy.ts';
 
 /** A holding must show in a finalized block before the job would leave the charter, and its result the validators. */
 const MARGIN_PERIODS = 2;

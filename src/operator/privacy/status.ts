@@ -1,7 +1,7 @@
 import { type ModelStatus, REASONS } from '../../api/index.ts';
 import { budgetOf } from '../../learning/privacy/budget.ts';
+import type { ModelWorld, RecentReport } from '../model/world.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
-import type { ModelWorld, RecentReport } from './world.ts';
 
 /** Message of condition Learning at the end of the budget. */
 export const BUDGET_SPENT =

@@ -1,6 +1,6 @@
 import type { CharterModel, Member } from '../../membership/index.ts';
-import { specOf, standsFor, type Terms } from '../joint/terms.ts';
 import type { Model } from '../kinds.ts';
+import { specOf, standsFor, type Terms } from './terms.ts';
 
 /** Our validators with the weights of their seats, or none, and after them the seats of the other owners. */
 export function jointValidators(
