@@ -1,9 +1,5 @@
 // The validator process: connects overlay, chunks, learning and trust into one peer that trains models, votes on versions,
 // stores chunks and answers over HTTP. Logic that needs only one of these modules belongs there.
 // Only the command line imports this module.
-export { fileFetcher } from './learn/fetch-file.ts';
-export { cidOfFiles } from './pretrained/base-folder.ts';
-export { type Extent, extentsOf, layoutOfManifest } from './pretrained/base-format.ts';
-export { hubFetcher } from './pretrained/sources.ts';
 export type { ValidatorOptions } from './start/options.ts';
 export { type RunningValidator, startValidator } from './start/start.ts';

@@ -2,8 +2,9 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'vitest';
+import { hubFetcher } from '../../src/downloads/index.ts';
 import { downloadFiles, PretrainedError, type PretrainedSource } from '../../src/pretrained/index.ts';
-import { hubFetcher, sourceOf } from '../../src/validator/pretrained/sources.ts';
+import { sourceOf } from '../../src/validator/pretrained/sources.ts';
 import { patient } from '../time-limits.ts';
 
 /** Within CACHE of tools/lib.sh. */

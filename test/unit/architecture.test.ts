@@ -11,7 +11,7 @@ const layers = [
   ['api', 'codec', 'disk', 'metrics', 'simd'],
   ['chunks', 'data', 'graph', 'kube', 'membership', 'pipeline', 'trust'],
   ['audit', 'chain', 'joint', 'pretrained'],
-  ['learning', 'overlay', 'settlement'],
+  ['downloads', 'learning', 'overlay', 'settlement'],
   ['inference'],
   ['serving', 'user'],
   ['operator', 'validator', 'embedded', 'ui'],

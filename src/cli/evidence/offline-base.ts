@@ -2,9 +2,9 @@
 import { join, resolve } from 'node:path';
 import { type Pretrained, shortCid } from '../../api/index.ts';
 import { systemClock } from '../../base/index.ts';
+import { cidOfFiles, hubFetcher } from '../../downloads/index.ts';
 import type { BaseModel } from '../../learning/index.ts';
 import { downloadFiles, filesInFolder, hubSource, PretrainedError } from '../../pretrained/index.ts';
-import { cidOfFiles, hubFetcher } from '../../validator/index.ts';
 import { failed, usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
 

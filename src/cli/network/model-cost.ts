@@ -85,7 +85,7 @@ export const askHub =
   async ({ hub = '', revision, lora, endpoint = DEFAULT_HUB }) => {
     if (endpoint !== DEFAULT_HUB) return `only ${DEFAULT_HUB} is asked before you agree`;
     const { hubSource } = await import('../../pretrained/index.ts');
-    const { hubFetcher } = await import('../../validator/index.ts');
+    const { hubFetcher } = await import('../../downloads/index.ts');
     await using fetcher = hubFetcher(io.env);
     const { fetch } = fetcher;
     const source = hubSource({ repository: hub, revision, token: async () => undefined, fetch, clock: systemClock });

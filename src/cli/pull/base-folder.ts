@@ -3,7 +3,7 @@ import { type FileHandle, mkdir, open, rename, writeFile } from 'node:fs/promise
 import { dirname, join } from 'node:path';
 import type { PretrainedPin } from '../../api/index.ts';
 import { realDisk, syncFolder } from '../../disk/index.ts';
-import type { Extent } from '../../validator/index.ts';
+import type { Extent } from '../../downloads/index.ts';
 import { type PulledFile, writeAt } from './folder.ts';
 
 export class BaseFolder implements AsyncDisposable {

@@ -10,13 +10,12 @@ import {
   OWN_DATA,
   type SourceContext,
 } from '../../data/index.ts';
+import { fileFetcher, type Reach } from '../../downloads/index.ts';
 import { loadStart } from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
-import type { Reach } from '../downloads/reach.ts';
 import type { JobLimits } from '../jobs/job-limits.ts';
 import type { ValidatorOptions } from '../start/options.ts';
 import { DataWatch } from './data-watch.ts';
-import { fileFetcher } from './fetch-file.ts';
 import type { LoadedData } from './start-learner.ts';
 
 export interface LoadFilesOptions

@@ -2,11 +2,18 @@ import { constants, type Stats } from 'node:fs';
 import { type FileHandle, mkdir, open, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { PretrainedPin } from '../../api/index.ts';
-import { cidOf, decodeManifest, manifestCid } from '../../chunks/index.ts';
+import { decodeManifest, manifestCid } from '../../chunks/index.ts';
 import { MalformedError } from '../../codec/index.ts';
-import { type Disk, errorCode, readIfThere, replaceFile, WriteBehind } from '../../disk/index.ts';
-import { matchesPin, type SizedFiles } from '../../pretrained/index.ts';
-import { type Extent, encodeBase, extentsOf, type KnownBase, layoutOfFiles, layoutOfManifest } from './base-format.ts';
+import { type Disk, ifMissing, readIfThere, replaceFile, WriteBehind } from '../../disk/index.ts';
+import {
+  type Extent,
+  encodeBase,
+  type KnownBase,
+  layoutOfFiles,
+  layoutOfManifest,
+  readBaseChunk,
+} from '../../downloads/index.ts';
+import { matchesPin } from '../../pretrained/index.ts';
 
 /**
  * The files of one pin on the volume. `manifest.bin` is written when they are first complete, so that they can be checked and repaired
@@ -77,7 +84,7 @@ export class BaseFolder {
    * @param memory has room for a chunk, and is overwritten. New memory for each of many chunks makes V8 collect its whole heap often
    */
   read(extents: readonly Extent[], memory?: Uint8Array): Promise<Uint8Array> {
-    return readChunk(this.files, extents, memory);
+    return readBaseChunk(this.files, extents, memory);
   }
 
   /** Gives all files their size, and opens them to write chunks into them. Disposing syncs them. */
@@ -115,29 +122,6 @@ export class BaseFolder {
   }
 }
 
-/** The CID of the version that validators make of these files. Reads all of them. @throws PretrainedError */
-export async function cidOfFiles(folder: string, pin: SizedFiles, signal: AbortSignal): Promise<string> {
-  const layout = await layoutOfFiles(folder, pin);
-  const memory = new Uint8Array(layout.chunkBytes);
-  const chunks = [];
-  for (const extents of extentsOf(layout)) {
-    signal.throwIfAborted();
-    chunks.push(cidOf(await readChunk(folder, extents, memory)));
-  }
-  return manifestCid(encodeBase(layout, chunks)).toString();
-}
-
-async function readChunk(folder: string, extents: readonly Extent[], memory?: Uint8Array): Promise<Uint8Array> {
-  const length = extents.reduce((sum, { bytes }) => sum + bytes, 0);
-  const chunk = memory?.subarray(0, length).fill(0) ?? new Uint8Array(length);
-  for (const { path, offset, at, bytes } of extents) {
-    if (path === undefined) continue;
-    await using handle = await open(join(folder, path)).catch(ifMissing);
-    await handle?.read(chunk, at, bytes, offset);
-  }
-  return chunk;
-}
-
 export interface ChunkWriter extends AsyncDisposable {
   /** @returns false if the chunk has another length, or padding that is not zeros */
   write(extents: readonly Extent[], chunk: Uint8Array): Promise<boolean>;
@@ -145,8 +129,3 @@ export interface ChunkWriter extends AsyncDisposable {
 
 /** `manifest.bin` starts with the CID of the rest, which shows damage. */
 const CID_BYTES = 36;
-
-function ifMissing(error: unknown): undefined {
-  if (errorCode(error) === 'ENOENT') return undefined;
-  throw error;
-}

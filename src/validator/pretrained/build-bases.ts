@@ -1,4 +1,5 @@
 import path from 'node:path';
+import { hubFetcher } from '../../downloads/index.ts';
 import type { HubFetch } from '../../pretrained/index.ts';
 import { reachOf } from '../downloads/reach.ts';
 import { jobLimitsOf } from '../jobs/job-limits.ts';
@@ -7,7 +8,7 @@ import type { ValidatorContext } from '../start/context.ts';
 import type { Demand } from '../volume/budget.ts';
 import { Bases, type SharedBase } from './bases.ts';
 import { keyOf } from './pretrained-model.ts';
-import { hubFetcher, jobSourceOf, sourceOf } from './sources.ts';
+import { jobSourceOf, sourceOf } from './sources.ts';
 
 /** @param onChange others wait for the next report */
 export function buildBases(

@@ -11,14 +11,6 @@ import {
 } from '../../chunks/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import {
-  downloadFiles,
-  filesBytes,
-  PretrainedError,
-  type PretrainedSource,
-  readSourceHeader,
-} from '../../pretrained/index.ts';
-import type { BaseFolder } from './base-folder.ts';
-import {
   type BaseLayout,
   encodeBase,
   extentsOf,
@@ -26,7 +18,15 @@ import {
   layoutOfFiles,
   layoutOfHeaders,
   layoutOfManifest,
-} from './base-format.ts';
+} from '../../downloads/index.ts';
+import {
+  downloadFiles,
+  filesBytes,
+  PretrainedError,
+  type PretrainedSource,
+  readSourceHeader,
+} from '../../pretrained/index.ts';
+import type { BaseFolder } from './base-folder.ts';
 
 /** Chunks that are cut at a time, so that one is hashed while others are read or written. */
 const CUTTERS = 4;

@@ -1,9 +1,9 @@
 import type { ModelSpec } from '../../api/index.ts';
 import { BLOCK_BYTES, inBlocks } from '../../disk/index.ts';
+import type { BaseLayout } from '../../downloads/index.ts';
 import { convertedBytes, FLOAT_BYTES, type StoredTensor } from '../../graph/index.ts';
 import { adapterParameters, EMBEDDING_TABLE, type SizedFiles } from '../../pretrained/index.ts';
 import type { Footprint } from '../volume/budget.ts';
-import type { BaseLayout } from './base-format.ts';
 
 /** An entry of a manifest or of a folder is shorter than this. */
 const ENTRY_BYTES = 384;

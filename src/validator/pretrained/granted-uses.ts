@@ -1,11 +1,11 @@
 import { z } from 'zod';
 import { decodeChecked, encode, MalformedError } from '../../codec/index.ts';
 import { type Disk, isVolumeFull, readIfThere, replaceFile } from '../../disk/index.ts';
+import type { BaseLayout } from '../../downloads/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { SizedFiles } from '../../pretrained/index.ts';
 import { type Demand, type Footprint, NO_FOOTPRINT, refusalOf } from '../volume/budget.ts';
 import type { Volume } from '../volume/volume.ts';
-import type { BaseLayout } from './base-format.ts';
 import { footprintOf, formsOf } from './footprint.ts';
 
 const names = z.array(z.string()).readonly();

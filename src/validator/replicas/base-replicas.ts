@@ -7,9 +7,9 @@ import {
   type Holdings,
   parseBlockCid,
 } from '../../chunks/index.ts';
+import { encodeBase, type KnownBase, layoutOfManifest } from '../../downloads/index.ts';
 import type { Charter } from '../../membership/index.ts';
 import type { Neighbours } from '../neighbours.ts';
-import { encodeBase, type KnownBase, layoutOfManifest } from '../pretrained/base-format.ts';
 import type { Bases, SharedBase } from '../pretrained/bases.ts';
 import type { Problems } from '../problems.ts';
 import { assignedChunks, notYetElsewhere, type PlacedVersion } from './placement.ts';

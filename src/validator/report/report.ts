@@ -1,5 +1,6 @@
 import { SPLIT_FORMAT } from '../../api/index.ts';
 import { type Holding, type Holdings, MANIFEST_FORMAT } from '../../chunks/index.ts';
+import { BASE_OWNER } from '../../downloads/index.ts';
 import { type CharterModel, hasData } from '../../membership/index.ts';
 import {
   type HeldReport,
@@ -12,7 +13,6 @@ import type { Certificate, ReputationBook } from '../../trust/index.ts';
 import type { Audits } from '../audit/build-audits.ts';
 import { progressText } from '../learn/log-progress.ts';
 import type { ModelTask } from '../learn/model-task.ts';
-import { BASE_OWNER } from '../pretrained/base-format.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import type { Problems } from '../problems.ts';
 import type { ClosedHeights } from '../versions/closed-heights.ts';

@@ -5,9 +5,9 @@ import { text } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
 import type { DataFile } from '../../../../src/data/index.ts';
+import { hubFetcher } from '../../../../src/downloads/index.ts';
 import { inheritedEnv } from '../../../../src/embedded/kubelet/pod/inherited-env.ts';
 import { type LoadFilesOptions, loadFiles } from '../../../../src/validator/learn/load-files.ts';
-import { hubFetcher } from '../../../../src/validator/pretrained/sources.ts';
 import { digits } from '../flock.ts';
 
 const csv = Buffer.from('a,label\n1,0\n2,1\n');

@@ -3,8 +3,6 @@ import path from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { ChunkStore, cidOf, DAG_CBOR, decodeManifest } from '../../../../src/chunks/index.ts';
 import { realDisk } from '../../../../src/disk/index.ts';
-import { claimSource, encodeSafetensors } from '../../../../src/pretrained/index.ts';
-import { BaseFolder } from '../../../../src/validator/pretrained/base-folder.ts';
 import {
   type BaseLayout,
   encodeBase,
@@ -12,7 +10,9 @@ import {
   type KnownBase,
   layoutOfManifest,
   versionOf,
-} from '../../../../src/validator/pretrained/base-format.ts';
+} from '../../../../src/downloads/base-format.ts';
+import { claimSource, encodeSafetensors } from '../../../../src/pretrained/index.ts';
+import { BaseFolder } from '../../../../src/validator/pretrained/base-folder.ts';
 import { fillFromPeers, fillFromSource } from '../../../../src/validator/pretrained/fill-folder.ts';
 import { StoredBase } from '../../../../src/validator/pretrained/stored-base.ts';
 import { Volume } from '../../../../src/validator/volume/volume.ts';

@@ -3,9 +3,9 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import { ModelSpec } from '../../../../src/api/index.ts';
 import { allocatedBytes } from '../../../../src/disk/index.ts';
+import { layoutOfFiles } from '../../../../src/downloads/base-format.ts';
 import { loadOnnxRuntime, removeUnfinished } from '../../../../src/graph/index.ts';
 import { claimSource, loadDecoder, openCheckpoint, openDecoder } from '../../../../src/pretrained/index.ts';
-import { layoutOfFiles } from '../../../../src/validator/pretrained/base-format.ts';
 import { footprintOf } from '../../../../src/validator/pretrained/footprint.ts';
 import { folder } from '../fixtures.ts';
 

@@ -1,16 +1,26 @@
 import { createHash } from 'node:crypto';
+import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
-import type { BaseVersion, PretrainedPin } from '../../api/index.ts';
-import { encodeManifest, MAX_CHUNK_BYTES, MAX_TENSORS, type Manifest, merkleRoot } from '../../chunks/index.ts';
+import type { BaseVersion, PretrainedPin } from '../api/index.ts';
+import {
+  cidOf,
+  encodeManifest,
+  MAX_CHUNK_BYTES,
+  MAX_TENSORS,
+  type Manifest,
+  manifestCid,
+  merkleRoot,
+} from '../chunks/index.ts';
+import { ifMissing } from '../disk/index.ts';
 import {
   filesBytes,
   PretrainedError,
   readSafetensorsHeader,
   type SafetensorsEntry,
   type SizedFiles,
-} from '../../pretrained/index.ts';
+} from '../pretrained/index.ts';
 
 // The format of a base version; see docs/pretrained/storage.md. All validators must compute the same CID, so nothing here may change.
 
@@ -186,3 +196,31 @@ export const versionOf = ({ cid, manifest, layout }: KnownBase): BaseVersion => 
   chunks: manifest.chunks.length,
   layerStarts: [...layout.layerStarts],
 });
+
+/** The CID of the version that validators make of these files. Reads all of them. @throws PretrainedError */
+export async function cidOfFiles(folder: string, pin: SizedFiles, signal: AbortSignal): Promise<string> {
+  const layout = await layoutOfFiles(folder, pin);
+  const memory = new Uint8Array(layout.chunkBytes);
+  const chunks = [];
+  for (const extents of extentsOf(layout)) {
+    signal.throwIfAborted();
+    chunks.push(cidOf(await readBaseChunk(folder, extents, memory)));
+  }
+  return manifestCid(encodeBase(layout, chunks)).toString();
+}
+
+/** Reads a chunk of a base from its files. What is missing reads as zeros. */
+export async function readBaseChunk(
+  folder: string,
+  extents: readonly Extent[],
+  memory?: Uint8Array,
+): Promise<Uint8Array> {
+  const length = extents.reduce((sum, { bytes }) => sum + bytes, 0);
+  const chunk = memory?.subarray(0, length).fill(0) ?? new Uint8Array(length);
+  for (const { path, offset, at, bytes } of extents) {
+    if (path === undefined) continue;
+    await using handle = await open(join(folder, path)).catch(ifMissing);
+    await handle?.read(chunk, at, bytes, offset);
+  }
+  return chunk;
+}

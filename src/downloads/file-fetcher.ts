@@ -1,7 +1,6 @@
 import { type Dispatcher, request } from 'undici';
-import type { FetchLike } from '../../data/index.ts';
-import { type Dialer, dispatcherFor, type Environment } from '../downloads/dispatcher.ts';
-import type { Reach } from '../downloads/reach.ts';
+import type { FetchLike } from '../data/index.ts';
+import { type Dialer, dispatcherFor, type Environment, type Reach } from './dispatcher.ts';
 
 /** Downloads of data files. */
 export interface FileFetcher {

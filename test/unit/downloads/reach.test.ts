@@ -3,12 +3,12 @@ import { createServer } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import type { Charter } from '../../../../src/membership/index.ts';
-import { ALLOWED_ADDRESSES, AllowedAddresses } from '../../../../src/validator/downloads/allowed-addresses.ts';
-import { type Dialer, type Environment, systemDialer } from '../../../../src/validator/downloads/dispatcher.ts';
-import { type Reach, reachOf } from '../../../../src/validator/downloads/reach.ts';
-import { fileFetcher } from '../../../../src/validator/learn/fetch-file.ts';
-import { hubFetcher } from '../../../../src/validator/pretrained/sources.ts';
+import { ALLOWED_ADDRESSES, AllowedAddresses } from '../../../src/downloads/allowed-addresses.ts';
+import { type Dialer, type Environment, type Reach, systemDialer } from '../../../src/downloads/dispatcher.ts';
+import { fileFetcher } from '../../../src/downloads/file-fetcher.ts';
+import { hubFetcher } from '../../../src/downloads/index.ts';
+import type { Charter } from '../../../src/membership/index.ts';
+import { reachOf } from '../../../src/validator/downloads/reach.ts';
 
 const PUBLIC = '203.0.114.1';
 const PRIVATE = '10.2.0.1';

@@ -1,11 +1,13 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { buildConnector, type Dispatcher, EnvHttpProxyAgent, interceptors } from 'undici';
-import { isOnHosts } from '../../base/index.ts';
+import { isOnHosts } from '../base/index.ts';
 import { ALLOWED_ADDRESSES, AllowedAddresses, HostRefusedError } from './allowed-addresses.ts';
-import type { Reach } from './reach.ts';
 
 const MAX_REDIRECTS = 10;
+
+/** Where a download may lead: to any address, to public ones, or to public ones of the hosts in `accepts.hosts`. */
+export type Reach = 'anywhere' | 'public' | readonly string[];
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 

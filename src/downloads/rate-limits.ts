@@ -1,5 +1,5 @@
-import { type Clock, sleep } from '../../base/index.ts';
-import { type HubFetch, PretrainedError } from '../../pretrained/index.ts';
+import { type Clock, sleep } from '../base/index.ts';
+import { type HubFetch, PretrainedError } from '../pretrained/index.ts';
 
 type Response = Awaited<ReturnType<HubFetch>>;
 

@@ -1,0 +1,6 @@
+// How data files and pretrained models get onto a machine: HTTP with proxies, allowed addresses and the rate limits of hubs, and the
+// chunks in which a base is downloaded from validators. Worker threads do not load it. Other modules import only this file.
+export * from './base-format.ts';
+export type { Environment, Reach } from './dispatcher.ts';
+export { fileFetcher } from './file-fetcher.ts';
+export { hubFetcher } from './hub-fetcher.ts';
