@@ -6,7 +6,7 @@ import { stringify } from 'yaml';
 import { customResourceDefinition } from './crd.ts';
 import { KINDS, type KindName } from './kinds.ts';
 import { GROUP } from './names.ts';
-import { referencePage } from './reference/page.ts';
+import { referencePages } from './reference/page.ts';
 
 const HEADER = '# Generated from src/api by `npm run crds`. Change the schema there, not here.\n';
 /** In the chart, values add labels and annotations, and an annotation keeps the CRDs when the release is uninstalled. */
@@ -39,11 +39,7 @@ export function generatedFiles(): ReadonlyMap<string, string> {
   }
   const [, operator = ''] = readFileSync(INSTALL_FILE, 'utf8').split(OPERATOR);
   files.set(INSTALL_FILE, withOperator(operator));
-  files.set(
-    join('docs', 'reference', 'kinds.md'),
-    referencePage(readFileSync(join('src', 'api', 'conditions.ts'), 'utf8')),
-  );
-  return files;
+  return new Map([...files, ...referencePages(readFileSync(join('src', 'api', 'conditions.ts'), 'utf8'))]);
 }
 
 const yaml = (value: unknown): string =>
@@ -66,6 +62,6 @@ export async function generate(root: string): Promise<readonly string[]> {
 if (process.argv[1] !== undefined && import.meta.url === pathToFileURL(process.argv[1]).href) {
   const changed = await generate(process.cwd());
   process.stdout.write(
-    changed.length === 0 ? 'crds and docs/reference/kinds.md are up to date\n' : `wrote ${changed.join(', ')}\n`,
+    changed.length === 0 ? 'crds and their reference are up to date\n' : `wrote ${changed.join(', ')}\n`,
   );
 }

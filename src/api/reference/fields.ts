@@ -22,30 +22,37 @@ const validationsOf = (schema: JsonSchema): readonly Validation[] =>
   (schema['x-kubernetes-validations'] as readonly Validation[] | undefined) ?? [];
 
 /**
- * The fields of an object, each with those inside it.
+ * The fields of an object, each with those inside it. A structure that occurs again refers to its first place.
  * @param described paths that are described elsewhere: path to text
  */
-export function fieldsOf(
-  schema: JsonSchema,
-  described: ReadonlyMap<string, string> = new Map(),
-  at = '',
-): readonly Field[] {
-  const required = new Set((schema.required as readonly string[] | undefined) ?? []);
-  return Object.entries(schema.properties ?? {}).flatMap(([name, field]) => {
-    const path = `${at}${name}`;
-    const elsewhere = described.get(path);
-    const row = {
-      path,
-      type: typeOf(field),
-      byDefault: required.has(name) ? 'required' : defaultOf(field),
-      meaning: elsewhere ?? meaningOf(field),
-    };
-    if (elsewhere !== undefined) return [row];
-    const inner = field.items ?? field;
-    const rows = fieldsOf(inner, described, `${path}${field.items === undefined ? '' : '[]'}.`);
-    return [row, ...rows];
-  });
+export function fieldsOf(schema: JsonSchema, described: ReadonlyMap<string, string> = new Map()): readonly Field[] {
+  const firstPlaces = new Map<string, string>();
+
+  /** A sentence that stands for the rows of these fields, if they need none. */
+  const inShort = ({ properties = {} }: JsonSchema, path: string): string | undefined => {
+    const names = Object.keys(properties);
+    if (names.length < 2) return undefined;
+    const first = firstPlaces.get(JSON.stringify(properties));
+    if (first !== undefined) return `Fields as in \`${first}\`.`;
+    firstPlaces.set(JSON.stringify(properties), path);
+    const arePlain = Object.values(properties).every((field) => typeOf(field) === 'text' && meaningOf(field) === '');
+    return arePlain ? `Text fields: ${codeList(names)}.` : undefined;
+  };
+
+  const rowsOf = (object: JsonSchema, at: string): readonly Field[] =>
+    Object.entries(object.properties ?? {}).flatMap(([name, field]) => {
+      const path = `${at}${name}`;
+      const isRequired = (object.required as readonly string[] | undefined)?.includes(name);
+      const row = { path, type: typeOf(field), byDefault: isRequired ? 'required' : defaultOf(field) };
+      const inner = field.items ?? field;
+      const short = described.get(path) ?? inShort(inner, path);
+      if (short !== undefined) return [{ ...row, meaning: `${meaningOf(field)} ${short}` }];
+      return [{ ...row, meaning: meaningOf(field) }, ...rowsOf(inner, `${path}${field.items ? '[]' : ''}.`)];
+    });
+  return rowsOf(schema, '');
 }
+
+export const codeList = (names: readonly unknown[]): string => names.map((name) => `\`${name}\``).join(', ');
 
 /** Rules about several fields, or about changes, as the API server says them. */
 export function rulesOf(
@@ -61,8 +68,9 @@ export function rulesOf(
   return [...new Set([...own, ...inner, ...items])];
 }
 
-/** Rules that hold for all names or all numbers with a fraction, and are said once on the page. */
-const COMMON_RULE = /must be (the name of an object|lower-case letters, digits|a decimal number in quotes)/;
+/** Rules for names, numbers, digests, paths and addresses, which kinds.md says once. */
+const COMMON_RULE =
+  /must be (the name of an? (object|repository)|lower-case letters|a decimal number|a number of tokens|64 lower|the path of|an address:)/;
 
 function meaningOf(schema: JsonSchema): string {
   const described = typeof schema.description === 'string' ? [schema.description] : [];
@@ -72,7 +80,7 @@ function meaningOf(schema: JsonSchema): string {
 }
 
 function typeOf(schema: JsonSchema): string {
-  if (Array.isArray(schema.enum)) return schema.enum.map((value) => `\`${value}\``).join(', ');
+  if (Array.isArray(schema.enum)) return codeList(schema.enum);
   if (schema['x-kubernetes-int-or-string'] === true) return 'integer or text';
   if (schema.items !== undefined) {
     return schema.items.properties === undefined ? `list: ${typeOf(schema.items)}` : 'list';
@@ -90,5 +98,5 @@ const boundsOf = ({ minimum, maximum }: JsonSchema): string =>
 function defaultOf(schema: JsonSchema): string {
   if (schema.default === undefined || schema.properties !== undefined) return '';
   if (typeof schema.default === 'object' && Object.keys(schema.default ?? {}).length === 0) return '';
-  return `\`${typeof schema.default === 'string' ? schema.default : JSON.stringify(schema.default)}\``;
+  return `default \`${typeof schema.default === 'string' ? schema.default : JSON.stringify(schema.default)}\``;
 }

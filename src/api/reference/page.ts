@@ -4,7 +4,7 @@ import { API_VERSION } from '../names.ts';
 import type { JsonSchema } from '../structural.ts';
 import { commentsOn } from './comments.ts';
 import { CONDITION_REASONS } from './condition-reasons.ts';
-import { type Field, fieldsOf, rulesOf } from './fields.ts';
+import { codeList, type Field, fieldsOf, rulesOf } from './fields.ts';
 
 /** The constants in conditions.ts with the condition types of each kind, in addition to those that every kind has. */
 const CONSTANTS: Readonly<Partial<Record<KindName, string>>> = {
@@ -16,89 +16,111 @@ const CONSTANTS: Readonly<Partial<Record<KindName, string>>> = {
 };
 
 /** Fields with the fields of another kind. */
-const DESCRIBED = new Map([
-  [
-    'template.spec',
-    'As the [spec of a ValidatorNode](#validatornode). It must not name `identity.secretRef` or `stake.keySecretRef`, since every validator needs keys of its own.',
-  ],
-]);
+const DESCRIBED: Readonly<Partial<Record<KindName, ReadonlyMap<string, string>>>> = {
+  ValidatorNode: new Map([['data.dialect', 'Fields as in a [Model](model.md#data).']]),
+  ValidatorFleet: new Map([
+    [
+      'template.spec',
+      'Fields as in a [ValidatorNode](validatornode.md#spec), but without `identity.secretRef` and `stake.keySecretRef`, since every validator needs keys of its own.',
+    ],
+  ]),
+};
 
-const HEAD = `<!-- Generated from src/api by \`npm run crds\`. Change the schema there, not here. -->
-# Kinds
+/** A field of a spec with more rows than this gets a heading. */
+const MAX_ROWS_WITHOUT_HEADING = 15;
 
-All fields, rules and conditions of the kinds in \`${API_VERSION}\`. \`kubectl explain model.spec --recursive\` shows the same fields.
-
-Numbers with a fraction are text, such as \`"0.3"\`. Names are lower-case letters, digits and \`-\`. The API server refuses objects that
-break a rule, and answers with the text of the rule.
-`;
+const GENERATED = '<!-- Generated from src/api by `npm run crds`. -->';
+const CONVENTIONS = `Numbers with a fraction and amounts of tokens are text, such as \`"0.3"\`. Names are lower-case letters, digits and \`-\`.
+A SHA-256 is 64 lower-case hex digits, and an address on a chain is \`0x\` and 40 hex digits, in quotes. Paths must stay within their volume.
+The API server refuses an object that breaks a rule, and names the fix.`;
 
 /**
- * The page docs/reference/kinds.md.
+ * The pages about the kinds, by their paths.
  * @param source text of conditions.ts, whose comments describe conditions and reasons
  */
-export function referencePage(source: string): string {
+export function referencePages(source: string): ReadonlyMap<string, string> {
   const kinds = Object.keys(KINDS) as readonly KindName[];
-  const reasons = [...commentsOn(source, 'REASONS')].map(([reason, meaning]) => `| \`${reason}\` | ${cell(meaning)} |`);
-  return [
-    HEAD,
-    ...kinds.map((kind) => section(kind, source)),
+  const meanings = (constant: string) => [...commentsOn(source, constant)].map(([name, text]) => [`\`${name}\``, text]);
+  const overview = [
+    '# Kinds',
+    `The kinds of \`${API_VERSION}\`. \`kubectl explain model.spec --recursive\` shows the same fields.`,
+    table(['kind', 'short name', 'what it is'], kinds.map(kindRow)),
+    CONVENTIONS,
+    '## Conditions of all kinds',
+    table(['condition', 'True means'], meanings('COMMON_CONDITIONS')),
+    '`Reconciling` and `Stalled` have the reason `Reconciled`, or that of `Ready`.',
     '## Reasons',
-    '',
     'Reasons of conditions never change their meaning, so scripts and alerts can match them.',
-    '',
-    '| reason | meaning |',
-    '|---|---|',
-    ...reasons,
-    '',
-  ].join('\n');
+    table(['reason', 'meaning'], meanings('REASONS')),
+  ];
+  const page = (file: string, parts: readonly string[]) =>
+    [`docs/reference/${file}`, `${GENERATED}\n${parts.join('\n\n')}\n`] as const;
+  return new Map([page('kinds.md', overview), ...kinds.map((kind) => page(fileOf(kind), partsOf(kind, source)))]);
 }
 
-function section(name: KindName, source: string): string {
-  const { shortNames, namespaced } = KINDS[name];
-  const schema = customResourceDefinition(name).spec.versions[0]?.schema.openAPIV3Schema ?? {};
+const fileOf = (kind: KindName): string => `kinds/${kind.toLowerCase()}.md`;
+const schemaOf = (kind: KindName): JsonSchema =>
+  customResourceDefinition(kind).spec.versions[0]?.schema.openAPIV3Schema ?? {};
+
+const kindRow = (kind: KindName): readonly string[] => [
+  `[${kind}](${fileOf(kind)})`,
+  `\`${KINDS[kind].shortNames[0]}\``,
+  `${schemaOf(kind).description}${KINDS[kind].namespaced ? '' : ' It is in no namespace.'}`,
+];
+
+function partsOf(kind: KindName, source: string): readonly string[] {
+  const schema = schemaOf(kind);
   const { spec = {}, status = {} } = schema.properties ?? {};
-  const rules = [...rulesOf({ ...schema, properties: {} }), ...rulesOf(spec, DESCRIBED)];
+  const groups = [...Map.groupBy(fieldsOf(spec, DESCRIBED[kind]), ({ path }) => path.split(/\W/)[0])];
+  const large = groups.filter(([, fields]) => fields.length > MAX_ROWS_WITHOUT_HEADING);
+  const statusFields = fieldsOf(status).filter(({ path }) => !path.startsWith('conditions'));
+  const own = CONSTANTS[kind] === undefined ? [] : commentsOn(source, CONSTANTS[kind]);
+  const conditions = [['Ready', '[As for all kinds](../kinds.md#conditions-of-all-kinds).'] as const, ...own];
   return [
-    `## ${name}`,
-    '',
-    `${schema.description} Short name \`${shortNames[0]}\`${namespaced ? '' : ', not in a namespace'}.`,
-    '',
-    '| field of `spec` | type | default | meaning |',
-    '|---|---|---|---|',
-    ...fieldsOf(spec, DESCRIBED).map(specRow),
-    '',
-    ...(rules.length === 0 ? [] : ['Rules:', '', ...rules.map((rule) => `- ${cell(rule)}`), '']),
-    '| field of `status` | type | meaning |',
-    '|---|---|---|',
-    ...fieldsOf(withoutConditions(status)).map(statusRow),
-    '',
-    '| condition | True means | reasons if it is not |',
-    '|---|---|---|',
-    ...conditionsOf(name, source).map(([type, meaning]) => conditionRow(name, type, meaning)),
-    '',
-  ].join('\n');
+    `# ${kind}`,
+    '## Spec',
+    fieldTable(groups.filter((group) => !large.includes(group)).flatMap(([, fields]) => fields)),
+    ...large.flatMap(([name, fields]) => [`### ${name}`, fieldTable(fields)]),
+    '## Status',
+    fieldTable(statusFields.map((field) => ({ ...field, byDefault: '' }))),
+    '## Conditions',
+    table(
+      ['condition', 'True means', '[reasons](../kinds.md#reasons) if it is not'],
+      conditions.map(([type, meaning]) => [`\`${type}\``, meaning, reasonsOf(kind, type)]),
+    ),
+    '## Rules',
+    ruleList([...rulesOf({ ...schema, properties: {} }), ...rulesOf(spec, DESCRIBED[kind])]),
+  ];
 }
 
-const specRow = ({ path, type, byDefault, meaning }: Field): string =>
-  `| \`${path}\` | ${cell(type)} | ${cell(byDefault)} | ${cell(meaning)} |`;
-const statusRow = ({ path, type, meaning }: Field): string => `| \`${path}\` | ${cell(type)} | ${cell(meaning)} |`;
-
-function conditionsOf(kind: KindName, source: string): readonly (readonly [string, string])[] {
-  const constant = CONSTANTS[kind];
-  const own = constant === undefined ? [] : commentsOn(source, constant);
-  return [...commentsOn(source, 'COMMON_CONDITIONS'), ...own];
-}
-
-function conditionRow(kind: KindName, type: string, meaning: string): string {
+function reasonsOf(kind: KindName, type: string): string {
   const { reasons = [], or } = CONDITION_REASONS[kind][type] ?? {};
-  const list = [...new Set(reasons)].map((reason) => `\`${reason}\``).join(', ');
-  return `| \`${type}\` | ${cell(meaning)} | ${list}${or === undefined ? '' : `, or ${or}`} |`;
+  return `${codeList([...new Set(reasons)])}${or === undefined ? '' : `, or ${or}`}`;
 }
 
-/** They have a table of their own. */
-const withoutConditions = (status: JsonSchema): JsonSchema => ({
-  ...status,
-  properties: Object.fromEntries(Object.entries(status.properties ?? {}).filter(([name]) => name !== 'conditions')),
-});
+/** Leaves out obvious fixes, and joins the rules that say the same of several fields. */
+function ruleList(messages: readonly string[]): string {
+  const rules = messages.map((text) =>
+    text.replace(/(: remove (it|them|one|one of them)|\. Create [^.:]*)\.$/, '.').split(' '),
+  );
+  return [...Map.groupBy(rules, (words) => words.slice(1).join(' '))]
+    .map(([rest, same]) => cell(`- ${same.map(([field]) => field).join(', ')} ${rest}`))
+    .join('\n');
+}
+
+const fieldTable = (fields: readonly Field[]): string =>
+  table(
+    ['field', 'value', 'meaning'],
+    fields.map(({ path, type, byDefault, meaning }) => [
+      `\`${path}\``,
+      byDefault ? `${type}; ${byDefault}` : type,
+      meaning,
+    ]),
+  );
+
+function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  const line = (cells: readonly string[]): string => `| ${cells.map(cell).join(' | ')} |`;
+  return [line(head), `|${'---|'.repeat(head.length)}`, ...rows.map(line)].join('\n');
+}
 
 const cell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('<', '&lt;');

@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { KINDS, REASONS } from '../../../src/api/index.ts';
+import { REASONS } from '../../../src/api/index.ts';
 import { commentsOn } from '../../../src/api/reference/comments.ts';
 import { CONDITION_REASONS } from '../../../src/api/reference/condition-reasons.ts';
 import { fieldsOf, rulesOf } from '../../../src/api/reference/fields.ts';
-import { referencePage } from '../../../src/api/reference/page.ts';
+import { referencePages } from '../../../src/api/reference/page.ts';
 
 const source = readFileSync('src/api/conditions.ts', 'utf8');
 
@@ -20,10 +20,11 @@ const JUDGES = {
 
 describe('the reference of the kinds', () => {
   it('has every kind, and a description of every condition and reason', () => {
-    const page = referencePage(source);
-    for (const kind of Object.keys(KINDS)) expect(page).toContain(`\n## ${kind}\n`);
+    const pages = referencePages(source);
     expect([...commentsOn(source, 'REASONS').keys()]).toEqual(Object.keys(REASONS));
     for (const [kind, conditions] of Object.entries(CONDITION_REASONS)) {
+      const page = `${pages.get('docs/reference/kinds.md')}${pages.get(`docs/reference/kinds/${kind.toLowerCase()}.md`)}`;
+      expect(page).toContain(`\n# ${kind}\n`);
       for (const type of Object.keys(conditions))
         expect(page, kind).toMatch(new RegExp(`^\\| \`${type}\` \\| \\S`, 'm'));
     }
@@ -52,6 +53,14 @@ describe('the reference of the kinds', () => {
   });
 });
 
+it('describes a structure only where it first occurs', () => {
+  const scores = { description: 'Scores.', properties: { f1: { type: 'string' }, auc: { type: 'string' } } };
+  expect(fieldsOf({ properties: { best: scores, last: scores } }).map(({ meaning }) => meaning)).toEqual([
+    'Scores. Text fields: `f1`, `auc`.',
+    'Scores. Fields as in `best`.',
+  ]);
+});
+
 it('describes fields with their types, defaults and rules', () => {
   const rule = (message: string) => ({ 'x-kubernetes-validations': [{ rule: '', message }] });
   const schema = {
@@ -64,7 +73,7 @@ it('describes fields with their types, defaults and rules', () => {
   };
   expect(fieldsOf(schema).map((field) => Object.values(field).join(' | '))).toEqual([
     'name | text | required | A name. Must be short.',
-    'count | integer, 1 to 9 | `3` | ',
+    'count | integer, 1 to 9 | default `3` | ',
     'parts | list |  | ',
     'parts[].on | boolean |  | ',
   ]);
