@@ -5,7 +5,7 @@
 
 export { BaseUnusableError, InferenceUnavailableError, OverloadedError } from './errors.ts';
 export { ModelCache, type ModelCacheOptions, type Predictor } from './layers/model-cache.ts';
-export { PretrainedCache, type PretrainedPredictor } from './pretrained/cache.ts';
+export { PretrainedCache, type PretrainedCacheOptions, type PretrainedPredictor } from './pretrained/cache.ts';
 export type {
   BaseInfo,
   BaseUse,

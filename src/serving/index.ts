@@ -2,7 +2,13 @@
 // signs answers, and forwards what this validator cannot answer. Versions, bases, learners and neighbours are passed in. Other modules import only this file.
 export { checkApiKey } from './api-key.ts';
 export { Drain } from './drain.ts';
-export { answerChecks, answerForwarded, Forwarder, PRETRAINED_ATTEMPT_MS } from './forwarding.ts';
+export {
+  answerChecks,
+  answerForwarded,
+  Forwarder,
+  type ForwarderOptions,
+  PRETRAINED_ATTEMPT_MS,
+} from './forwarding.ts';
 export { ModelServer } from './model-server.ts';
 export { type OpenAiRoutesOptions, serveOpenAi } from './openai/routes.ts';
 export { useOf } from './pretrained/pretrained-weights.ts';

@@ -39,7 +39,7 @@ export interface CertifierOptions {
   readonly isFromBefore?: (certificate: Certificate) => boolean;
   /** This peer. */
   readonly self: { readonly peerId: string; readonly stakeKey: string };
-  /** The validators of the charter. If `self` is not among them, this peer only accepts certificates. */
+  /** The validators of the charter. If `self` is not among them, or its stake key is empty, this peer only accepts certificates. */
   readonly members: () => readonly CertifyingMember[];
   readonly charterSeq: () => number;
   /** `undefined` for an unknown model, whose messages are ignored. */

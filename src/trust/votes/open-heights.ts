@@ -45,6 +45,7 @@ export class OpenHeights {
     if (
       rules === undefined ||
       this.#links.isStopped() ||
+      this.#options.self.stakeKey === '' ||
       !members.some(({ peerId }) => peerId === this.#options.self.peerId)
     )
       return;

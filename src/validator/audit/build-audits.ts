@@ -4,13 +4,17 @@ import { updatesOf } from '../../chunks/index.ts';
 import type { Snapshot } from '../../learning/index.ts';
 import { parseIdentity, wireName } from '../../membership/index.ts';
 import { type AuditReport, reportLimits } from '../../overlay/index.ts';
-import type { ModelTasks } from '../learn/model-tasks.ts';
+import type { Accusations } from '../evidence/accusations.ts';
+import type { Tasks } from '../learn/model-tasks.ts';
+import type { Service } from '../service.ts';
+import type { SettlementLink } from '../settlement/link.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { StoredVersions } from '../versions/stored-versions.ts';
 import type { Subject } from './audit-book.ts';
 import { AuditDrain } from './audit-drain.ts';
+import { auditMetrics } from './audit-metrics.ts';
 import { AuditRoles } from './audit-roles.ts';
-import type { AuditStore } from './audit-store.ts';
+import { type AuditStore, openAuditStore } from './audit-store.ts';
 import { audited, type Task } from './audited-task.ts';
 import { Auditor } from './auditor.ts';
 import { Claimant } from './claimant.ts';
@@ -25,34 +29,25 @@ const READ_VERSION_MS = 10_000;
 /** An auditor asks for the draws of all models at once. */
 const MAX_CONCURRENT_DRAWS = 64;
 
-/** What audits add to reports and to the status. */
-export interface Audits {
-  /** Gets new claims from the learners. Call it before each report. */
-  takeClaims(): Promise<void>;
-  /** See ModelReport.commitment. */
-  commitment(uid: string): Uint8Array | undefined;
-  unaudited(task: Task): Unaudited | undefined;
-  /** The tallies of all validators that are audited here. Those that have shown no work have an empty one. */
-  tallies(): readonly AuditReport[];
-  /** As many of them as fit into a report. */
-  nextTallies(): readonly AuditReport[];
-  /** Lets old findings expire, and saves the book. Never rejects. */
-  save(): Promise<void>;
-  /** Gives open audits a few seconds, and saves the book. */
-  stop(): Promise<void>;
+export interface AuditLinks {
+  readonly tasks: Tasks;
+  readonly stored: Pick<StoredVersions, 'newest' | 'read'>;
+  readonly accusations: Accusations;
+  readonly settling: SettlementLink;
 }
 
-/** Builds both sides of audits, and connects them to the overlay. Call it before the overlay starts. */
-export function buildAudits(
+/** Builds both sides of audits: this validator commits to its own work, and checks that of others. */
+export async function buildAudits(
   context: ValidatorContext,
-  store: AuditStore,
-  tasks: Pick<ModelTasks, 'get' | 'list'>,
-  versions: Pick<StoredVersions, 'newest' | 'read'>,
-): Audits {
-  const { overlay, roster, accusations, state, metrics, world, log } = context;
-  const { book } = store;
+  links: AuditLinks,
+): Promise<Service & Pick<AuditStore, 'startRun'>> {
+  const { options, overlay, roster, state, problems, world, log } = context;
+  const { tasks, stored, accusations, settling } = links;
   const { monotonic, sleep } = world;
   const self = overlay.peerId;
+  const store = await openAuditStore({ ...world, stateDir: options.stateDir, self, problems, log });
+  const { book } = store;
+  const metrics = auditMetrics(context.metrics.registry);
   const roles = new AuditRoles({ self, roster, monotonic });
   const drain = new AuditDrain(world);
   const claimant = new Claimant({
@@ -66,10 +61,10 @@ export function buildAudits(
     isAuditor: (peer) => roles.partner(peer) !== undefined,
     auditors: () => roles.auditorsOf(self),
     monotonic,
-    onAnswer: (model, outcome) => metrics.audit.openings.inc({ model, outcome }),
+    onAnswer: (model, outcome) => metrics.openings.inc({ model, outcome }),
   });
   const norms = new UsualNorms({
-    certified: (uid, signal) => readCertified(context, versions, uid, signal),
+    certified: (uid, signal) => readCertified(context, stored, uid, signal),
     monotonic,
   });
   const examining: ExamineOptions = {
@@ -92,9 +87,9 @@ export function buildAudits(
     random: () => Buffer.from(world.nonce(6)).readUIntBE(0, 6) / 2 ** 48,
     monotonic,
     on: {
-      commitment: (model, outcome) => metrics.audit.commitments.inc({ model, outcome }),
-      audit: (model, outcome) => metrics.audit.draws.inc({ model, outcome }),
-      findings: ({ model, peerId }, findings) => context.settling.current?.audited(model, peerId, findings),
+      commitment: (model, outcome) => metrics.commitments.inc({ model, outcome }),
+      audit: (model, outcome) => metrics.draws.inc({ model, outcome }),
+      findings: ({ model, peerId }, findings) => settling.current?.audited(model, peerId, findings),
       failure: rate,
     },
     log,
@@ -119,53 +114,57 @@ export function buildAudits(
     checkFalseClaim(audited(tasks.get(accusation.opening.signed.commitment.model)), accusation),
   );
 
-  const withAudits = (): readonly Task[] => tasks.list().filter(({ model }) => model.spec.learning.audit !== undefined);
-  const tallies = (): readonly AuditReport[] =>
-    withAudits().flatMap((task) =>
-      roles.partners().flatMap(({ peerId }) => {
-        const subject = { model: task.model.uid, peerId };
-        const tally = tallyOf(book.findings(subject));
-        // A validator that cannot audit must not say that it has seen no work.
-        return tally.claimed > 0 || audited(task) !== undefined ? [{ ...subject, ...tally }] : [];
-      }),
-    );
+  const hasAudits = ({ model }: Task): boolean => model.spec.learning.audit !== undefined;
+  /** Of all validators that are audited here. Those that have shown no work have an empty one. */
+  const talliesOf = (task: Task): readonly AuditReport[] =>
+    (hasAudits(task) ? roles.partners() : []).flatMap(({ peerId }) => {
+      const subject = { model: task.model.uid, peerId };
+      const tally = tallyOf(book.findings(subject));
+      // A validator that cannot audit must not say that it has seen no work.
+      return tally.claimed > 0 || audited(task) !== undefined ? [{ ...subject, ...tally }] : [];
+    });
   const isInCharter = ({ peerId, model }: Subject): boolean => {
     const { charter } = overlay;
     if (charter === undefined) return true;
     return charter.models.some(({ uid }) => uid === model) && charter.members.some((one) => one.peerId === peerId);
   };
+  const save = (): Promise<void> => {
+    book.prune(isInCharter);
+    auditor.prune(isInCharter);
+    rate();
+    return store.save();
+  };
+  const nameOf = (peer: string) => overlay.charter?.members.find(({ peerId }) => peerId === peer)?.name;
   return {
-    async takeClaims() {
-      const taking = withAudits().map(({ model }) => claimant.take(model.uid));
+    startRun: store.startRun,
+    loops: [{ what: 'save the results of audits', everyMs: 30_000, run: save }],
+    async prepareReport() {
+      const taking = tasks.list().flatMap((task) => (hasAudits(task) ? [claimant.take(task.model.uid)] : []));
       if (taking.length === 0) return;
       const taken = Promise.all(taking).catch((error: unknown) => log.error({ err: error }, 'could not take claims'));
       const done = new AbortController();
       await Promise.race([taken, sleep(TAKE_MS, done.signal).catch(() => undefined)]);
       done.abort();
     },
-    commitment(uid) {
-      const commitment = claimant.commitment(uid);
-      if (commitment !== undefined) drain.committed();
-      return commitment;
-    },
-    unaudited({ model, learner }) {
-      const audit = learner?.audit;
-      const unaudited = audit !== undefined && 'unaudited' in audit ? audit.unaudited : unauditedBySpec(model.spec);
-      return unaudited && { ...unaudited, message: unaudited.message.slice(0, reportLimits.message) };
-    },
-    tallies,
-    nextTallies() {
-      const all = tallies();
-      if (all.length === 0) return all;
+    report() {
+      const all = tasks.list().flatMap(talliesOf);
+      if (all.length === 0) return {};
       // Not round-robin: some members get only every second report, and a full report loses the end of this list.
       const from = Math.floor(world.random() * all.length);
-      return [...all.slice(from), ...all.slice(0, from)].slice(0, reportLimits.audits);
+      return { audits: [...all.slice(from), ...all.slice(0, from)].slice(0, reportLimits.audits) };
     },
-    save() {
-      book.prune(isInCharter);
-      auditor.prune(isInCharter);
-      rate();
-      return store.save();
+    modelReport({ uid }) {
+      const task = tasks.get(uid);
+      if (task === undefined) return {};
+      const [commitment, unaudited] = [claimant.commitment(uid), unauditedOf(task)];
+      if (commitment !== undefined) drain.committed();
+      return { ...(commitment && { commitment }), ...(unaudited && { unaudited }) };
+    },
+    modelStatus({ uid }) {
+      const task = tasks.get(uid);
+      if (task === undefined) return {};
+      const audits = talliesOf(task).map(({ model, ...tally }) => ({ validator: nameOf(tally.peerId), ...tally }));
+      return { unaudited: unauditedOf(task), ...(audits.length > 0 && { audits }) };
     },
     async stop() {
       await drain.run();
@@ -173,6 +172,12 @@ export function buildAudits(
       return store.save();
     },
   };
+}
+
+function unauditedOf({ model, learner }: Task): Unaudited | undefined {
+  const audit = learner?.audit;
+  const unaudited = audit !== undefined && 'unaudited' in audit ? audit.unaudited : unauditedBySpec(model.spec);
+  return unaudited && { ...unaudited, message: unaudited.message.slice(0, reportLimits.message) };
 }
 
 /** The newest version, with the age of its weights. They can be far younger than the version, and so have a far lower norm. */

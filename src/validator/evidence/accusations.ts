@@ -20,6 +20,8 @@ import { publicModel } from './public-model.ts';
 export interface AccusationsOptions {
   readonly store: ConvictionStore;
   readonly charter: () => Charter | undefined;
+  /** Those who repeat an update offline need the split of its model to find the training rows. */
+  readonly splitOf: (uid: string) => SplitRecord | undefined;
   readonly problems: Pick<Problems, 'keeping'>;
   readonly log: Logger;
 }
@@ -42,7 +44,6 @@ const WHY: Readonly<Record<Finding, string>> = {
 export class Accusations {
   readonly #options: AccusationsOptions;
   readonly #checks = new Map<AccusationReason, Check<Accusation>>();
-  #splitOf: (uid: string) => SplitRecord | undefined = () => undefined;
 
   constructor(options: AccusationsOptions) {
     this.#options = options;
@@ -53,11 +54,6 @@ export class Accusations {
     this.#checks.set(reason, check as Check<Accusation>);
   }
 
-  /** Sets where the split of a model comes from. Those who repeat an update offline need it to find the training rows. */
-  splitWith(splitOf: (uid: string) => SplitRecord | undefined): void {
-    this.#splitOf = splitOf;
-  }
-
   /** Convicts the signer of what this validator has found and checked itself. Does nothing unless that is a member. Never rejects. */
   async add(accusation: Accusation): Promise<void> {
     const accused = accusedBy(accusation);
@@ -66,7 +62,7 @@ export class Accusations {
     const { store, problems, log } = this.#options;
     const { reason } = accusation;
     const { pin } = this.#options.charter()?.models.find(({ uid }) => uid === accused.model) ?? {};
-    const split = this.#splitOf(accused.model);
+    const split = this.#options.splitOf(accused.model);
     const kept =
       reason === 'FalseClaim'
         ? { ...accusation, model: { ...publicModel(accusation.model, pin?.commit), ...(split && { split }) } }

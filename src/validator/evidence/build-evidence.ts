@@ -1,30 +1,48 @@
+import path from 'node:path';
 import { MAX_ACCUSATION_BYTES, MAX_ACCUSATION_OVERHEAD_BYTES, MAX_ACCUSED_INPUT_BYTES } from '../../audit/index.ts';
 import type { ConvictionReport, Report } from '../../overlay/index.ts';
-import type { ModelTasks } from '../learn/model-tasks.ts';
+import type { Tasks } from '../learn/model-tasks.ts';
+import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
+import { step, VOLUME_FIX } from '../start/start-error.ts';
+import { reservedBytes } from '../volume/budget.ts';
 import { AccusationInbox } from './accusation-inbox.ts';
 import { answerAccusations, askAccusation, SendingPace } from './accusation-protocol.ts';
+import { Accusations } from './accusations.ts';
 import { type Audience, announce, convictionsFor } from './announcements.ts';
+import { ConvictionStore } from './conviction-store.ts';
 import { EvidenceExchange } from './evidence-exchange.ts';
-import type { EvidenceRoutesOptions } from './routes.ts';
+import { serveEvidence } from './routes.ts';
 
-/** The components that exchange evidence of all kinds. */
-export interface Evidence {
+/** Of all accusations on a large volume. */
+const MAX_PROOF_BYTES = 256 * 1024 * 1024;
+
+/** Exchanges evidence of all kinds. */
+export interface Evidence extends Service {
+  readonly accusations: Accusations;
   /** The fields of the next report. */
   readonly reported: (audience: Audience) => Pick<Report, 'evidence' | 'convictions'>;
-  /** To be called regularly. */
-  readonly checkNext: (signal: AbortSignal) => Promise<void>;
-  readonly routes: EvidenceRoutesOptions;
 }
 
-/** Call it before the overlay starts. @param onConvicted there is a conviction to report */
-export function buildEvidence(
-  { state, overlay, roster, accusations, problems, world, log }: ValidatorContext,
-  tasks: Pick<ModelTasks, 'get' | 'list'>,
+/** @param onConvicted there is a conviction to report @throws StartError */
+export async function buildEvidence(
+  context: ValidatorContext,
+  tasks: Tasks,
   onConvicted: () => void,
-): Evidence {
-  const { reputation, convictions } = state;
+): Promise<Evidence> {
+  const { options, state, overlay, roster, problems, world, log } = context;
+  const { reputation } = state;
   const charter = () => overlay.charter;
+  const convictions = await step(`open the state folder ${options.stateDir}`, VOLUME_FIX, () =>
+    ConvictionStore.open(path.join(options.stateDir, 'accusations'), {
+      disk: world.disk,
+      get maxBytes() {
+        return Math.min(MAX_PROOF_BYTES, reservedBytes(state.volume.capacity) / 2);
+      },
+    }),
+  );
+  const splitOf = (uid: string) => tasks.get(uid)?.learner?.split?.record;
+  const accusations = new Accusations({ store: convictions, charter, splitOf, problems, log });
   const exchange = new EvidenceExchange({
     store: state.evidence,
     reputation,
@@ -38,7 +56,6 @@ export function buildEvidence(
   });
   const withOverhead = (bytes: number): number =>
     bytes === 0 ? 0 : Math.min(MAX_ACCUSATION_BYTES, bytes + MAX_ACCUSATION_OVERHEAD_BYTES);
-  accusations.splitWith((uid) => tasks.get(uid)?.learner?.split?.record);
   const stateBytes = (uid: string): number => tasks.get(uid)?.learner?.maxStateBytes ?? 0;
   const maxBytes = ({ reason, model }: ConvictionReport): number =>
     withOverhead(reason === 'FalseClaim' ? stateBytes(model) : MAX_ACCUSED_INPUT_BYTES);
@@ -68,21 +85,19 @@ export function buildEvidence(
     exchange.convict();
     onConvicted();
   });
+  const reported: Evidence['reported'] = (audience) => {
+    const evidence = exchange.next(audience === 'own' ? undefined : (charter()?.joint?.id ?? ''));
+    const announced = announce(known(audience), world.random);
+    return { ...(evidence.length > 0 && { evidence }), ...(announced.length > 0 && { convictions: announced }) };
+  };
+  const largest = (): number =>
+    withOverhead(Math.max(MAX_ACCUSED_INPUT_BYTES, ...tasks.list().map(({ model }) => stateBytes(model.uid))));
   return {
-    reported: (audience) => {
-      const evidence = exchange.next(audience === 'own' ? undefined : (charter()?.joint?.id ?? ''));
-      const announced = announce(known(audience), world.random);
-      return { ...(evidence.length > 0 && { evidence }), ...(announced.length > 0 && { convictions: announced }) };
-    },
-    checkNext: (signal) => inbox.checkNext(signal),
-    routes: {
-      doubleVotes: state.evidence,
-      convictions,
-      inbox,
-      charter,
-      maxBytes: () =>
-        withOverhead(Math.max(MAX_ACCUSED_INPUT_BYTES, ...tasks.list().map(({ model }) => stateBytes(model.uid)))),
-      pace,
-    },
+    accusations,
+    reported,
+    loops: [{ what: 'check the accusations of others', everyMs: 1_000, run: (until) => inbox.checkNext(until) }],
+    routes: (http) =>
+      serveEvidence(http, { doubleVotes: state.evidence, convictions, inbox, charter, maxBytes: largest, pace }),
+    report: () => reported('own'),
   };
 }

@@ -1,12 +1,14 @@
 import type { FastifyInstance } from 'fastify';
-import { type EvidenceRoutesOptions, serveEvidence } from '../evidence/routes.ts';
-import type { Learning } from '../learn/build-learning.ts';
+import { type ListenAddress, parseListenAddress } from '../../api/index.ts';
+import type { LearningCurves } from '../learn/learning-curves.ts';
+import type { Tasks } from '../learn/model-tasks.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { Reporting } from '../report/build-report.ts';
 import { refreshMetrics } from '../report/metrics-refresh.ts';
 import { describeStatus } from '../report/status.ts';
+import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
-import type { UserRows } from '../users/build-users.ts';
+import { PORT_FIX, step } from '../start/start-error.ts';
 import type { Versions } from '../versions/versions.ts';
 import { createGateway } from './block-gateway.ts';
 import type { Serving } from './build-serving.ts';
@@ -16,29 +18,26 @@ import { createHttp } from './server.ts';
 /** The components whose state the servers show. */
 export interface Served {
   readonly chunks: Chunks;
-  readonly learning: Learning;
+  readonly tasks: Tasks;
+  readonly curves: LearningCurves | undefined;
   readonly versions: Versions;
   readonly reporting: Reporting;
   readonly serving: Serving;
-  readonly userRows: UserRows;
-  readonly evidence: EvidenceRoutesOptions;
+  readonly services: () => readonly Service[];
 }
 
-/** Two servers that do not listen yet: one for health, metrics, status and predictions, one for blocks of models. */
-export function buildServers(
+export interface Server extends Service {
+  /** Empty until it has started. */
+  readonly url: () => string;
+}
+
+/** The server for health, metrics, status and predictions, with the routes of all services. */
+export function buildHttp(
   { options, state, overlay, roster, neighbours, votingSets, metrics }: ValidatorContext,
-  {
-    chunks: { holdings, replicas, baseReplicas, swarm },
-    learning: { tasks, curves },
-    versions,
-    reporting,
-    serving,
-    userRows,
-    evidence,
-  }: Served,
-): { readonly http: FastifyInstance; readonly gateway: FastifyInstance } {
+  { chunks: { holdings, replicas, swarm }, tasks, curves, versions, reporting: { facts }, serving, services }: Served,
+): Server {
   const { chunks: store, certificates } = state;
-  const facts = { ...reporting.facts, userRows };
+  const { drain } = serving.api;
   const catalog = new Catalog({
     self: overlay.peerId,
     charter: () => overlay.charter,
@@ -54,16 +53,46 @@ export function buildServers(
   });
   const http = createHttp({
     metrics: metrics.registry,
-    refresh: () => refreshMetrics(metrics, facts, replicas, { store, swarm }, roster.others()),
+    refresh: () => {
+      refreshMetrics(metrics, facts, replicas, { store, swarm }, roster.others());
+      for (const service of services()) service.refreshMetrics?.();
+    },
     notReady: () => {
-      if (serving.drain.isDraining) return 'stopping';
+      if (drain.isDraining) return 'stopping';
       return overlay.charter === undefined ? 'no charter yet; waiting for the operator' : undefined;
     },
     status: () => describeStatus(options.name, overlay, facts, replicas),
-    serving: serving.routes,
+    serving: serving.api,
     catalog,
-    history: (name) => curves.of(name),
+    history: (name) => curves?.of(name),
   });
-  serveEvidence(http, evidence);
-  return { http, gateway: createGateway(async (cid) => (await store.get(cid)) ?? baseReplicas.block(cid)) };
+  const server = serverOf(http, 'HTTP', options.http);
+  return {
+    ...server,
+    start() {
+      for (const service of services()) service.routes?.(http);
+      return server.start();
+    },
+    drain: () => drain.run(() => http.server.close()).finally(server.stop),
+  };
+}
+
+/** The server for blocks of models. */
+export function buildGateway({ options, state }: ValidatorContext, { baseReplicas }: Chunks): Server {
+  const gateway = createGateway(async (cid) => (await state.chunks.get(cid)) ?? baseReplicas.block(cid));
+  return serverOf(gateway, 'blocks', options.blocks);
+}
+
+function serverOf(http: FastifyInstance, what: string, address: string) {
+  let url = '';
+  const start = async (): Promise<void> => {
+    url = await step(`serve ${what} on ${address}`, PORT_FIX, () => http.listen(addressOf(address)));
+  };
+  return { url: () => url, start, stop: () => http.close() };
+}
+
+function addressOf(text: string): ListenAddress {
+  const address = parseListenAddress(text);
+  if (address === undefined) throw new TypeError(`"${text}" is not an address to listen on: write host:port or :port`);
+  return address;
 }

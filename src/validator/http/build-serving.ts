@@ -1,26 +1,24 @@
 import { CID } from 'multiformats/cid';
 import { systemClock as clock } from '../../base/index.ts';
-import { PretrainedCache } from '../../inference/index.ts';
+import { PretrainedCache, type PretrainedCacheOptions } from '../../inference/index.ts';
 import type { BaseModel } from '../../learning/index.ts';
-import { parseIdentity } from '../../membership/index.ts';
-import type { ProblemReport } from '../../overlay/index.ts';
 import {
   answerForwarded,
   Drain,
   Forwarder,
+  type ForwarderOptions,
   ModelServer,
   type OpenAiRoutesOptions,
+  type Sign,
   type Training,
   type VersionStore,
 } from '../../serving/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
-import type { ModelTasks } from '../learn/model-tasks.ts';
-import type { Pipelines } from '../pipeline/build-pipelines.ts';
+import type { Tasks } from '../learn/model-tasks.ts';
 import { steadyBases } from '../pretrained/steady-bases.ts';
 import type { BaseSource, BaseState } from '../pretrained/types.ts';
-import { buildReceipts } from '../receipts/build-receipts.ts';
-import type { RetiredVersions } from '../receipts/retired-versions.ts';
-import { signerIn, signingAs } from '../receipts/signing.ts';
+import type { CertifiedVersion } from '../replicas/replicas.ts';
+import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { StoredVersions } from '../versions/stored-versions.ts';
 
@@ -28,43 +26,40 @@ import type { StoredVersions } from '../versions/stored-versions.ts';
 const JOINING_MS = 30_000;
 
 /** The components that answer requests for predictions. */
-export interface Serving {
+export interface Serving extends Service {
   readonly stored: VersionStore;
-  readonly routes: OpenAiRoutesOptions;
-  readonly drain: Drain;
-  /** See ModelReport.serves. */
-  readonly serves: (uid: string) => string | undefined;
-  /** Why the base of a pretrained model cannot be loaded. */
-  readonly servingProblem: (uid: string) => ProblemReport | undefined;
-  readonly stages: Pipelines['report'];
-  /** Follows new versions, and frees what is not used. */
-  readonly refresh: () => Promise<void>;
-  /** Checks the signed answers of other validators now and then, until aborted. */
-  readonly checkAnswers: (until: AbortSignal) => Promise<void>;
-  readonly close: () => Promise<void>;
+  readonly server: ModelServer;
+  readonly forwarder: Forwarder;
+  readonly api: OpenAiRoutesOptions & { readonly drain: Drain };
 }
 
-/** Call it before the overlay starts. */
-export function buildServing(
-  context: ValidatorContext,
-  versions: Pick<StoredVersions, 'list' | 'served' | 'read'>,
-  tasks: Pick<ModelTasks, 'get'>,
-  bases: BaseSource,
-  pipelines: Pick<Pipelines, 'of' | 'report'>,
-  retired: Pick<RetiredVersions, 'list'>,
-): Serving {
+/** What a request for a signed answer needs. */
+export interface SignedAnswers extends Pick<ForwarderOptions, 'signerOf'> {
+  readonly sign: Sign;
+  /** Versions that are no longer served, but whose answers can still be repeated. */
+  readonly retired: (uid: string) => readonly CertifiedVersion[];
+}
+
+export interface ServingLinks extends Required<Pick<PretrainedCacheOptions, 'pipelineOf'>> {
+  readonly stored: Pick<StoredVersions, 'list' | 'served' | 'read'>;
+  readonly tasks: Tasks;
+  readonly bases: BaseSource;
+  readonly receipts: () => SignedAnswers;
+}
+
+export function buildServing(context: ValidatorContext, links: ServingLinks): Serving {
+  const { tasks, bases, pipelineOf, receipts } = links;
   const { backend, overlay, roster, neighbours, state, metrics, world, log } = context;
   const models = () => overlay.charter?.models ?? [];
-  const stored = storeOf(versions, retired);
+  const stored = storeOf(links);
   const cache = world.createModelCache({ backend, clock, log });
   const pretrained = new PretrainedCache({
     backend,
     clock,
     log,
-    pipelineOf: pipelines.of,
+    pipelineOf,
     onBatch: (inputs) => metrics.batchInputs.observe(inputs),
   });
-  const drain = new Drain(clock);
   const peers = () => roster.peers().filter((peer) => !state.reputation.isConvicted(peer));
   const reportOf = (peer: string, uid: string) => neighbours.report(peer)?.models.find((one) => one.uid === uid);
   const baseState = steadyBases(bases, models);
@@ -73,7 +68,7 @@ export function buildServing(
     overlay,
     peers,
     isForeign: (peer) => roster.ownerOf(peer) !== undefined,
-    signerOf: (peer) => signerIn(overlay.charter, peer),
+    signerOf: (peer) => receipts().signerOf(peer),
     reportOf,
     clock,
     random: world.random,
@@ -87,7 +82,7 @@ export function buildServing(
     isExpected: ({ uid, base, certified }) =>
       ((base ?? certified) !== undefined && clock.monotonic() - startedAt < JOINING_MS) ||
       (server.serves(uid) === undefined && peers().some((peer) => reportOf(peer, uid)?.serves !== undefined)),
-    sign: signingAs(parseIdentity(state.identity), () => overlay.charter),
+    sign: (answer) => receipts().sign(answer),
     cache,
     pretrained: {
       base: (uid) => baseOf(baseState({ uid })),
@@ -108,27 +103,25 @@ export function buildServing(
     isValidator: roster.isValidator,
     answer: (uid, call) => server.answerForwarded(uid, call),
   });
-  const checks = buildReceipts(context, { server, forwarder, stored, tasks });
+  /** Follows new versions, and frees what is not used. */
+  const refresh = async (): Promise<void> => {
+    server.refresh();
+    await Promise.all([server.isIdle && cache.stopIfIdle(), pretrained.stopIfIdle()]);
+  };
   return {
     stored,
-    routes: {
+    server,
+    forwarder,
+    api: {
       model: (name) => models().find((model) => model.name === name),
       answer: (model, call) => server.answer(model, call),
-      drain,
+      drain: new Drain(clock),
       predicted: (model, code, seconds) => metrics.predictionSeconds.observe({ model, code }, seconds),
       completed: (model, code, seconds) => metrics.completionSeconds.observe({ model, code }, seconds),
       clock,
     },
-    drain,
-    serves: (uid) => server.serves(uid),
-    servingProblem: (uid) => server.problem(uid),
-    stages: pipelines.report,
-    refresh: async () => {
-      server.refresh();
-      await Promise.all([server.isIdle && cache.stopIfIdle(), pretrained.stopIfIdle()]);
-    },
-    checkAnswers: (until) => checks.run(until),
-    close: async () => {
+    loops: [{ what: 'load the served versions', everyMs: 1_000, run: refresh }],
+    stop: async () => {
       server.close();
       await Promise.all([cache.close(), pretrained.close()]);
     },
@@ -142,14 +135,11 @@ function baseOf(state: BaseState | undefined): BaseModel | string {
 }
 
 /** Requests and reports name versions by text. */
-function storeOf(
-  versions: Pick<StoredVersions, 'list' | 'served' | 'read'>,
-  retired: Pick<RetiredVersions, 'list'>,
-): VersionStore {
+function storeOf({ stored: versions, receipts }: ServingLinks): VersionStore {
   const idOf = ({ cid, age }: { readonly cid: CID; readonly age: number }) => ({ cid: cid.toString(), age });
   return {
     list: (uid) => versions.list(uid).map(idOf),
-    retired: (uid) => retired.list(uid).map(idOf),
+    retired: (uid) => receipts().retired(uid).map(idOf),
     served: (model) => {
       const version = versions.served(model);
       return version && idOf(version);

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { OnDataProgress } from '../../data/index.ts';
 import { CheckpointStore } from '../../learning/index.ts';
-import { jobOf, type TrainingModel } from '../../membership/index.ts';
+import { hasData, jobOf, type TrainingModel } from '../../membership/index.ts';
 import type { Pipeline } from '../../pipeline/index.ts';
 import { trustInModels } from '../../trust/index.ts';
 import type { AuditStore } from '../audit/audit-store.ts';
@@ -13,8 +13,11 @@ import type { Pipelines } from '../pipeline/build-pipelines.ts';
 import type { BaseSource } from '../pretrained/types.ts';
 import { StepLeases } from '../privacy/step-leases.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
+import { slotOf } from '../roster.ts';
+import type { Service } from '../service.ts';
+import type { SettlementLink } from '../settlement/link.ts';
 import type { ValidatorContext } from '../start/context.ts';
-import type { UserRows } from '../users/build-users.ts';
+import type { UserRows } from '../users/user-rows.ts';
 import type { Versions } from '../versions/versions.ts';
 import { stopsEarly } from './early-stopping.ts';
 import { buildEmbeddings, type EmbeddingKeepers } from './embeddings/build-embeddings.ts';
@@ -28,12 +31,13 @@ import { buildSplits } from './split/build-splits.ts';
 
 /** How long a neighbour may take to receive a model. */
 const SEND_MS = 10_000;
+/** As often as models are evaluated. */
+const LOOK_MS = 2_000;
 
 /** The components that train the models of the charter. */
-export interface Learning {
+export interface Learning extends Service {
   readonly tasks: ModelTasks;
   readonly pause: TrainingPause;
-  readonly jobs: Pick<JobTraining, 'look' | 'isPaused'>;
   readonly curves: LearningCurves;
   /** See ModelReport.isDone. */
   readonly isDone: (uid: string) => boolean;
@@ -45,6 +49,7 @@ export interface LearningLinks {
   readonly bases: BaseSource;
   readonly pipelines: Pick<Pipelines, 'of'>;
   readonly chunks: Chunks;
+  readonly settling: SettlementLink;
   readonly startRun: AuditStore['startRun'];
 }
 
@@ -84,7 +89,7 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
         const model = report?.models.find((one) => one.uid === uid);
         return model === undefined ? [] : { ...model, peerId };
       }),
-    settling: context.settling,
+    settling: links.settling,
     certifyAt: (uid, height) => links.versions().advance(uid, height),
     now: world.now,
     log,
@@ -115,7 +120,32 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
     onUnreadable: (file, error) => log.warn({ file, err: error }, 'cannot be read and is left out'),
     disk: world.disk,
   });
-  return { tasks, pause, jobs, curves, isDone };
+  overlay.onCharter((charter) => {
+    const models = roster.ids().includes(overlay.peerId) ? charter.models.filter(hasData) : [];
+    void tasks.follow(
+      models,
+      slotOf(roster.validators(), overlay.peerId),
+      (uid) => jobOf(charter, uid)?.isClosed === true,
+    );
+  });
+  return {
+    tasks,
+    pause,
+    curves,
+    isDone,
+    loops: [
+      { what: 'update learning curves', everyMs: LOOK_MS, run: () => curves.look() },
+      { what: 'decide whether to pause training', everyMs: LOOK_MS, run: () => pause.look() },
+      { what: 'finish the versions of jobs', everyMs: 1_000, run: () => jobs.look() },
+    ],
+    modelReport: ({ uid }) => (tasks.get(uid) && jobs.isPaused(uid) ? { isPaused: true } : {}),
+    stop: () => tasks.stop(),
+  };
+}
+
+export function curvesService({ problems }: ValidatorContext, curves: LearningCurves): Service {
+  const save = () => problems.writing('curves', () => curves.save());
+  return { loops: [{ what: 'save learning curves', everyMs: 30_000, run: save }], stop: save };
 }
 
 /** A step waits as long as a stage has no holder, and so would a task that stops. */
@@ -126,7 +156,7 @@ const untilAborted = (pipeline: Pipeline, stopped: AbortSignal): Pick<Pipeline, 
 /** Real data, real training workers, and neighbours over the overlay. */
 function modelTaskOptions(
   context: ValidatorContext,
-  { versions, userRows, bases, pipelines, startRun }: LearningLinks,
+  { versions, userRows, bases, pipelines, startRun, settling }: LearningLinks,
   keepers: EmbeddingKeepers,
   isPaused: (uid: string) => boolean,
   onSpent: (uid: string) => void,
@@ -205,7 +235,7 @@ function modelTaskOptions(
     judged: (peer, gain) => reputation.mergeEffect(peer, gain),
     gains: {
       isPaid: (uid) => jobOf(overlay.charter ?? {}, uid)?.pay === 'gain',
-      measured: (uid, peer, losses) => context.settling.current?.merged(uid, peer, losses),
+      measured: (uid, peer, losses) => settling.current?.merged(uid, peer, losses),
     },
     aged: ({ model: { uid }, progress }) => versions().advance(uid, progress.age),
     isPaused,

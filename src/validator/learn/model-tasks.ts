@@ -6,6 +6,9 @@ import type { ModelTask } from './model-task.ts';
 /** The part of a task that is used here. */
 type Task = Pick<ModelTask, 'model' | 'start' | 'stop' | 'repartition'> & Partial<Pick<ModelTask, 'last'>>;
 
+/** The models that are trained here. A validator without a trainer has none. */
+export type Tasks = Pick<ModelTasks, 'get' | 'list'>;
+
 interface Wanted {
   readonly models: readonly TrainingModel[];
   readonly slot: PartitionSlot;

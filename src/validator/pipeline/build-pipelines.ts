@@ -1,11 +1,15 @@
+import { once } from 'node:events';
 import type { LayerRange } from '../../api/index.ts';
 import { systemClock as clock } from '../../base/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import { Driver, type Holder, Holders, layersText, type Pipeline, sameLayers } from '../../pipeline/index.ts';
+import type { Tasks } from '../learn/model-tasks.ts';
 import { steadyBases } from '../pretrained/steady-bases.ts';
 import type { BaseSource } from '../pretrained/types.ts';
+import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
+import { pipelineMetrics } from './pipeline-metrics.ts';
 import { StageHost } from './stage-host.ts';
 import { planStages, stagesOf } from './stage-plan.ts';
 import { answerStageCalls, callStage } from './stage-protocol.ts';
@@ -14,18 +18,19 @@ import { answerStageCalls, callStage } from './stage-protocol.ts';
 const TOLERANCE = { float32: 0.005, int8: 0.1 } as const;
 
 /** The stages that a validator runs, and its drivers. */
-export interface Pipelines {
+export interface Pipelines extends Service {
   /** The driver of a Model with `spec.pipeline`, by its uid. */
   readonly of: (uid: string) => Pipeline;
-  readonly report: (model: CharterModel) => Pick<ModelReport, 'stages' | 'problem'>;
-  /** Follows the charter. Call it regularly, one call at a time. */
-  readonly sync: () => Promise<void>;
-  readonly close: () => Promise<void>;
 }
 
-/** Call it before the overlay starts. */
-export function buildPipelines(context: ValidatorContext, bases: BaseSource, onChange: () => void): Pipelines {
-  const { backend, overlay, roster, neighbours, state, metrics, world, log } = context;
+export function buildPipelines(
+  context: ValidatorContext,
+  bases: BaseSource,
+  tasks: Tasks,
+  onChange: () => void,
+): Pipelines {
+  const { backend, overlay, roster, neighbours, state, world, log } = context;
+  const metrics = pipelineMetrics([context.metrics.registry]);
   const { reputation } = state;
   const self = overlay.peerId;
   const closed = new AbortController();
@@ -83,25 +88,36 @@ export function buildPipelines(context: ValidatorContext, bases: BaseSource, onC
       },
     });
 
+  const describe = ({ uid, spec }: CharterModel): Pick<ModelReport, 'stages' | 'problem'> => {
+    const problem = host.problem(uid);
+    return spec.pipeline === undefined ? {} : { stages: host.ready(uid), ...(problem && { problem }) };
+  };
+  const sync = (): Promise<void> => {
+    for (const uid of drivers.keys()) if (modelOf(uid) === undefined) drivers.delete(uid);
+    const baseOf = (model: CharterModel) => {
+      const found = baseState(model);
+      return found?.kind === 'ready' ? found.base : undefined;
+    };
+    return host.sync(planStages({ charter: overlay.charter, self, baseOf, memoryLimit: world.memoryLimit }));
+  };
+  /** It cannot wait for `stop`: other loops wait for learners, and these for stages, whose holders may have stopped already. */
+  const stopTasks = async (until: AbortSignal): Promise<void> => {
+    await once(until, 'abort');
+    await Promise.all(tasks.list().map((task) => task.model.spec.pipeline && task.stop()));
+  };
   return {
     of(uid) {
       const driver = drivers.get(uid) ?? driverOf(uid);
       drivers.set(uid, driver);
       return driver;
     },
-    report({ uid, spec }) {
-      const problem = host.problem(uid);
-      return spec.pipeline === undefined ? {} : { stages: host.ready(uid), ...(problem && { problem }) };
-    },
-    sync() {
-      for (const uid of drivers.keys()) if (modelOf(uid) === undefined) drivers.delete(uid);
-      const baseOf = (model: CharterModel) => {
-        const found = baseState(model);
-        return found?.kind === 'ready' ? found.base : undefined;
-      };
-      return host.sync(planStages({ charter: overlay.charter, self, baseOf, memoryLimit: world.memoryLimit }));
-    },
-    close() {
+    loops: [
+      { what: 'load the stages that the charter places here', everyMs: 500, run: sync },
+      { what: 'stop training through pipelines', run: stopTasks },
+    ],
+    modelReport: describe,
+    modelStatus: describe,
+    stop() {
       closed.abort();
       return host.close();
     },

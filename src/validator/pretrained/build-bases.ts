@@ -4,6 +4,7 @@ import type { HubFetch } from '../../pretrained/index.ts';
 import { reachOf } from '../downloads/reach.ts';
 import { jobLimitsOf } from '../jobs/job-limits.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
+import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { Demand } from '../volume/budget.ts';
 import { Bases, type SharedBase } from './bases.ts';
@@ -62,3 +63,8 @@ export function buildBases(
   });
   return bases;
 }
+
+export const basesService = (bases: Bases): Service => ({
+  loops: [{ what: 'follow the pretrained models of the charter', everyMs: 500, run: () => bases.sync() }],
+  stop: () => bases.stop(),
+});

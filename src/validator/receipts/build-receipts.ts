@@ -1,30 +1,87 @@
-import { answerChecks, type Forwarder, type ModelServer, type VersionStore } from '../../serving/index.ts';
-import type { ModelTasks } from '../learn/model-tasks.ts';
+import path from 'node:path';
+import { Counter, type Registry } from 'prom-client';
+import { parseIdentity } from '../../membership/index.ts';
+import { answerChecks } from '../../serving/index.ts';
+import type { Accusations } from '../evidence/accusations.ts';
+import type { Serving, SignedAnswers } from '../http/build-serving.ts';
+import type { Tasks } from '../learn/model-tasks.ts';
+import type { Chunks } from '../replicas/build-chunks.ts';
+import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
+import type { StoredVersions } from '../versions/stored-versions.ts';
+import { roomForChunks } from '../volume/budget.ts';
 import { AnswerChecks } from './answer-checks.ts';
 import { forgeryCheck } from './check-forgery.ts';
 import { ForeignChecks, isCheckedByOthers } from './foreign-checks.ts';
+import { RetiredVersions } from './retired-versions.ts';
+import { signerIn, signingAs } from './signing.ts';
 
-export interface ReceiptsOptions {
-  readonly server: ModelServer;
-  readonly forwarder: Forwarder;
-  readonly stored: VersionStore;
-  readonly tasks: Pick<ModelTasks, 'get'>;
+export const receiptMetrics = (registry: Registry) => ({
+  answerChecks: new Counter({
+    name: 'murmuration_answer_checks_total',
+    help: 'Signed answers of other validators that this one has checked, by outcome: right, forged, missing or skipped.',
+    labelNames: ['model', 'outcome'] as const,
+    registers: [registry],
+  }),
+});
+
+export interface Receipts extends Service, SignedAnswers {
+  readonly onCertified: () => void;
+}
+
+export interface ReceiptsLinks {
+  readonly chunks: Pick<Chunks, 'holdings' | 'fetcher'>;
+  readonly stored: Pick<StoredVersions, 'kept'>;
+  readonly tasks: Tasks;
+  readonly serving: Pick<Serving, 'server' | 'forwarder' | 'stored'>;
+  readonly accusations: Accusations;
+}
+
+/** Signs answers, checks those of others, and keeps the versions with which a forgery can be proven. */
+export async function buildReceipts(context: ValidatorContext, links: ReceiptsLinks): Promise<Receipts> {
+  const { options, overlay, state, problems, world, log } = context;
+  const retired = new RetiredVersions({
+    ...links.chunks,
+    charter: () => overlay.charter,
+    kept: () => links.stored.kept(),
+    store: state.chunks,
+    space: () => ({ capacity: state.volume.capacity, free: roomForChunks(state.volume.budget()) }),
+    disk: world.disk,
+    file: path.join(options.stateDir, 'retired-versions.cbor'),
+    now: world.now,
+    log,
+  });
+  await retired.load();
+  const save = () => problems.writing('retired', () => retired.save());
+  const checks = buildChecks(context, links);
+  return {
+    sign: signingAs(parseIdentity(state.identity), () => overlay.charter),
+    signerOf: (peer) => signerIn(overlay.charter, peer),
+    retired: (uid) => retired.list(uid),
+    onCertified: () => retired.follow(),
+    loops: [
+      { what: 'check the answers of neighbours', run: (until) => checks.run(until) },
+      { what: 'save which versions are kept as proof', everyMs: 10_000, run: save },
+    ],
+    blocksInUse: () => retired.inUse(),
+    stop: save,
+  };
 }
 
 /** Lets the validator judge accusations of forged answers, and look for such answers itself. */
-export function buildReceipts(context: ValidatorContext, { tasks, ...parts }: ReceiptsOptions): AnswerChecks {
-  const { overlay, roster, neighbours, otherOwners, accusations, state, metrics, world, log } = context;
-  accusations.checkWith('ForgedAnswer', forgeryCheck(parts.server));
+function buildChecks(context: ValidatorContext, { tasks, serving, accusations }: ReceiptsLinks): AnswerChecks {
+  const { overlay, roster, neighbours, otherOwners, state, world, log } = context;
+  const metrics = receiptMetrics(context.metrics.registry);
+  accusations.checkWith('ForgedAnswer', forgeryCheck(serving.server));
   const models = () => overlay.charter?.models ?? [];
   const isShared = (uid: string): boolean => models().some((one) => one.uid === uid && isCheckedByOthers(one));
-  const foreign = new ForeignChecks({ isShared, server: parts.server, monotonic: world.monotonic });
+  const foreign = new ForeignChecks({ isShared, server: serving.server, monotonic: world.monotonic });
   answerChecks(overlay, {
     isValidator: (peer) => roster.ownerOf(peer) !== undefined,
     answer: (uid, call, from) => foreign.answer(uid, call, roster.ownerOf(from) ?? ''),
   });
   return new AnswerChecks({
-    ...parts,
+    ...serving,
     models,
     peers: () => roster.allPeers().filter((peer) => !state.reputation.isConvicted(peer)),
     servedBy(peer, uid) {

@@ -1,16 +1,16 @@
-import path from 'node:path';
 import { systemClock } from '../../base/index.ts';
 import { CHUNKS_PROTOCOL, ChunkFetcher, Holdings, MAX_CHUNKS_FRAME_BYTES, Swarm } from '../../chunks/index.ts';
 import { KeptResults } from '../jobs/kept-results.ts';
 import { SharedBlocks } from '../joint/shared-blocks.ts';
 import type { Bases } from '../pretrained/bases.ts';
-import { RetiredVersions } from '../receipts/retired-versions.ts';
 import { reportChunks } from '../report/reporter.ts';
+import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { Versions } from '../versions/versions.ts';
-import { roomForChunks } from '../volume/budget.ts';
 import { BaseReplicas } from './base-replicas.ts';
+import { DhtAnnouncer, type DhtAnnouncerOptions } from './dht-announcer.ts';
 import { Replicas } from './replicas.ts';
+import { challengeRandomPeer } from './storage-challenges.ts';
 
 const second = 1000;
 const mib = 1024 * 1024;
@@ -21,31 +21,31 @@ const CHANNEL = { frameTimeoutMs: 60 * second, maxFramesPerSecond: 20_000, maxBu
 const STALL_MS = 10 * second;
 
 /** The parts that store, fetch and send chunks of versions. */
-export interface Chunks {
+export interface Chunks extends Service {
   readonly holdings: Holdings;
   readonly swarm: Swarm;
   readonly fetcher: ChunkFetcher;
   readonly replicas: Replicas;
   readonly baseReplicas: BaseReplicas;
   readonly results: KeptResults;
-  readonly retired: RetiredVersions;
   readonly sharedBlocks: SharedBlocks;
 }
 
 export interface ChunksLinks {
-  readonly versions: () => Pick<Versions, 'stored' | 'inUse'>;
+  readonly versions: () => Pick<Versions, 'stored'>;
   readonly bases: () => Bases;
+  readonly services: () => readonly Service[];
   /** This validator holds more than it last reported. */
   readonly onHeld: () => void;
 }
 
 export function buildChunks(
-  { options, state, overlay, roster, neighbours, settling, problems, world, log }: ValidatorContext,
-  { versions, bases, onHeld }: ChunksLinks,
+  { state, overlay, roster, neighbours, problems, world, log }: ValidatorContext,
+  { versions, bases, services, onHeld }: ChunksLinks,
   opened: AsyncDisposableStack,
 ): Chunks {
   const { chunks: store, reputation } = state;
-  const { random } = world;
+  const { random, nonce } = world;
   const holdings = new Holdings(store);
   opened.defer(() => holdings.close());
   const sharedBlocks = new SharedBlocks({
@@ -94,15 +94,6 @@ export function buildChunks(
     others: () => roster.others().map(({ peerId }) => peerId),
   });
   const results = new KeptResults({ ...shared, peers: roster.allPeers, log });
-  const retired = new RetiredVersions({
-    ...shared,
-    kept: () => versions().stored.kept(),
-    space: () => ({ capacity: state.volume.capacity, free: roomForChunks(state.volume.budget()) }),
-    disk: world.disk,
-    file: path.join(options.stateDir, 'retired-versions.cbor'),
-    now: world.now,
-    log,
-  });
   const replicas = new Replicas({
     ...shared,
     peers: roster.allPeers,
@@ -111,8 +102,30 @@ export function buildChunks(
     results,
     kept: () => versions().stored.kept(),
     selected: () => versions().stored.selected(),
-    inUse: () => new Set([...versions().inUse(), ...retired.inUse(), ...(settling.current?.inUse() ?? [])]),
+    inUse: () => new Set(services().flatMap((service) => [...(service.blocksInUse?.() ?? [])])),
     log,
   });
-  return { holdings, swarm, fetcher, replicas, baseReplicas, results, retired, sharedBlocks };
+  const challenged = { overlay, store, holdings, neighbours, peers: roster.peers, reputation, random, nonce };
+  const challenge = (until: AbortSignal) => challengeRandomPeer(challenged, until);
+  const loops: Service['loops'] = [
+    { what: 'fetch or delete chunks as the charter places them', everyMs: 1_000, run: (until) => replicas.sync(until) },
+    { what: 'hold the chunks of pretrained models', everyMs: 1_000, run: (until) => baseReplicas.sync(until) },
+    {
+      what: 'keep the results of jobs',
+      everyMs: 1_000,
+      run: (until) => problems.writing('results', () => results.sync(until)),
+    },
+    { what: 'challenge the storage of a neighbour', everyMs: 5_000, run: challenge },
+  ];
+  return { holdings, swarm, fetcher, replicas, baseReplicas, results, sharedBlocks, loops };
+}
+
+export function buildAnnouncer(
+  { overlay, roster: { validators }, state }: ValidatorContext,
+  { holdings }: Chunks,
+  links: Pick<DhtAnnouncerOptions, 'tasks' | 'versions' | 'bases' | 'wanted'>,
+): Service {
+  const embeddings = () => state.embeddings.sets();
+  const announcer = new DhtAnnouncer({ ...links, overlay, validators, embeddings, holdings, store: state.chunks });
+  return { loops: [{ what: 'announce in the DHT what is here', everyMs: 5_000, run: () => announcer.sync() }] };
 }

@@ -3,14 +3,13 @@ import type { ChunkStore, Swarm } from '../../chunks/index.ts';
 import type { Member } from '../../membership/index.ts';
 import { filesBytes } from '../../pretrained/index.ts';
 import type { Replicas } from '../replicas/replicas.ts';
-import type { UserRows } from '../users/build-users.ts';
 import type { ValidatorMetrics } from './metrics.ts';
 import type { ReportOptions } from './report.ts';
 
 /** Sets the gauges to the present values; called when metrics are read. */
 export function refreshMetrics(
   metrics: ValidatorMetrics,
-  parts: ReportOptions & { readonly userRows: Pick<UserRows, 'count'> },
+  parts: ReportOptions,
   replicas: Replicas,
   { store, swarm }: { readonly store: Pick<ChunkStore, 'scrubbed'>; readonly swarm: Pick<Swarm, 'traffic'> },
   others: readonly Member[],
@@ -38,9 +37,8 @@ export function refreshMetrics(
   metrics.swarmBytes.inc({ kind: 'wrong' }, wrongBytes);
   if (sinceRoundMs === undefined) metrics.scrubAgeSeconds.remove();
   else metrics.scrubAgeSeconds.set(sinceRoundMs / 1000);
-  const { updates, loss, accuracy, testMetric, divergence, certifiedUpdates, userRows, backend } = metrics;
-  for (const gauge of [updates, loss, accuracy, testMetric, divergence, certifiedUpdates, userRows, backend])
-    gauge.reset(); // removes the lines of models that are no longer trained here
+  const { updates, loss, accuracy, testMetric, divergence, certifiedUpdates, backend } = metrics;
+  for (const gauge of [updates, loss, accuracy, testMetric, divergence, certifiedUpdates, backend]) gauge.reset(); // removes the lines of models that are no longer trained here
   for (const { model, progress } of parts.tasks()) {
     const label = { model: model.name };
     metrics.updates.set(label, progress.age);
@@ -53,7 +51,6 @@ export function refreshMetrics(
       if (metric === 'accuracy') accuracy.set(label, value);
     }
     if (progress.divergence !== undefined) metrics.divergence.set(label, progress.divergence);
-    if (model.spec.data.users !== undefined) userRows.set(label, parts.userRows.count(model.uid));
     metrics.certifiedUpdates.set(label, parts.latest(model.uid)?.age ?? 0);
   }
   metrics.pretrainedBytes.reset();

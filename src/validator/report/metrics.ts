@@ -1,11 +1,10 @@
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { gauge, processMetrics } from '../../metrics/index.ts';
-import { auditMetrics } from '../audit/audit-metrics.ts';
-import { pipelineMetrics } from '../pipeline/pipeline-metrics.ts';
 import { CertificationTime } from './certification-time.ts';
 
 /**
- * All metrics of a validator process. Names: `murmuration_<noun>[_<unit>][_total]`. Those with `local` are about what this validator
+ * The metrics of a validator's core. Features add theirs to `registry`.
+ * Names: `murmuration_<noun>[_<unit>][_total]`. Those with `local` are about what this validator
  * has itself: the operator has metrics of the whole network under the names without it.
  */
 export type ValidatorMetrics = ReturnType<typeof createValidatorMetrics>;
@@ -34,13 +33,6 @@ export function createValidatorMetrics(release?: string) {
   return {
     registry,
     signatures,
-    answerChecks: new Counter({
-      name: 'murmuration_answer_checks_total',
-      help: 'Signed answers of other validators that this one has checked, by outcome: right, forged, missing or skipped.',
-      labelNames: ['model', 'outcome'] as const,
-      registers,
-    }),
-    audit: auditMetrics(registry),
     certification: new CertificationTime(certificationSeconds),
     backend: gauge(registry, {
       name: 'murmuration_backend_info',
@@ -61,7 +53,6 @@ export function createValidatorMetrics(release?: string) {
       buckets: [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 120, 300],
       registers,
     }),
-    ...pipelineMetrics(registers),
     firstTokenSeconds: new Histogram({
       name: 'murmuration_first_token_seconds',
       help: 'Time until the first token of a completion is computed, including the wait for its turn and for loading the model.',
@@ -202,18 +193,6 @@ export function createValidatorMetrics(release?: string) {
       name: 'murmuration_pretrained_bytes',
       help: 'Size of the verified files of a pretrained model on this validator. Models with the same files share them.',
       labelNames: model,
-      registers,
-    }),
-    userRows: gauge(registry, {
-      name: 'murmuration_user_rows',
-      formerly: 'murmuration_user_rows_count',
-      help: 'Rows of users that this validator keeps and trains on.',
-      labels: model,
-    }),
-    userQuestions: new Counter({
-      name: 'murmuration_user_questions_total',
-      help: 'Requests of users, by kind (offer, data, model, weights, forget) and outcome: ok, or why they were refused.',
-      labelNames: ['model', 'question', 'outcome'] as const,
       registers,
     }),
     votes: new Counter({

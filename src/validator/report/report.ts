@@ -10,11 +10,11 @@ import {
   reportLimits,
 } from '../../overlay/index.ts';
 import type { Certificate, ReputationBook } from '../../trust/index.ts';
-import type { Audits } from '../audit/build-audits.ts';
 import { progressText } from '../learn/log-progress.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import type { Problems } from '../problems.ts';
+import type { Service } from '../service.ts';
 import type { ClosedHeights } from '../versions/closed-heights.ts';
 import type { Volume } from '../volume/volume.ts';
 
@@ -40,19 +40,15 @@ export interface ReportOptions {
   readonly serves?: (uid: string) => string | undefined;
   /** Why the base of a pretrained model cannot be loaded for requests. */
   readonly servingProblem?: (uid: string) => ModelReport['problem'];
-  readonly stages?: (model: CharterModel) => Pick<ModelReport, 'stages' | 'problem'>;
   readonly holdings: Holdings;
   readonly usedBytes: () => number;
   readonly volume?: Pick<Volume, 'usedBytes' | 'contents'>;
   readonly reputation: ReputationBook;
   /** Members whose reputation is reported, those first that must not be missing. */
   readonly members: () => ReadonlySet<string>;
-  readonly audits?: Pick<Audits, 'commitment' | 'unaudited' | 'tallies' | 'nextTallies'>;
-  /** See ModelReport.isPaused. */
-  readonly isJobPaused?: (uid: string) => boolean;
   readonly problems: Problems;
-  /** Evidence and convictions that are passed on with this report. */
-  readonly evidence: () => Pick<Report, 'evidence' | 'convictions'>;
+  /** They add their own fields. */
+  readonly services: () => readonly Service[];
   /** Heights on which this validator has stopped voting. */
   readonly closed: () => Promise<ClosedHeights | undefined>;
   /** Unix milliseconds. */
@@ -67,13 +63,13 @@ export async function composeReport(
   options: ReportOptions,
   fitting: (models: readonly ModelReport[]) => readonly ModelReport[],
 ): Promise<Report> {
+  for (const service of options.services()) await service.prepareReport?.();
   const freeBytes = await options.freeBytes();
   const closed = await options.closed();
   // From here on nothing is awaited, so that all of the report is about one charter.
   const charterSeq = options.charterSeq();
   const heights = closed?.charterSeq === charterSeq ? closed.heights.slice(0, reportLimits.closed) : [];
   const tasks = options.tasks();
-  const audits = options.audits?.nextTallies() ?? [];
   return {
     v: 1,
     node: options.node,
@@ -88,7 +84,6 @@ export async function composeReport(
     },
     models: fitting(modelReports(options)),
     reputation: reputationReport(options),
-    ...(audits.length === 0 ? {} : { audits }),
     held: heldReports(options),
     problems: options.problems
       .list()
@@ -99,9 +94,13 @@ export async function composeReport(
     manifests: MANIFEST_FORMAT,
     splits: SPLIT_FORMAT,
     ...(heights.length === 0 ? {} : { closed: heights }),
-    ...options.evidence(),
+    ...fieldsOf(options, (service) => service.report?.()),
   };
 }
+
+/** The fields that all services add, as one object. */
+export const fieldsOf = <T>({ services }: ReportOptions, of: (service: Service) => T): T =>
+  Object.assign({}, ...services().map(of));
 
 /** The pretrained models that are only stored and served. They have no task. */
 export const modelsWithoutData = ({ bases }: Pick<ReportOptions, 'bases'>): readonly CharterModel[] =>
@@ -121,18 +120,14 @@ function modelReports(options: ReportOptions): readonly ModelReport[] {
     return {
       ...servingProblemOf(model, options),
       ...report,
-      ...options.stages?.(model),
+      ...fieldsOf(options, (service) => service.modelReport?.(model)),
       ...options.bases?.report(model),
       ...(serves === undefined ? {} : { serves }),
     };
   };
   const untrained = { age: 0, loss: null, accuracy: null, divergence: null };
   return [
-    ...options
-      .tasks()
-      .map((task) =>
-        around(task.model, { ...modelReport(task, options), ...auditReport(task, options), ...task.split?.report }),
-      ),
+    ...options.tasks().map((task) => around(task.model, { ...modelReport(task, options), ...task.split?.report })),
     ...modelsWithoutData(options).map((model) =>
       around(model, { uid: model.uid, generation: model.generation, ...untrained }),
     ),
@@ -225,15 +220,6 @@ function modelReport(
       : { notes: truncateNotes([...(hasDiscardedWeights ? [STARTED_AGAIN] : []), ...(learner.input.notes ?? [])]) }),
     ...(sameData.digest === undefined ? {} : { data: { generation: model.generation, digest: sameData.digest } }),
   };
-}
-
-function auditReport(
-  task: ModelTask,
-  { audits, isJobPaused }: ReportOptions,
-): Pick<ModelReport, 'commitment' | 'unaudited' | 'isPaused'> {
-  const [commitment, unaudited] = [audits?.commitment(task.model.uid), audits?.unaudited(task)];
-  const isPaused = isJobPaused?.(task.model.uid) === true;
-  return { ...(commitment && { commitment }), ...(unaudited && { unaudited }), ...(isPaused && { isPaused }) };
 }
 
 /** Truncates notes to the limits of a report. The last one says how many are missing. */

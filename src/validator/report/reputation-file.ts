@@ -1,6 +1,8 @@
 import type { Logger } from 'pino';
 import { readIfThere, realDisk, replaceFile } from '../../disk/index.ts';
 import { ReputationBook } from '../../trust/index.ts';
+import type { Problems } from '../problems.ts';
+import type { Service } from '../service.ts';
 
 /** Loads the reputation of the peers from before a restart; empty if the file is missing or cannot be read. */
 export async function loadReputation(file: string, monotonic: () => number, log: Logger): Promise<ReputationBook> {
@@ -15,5 +17,8 @@ export async function loadReputation(file: string, monotonic: () => number, log:
   }
 }
 
-export const saveReputation = (file: string, book: ReputationBook): Promise<void> =>
-  replaceFile(realDisk, file, Buffer.from(JSON.stringify(book)));
+export function reputationService(book: ReputationBook, file: string, problems: Problems): Service {
+  const save = () =>
+    problems.writing('reputation', () => replaceFile(realDisk, file, Buffer.from(JSON.stringify(book))));
+  return { loops: [{ what: 'save reputation', everyMs: 30_000, run: save }], stop: save };
+}

@@ -1,23 +1,14 @@
 import type { Overlay } from '../../overlay/index.ts';
 import type { Replicas } from '../replicas/replicas.ts';
-import type { UserRows } from '../users/build-users.ts';
-import { modelsWithoutData, type ReportOptions, servingProblemOf } from './report.ts';
+import { fieldsOf, modelsWithoutData, type ReportOptions, servingProblemOf } from './report.ts';
 
 /** The answer to `GET /status`: the content of the report to members, with names instead of keys. */
 export function describeStatus(
   name: string,
   overlay: Pick<Overlay, 'peerId' | 'charter'>,
-  parts: ReportOptions & { readonly userRows: Pick<UserRows, 'count'> },
+  parts: ReportOptions,
   replicas: Replicas,
 ) {
-  const tallies = parts.audits?.tallies() ?? [];
-  const nameOf = (peer: string) => overlay.charter?.members.find(({ peerId }) => peerId === peer)?.name;
-  const auditsOf = (uid: string) => {
-    const audits = tallies.flatMap(({ model, ...tally }) =>
-      model === uid ? [{ validator: nameOf(tally.peerId), ...tally }] : [],
-    );
-    return audits.length === 0 ? undefined : audits;
-  };
   return {
     name,
     peerId: overlay.peerId,
@@ -34,15 +25,12 @@ export function describeStatus(
           uid: model.uid,
           ...progress,
           ...(progress.problem === undefined && servingProblemOf(model, parts)),
-          ...parts.stages?.(model),
+          ...fieldsOf(parts, (service) => service.modelStatus?.(model)),
           ...parts.bases?.report(model),
           ...parts.selected(model),
           heldOut: task.split?.report.heldOut,
           partition,
           privacy: lease,
-          unaudited: parts.audits?.unaudited(task),
-          audits: auditsOf(model.uid),
-          userRows: parts.userRows.count(model.uid),
           serves: parts.serves?.(model.uid),
           startedFrom: origin?.from,
           startedAtAge: origin?.age,
@@ -58,7 +46,7 @@ export function describeStatus(
         uid: model.uid,
         age: 0,
         ...servingProblemOf(model, parts),
-        ...parts.stages?.(model),
+        ...fieldsOf(parts, (service) => service.modelStatus?.(model)),
         ...parts.bases?.report(model),
         serves: parts.serves?.(model.uid),
       })),

@@ -20,7 +20,7 @@ export async function buildSettlement(
   context: ValidatorContext,
   parts: SettlementParts,
 ): Promise<(until: AbortSignal) => Promise<void>> {
-  const { options, overlay, roster, settling, problems, world, log } = context;
+  const { options, overlay, roster, problems, world, log } = context;
   const encodings = await loadEncodings();
   const voters = new Voters(roster);
   let settlement: Settlement | undefined;
@@ -40,7 +40,7 @@ export async function buildSettlement(
   const close = async (): Promise<void> => {
     const closed = settlement;
     settlement = undefined;
-    delete settling.current;
+    delete parts.settling.current;
     await closed?.stop();
   };
   /** Each deployment has its own books. */
@@ -60,7 +60,7 @@ export async function buildSettlement(
         log,
       });
       settlement = new Settlement({ context, parts, books, voters, encodings });
-      settling.current = settlement;
+      parts.settling.current = settlement;
     }
     return settlement.step(chain);
   };

@@ -1,26 +1,26 @@
+import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
-import { repeat } from '../start/repeat.ts';
+import { DepositWatch } from './deposit-watch.ts';
 import type { SettlementParts } from './parts.ts';
 
-const LOOK_MS = 500;
-
-/** Makes statements from when the charter names a chain, until aborted. Before that, none of their code is loaded. Never rejects. */
-export async function followChain(
-  context: ValidatorContext,
-  parts: SettlementParts,
-  until: AbortSignal,
-): Promise<void> {
-  const { overlay, world, log } = context;
-  const named = Promise.withResolvers<void>();
-  const unsubscribe = overlay.onCharter(({ chain }) => chain && named.resolve());
-  until.addEventListener('abort', () => named.resolve(), { once: true });
-  if (overlay.charter?.chain === undefined && !until.aborted) await named.promise;
-  unsubscribe();
-  const onError = (error: unknown) => log.error({ err: error }, 'could not make statements; trying again');
+/** Watches the deposit and makes statements, from when the charter names a chain. Before that, the code of statements is not loaded. */
+export function followChain(context: ValidatorContext, parts: SettlementParts): Service {
+  const { overlay, log } = context;
+  const { voting, settling, onNews } = parts;
+  const charter = () => overlay.charter;
+  const deposit = new DepositWatch({ signer: voting.signer, charter, self: overlay.peerId, onNews, log });
   let run: ((until: AbortSignal) => Promise<void>) | undefined;
-  const start = async (): Promise<void> => {
+  const settle = async (until: AbortSignal): Promise<void> => {
+    if (charter()?.chain === undefined) return;
     run ??= await (await import('./build-settlement.ts')).buildSettlement(context, parts);
     await run(until);
   };
-  await repeat(LOOK_MS, start, { sleep: world.sleep, onError }, until);
+  return {
+    loops: [
+      { what: 'ask the signer about the deposit', everyMs: 1_000, run: () => deposit.look() },
+      { what: 'make statements', everyMs: 500, run: settle },
+    ],
+    report: () => ({ ...deposit.reported(), ...settling.current?.reported() }),
+    blocksInUse: () => settling.current?.inUse() ?? [],
+  };
 }

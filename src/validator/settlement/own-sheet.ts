@@ -29,7 +29,7 @@ export interface OwnSheetOptions {
 
 /** What this validator has seen until the end of a period. */
 export function ownSheet(context: ValidatorContext, parts: SettlementParts, options: OwnSheetOptions): Sheet {
-  const { overlay, accusations, state } = context;
+  const { overlay, state } = context;
   const { chain, period, certified, rules, ledger, voters } = options;
   const first = Math.min(Math.max(chain.nextPeriod, certified + 1), period - abandonPeriods(chain) + 1);
   const running = chain.work.filter(({ isClosed }) => !isClosed);
@@ -38,7 +38,7 @@ export function ownSheet(context: ValidatorContext, parts: SettlementParts, opti
     rows: ledger.rows(0, period).filter((row) => row.period >= (since.get(row.job) ?? Number.POSITIVE_INFINITY)),
     rules: { newest: NEWEST_RULES, inForce: rules },
     convicted: voters.flatMap((voter) => {
-      const offence = accusations.against(voter)?.reason ?? (state.evidence.has(voter.stakeKey) && 'DoubleVote');
+      const offence = parts.accusations.against(voter)?.reason ?? (state.evidence.has(voter.stakeKey) && 'DoubleVote');
       return offence === false ? [] : [{ key: voter.key, offence }];
     }),
     members: chain.keys

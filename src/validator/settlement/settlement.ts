@@ -221,7 +221,7 @@ export class Settlement implements Settling {
             voters: voters.all(),
           });
         },
-        sign: (vote) => parts.versions.sign(vote),
+        sign: (vote) => parts.voting.sign(vote),
         log,
       });
     return this.#ballot;
@@ -277,6 +277,6 @@ export class Settlement implements Settling {
     this.#savedAt = Number.NEGATIVE_INFINITY;
     const counts = { jobs: accounts.reports.length, verdicts: statement.verdicts.length, voters: signatures.length };
     context.log.info({ period: statement.period, ...counts }, 'a statement is certified');
-    parts.onCertified();
+    parts.onNews();
   }
 }

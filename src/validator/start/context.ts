@@ -2,16 +2,12 @@ import path from 'node:path';
 import type { Logger } from 'pino';
 import type { BackendName } from '../../learning/index.ts';
 import { createOverlay, jointAddress, type Overlay } from '../../overlay/index.ts';
-import type { SignerClient } from '../../trust/index.ts';
-import { Accusations } from '../evidence/accusations.ts';
 import { OtherOwners } from '../joint/other-owners.ts';
 import { VotingAges } from '../joint/voting-ages.ts';
 import { Neighbours } from '../neighbours.ts';
 import { Problems } from '../problems.ts';
-import { MeteredSigner } from '../report/metered-signer.ts';
 import { createValidatorMetrics, type ValidatorMetrics } from '../report/metrics.ts';
 import { Roster } from '../roster.ts';
-import type { SettlementLink } from '../settlement/link.ts';
 import { VotingSets } from '../versions/voting-sets.ts';
 import type { World } from '../world.ts';
 import { backendOf } from './backend-choice.ts';
@@ -26,20 +22,17 @@ export interface ValidatorContext {
   readonly log: Logger;
   /** The tensor backend to use; undefined: the best that loads. */
   readonly backend: BackendName | undefined;
-  readonly signer: SignerClient;
   /** What is kept on the volume. */
   readonly state: ValidatorState;
   /** Created, not yet started. */
   readonly overlay: Overlay;
   readonly roster: Roster;
-  readonly accusations: Accusations;
   /** The voting sets that charters name. */
   readonly votingSets: VotingSets;
   /** The last report of each other validator of the own owner. */
   readonly neighbours: Neighbours;
   readonly otherOwners: OtherOwners;
   readonly votingAges: VotingAges;
-  readonly settling: SettlementLink;
   readonly metrics: ValidatorMetrics;
   readonly problems: Problems;
 }
@@ -55,8 +48,6 @@ export async function openContext(
     backendOf(options.env?.MURMURATION_BACKEND),
   );
   const metrics = createValidatorMetrics(options.release);
-  const signer = new MeteredSigner({ socket: options.signer }, (outcome) => metrics.signatures.inc({ outcome }));
-  opened.defer(() => signer.close());
   const state = await openState(options, world, opened);
   const overlay = await step(`use the identity key ${options.identity}`, 'restore the Secret of the identity', () =>
     createOverlay({
@@ -85,17 +76,14 @@ export async function openContext(
     log,
   });
   opened.defer(() => votingSets.idle());
-  const problems = new Problems();
   return {
     options,
     world,
     log,
     backend,
-    signer,
     state,
     overlay,
     roster,
-    accusations: new Accusations({ store: state.convictions, charter: () => overlay.charter, problems, log }),
     votingSets,
     neighbours: new Neighbours(world.monotonic),
     otherOwners: new OtherOwners({ overlay, roster, monotonic: world.monotonic }),
@@ -104,8 +92,7 @@ export async function openContext(
       seats: () => (roster.isSeat() ? roster.seats() : []),
       monotonic: world.monotonic,
     }),
-    settling: {},
     metrics,
-    problems,
+    problems: new Problems(),
   };
 }

@@ -2,6 +2,9 @@ import type { Logger } from 'pino';
 import type { Loop, Service } from '../service.ts';
 import type { World } from '../world.ts';
 
+/** Services by name, in the order in which they start. Those that a role lacks are undefined. */
+export type Services = Readonly<Record<string, Service | undefined>>;
+
 interface RunOptions {
   readonly sleep: World['sleep'];
   readonly log: Logger;
@@ -11,13 +14,16 @@ interface RunOptions {
  * Starts services and their loops. Disposing of `opened` drains them, ends the loops and stops them, and goes on if one of them fails.
  * @throws StartError
  */
-export async function runServices(
-  services: readonly Service[],
-  options: RunOptions,
-  opened: AsyncDisposableStack,
-): Promise<void> {
+export async function runServices(named: Services, options: RunOptions, opened: AsyncDisposableStack): Promise<void> {
+  const services = Object.values(named).filter((service) => service !== undefined);
   // All at once: the overlay delivers the saved charter when it starts, and that sets services to work before their turn.
-  for (const service of services) opened.defer(async () => void (await service.stop?.()));
+  for (const [name, service] of Object.entries(named)) {
+    if (service?.stop === undefined) continue;
+    opened.defer(async () => {
+      options.log.debug({ service: name }, 'stopping a service');
+      await service.stop?.();
+    });
+  }
   for (const service of services) await service.start?.();
   const running = new AbortController();
   const ended = services.flatMap(({ loops = [] }) => loops).map((loop) => runLoop(loop, options, running.signal));

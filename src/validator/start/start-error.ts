@@ -5,6 +5,9 @@ export class StartError extends Error {
   override readonly name = 'StartError';
 }
 
+export const PORT_FIX = 'stop what uses the port, or choose another';
+export const VOLUME_FIX = 'check that the volume is mounted there and can be written';
+
 /**
  * Runs one step of a start.
  * @param what what is done, as it reads after "could not", with the file, folder or address

@@ -1,6 +1,8 @@
 import { realWorld } from '../world.ts';
-import { assemble } from './assembly.ts';
+import { openContext } from './context.ts';
 import type { ValidatorOptions } from './options.ts';
+import { runServices } from './run-services.ts';
+import { buildServices, type Role, VALIDATOR } from './services.ts';
 
 /** A running validator. */
 export interface RunningValidator {
@@ -19,7 +21,7 @@ export interface RunningValidator {
  * Starts a validator; it runs until `options.signal` is aborted.
  * @throws StartError when key, disk, backend or port cannot be used. What was opened is closed again.
  */
-export async function startValidator(options: ValidatorOptions): Promise<RunningValidator> {
+export async function startValidator(options: ValidatorOptions, role: Role = VALIDATOR): Promise<RunningValidator> {
   const { log, signal } = options;
   const opened = new AsyncDisposableStack();
   const close = async () => {
@@ -30,7 +32,12 @@ export async function startValidator(options: ValidatorOptions): Promise<Running
     }
   };
   try {
-    const running = await assemble(options, { ...realWorld, ...options.world }, opened);
+    const context = await openContext(options, { ...realWorld, ...options.world }, opened);
+    const services = await buildServices(context, role, opened);
+    await runServices(services, { sleep: context.world.sleep, log }, opened);
+    const { peerId, addresses } = context.overlay;
+    const url = services.http.url();
+    log.info({ peerId, network: options.network, addresses, url }, 'validator runs');
     const stopped = new Promise<void>((resolve) => {
       const stop = async () => {
         log.info('stopping');
@@ -41,7 +48,7 @@ export async function startValidator(options: ValidatorOptions): Promise<Running
       if (signal.aborted) void stop();
       else signal.addEventListener('abort', () => void stop(), { once: true });
     });
-    return { ...running, stopped };
+    return { peerId, url, blocksUrl: services.gateway.url(), addresses, stopped };
   } catch (error) {
     await close();
     throw error;

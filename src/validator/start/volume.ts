@@ -4,7 +4,6 @@ import type { Clock } from '../../base/index.ts';
 import { ChunkStore } from '../../chunks/index.ts';
 import { type CharterStore, fileCharterStore } from '../../membership/index.ts';
 import { EvidenceStore, type ReputationBook } from '../../trust/index.ts';
-import { ConvictionStore } from '../evidence/conviction-store.ts';
 import { EmbeddingStore } from '../learn/embeddings/embedding-store.ts';
 import { loadReputation } from '../report/reputation-file.ts';
 import { CertificateStore } from '../versions/certificates.ts';
@@ -13,7 +12,7 @@ import { reservedBytes } from '../volume/budget.ts';
 import { Volume } from '../volume/volume.ts';
 import type { World } from '../world.ts';
 import type { ValidatorOptions } from './options.ts';
-import { step } from './start-error.ts';
+import { step, VOLUME_FIX } from './start-error.ts';
 
 /** What a validator keeps on its volume. */
 export interface ValidatorState {
@@ -24,7 +23,6 @@ export interface ValidatorState {
   readonly certificates: CertificateStore;
   readonly times: CertifiedTimes;
   readonly evidence: EvidenceStore;
-  readonly convictions: ConvictionStore;
   readonly charters: CharterStore;
   readonly reputation: ReputationBook;
   readonly reputationFile: string;
@@ -33,10 +31,6 @@ export interface ValidatorState {
   /** File of a model's learning curve. */
   readonly curve: (uid: string) => string;
 }
-
-const MEBIBYTE = 1024 * 1024;
-/** Of all accusations on a large volume. */
-const MAX_PROOF_BYTES = 256 * MEBIBYTE;
 
 function clockOf({ now, monotonic, sleep }: World): Clock {
   return {
@@ -64,41 +58,31 @@ export async function openState(
   const onUnreadable = (file: string, error: unknown) =>
     log.warn({ file, err: error }, 'cannot be read and is ignored');
   const reputationFile = path.join(stateDir, 'reputation.json');
-  return step(
-    `open the state folder ${stateDir}`,
-    'check that the volume is mounted there and can be written',
-    async () => {
-      await mkdir(stateDir, { recursive: true });
-      const { totalBytes } = await world.disk.space(stateDir);
-      const chunks = await ChunkStore.open(path.join(stateDir, 'chunks'), {
-        fs: world.disk,
-        clock: clockOf(world),
-        minFreeBytes: reservedBytes(totalBytes),
-      });
-      opened.defer(() => chunks.close());
-      const volume = await Volume.open(stateDir, world.disk, chunks);
-      const embeddings = await EmbeddingStore.open(path.join(stateDir, 'embeddings'), world.disk, chunks);
-      opened.defer(() => embeddings.close());
-      return {
-        identity: key,
-        volume,
-        chunks,
-        embeddings,
-        certificates: await CertificateStore.open(path.join(stateDir, 'certificates'), onUnreadable),
-        times: await CertifiedTimes.open(path.join(stateDir, 'certified-at.json'), onUnreadable),
-        evidence: await EvidenceStore.open(path.join(stateDir, 'evidence')),
-        convictions: await ConvictionStore.open(path.join(stateDir, 'accusations'), {
-          disk: world.disk,
-          get maxBytes() {
-            return Math.min(MAX_PROOF_BYTES, reservedBytes(volume.capacity) / 2);
-          },
-        }),
-        charters: fileCharterStore(path.join(stateDir, 'charter.bin')),
-        reputation: await loadReputation(reputationFile, world.monotonic, log),
-        reputationFile,
-        checkpoints: (uid) => path.join(stateDir, 'models', path.basename(uid)),
-        curve: (uid) => path.join(stateDir, 'models', path.basename(uid), 'curve.json'),
-      };
-    },
-  );
+  return step(`open the state folder ${stateDir}`, VOLUME_FIX, async () => {
+    await mkdir(stateDir, { recursive: true });
+    const { totalBytes } = await world.disk.space(stateDir);
+    const chunks = await ChunkStore.open(path.join(stateDir, 'chunks'), {
+      fs: world.disk,
+      clock: clockOf(world),
+      minFreeBytes: reservedBytes(totalBytes),
+    });
+    opened.defer(() => chunks.close());
+    const volume = await Volume.open(stateDir, world.disk, chunks);
+    const embeddings = await EmbeddingStore.open(path.join(stateDir, 'embeddings'), world.disk, chunks);
+    opened.defer(() => embeddings.close());
+    return {
+      identity: key,
+      volume,
+      chunks,
+      embeddings,
+      certificates: await CertificateStore.open(path.join(stateDir, 'certificates'), onUnreadable),
+      times: await CertifiedTimes.open(path.join(stateDir, 'certified-at.json'), onUnreadable),
+      evidence: await EvidenceStore.open(path.join(stateDir, 'evidence')),
+      charters: fileCharterStore(path.join(stateDir, 'charter.bin')),
+      reputation: await loadReputation(reputationFile, world.monotonic, log),
+      reputationFile,
+      checkpoints: (uid) => path.join(stateDir, 'models', path.basename(uid)),
+      curve: (uid) => path.join(stateDir, 'models', path.basename(uid), 'curve.json'),
+    };
+  });
 }

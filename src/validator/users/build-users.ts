@@ -1,31 +1,45 @@
-/** The validator's side of users: answers them, and keeps the rows that they send. */
 import path from 'node:path';
-import { type Opener, openerOf } from '../../user/index.ts';
-import type { ModelTasks } from '../learn/model-tasks.ts';
+import { Counter, type Registry } from 'prom-client';
+import { gauge } from '../../metrics/index.ts';
+import { openerOf } from '../../user/index.ts';
+import type { Tasks } from '../learn/model-tasks.ts';
+import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
-import { step } from '../start/start-error.ts';
+import { step, VOLUME_FIX } from '../start/start-error.ts';
 import { UserRequests } from './user-requests.ts';
 import { UserRows } from './user-rows.ts';
-
-export { UserRequests, type UserRequestsOptions } from './user-requests.ts';
-export { UserRows } from './user-rows.ts';
 
 const mib = 1024 * 1024;
 /** User rows take at most 1 % of the volume, and at most this many bytes on disk and in memory. */
 const MAX_BYTES = 64 * mib;
 
-/** The rows that users have sent, and the key that opens them. */
-export interface OpenedRows {
-  readonly opener: Opener;
+export const userMetrics = (registry: Registry) => ({
+  userRows: gauge(registry, {
+    name: 'murmuration_user_rows',
+    formerly: 'murmuration_user_rows_count',
+    help: 'Rows of users that this validator keeps and trains on.',
+    labels: ['model'],
+  }),
+  userQuestions: new Counter({
+    name: 'murmuration_user_questions_total',
+    help: 'Requests of users, by kind (offer, data, model, weights, forget) and outcome: ok, or why they were refused.',
+    labelNames: ['model', 'question', 'outcome'] as const,
+    registers: [registry],
+  }),
+});
+
+export interface Users extends Service {
   readonly rows: UserRows;
+  /** uids of the models that users may send to here. */
+  readonly wanted: () => readonly string[];
 }
 
-/** Reads the rows that users sent before a restart. @throws StartError */
-export async function openUserRows({ options, state, overlay, world, log }: ValidatorContext): Promise<OpenedRows> {
+/** Answers users, and keeps the rows that they send. @throws StartError */
+export async function buildUsers(context: ValidatorContext, tasks: Tasks): Promise<Users> {
+  const { options, state, overlay, world, log } = context;
   const { stateDir, network } = options;
   const folder = path.join(stateDir, 'users');
-  const fix = 'check that the volume is mounted there and can be written';
-  return step(`open the rows of users in ${folder}`, fix, async () => {
+  const { opener, rows } = await step(`open the rows of users in ${folder}`, VOLUME_FIX, async () => {
     const opener = await openerOf(state.identity, network);
     const { disk, now } = world;
     const rows = await UserRows.open({
@@ -42,15 +56,8 @@ export async function openUserRows({ options, state, overlay, world, log }: Vali
     });
     return { opener, rows };
   });
-}
-
-/** Starts handling user requests. */
-export function answerUsers(
-  { overlay, metrics, world, log }: ValidatorContext,
-  { opener, rows }: OpenedRows,
-  tasks: Pick<ModelTasks, 'get'>,
-): UserRequests {
-  return new UserRequests({
+  const metrics = userMetrics(context.metrics.registry);
+  const requests = new UserRequests({
     overlay,
     opener,
     rows,
@@ -60,4 +67,15 @@ export function answerUsers(
     monotonic: world.monotonic,
     log: log.child({ room: 'users' }),
   });
+  return {
+    rows,
+    wanted: () => requests.wanted(),
+    loops: [{ what: 'delete expired rows of users', everyMs: 1_000, run: () => requests.sweep() }],
+    refreshMetrics() {
+      metrics.userRows.reset();
+      for (const { model } of tasks.list())
+        if (model.spec.data.users !== undefined) metrics.userRows.set({ model: model.name }, rows.count(model.uid));
+    },
+    modelStatus: ({ uid }) => (tasks.get(uid) ? { userRows: rows.count(uid) } : {}),
+  };
 }

@@ -1,19 +1,15 @@
-import path from 'node:path';
-import { everyAgeOf } from '../../api/index.ts';
 import { MANIFEST_FORMAT } from '../../chunks/index.ts';
 import { wireName } from '../../membership/index.ts';
-import { witnessesOf } from '../joint/witnesses.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
+import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
-import { DoppelgangerProtection } from './doppelganger.ts';
-import { doppelgangerStateFile } from './doppelganger-state.ts';
-import { NetworkTime } from './network-time.ts';
 import { StoredVersions } from './stored-versions.ts';
 import { Versions } from './versions.ts';
-import { VoteFloor } from './vote-floor.ts';
+import type { VotingKey } from './versions-options.ts';
 
 export interface VersionsLinks {
+  readonly voting: VotingKey | undefined;
   readonly task: (uid: string) => ModelTask | undefined;
   readonly onCertified: () => void;
 }
@@ -21,45 +17,10 @@ export interface VersionsLinks {
 export function buildVersions(
   context: ValidatorContext,
   { holdings, fetcher }: Chunks,
-  { task, onCertified }: VersionsLinks,
+  { voting, task, onCertified }: VersionsLinks,
 ): Versions {
-  const { options, state, overlay, roster, neighbours, signer, votingSets, metrics, problems, world, log } = context;
-  const { validators, allPeers: peers } = roster;
-  const witnesses = witnessesOf(overlay.peerId, roster);
-  const stakeKey = () => validators().find(({ peerId }) => peerId === overlay.peerId)?.stakeKey ?? '';
-  const model = (uid: string) => overlay.charter?.models.find((one) => one.uid === uid);
-  const everyAge = (uid: string) => {
-    const spec = model(uid)?.spec;
-    return spec && everyAgeOf(spec);
-  };
-  const floor = new VoteFloor({
-    ...witnesses,
-    everyAge,
-    certified: (uid) => Math.max(versions.latest(uid)?.age ?? 0, model(uid)?.certified?.age ?? 0),
-  });
-  const clocks = new NetworkTime({ ...witnesses, now: world.now });
-  const doppelganger = new DoppelgangerProtection({
-    signer,
-    floor,
-    file: doppelgangerStateFile(world.disk, path.join(options.stateDir, 'stake-key.json')),
-    models: () => [...(overlay.charter?.models ?? []), ...(overlay.charter?.unreadable ?? [])].map(({ uid }) => uid),
-    model: (uid) => {
-      const { name, spec } = model(uid) ?? {};
-      return name === undefined || spec === undefined ? undefined : { name, everyAge: everyAgeOf(spec) };
-    },
-    since: () => overlay.charter?.members.find(({ peerId }) => peerId === overlay.peerId)?.since,
-    now: world.now,
-    networkNow: () => clocks.now(),
-    listenHeights: listenHeightsOf(options.env?.MURMURATION_LISTEN_HEIGHTS),
-    problems,
-    log,
-  });
-  overlay.subscribe('reports', (report, from) => {
-    const said = witnesses.testimony(from, report);
-    if (said === undefined) return;
-    floor.onReport(said.witness, said.report);
-    clocks.onReport(said.witness, said.report);
-  });
+  const { options, state, overlay, roster, neighbours, votingSets, metrics, problems, world, log } = context;
+  const { allPeers: peers } = roster;
   const stored = new StoredVersions({
     charter: () => overlay.charter,
     certificates: state.certificates,
@@ -76,19 +37,7 @@ export function buildVersions(
       return overlay.charter === undefined ? options.network : wireName(overlay.charter);
     },
     votingSet: (uid, height) => votingSets.ruleOf(uid, height),
-    stakeKey,
-    votedBefore: (uid) => doppelganger.votedUpTo(uid, stakeKey()),
-    prepareKey: () => {
-      doppelganger
-        .prepare(stakeKey())
-        .catch((error: unknown) => log.debug({ err: error }, 'the signer is not ready yet'));
-    },
-    sign: (vote) => doppelganger.sign(vote),
-    onOwnVote: (vote) => {
-      doppelganger
-        .heard(vote)
-        .catch((error: unknown) => log.warn({ err: error }, 'could not check a vote of the local stake key'));
-    },
+    key: voting,
     store: state.chunks,
     holdings,
     fetcher,
@@ -116,8 +65,15 @@ export function buildVersions(
   return versions;
 }
 
-/** Number of heights that doppelganger protection listens at before the validator votes. @throws RangeError */
-function listenHeightsOf(text = '2'): number {
-  if (/^\d{1,3}$/.test(text)) return Number(text);
-  throw new RangeError(`MURMURATION_LISTEN_HEIGHTS must be a whole number from 0 to 999, not "${text}"`);
-}
+export const versionsService = ({ overlay }: ValidatorContext, versions: Versions): Service => ({
+  loops: [
+    { what: 'continue votes on versions', everyMs: 1_000, run: () => versions.tick() },
+    {
+      what: 'measure versions',
+      everyMs: 1_000,
+      run: (until) => versions.reports.measure(overlay.charter?.models ?? [], until),
+    },
+  ],
+  blocksInUse: () => versions.inUse(),
+  stop: () => versions.stop(),
+});

@@ -20,22 +20,26 @@ import type { CertifiedTimes } from './certified-times.ts';
 import type { OwnBestOptions } from './own-best.ts';
 import type { StoredVersions } from './stored-versions.ts';
 
+/** The stake key of this validator. */
+export interface VotingKey {
+  /** Stake public key of this validator in the active charter; empty while it is not a member. */
+  readonly stakeKey: () => string;
+  /** Highest age of a model for which the stake key may have voted before this start; undefined while that is not known. */
+  readonly votedBefore: (uid: string) => Promise<number | undefined>;
+  /** A vote of the local stake key came from a peer. */
+  readonly onOwnVote: (vote: Pick<Vote, 'network' | 'model' | 'age' | 'version'>) => void;
+  /** Signs through the signer. @throws as `DoppelgangerProtection.sign` */
+  readonly sign: (vote: Vote) => Promise<Uint8Array>;
+}
+
 export interface VersionsOptions extends Pick<OwnBestOptions, 'colleagues'> {
   readonly overlay: Overlay;
   /** The name in votes and manifests. Read each time, since it changes when the network becomes joint, or names a chain. */
   readonly network: string;
-  /** Stake public key of this validator in the active charter; empty while it is not a member. */
-  readonly stakeKey: () => string;
+  /** Without it, this validator only accepts the certificates of others. */
+  readonly key: VotingKey | undefined;
   /** Whose votes count for a height. Default: always those of the members. */
   readonly votingSet?: (uid: string, height: number) => VotingRule;
-  /** Highest age of a model for which the stake key may have voted before this start; undefined while that is not known. */
-  readonly votedBefore: (uid: string) => Promise<number | undefined>;
-  /** A vote of the local stake key came from a peer. */
-  readonly onOwnVote?: (vote: Pick<Vote, 'network' | 'model' | 'age' | 'version'>) => void;
-  /** Called about once a second, before there is a vote to sign. */
-  readonly prepareKey: () => void;
-  /** Signs through the signer. */
-  readonly sign: (vote: Vote) => Promise<Uint8Array>;
   readonly store: ChunkStore;
   readonly holdings: Holdings;
   readonly fetcher: ChunkFetcher;

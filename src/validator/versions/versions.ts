@@ -2,14 +2,7 @@ import { everyAgeOf } from '../../api/index.ts';
 import { versionOfDigest } from '../../chunks/index.ts';
 import type { Snapshot } from '../../learning/index.ts';
 import { type CharterModel, factorsOfHeight, isVersionName } from '../../membership/index.ts';
-import {
-  type Certificate,
-  Certifier,
-  encodeCertificate,
-  VOTES_TOPIC,
-  type Vote,
-  type VotingSet,
-} from '../../trust/index.ts';
+import { type Certificate, Certifier, encodeCertificate, VOTES_TOPIC, type VotingSet } from '../../trust/index.ts';
 import { decodeLatest, encodeLatestReply, VERSIONS_PROTOCOL } from '../member-protocols.ts';
 import { askLatest } from './ask-latest.ts';
 import { catchUp } from './catch-up.ts';
@@ -43,7 +36,7 @@ export class Versions {
       lossOfBest: (uid) => ownBest.lossOfBest(uid),
       signal: this.#stop.signal,
     });
-    const { overlay, stakeKey, sign, validators, roster, certificates, world, log } = options;
+    const { overlay, key, validators, roster, certificates, world, log } = options;
     this.#certifier = new Certifier({
       get network() {
         return options.network;
@@ -57,7 +50,7 @@ export class Versions {
       self: {
         peerId: overlay.peerId,
         get stakeKey() {
-          return stakeKey();
+          return key?.stakeKey() ?? '';
         },
       },
       members: validators,
@@ -72,8 +65,8 @@ export class Versions {
         const model = this.#model(uid);
         return model && overlay.charter ? factorsOfHeight(overlay.charter, model, height) : [];
       },
-      onOwnVote: (vote) => options.onOwnVote?.(vote),
-      sign,
+      onOwnVote: (vote) => key?.onOwnVote(vote),
+      sign: (vote) => key?.sign(vote) ?? Promise.reject(new Error('this validator has no signer')),
       publish: (bytes) => overlay.publish(VOTES_TOPIC, bytes),
       propose: (uid, height) => this.#proposals.propose(uid, height),
       score: (proposal) => this.#proposals.judge(proposal),
@@ -112,11 +105,6 @@ export class Versions {
     overlay.onCharter(({ models }) => this.#proposals.protected.keepOnly(new Set(models.map(({ uid }) => uid))));
   }
 
-  /** Signs another kind of vote, with the same protection. @throws as `DoppelgangerProtection.sign` */
-  sign(vote: Vote): Promise<Uint8Array> {
-    return this.#options.sign(vote);
-  }
-
   /** The newest certificate of a model. */
   latest(uid: string): Certificate | undefined {
     return this.#certifier.latest(uid);
@@ -135,7 +123,7 @@ export class Versions {
 
   /** The highest height ever voted for; undefined while it is not known what was voted for before the start. */
   async votedUpTo(uid: string): Promise<number | undefined> {
-    const before = await this.#options.votedBefore(uid);
+    const before = await this.#options.key?.votedBefore(uid);
     return before === undefined ? undefined : Math.max(before, this.votedAge(uid));
   }
 
@@ -165,7 +153,6 @@ export class Versions {
 
   /** To be called about once a second: repeats and ends votes. */
   tick(): void {
-    this.#options.prepareKey();
     this.#certifier.tick();
   }
 

@@ -1,5 +1,6 @@
 import path from 'node:path';
 import { REASONS } from '../../api/index.ts';
+import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import { overflowOf, refusalOf } from './budget.ts';
 import { Leftovers } from './leftovers.ts';
@@ -8,13 +9,13 @@ import { Leftovers } from './leftovers.ts';
 const MAX_MEASURING_SHARE = 0.05;
 const MAX_PAUSE_MS = 15_000;
 
-/** Returns a function to call regularly. It measures the volume, reports when it is full, and catches up when it has room again. */
-export function watchVolume(context: ValidatorContext): () => Promise<void> {
+/** Measures the volume, reports when it is full, and catches up when it has room again. */
+export function watchVolume(context: ValidatorContext): Service {
   const { options, state, overlay, roster, problems, world, log } = context;
   const { volume, chunks } = state;
   const leftovers = new Leftovers(path.join(options.stateDir, 'models'), world, log);
   let dueAt = Number.NEGATIVE_INFINITY;
-  return async () => {
+  const run = async (): Promise<void> => {
     const begun = world.monotonic();
     if (begun < dueAt) return;
     await volume.measure();
@@ -35,4 +36,5 @@ export function watchVolume(context: ValidatorContext): () => Promise<void> {
       budget.demands.some(({ key, isGranted }) => !isGranted && refusalOf(budget, key) !== undefined);
     await leftovers.sweep(isKnown ? charter?.models.map(({ uid }) => uid) : undefined, isFull);
   };
+  return { loops: [{ what: 'measure the volume', everyMs: 2_000, run }] };
 }

@@ -1,7 +1,11 @@
 import type { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { runtimeMetrics } from '../../../src/kube/index.ts';
 import { operatorMetrics } from '../../../src/operator/metrics.ts';
+import { auditMetrics } from '../../../src/validator/audit/audit-metrics.ts';
+import { pipelineMetrics } from '../../../src/validator/pipeline/pipeline-metrics.ts';
+import { receiptMetrics } from '../../../src/validator/receipts/build-receipts.ts';
 import { createValidatorMetrics } from '../../../src/validator/report/metrics.ts';
+import { userMetrics } from '../../../src/validator/users/build-users.ts';
 
 /** A metric as it was declared. */
 export interface Declared {
@@ -19,7 +23,14 @@ export function ofOperator(): Registry {
 }
 
 /** Every metric of a validator. */
-export const ofValidator = (): Registry => createValidatorMetrics().registry;
+export function ofValidator(): Registry {
+  const { registry } = createValidatorMetrics();
+  auditMetrics(registry);
+  pipelineMetrics([registry]);
+  receiptMetrics(registry);
+  userMetrics(registry);
+  return registry;
+}
 
 /** The metrics of a registry, also those without a value. */
 export const declared = (registry: Registry): readonly Declared[] =>

@@ -9,7 +9,7 @@ import { type Learner, type LearnerInit, TrainingDivergedError } from '../../../
 import { type CharterModel, generateIdentity } from '../../../src/membership/index.ts';
 import { Refusal, RequestError } from '../../../src/overlay/index.ts';
 import { decodeRows, type Opener, openerOf, User, type UserInit, userQuestion } from '../../../src/user/index.ts';
-import { UserRequests, type UserRequestsOptions } from '../../../src/validator/users/build-users.ts';
+import { UserRequests, type UserRequestsOptions } from '../../../src/validator/users/user-requests.ts';
 import { png, zip } from '../data/data-files.ts';
 
 const network = 'test/default';

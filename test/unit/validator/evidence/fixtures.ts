@@ -104,7 +104,10 @@ export async function trainOnce(validator: string, split?: SplitBasis) {
 /** What judges accusations in a validator, with an empty store. */
 export async function judgeOf(charter: () => Charter = () => CHARTER) {
   const store = await ConvictionStore.open(await folder(), { disk: realDisk, maxBytes: 1e6 });
-  return { store, accusations: new Accusations({ store, charter, problems: new Problems(), log: silent }) };
+  return {
+    store,
+    accusations: new Accusations({ store, charter, splitOf: () => undefined, problems: new Problems(), log: silent }),
+  };
 }
 
 export const never = new AbortController().signal;

@@ -110,7 +110,7 @@ it('reports the certified version of each model first, then the newest versions,
     reputation: new ReputationBook({ now: () => 0 }),
     members: () => new Set([peer(1)]),
     problems,
-    evidence: () => ({ evidence: [new Uint8Array(700)] }),
+    services: () => [{ report: () => ({ evidence: [new Uint8Array(700)] }) }],
     closed: async () => ({ charterSeq: 1, heights: [{ uid: 'uid-1', from: 800 }] }),
     clock: () => 1,
   };

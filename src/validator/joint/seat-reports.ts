@@ -1,0 +1,57 @@
+import type { Report } from '../../overlay/index.ts';
+import type { Evidence } from '../evidence/build-evidence.ts';
+import { encodeFitting } from '../report/report-size.ts';
+import type { Service } from '../service.ts';
+import type { ValidatorContext } from '../start/context.ts';
+import { jointReportOf } from './joint-report.ts';
+import { SeatMailbox } from './seat-mailbox.ts';
+
+export interface SeatReportsLinks {
+  /** See ModelReport.isDone. */
+  readonly isDone: (uid: string) => boolean;
+  readonly evidence: Pick<Evidence, 'reported'>;
+  readonly onNews: () => void;
+}
+
+/** Publishes reports, and delivers mail between owners. A seat tells its own owner more, and the others less. */
+export function buildSeatReports(
+  { overlay, roster, otherOwners, votingAges, world, log }: ValidatorContext,
+  { isDone, evidence, onNews }: SeatReportsLinks,
+): Service & { readonly publish: (report: Report) => Promise<void> } {
+  const mailbox = new SeatMailbox({ overlay, roster, onMail: onNews, monotonic: world.monotonic, log });
+  const publish = async (plain: Report): Promise<void> => {
+    const { joint, models = [] } = overlay.charter ?? {};
+    if (joint === undefined || !roster.isSeat()) return overlay.publish('reports', encodeFitting(plain));
+    const report = {
+      ...plain,
+      models: plain.models.map((model) => {
+        const credit = otherOwners.credit(model.uid);
+        return { ...model, ...(isDone(model.uid) && { isDone: true as const }), ...(credit && { credit }) };
+      }),
+    };
+    votingAges.onReport(overlay.peerId, report);
+    const shared = jointReportOf(report, {
+      joint,
+      models: models.map(({ uid }) => uid),
+      isForeign: (peer) => roster.ownerOf(peer) !== undefined,
+      votingAge: (uid) => votingAges.of(uid),
+      evidence: evidence.reported('others'),
+    });
+    await Promise.all([
+      overlay.publishJointReport(encodeFitting(shared)),
+      overlay.publish(
+        'reports',
+        encodeFitting({
+          ...report,
+          ...(!otherOwners.knowSplits() && { splits: 1 }),
+          owners: otherOwners.describe(),
+          mail: mailbox.digest,
+        }),
+      ),
+    ]);
+  };
+  return {
+    publish,
+    loops: [{ what: 'send agreements to other owners', everyMs: 1_000, run: (until) => mailbox.deliver(until) }],
+  };
+}

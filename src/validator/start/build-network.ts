@@ -1,0 +1,43 @@
+import { ChallengeResponder } from '../../chunks/index.ts';
+import { decodeSignedCharter } from '../../membership/index.ts';
+import type { Tasks } from '../learn/model-tasks.ts';
+import type { Chunks } from '../replicas/build-chunks.ts';
+import type { Service } from '../service.ts';
+import { answerMembers } from './answer-members.ts';
+import { followFile } from './charter-file.ts';
+import type { ValidatorContext } from './context.ts';
+import { PORT_FIX, step } from './start-error.ts';
+
+/** Runs the overlay: follows the charter, keeps the reports of members, and answers their requests. */
+export function buildNetwork(context: ValidatorContext, chunks: Chunks, tasks: Tasks): Service {
+  const { options, overlay, roster, neighbours, otherOwners, votingAges, state, metrics, world, log } = context;
+  answerMembers(overlay, {
+    store: state.chunks,
+    responder: new ChallengeResponder(state.chunks, overlay.peerId),
+    task: (uid) => tasks.get(uid),
+    isValidator: (peer) => roster.isValidator(peer) || roster.ownerOf(peer) !== undefined,
+    mayGet: (peer, cid) => !roster.isOutsider(peer) || chunks.sharedBlocks.isSharedManifest(cid),
+    sleep: world.sleep,
+  });
+  overlay.onInteraction((peer, event) => state.reputation.interaction(peer, event));
+  overlay.onCharter(({ seq }) => {
+    neighbours.keepOnly(new Set(roster.ids()));
+    otherOwners.follow();
+    metrics.charterSeq.set(seq);
+  });
+  overlay.subscribe('reports', (report, from) => {
+    (roster.isOutsider(from) ? otherOwners : neighbours).onReport(from, report);
+    votingAges.onReport(from, report);
+  });
+  const mounted = {
+    everyMilliseconds: 2_000,
+    sleep: world.sleep,
+    onBytes: async (bytes: Uint8Array) => void (await overlay.adopt(decodeSignedCharter(bytes))),
+    onError: (error: unknown) => log.error({ err: error }, 'the mounted charter cannot be used'),
+  };
+  return {
+    start: () => step(`start the overlay on ${options.listen}`, PORT_FIX, () => overlay.start()),
+    loops: [{ what: 'follow the mounted charter', run: (until) => followFile(options.charter, mounted, until) }],
+    stop: () => overlay.stop(),
+  };
+}

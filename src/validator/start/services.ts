@@ -1,0 +1,127 @@
+/** The services of a validator. No other file of the core imports a feature. */
+import { buildAudits } from '../audit/build-audits.ts';
+import { buildEvidence } from '../evidence/build-evidence.ts';
+import { buildGateway, buildHttp } from '../http/build-servers.ts';
+import { buildServing, type Serving } from '../http/build-serving.ts';
+import { answerResults } from '../jobs/answer-results.ts';
+import { buildSeatReports } from '../joint/seat-reports.ts';
+import { buildLearning, curvesService, type Learning } from '../learn/build-learning.ts';
+import type { Tasks } from '../learn/model-tasks.ts';
+import { buildPipelines } from '../pipeline/build-pipelines.ts';
+import type { Bases } from '../pretrained/bases.ts';
+import { basesService, buildBases } from '../pretrained/build-bases.ts';
+import { buildReceipts, type Receipts } from '../receipts/build-receipts.ts';
+import { buildAnnouncer, buildChunks } from '../replicas/build-chunks.ts';
+import { buildReporting, type Reporting } from '../report/build-report.ts';
+import { reputationService } from '../report/reputation-file.ts';
+import type { Service } from '../service.ts';
+import { followChain } from '../settlement/follow-chain.ts';
+import type { SettlementLink } from '../settlement/link.ts';
+import { buildUsers } from '../users/build-users.ts';
+import { buildVersions, versionsService } from '../versions/build-versions.ts';
+import { buildVoting } from '../versions/build-voting.ts';
+import type { Versions } from '../versions/versions.ts';
+import { watchVolume } from '../volume/watch-volume.ts';
+import { buildNetwork } from './build-network.ts';
+import type { ValidatorContext } from './context.ts';
+
+/** What a process does besides fetching, storing and serving certified versions. */
+export interface Role {
+  readonly trains: boolean;
+  /** Needs the signer. */
+  readonly votes: boolean;
+}
+
+export const VALIDATOR: Role = { trains: true, votes: true };
+
+/** Builds the services of a role, and starts none. What has to be closed even so is left in `opened`. @throws StartError */
+export async function buildServices(context: ValidatorContext, role: Role, opened: AsyncDisposableStack) {
+  const { overlay, state } = context;
+  // Services depend on each other: what is built later is passed as a function.
+  const services = (): readonly Service[] => Object.values(list).filter((service) => service !== undefined);
+  const tasks: Tasks = { get: (uid) => learning?.tasks.get(uid), list: () => learning?.tasks.list() ?? [] };
+  const onNews = (): void => reporting.reportNow();
+  const onCertified = (): void => {
+    receipts.onCertified();
+    onNews();
+  };
+  const settling: SettlementLink = {};
+
+  const voting = role.votes ? buildVoting(context, () => versions, opened) : undefined;
+  const chunks = buildChunks(
+    context,
+    { versions: () => versions, bases: () => bases, services, onHeld: onNews },
+    opened,
+  );
+  const bases: Bases = buildBases(context, chunks, onNews, opened);
+  const versions: Versions = buildVersions(context, chunks, { voting, task: tasks.get, onCertified });
+  const { stored } = versions;
+  const pipelines = buildPipelines(context, bases, tasks, onNews);
+  const evidence = await buildEvidence(context, tasks, onNews);
+  const { accusations } = evidence;
+  const audits = await buildAudits(context, { tasks, stored, accusations, settling });
+  const users = await buildUsers(context, tasks);
+  const learning: Learning | undefined = role.trains
+    ? buildLearning(context, {
+        versions: () => versions,
+        userRows: users.rows,
+        bases,
+        pipelines,
+        chunks,
+        startRun: audits.startRun,
+        settling,
+      })
+    : undefined;
+  const serving: Serving = buildServing(context, {
+    stored,
+    tasks,
+    bases,
+    pipelineOf: pipelines.of,
+    receipts: () => receipts,
+  });
+  const seat = buildSeatReports(context, { isDone: (uid) => learning?.isDone(uid) === true, evidence, onNews });
+  const reporting: Reporting = buildReporting(context, {
+    chunks,
+    versions,
+    tasks,
+    bases,
+    serving,
+    services,
+    publish: seat.publish,
+  });
+  const receipts: Receipts = await buildReceipts(context, { chunks, stored, tasks, serving, accusations });
+  answerResults({
+    overlay,
+    results: chunks.results,
+    store: state.chunks,
+    certificates: state.certificates,
+    isShared: (cid, version) => overlay.charter?.joint === undefined || chunks.sharedBlocks.isSharedChunk(cid, version),
+  });
+
+  // They stop from the bottom up: first what trains and votes, then what saves its state, then the servers, then the network.
+  const list = {
+    network: buildNetwork(context, chunks, tasks),
+    volume: watchVolume(context),
+    chunks,
+    announcer: buildAnnouncer(context, chunks, { tasks: tasks.list, versions, bases, wanted: users.wanted }),
+    reporting,
+    seat,
+    evidence,
+    pipelines,
+    serving,
+    http: buildHttp(context, { chunks, tasks, curves: learning?.curves, versions, reporting, serving, services }),
+    gateway: buildGateway(context, chunks),
+    reputation: reputationService(state.reputation, state.reputationFile, context.problems),
+    curves: learning && curvesService(context, learning.curves),
+    receipts,
+    bases: basesService(bases),
+    voting,
+    versions: versionsService(context, versions),
+    learning,
+    users,
+    audits,
+    settlement:
+      learning && voting && followChain(context, { learning, voting, versions, chunks, accusations, settling, onNews }),
+  };
+  return list;
+}

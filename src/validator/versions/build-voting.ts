@@ -1,0 +1,86 @@
+import path from 'node:path';
+import { everyAgeOf } from '../../api/index.ts';
+import type { SignerClient } from '../../trust/index.ts';
+import { witnessesOf } from '../joint/witnesses.ts';
+import { MeteredSigner } from '../report/metered-signer.ts';
+import type { Service } from '../service.ts';
+import type { ValidatorContext } from '../start/context.ts';
+import { DoppelgangerProtection } from './doppelganger.ts';
+import { doppelgangerStateFile } from './doppelganger-state.ts';
+import { NetworkTime } from './network-time.ts';
+import type { Versions } from './versions.ts';
+import type { VotingKey } from './versions-options.ts';
+import { VoteFloor } from './vote-floor.ts';
+
+export interface Voting extends Service, VotingKey {
+  /** Votes are not signed with it directly, since that would bypass doppelganger protection. */
+  readonly signer: Omit<SignerClient, 'sign'>;
+}
+
+/** Connects to the signer, which holds the stake key. */
+export function buildVoting(
+  { options, overlay, roster, metrics, problems, world, log }: ValidatorContext,
+  versions: () => Pick<Versions, 'latest'>,
+  opened: AsyncDisposableStack,
+): Voting {
+  const signer = new MeteredSigner({ socket: options.signer }, (outcome) => metrics.signatures.inc({ outcome }));
+  opened.defer(() => signer.close());
+  const witnesses = witnessesOf(overlay.peerId, roster);
+  const stakeKey = () => roster.validators().find(({ peerId }) => peerId === overlay.peerId)?.stakeKey ?? '';
+  const model = (uid: string) => overlay.charter?.models.find((one) => one.uid === uid);
+  const everyAge = (uid: string) => {
+    const spec = model(uid)?.spec;
+    return spec && everyAgeOf(spec);
+  };
+  const floor = new VoteFloor({
+    ...witnesses,
+    everyAge,
+    certified: (uid) => Math.max(versions().latest(uid)?.age ?? 0, model(uid)?.certified?.age ?? 0),
+  });
+  const clocks = new NetworkTime({ ...witnesses, now: world.now });
+  const doppelganger = new DoppelgangerProtection({
+    signer,
+    floor,
+    file: doppelgangerStateFile(world.disk, path.join(options.stateDir, 'stake-key.json')),
+    models: () => [...(overlay.charter?.models ?? []), ...(overlay.charter?.unreadable ?? [])].map(({ uid }) => uid),
+    model: (uid) => {
+      const { name, spec } = model(uid) ?? {};
+      return name === undefined || spec === undefined ? undefined : { name, everyAge: everyAgeOf(spec) };
+    },
+    since: () => overlay.charter?.members.find(({ peerId }) => peerId === overlay.peerId)?.since,
+    now: world.now,
+    networkNow: () => clocks.now(),
+    listenHeights: listenHeightsOf(options.env?.MURMURATION_LISTEN_HEIGHTS),
+    problems,
+    log,
+  });
+  overlay.subscribe('reports', (report, from) => {
+    const said = witnesses.testimony(from, report);
+    if (said === undefined) return;
+    floor.onReport(said.witness, said.report);
+    clocks.onReport(said.witness, said.report);
+  });
+  const prepare = (): void => {
+    doppelganger
+      .prepare(stakeKey())
+      .catch((error: unknown) => log.debug({ err: error }, 'the signer is not ready yet'));
+  };
+  return {
+    signer,
+    stakeKey,
+    votedBefore: (uid) => doppelganger.votedUpTo(uid, stakeKey()),
+    sign: (vote) => doppelganger.sign(vote),
+    onOwnVote: (vote) => {
+      doppelganger
+        .heard(vote)
+        .catch((error: unknown) => log.warn({ err: error }, 'could not check a vote of the local stake key'));
+    },
+    loops: [{ what: 'prepare the stake key', everyMs: 1_000, run: prepare }],
+  };
+}
+
+/** Number of heights that doppelganger protection listens at before the validator votes. @throws RangeError */
+function listenHeightsOf(text = '2'): number {
+  if (/^\d{1,3}$/.test(text)) return Number(text);
+  throw new RangeError(`MURMURATION_LISTEN_HEIGHTS must be a whole number from 0 to 999, not "${text}"`);
+}
