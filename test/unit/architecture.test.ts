@@ -1,9 +1,8 @@
-import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { dirname, join, normalize, relative, sep } from 'node:path';
+import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { files, imports, importsOf, read, root, sources, text } from './imports.ts';
 
 /** The layers of src, lowest first. A module imports only modules of lower layers. */
 const layers = [
@@ -45,48 +44,11 @@ const compute = 'src/learning/compute.ts';
 /** Entries besides a module's index.ts. The command line uses the first two to answer --help without loading the kinds. */
 const otherEntries = ['src/api/pod-layout.ts', 'src/api/listen-address.ts', reputation, privacyBudget, compute];
 
-const root = fileURLToPath(new URL('../../', import.meta.url));
-const files = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
-  cwd: root,
-  encoding: 'utf8',
-  maxBuffer: 64 * 1024 * 1024,
-})
-  .split('\0')
-  .filter((file) => file !== '');
-const sources = files.filter((file) => file.startsWith('src/') && file.endsWith('.ts'));
-
-/** The text of a file; empty where it was deleted and that is not committed yet. */
-function read(file: string): string {
-  try {
-    return readFileSync(join(root, file), 'utf8');
-  } catch {
-    return '';
-  }
-}
-
 const moduleOf = (file: string): string => file.split('/')[1] ?? '';
 const layerOf = (module: string): number =>
   layers.findIndex((modules) => (modules as readonly string[]).includes(module));
 
-interface Import {
-  readonly from: string;
-  readonly to: string;
-}
-
-/** Relative imports of a file, `import()` and re-exports included, as paths from the root. */
-function importsOf(file: string, text: string): readonly Import[] {
-  const named = /(?:\bfrom|\bimport)\s*\(?\s*['"](\.{1,2}\/[^'"]+)['"]/g;
-  return [...text.matchAll(named)].map((match) => ({
-    from: file,
-    to: normalize(join(dirname(file), match[1] ?? ''))
-      .split(sep)
-      .join('/'),
-  }));
-}
-
-const imports = sources.flatMap((file) => importsOf(file, read(file)));
 const between = imports.filter(({ from, to }) => to.startsWith('src/') && moduleOf(from) !== moduleOf(to));
-const text = ({ from, to }: Import): string => `${from} imports ${to}`;
 
 describe('the architecture', () => {
   it('has no module that this test does not know', () => {
