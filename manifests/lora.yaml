@@ -3,6 +3,7 @@
 #   ./murmur up --manifest manifests/lora.yaml
 #   ./murmur chat pirate "What is the capital of Germany?"
 #   ./murmur pull pirate --format peft
+# Generated from samples/lora: npx vitest run --project unit test/unit/docs/samples.test.ts -u
 apiVersion: murmuration.dev/v1alpha1
 kind: Model
 metadata:
@@ -17,7 +18,7 @@ spec:
         rank: 8
   data:
     source:
-      configMap: {name: pirate, key: chats.jsonl} # at the end of this file
+      configMap: {name: pirate, key: chats.jsonl}
     split:
       testRows: 4 # few, since each evaluation runs the whole model
   learning:

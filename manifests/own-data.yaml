@@ -1,6 +1,7 @@
 # Three validators that share no data. Each has a table of invented patients, with its columns in another order. The Model declares
 # how rows are encoded, and each validator holds its test and validation rows out of its own table. See docs/guides/own-data.md.
 #   kubectl apply -f manifests/own-data.yaml
+# Generated from samples/own-data: npx vitest run --project unit test/unit/docs/samples.test.ts -u
 apiVersion: murmuration.dev/v1alpha1
 kind: Model
 metadata:
@@ -34,6 +35,40 @@ spec:
   network: wards
   data:
     configMap: ward-a-rows
+  resources:
+    requests:
+      cpu: 50m
+      memory: 256Mi
+    limits:
+      memory: 768Mi
+  storage:
+    size: 128Mi
+---
+apiVersion: murmuration.dev/v1alpha1
+kind: ValidatorNode
+metadata:
+  name: ward-b
+spec:
+  network: wards
+  data:
+    configMap: ward-b-rows
+  resources:
+    requests:
+      cpu: 50m
+      memory: 256Mi
+    limits:
+      memory: 768Mi
+  storage:
+    size: 128Mi
+---
+apiVersion: murmuration.dev/v1alpha1
+kind: ValidatorNode
+metadata:
+  name: ward-c
+spec:
+  network: wards
+  data:
+    configMap: ward-c-rows
   resources:
     requests:
       cpu: 50m
@@ -111,23 +146,6 @@ data:
     63,64,daily,admitted
     22,89,former,home
 ---
-apiVersion: murmuration.dev/v1alpha1
-kind: ValidatorNode
-metadata:
-  name: ward-b
-spec:
-  network: wards
-  data:
-    configMap: ward-b-rows
-  resources:
-    requests:
-      cpu: 50m
-      memory: 256Mi
-    limits:
-      memory: 768Mi
-  storage:
-    size: 128Mi
----
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -195,23 +213,6 @@ data:
     admitted,never,69,83
     admitted,daily,60,67
     home,former,39,85
----
-apiVersion: murmuration.dev/v1alpha1
-kind: ValidatorNode
-metadata:
-  name: ward-c
-spec:
-  network: wards
-  data:
-    configMap: ward-c-rows
-  resources:
-    requests:
-      cpu: 50m
-      memory: 256Mi
-    limits:
-      memory: 768Mi
-  storage:
-    size: 128Mi
 ---
 apiVersion: v1
 kind: ConfigMap

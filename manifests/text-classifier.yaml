@@ -2,6 +2,7 @@
 # embeddings of a pretrained model (91 MB from huggingface.co). The tickets were written by a language model.
 #   ./murmur up --manifest manifests/text-classifier.yaml
 #   ./murmur predict tickets --text "My package never showed up"
+# Generated from samples/text-classifier: npx vitest run --project unit test/unit/docs/samples.test.ts -u
 apiVersion: murmuration.dev/v1alpha1
 kind: Model
 metadata:
@@ -13,7 +14,7 @@ spec:
       hub: sentence-transformers/all-MiniLM-L6-v2 # stays frozen
   data:
     source:
-      configMap: {name: tickets, key: tickets.csv} # at the end of this file
+      configMap: {name: tickets, key: tickets.csv}
     text: [text]
     label: category
   learning:
