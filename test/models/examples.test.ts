@@ -1,8 +1,10 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { globSync } from 'node:fs';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import OpenAI from 'openai';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { readManifest } from '../../src/cli/up/manifest.ts';
 import { Pod } from '../../src/kube/index.ts';
 import { Model, ValidatorFleet } from '../../src/operator/kinds.ts';
 import { FULL } from '../full-form.ts';
@@ -13,10 +15,9 @@ import { MockHub } from '../unit/pretrained/mock-hub.ts';
 import { largestDifference, readEncoderRecord, tinyFolder } from '../unit/pretrained/recorded-encoders.ts';
 import { hubIsReachable } from './hub.ts';
 
-const TITLE = 'the examples with pretrained models';
-const PAGES = 'docs/pretrained';
+const TITLE = 'the tutorials, and the examples with pretrained models';
 
-const pages = await Promise.all((await readdir(PAGES)).map((name) => readFile(join(PAGES, name), 'utf8')));
+const pages = await Promise.all(globSync('docs/{pretrained,tutorials}/*.md').map((page) => readFile(page, 'utf8')));
 const [inReadme = ''] = /^## Start from a pretrained model$.*?^## /ms.exec(await readFile('README.md', 'utf8')) ?? [];
 const documented = [...pages, inReadme].flatMap(
   (page) => page.match(/(?<=^ {4}(?:\$ )?)(?:\.\/murmur|kubectl) .*/gm) ?? [],
@@ -50,6 +51,16 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
   const kubectl = () => execFileSync('tools/get.sh', ['kubectl'], { encoding: 'utf8' }).trim();
   const kubectlEnv = () => ({ ...home.env, KUBECONFIG: join(home.folder, 'cache', 'kubeconfig-murmuration') });
 
+  /** Builds the manifest of a tutorial and starts it. @param change adapts the manifest to the short form */
+  async function train(sample: string, name: string, change = async (manifest: string) => manifest): Promise<void> {
+    const file = join(home.folder, name);
+    run.add(`kubectl kustomize samples/${sample} -o ${name}`);
+    execFileSync(kubectl(), ['kustomize', `samples/${sample}`, '-o', file], { env: home.env });
+    await writeFile(file, await change(await readFile(file, 'utf8')));
+    const { err } = await shown(`./murmur up --manifest ${name}`, '--manifest', file, '--cluster', 'embedded');
+    expect(err).toContain('converged after');
+  }
+
   /** OpenAI's client for the Service of a Model, on a free port. */
   async function openAi(model: string): Promise<OpenAI> {
     run.add(`kubectl port-forward service/${model}-serving 8080:8080`);
@@ -66,6 +77,17 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
     return new OpenAI({ baseURL: `http://${address}/v1`, apiKey: 'unused' });
   }
 
+  describe('the tutorial with a table', () => {
+    afterAll(() => stop('clinic'));
+
+    test('reaches its target, and predicts new rows', async () => {
+      expect((await shown('./murmur data samples/table/patients.csv --label outcome')).out).toContain('testRows: 36');
+      await train('table', 'patients.yaml');
+      const { out } = await shown('./murmur predict patients --file samples/table/new.csv');
+      expect(out).toMatch(/^2 +home .*\n3 +admitted /m);
+    });
+  });
+
   describe('embeddings.yaml', () => {
     afterAll(() => stop('embedder'));
 
@@ -73,6 +95,12 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
       await up('embeddings');
       const { out } = await shown('./murmur embed minilm "Where is my parcel?" "My order has not arrived"');
       expect(out).toMatch(/-?0\.\d+/);
+    });
+
+    test('shows the pinned files in its status', () => {
+      run.add("kubectl get mdl minilm -o jsonpath='{.status.pretrained}'");
+      const words = ['get', 'mdl', 'minilm', '-o', 'jsonpath={.status.pretrained}'];
+      expect(execFileSync(kubectl(), words, { env: kubectlEnv(), encoding: 'utf8' })).toContain('model.safetensors');
     });
 
     test("gives OpenAI's client and `murmur embed` the embeddings of sentence-transformers", async () => {
@@ -87,16 +115,24 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
     });
   });
 
-  describe('text-classifier.yaml', () => {
+  describe('the tutorial with texts', () => {
     afterAll(() => stop('sorter'));
 
     test('reaches its target, and sorts tickets that it has not seen', async () => {
-      expect((await up('text-classifier')).err).toContain('converged after');
+      const reading = await shown('./murmur data samples/text-classifier/tickets.csv --text text --label category');
+      expect(reading.out).toContain('5 classes');
+      await train('text-classifier', 'tickets.yaml');
       const { out } = await shown(
         './murmur predict tickets --text "My package never showed up"',
         ...['--text', 'How do I change the password of my account?'],
       );
       expect(out).toMatch(/^1 +delivery .*\n2 +account /m);
+    });
+
+    test('has applied the same objects as the command in the README', async () => {
+      run.add('./murmur up --manifest manifests/text-classifier.yaml');
+      const applied = await readManifest(join(home.folder, 'tickets.yaml'));
+      expect(new Set(await readManifest('manifests/text-classifier.yaml'))).toEqual(new Set(applied));
     });
 
     test('is found by its task', async () => {
@@ -146,7 +182,7 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
     });
   });
 
-  describe('lora.yaml', () => {
+  describe('the tutorial with chats', () => {
     const QUESTION = 'What is the capital of Germany?';
     /** The tiny model of the short form learns how all answers begin, but not when to end. */
     const ANSWER = FULL ? /^Arr, that be .*, matey!/ : /^Ar/;
@@ -154,23 +190,21 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
     afterAll(() => tinyHub?.[Symbol.asyncDispose]());
 
     /** The example with a tiny model of the same family, whose perplexity starts at 1000. The real one trains for minutes. */
-    async function withTinyModel(): Promise<string> {
+    async function withTinyModel(manifest: string): Promise<string> {
       tinyHub = await MockHub.start({ 'test/llama': tinyFolder('llama') });
-      const manifest = (await readFile('manifests/lora.yaml', 'utf8'))
-        .replace(/^( +)hub: .*$/m, `$1hub: test/llama\n$1endpoint: "${tinyHub.url}"`)
-        .replace(/(?<=metric: perplexity\s+value: )"\d+"/, '"100"')
-        // At this rate, it begins its answers correctly after about 100 steps.
-        .replace(/(?<=learningRate: )"[\d.]+"/, '"0.015"')
-        .replace('  learning:\n', '$&    waitMilliseconds: 100\n')
-        .replace(/everyAge: \d+/, 'everyAge: 100');
-      const file = join(home.folder, 'lora.yaml');
-      await writeFile(file, manifest);
-      return file;
+      return (
+        manifest
+          .replace(/^( +)hub: .*$/m, `$1hub: test/llama\n$1endpoint: "${tinyHub.url}"`)
+          .replace(/(?<=metric: perplexity\s+value: )"\d+"/, '"100"')
+          // At this rate, it begins its answers correctly after about 100 steps.
+          .replace(/(?<=learningRate: )"[\d.]+"/, '"0.015"')
+          .replace('  learning:\n', '$&    waitMilliseconds: 100\n')
+          .replace(/everyAge: \d+/, 'everyAge: 100')
+      );
     }
 
     test('reaches its target, and then answers in the style of its chats', async () => {
-      const instead = FULL ? [] : ['--manifest', await withTinyModel()];
-      expect((await up('lora', ...instead)).err).toContain('converged after');
+      await train('lora', 'pirate.yaml', FULL ? undefined : withTinyModel);
       // The first certified version may be from before the target was reached.
       const chat = async () => (await shown(`./murmur chat pirate "${QUESTION}" --temperature 0`)).out;
       await expect.poll(chat, { timeout: patient(120_000) }).toMatch(ANSWER);

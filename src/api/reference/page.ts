@@ -98,11 +98,12 @@ function reasonsOf(kind: KindName, type: string): string {
   return `${codeList([...new Set(reasons)])}${or === undefined ? '' : `, or ${or}`}`;
 }
 
-/** Leaves out obvious fixes, and joins the rules that say the same of several fields. */
+/** The advice at the end of a rule's message, unless it lists the allowed values. */
+const FIX = /(: (remove|set|use|run|lower|raise|keep|choose|give|correct) (?!it to one of).*|\. Create [^.:]*\.)$/;
+
+/** Leaves the fixes to the API server, and joins the rules that say the same of several fields. */
 function ruleList(messages: readonly string[]): string {
-  const rules = messages.map((text) =>
-    text.replace(/(: remove (it|them|one|one of them)|\. Create [^.:]*)\.$/, '.').split(' '),
-  );
+  const rules = messages.map((text) => text.replace(FIX, '.').split(' '));
   return [...Map.groupBy(rules, (words) => words.slice(1).join(' '))]
     .map(([rest, same]) => cell(`- ${same.map(([field]) => field).join(', ')} ${rest}`))
     .join('\n');

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { KINDS, type KindName } from '../../../src/api/index.ts';
+import { examples } from '../../unit/docs/examples.ts';
 import { apiServer } from '../harness.ts';
 import { withAllDefaults } from './stored-spec.ts';
 
@@ -11,11 +12,8 @@ afterAll(() => api.close());
 const files = [...readdirSync('manifests').filter((name) => name.endsWith('.yaml'))].map(
   (name) => [`manifests/${name}`, readFileSync(`manifests/${name}`, 'utf8')] as const,
 );
-const examples = [...readFileSync('docs/guides/models.md', 'utf8').matchAll(/```yaml\n([\s\S]*?)```/g)].map(
-  ([, text = ''], i) => [`example ${i + 1} of docs/guides/models.md`, text] as const,
-);
 
-test.each([...files, ...examples])(
+test.each([...files, ...examples.map(([title, object]) => [title, JSON.stringify(object)] as const)])(
   '%s is accepted as kubectl sends it, and zod fills in the same defaults',
   async (_, text) => {
     const namespace = await api.namespace('manifest');

@@ -105,7 +105,9 @@ describe('the examples', () => {
     expect(refusalOf(budget(1024 * MIB, demands), demands[0]!.key)).toContain('at least 1728Mi');
   });
 
-  const pages = globSync('docs/pretrained/*.md', { cwd: ROOT }).filter((file) => /\bhub: \w+[-\w]*\//.test(read(file)));
+  const pages = globSync('docs/{pretrained,tutorials}/*.md', { cwd: ROOT }).filter((file) =>
+    /\bhub: \w+[-\w]*\//.test(read(file)),
+  );
 
   it.each(pages)('%s names a size if the default is too small', async (file) => {
     const size = parseQuantity(/`storage\.size: (\w+)`/.exec(read(file))?.[1] ?? '1Gi');
