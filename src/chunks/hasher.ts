@@ -1,6 +1,6 @@
-import { Worker } from 'node:worker_threads';
 import type { CID } from 'multiformats/cid';
 import type { Clock } from '../base/index.ts';
+import { startWorker, Thread } from '../threads/index.ts';
 import { isBlockCid, matches } from './cid.ts';
 import { MAX_CHUNK_BYTES } from './manifest.ts';
 
@@ -11,11 +11,6 @@ const SLOTS = 4;
 /** The thread takes about 10 MB of memory, so it ends when it had no work for this long. */
 const IDLE_MS = 2000;
 const WORD_BYTES = 8;
-
-const THREAD = `
-const { parentPort } = process.getBuiltinModule('node:worker_threads');
-const { hash } = process.getBuiltinModule('node:crypto');
-parentPort.on('message', (bytes) => parentPort.postMessage(hash('sha256', bytes, 'hex')));`;
 
 interface Job {
   readonly cid: CID;
@@ -31,11 +26,10 @@ export class Hasher {
   readonly #clock: Pick<Clock, 'monotonic' | 'after'>;
   readonly #inlineBytesPerSecond: number;
   readonly #waiting: Job[] = [];
-  /** In the order in which the thread answers. */
-  readonly #running: { readonly job: Job; readonly slot: Uint8Array }[] = [];
+  readonly #running = new Set<Job>();
   /** Shared memory, into which blocks are copied for the thread. */
   readonly #slots: Uint8Array[] = [];
-  #thread: Worker | undefined;
+  #thread: Thread<Uint8Array> | undefined;
   #mayStart = true;
   #cancelIdle: (() => void) | undefined;
   /** Bytes that were hashed on the event loop since `#since`, which is at most a second ago. */
@@ -64,43 +58,40 @@ export class Hasher {
     await this.#end();
   }
 
-  #startIfBusy(bytes: number): Worker | undefined {
+  #startIfBusy(bytes: number): Thread<Uint8Array> | undefined {
     const now = this.#clock.monotonic();
     if (now - this.#since >= 1000) [this.#since, this.#inlineBytes] = [now, 0];
     this.#inlineBytes += bytes;
     if (!this.#mayStart || this.#inlineBytes <= this.#inlineBytesPerSecond) return undefined;
     // If the system has no thread to give, hashing is slower but still works.
     try {
-      const thread = new Worker(THREAD, { eval: true, execArgv: [] });
-      thread.on('message', (digest: string) => this.#onDigest(thread, digest));
-      thread.on('error', () => void this.close());
-      this.#thread = thread;
+      const worker = startWorker(new URL('./hash-worker.ts', import.meta.url), { name: 'hash', heapMb: 64 });
+      this.#thread = new Thread(worker, { clock: this.#clock, stoppedError: (what) => new Error(what) });
     } catch {
       this.#mayStart = false;
     }
     return this.#thread;
   }
 
-  #feed(thread: Worker): void {
-    while (this.#running.length < SLOTS) {
-      const job = this.#waiting.shift();
-      if (job === undefined) break;
-      const slot = this.#slots.pop() ?? new Uint8Array(new SharedArrayBuffer(MAX_CHUNK_BYTES + WORD_BYTES));
-      // V8 copies into shared memory byte by byte, four times slower, unless both arrays are aligned alike.
-      const from = job.bytes.byteOffset % WORD_BYTES;
-      slot.set(job.bytes, from);
-      this.#running.push({ job, slot });
-      thread.postMessage(slot.subarray(from, from + job.bytes.byteLength));
-    }
+  #feed(thread: Thread<Uint8Array>): void {
+    for (const job of this.#waiting.splice(0, SLOTS - this.#running.size)) void this.#hash(thread, job);
     this.#cancelIdle?.();
-    this.#cancelIdle = this.#running.length > 0 ? undefined : this.#clock.after(IDLE_MS, () => void this.#end());
+    this.#cancelIdle = this.#running.size > 0 ? undefined : this.#clock.after(IDLE_MS, () => void this.#end());
   }
 
-  #onDigest(thread: Worker, digest: string): void {
-    const done = thread === this.#thread ? this.#running.shift() : undefined;
-    if (done === undefined) return;
-    this.#slots.push(done.slot);
-    done.job.resolve(Buffer.from(digest, 'hex').equals(done.job.cid.multihash.digest));
+  async #hash(thread: Thread<Uint8Array>, job: Job): Promise<void> {
+    const slot = this.#slots.pop() ?? new Uint8Array(new SharedArrayBuffer(MAX_CHUNK_BYTES + WORD_BYTES));
+    // V8 copies into shared memory byte by byte, four times slower, unless both arrays are aligned alike.
+    const from = job.bytes.byteOffset % WORD_BYTES;
+    slot.set(job.bytes, from);
+    this.#running.add(job);
+    const digest = await thread
+      .call<string>(slot.subarray(from, from + job.bytes.byteLength))
+      .catch(() => this.close());
+    // If the thread has ended, the job was answered then.
+    if (digest === undefined || !this.#running.delete(job)) return;
+    this.#slots.push(slot);
+    job.resolve(Buffer.from(digest, 'hex').equals(job.cid.multihash.digest));
     this.#feed(thread);
   }
 
@@ -109,8 +100,8 @@ export class Hasher {
     this.#thread = undefined;
     this.#cancelIdle?.();
     this.#slots.length = 0;
-    const open = [...this.#running.splice(0).map(({ job }) => job), ...this.#waiting.splice(0)];
-    for (const { cid, bytes, resolve } of open) resolve(matches(cid, bytes));
-    await thread?.terminate();
+    for (const { cid, bytes, resolve } of [...this.#running, ...this.#waiting.splice(0)]) resolve(matches(cid, bytes));
+    this.#running.clear();
+    await thread?.close();
   }
 }

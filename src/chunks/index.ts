@@ -1,5 +1,5 @@
 // Versions of models in chunks: the store on disk, manifests, the swarm that exchanges chunks, storage challenges, and the choice of
-// blocks to delete. It imports base, codec and disk; the network is passed in.
+// blocks to delete. It imports base, codec, disk and threads; the network is passed in.
 // Other modules import this file only.
 
 export * from './block-protocol.ts';

@@ -1,5 +1,5 @@
 // Computation graphs of standard ONNX operators, their gradients, and two executors: onnxruntime and TensorFlow.js. It knows no model.
-// It imports base, codec, disk and simd. Other modules import only this file. onnxruntime is loaded only when it is asked for.
+// It imports base, codec, disk, simd and threads. Other modules import only this file. onnxruntime is loaded only when it is asked for.
 
 export { cutBeforeBackward } from './backward-pass.ts';
 export { type Dim, GraphBuilder } from './builder.ts';
@@ -16,6 +16,5 @@ export {
 export { encodeOnnx, ONNX_TYPES, type OnnxNode, type OnnxTensor, type OnnxValue } from './onnx-protobuf.ts';
 export { convertedBytes, removeUnfinished } from './onnxruntime/converted-weights.ts';
 export { loadOnnxRuntime } from './onnxruntime/executor.ts';
-export { startComputeThread } from './onnxruntime/threads.ts';
 export { elementsOf, FLOAT_BYTES, type FloatType, readFloats, type StoredTensor } from './stored-tensor.ts';
 export { exactExecutor, tensorFlowExecutor } from './tensorflow/executor.ts';

@@ -7,5 +7,4 @@ export { headOf } from './head/predict-with-head.ts';
 export { chooseExecutor, exactExecutorOf, loadOptionsOf } from './runtime/executor.ts';
 export { InferenceModel } from './runtime/inference-model.ts';
 export { type Backend, insideWasm, loadBackend } from './runtime/tensorflow/backend.ts';
-export { garbageCollector } from './worker/free-memory.ts';
-export { toWire } from './worker/protocol.ts';
+export { collectGarbage } from './worker/free-memory.ts';

@@ -16,6 +16,9 @@ export class LearnerStoppedError extends Error {
   readonly reason = 'LearnerStopped';
 }
 
+/** The model must start again in another thread. Nothing is known to be wrong with it. */
+export class LearnerMovedError extends LearnerStoppedError {}
+
 /** There are checkpoints, but none of them can be used. */
 export class CheckpointsUnusableError extends Error {
   override readonly name = 'CheckpointsUnusableError';

@@ -8,6 +8,7 @@ export type { Auditability, Claimant, ClaimedUpdate, Committed, Repeated } from 
 export {
   BackendUnavailableError,
   CheckpointsUnusableError,
+  LearnerMovedError,
   LearnerStoppedError,
   TrainingDivergedError,
 } from './errors.ts';
@@ -56,5 +57,6 @@ export { checkData } from './worker/check-data.ts';
 export { type CheckpointOptions, CheckpointStore } from './worker/checkpoint.ts';
 export { freeSnapshot } from './worker/free-memory.ts';
 export { createLearner } from './worker/learner.ts';
-export { fromWire, memoryOf, type WireError } from './worker/protocol.ts';
+export { fromWire, memoryOf } from './worker/protocol.ts';
 export { type OfflineModel, repeatOffline } from './worker/repeat-offline.ts';
+export { TrainingThreads } from './worker/sharing.ts';

@@ -7,7 +7,7 @@ import { files, imports, importsOf, read, root, sources, text } from './imports.
 /** The layers of src, lowest first. A module imports only modules of lower layers. */
 const layers = [
   ['base'],
-  ['api', 'codec', 'disk', 'metrics', 'simd'],
+  ['api', 'codec', 'disk', 'metrics', 'simd', 'threads'],
   ['chunks', 'data', 'graph', 'kube', 'membership', 'pipeline', 'trust'],
   ['audit', 'chain', 'joint', 'pretrained'],
   ['downloads', 'learning', 'overlay', 'settlement'],
@@ -26,8 +26,8 @@ const folders: Readonly<Record<string, readonly string[]>> = {
 /** Modules that may import fewer modules than their layer allows, besides `base`. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {
   kube: [],
-  chunks: ['codec', 'disk'],
-  graph: ['codec', 'disk', 'simd'],
+  chunks: ['codec', 'disk', 'threads'],
+  graph: ['codec', 'disk', 'simd', 'threads'],
   trust: ['codec', 'disk'],
   embedded: ['api'],
   audit: ['api', 'codec', 'membership', 'trust'],

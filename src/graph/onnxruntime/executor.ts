@@ -1,8 +1,8 @@
 import { createRequire } from 'node:module';
 import { availableParallelism } from 'node:os';
+import { uninterrupted } from '../../threads/index.ts';
 import type { Executor, Graph, Session } from '../graph.ts';
 import { onnxModelOf, ROOT, weightBytes } from './onnx-model.ts';
-import { inOnnxRuntime, switchOffTelemetry } from './threads.ts';
 
 interface NativeTensor {
   readonly type: 'float32' | 'int32';
@@ -36,15 +36,16 @@ const MAX_THREADS = 8;
  * @throws the error of `require` if it is not installed, or has no library for this machine
  */
 export function loadOnnxRuntime(threads = Math.min(availableParallelism(), MAX_THREADS)): Executor {
-  switchOffTelemetry();
-  const addon = inOnnxRuntime(() => createRequire(import.meta.url)('onnxruntime-node/dist/binding.js') as Addon);
-  inOnnxRuntime(addon.initOrt);
+  // The library reads this when it is loaded. For a worker, startWorker has set it.
+  process.env.ORT_DISABLE_TELEMETRY = '1';
+  const addon = uninterrupted(() => createRequire(import.meta.url)('onnxruntime-node/dist/binding.js') as Addon);
+  uninterrupted(addon.initOrt);
   return {
     name: 'onnxruntime',
     weightBytes,
     async load(graph, options) {
       const model = await onnxModelOf(graph, options);
-      const native = inOnnxRuntime(() => new addon.binding.InferenceSession());
+      const native = uninterrupted(() => new addon.binding.InferenceSession());
       const settings = {
         intraOpNumThreads: threads,
         logSeverityLevel: 4,
@@ -59,7 +60,7 @@ export function loadOnnxRuntime(threads = Math.min(availableParallelism(), MAX_T
           },
         },
       };
-      await inOnnxRuntime(() => native.loadModel(model.buffer, model.byteOffset, model.byteLength, settings));
+      await uninterrupted(() => native.loadModel(model.buffer, model.byteOffset, model.byteLength, settings));
       return sessionOf(native, graph);
     },
   };
@@ -75,7 +76,7 @@ function sessionOf(native: NativeSession, { inputs, outputs }: Graph): Session {
         const { shape: dims, data } = feed;
         return [name, { type: data instanceof Int32Array ? 'int32' : 'float32', dims, data, location: 'cpu' }];
       });
-      const results = inOnnxRuntime(() => native.run(Object.fromEntries(tensors), fetches, {}));
+      const results = uninterrupted(() => native.run(Object.fromEntries(tensors), fetches, {}));
       return Object.fromEntries(
         [...outputs].flatMap(([output, name]) => {
           const result = results[name];
@@ -83,6 +84,6 @@ function sessionOf(native: NativeSession, { inputs, outputs }: Graph): Session {
         }),
       );
     },
-    dispose: () => inOnnxRuntime(() => native.dispose()),
+    dispose: () => uninterrupted(() => native.dispose()),
   };
 }

@@ -2,13 +2,14 @@ import type { Clock, Log } from '../../base/index.ts';
 import { BadInputError, featuresOf, type Instance, overflowMessage } from '../../data/index.ts';
 import type { BackendName, ModelDescription } from '../../learning/index.ts';
 import { vocabularyOf } from '../../learning/index.ts';
+import type { WorkerHandle } from '../../threads/index.ts';
 import { InferenceUnavailableError } from '../errors.ts';
-import { InferenceThread, type InferenceWorker, startInferenceWorker } from './inference-thread.ts';
+import { InferenceThread, startInferenceWorker } from './inference-thread.ts';
 import type { InferenceWorkerOptions, Weights } from './protocol.ts';
 
 const mib = 1024 * 1024;
 /** Limits of the cache. Weights that are larger than this are loaded alone. */
-const MAX_LOADED = 32;
+const MAX_LOADED = 128;
 const MAX_LOADED_BYTES = 96 * mib;
 /** Measured: the memory of the thread, and what building a model needs for a moment, in multiples of its weights. */
 const THREAD_BYTES = 56 * mib;
@@ -40,7 +41,7 @@ export interface ModelCacheOptions {
   readonly maxBytes?: number;
   /** Bytes that the process can still use. Default: up to the memory limit of its container. */
   readonly freeBytes?: () => number;
-  readonly startWorker?: (options: InferenceWorkerOptions) => InferenceWorker;
+  readonly startWorker?: (options: InferenceWorkerOptions) => WorkerHandle;
 }
 
 /**

@@ -1,7 +1,7 @@
 import { headOf } from '../../learning/index.ts';
 import type { Pipeline } from '../../pipeline/index.ts';
+import type { WorkerHandle } from '../../threads/index.ts';
 import { InferenceUnavailableError, OverloadedError } from '../errors.ts';
-import type { InferenceWorker } from '../layers/inference-thread.ts';
 import { PipelinePasses } from './pipeline-passes.ts';
 import type {
   BaseInfo,
@@ -44,7 +44,7 @@ export interface PretrainedPredictor {
 export interface PretrainedCacheOptions extends PretrainedWorkerOptions, PretrainedThreadOptions {
   /** The pipeline of a Model, by its uid. */
   readonly pipelineOf?: (uid: string) => Pipeline;
-  readonly startWorker?: (options: PretrainedWorkerOptions) => InferenceWorker;
+  readonly startWorker?: (options: PretrainedWorkerOptions) => WorkerHandle;
 }
 
 /**

@@ -1,8 +1,9 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type Elementary, mathOf } from '../../base/index.ts';
-import { headOf, toWire } from '../../learning/compute.ts';
+import { headOf } from '../../learning/compute.ts';
 import type { NamedTensor } from '../../learning/index.ts';
 import { isAdapterTensor } from '../../pretrained/index.ts';
+import { toWire } from '../../threads/index.ts';
 import { DrivenModels } from './driven-models.ts';
 import { EncoderQueue } from './encoder-queue.ts';
 import { GenerationQueue } from './generation-queue.ts';
@@ -43,7 +44,8 @@ export class PretrainedEngine {
     this.#generations = new GenerationQueue(() => this.#bases.cacheBytes);
   }
 
-  handle(command: Exclude<Command, { kind: 'close' }>): void {
+  /** Resolves when the command is done: for `start`, after the last notice of the job. */
+  async handle(command: Exclude<Command, { kind: 'close' }>): Promise<void> {
     if (command.kind === 'hold') {
       const { use, trained } = command;
       const adapter = use.lora && trained?.tensors.filter(isAdapterTensor);
@@ -63,6 +65,7 @@ export class PretrainedEngine {
         this.#unloadUnused();
       });
       this.#jobs.set(command.job, { cancelled, ended });
+      await ended;
     }
   }
 

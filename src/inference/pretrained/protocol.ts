@@ -1,14 +1,8 @@
 import type { Lora } from '../../api/index.ts';
 import type { Tokenization } from '../../base/index.ts';
-import type {
-  BackendName,
-  BaseModel,
-  LearnerLog,
-  ModelDescription,
-  NamedTensor,
-  WireError,
-} from '../../learning/index.ts';
+import type { BackendName, BaseModel, LearnerLog, ModelDescription, NamedTensor } from '../../learning/index.ts';
 import type { EncoderBatch, Widths } from '../../pipeline/index.ts';
+import type { WireError } from '../../threads/index.ts';
 
 // Nothing here names a type of the module `pretrained`: those reach TensorFlow.js, and the users' library must not.
 

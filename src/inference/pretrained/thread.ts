@@ -1,26 +1,15 @@
-import { Worker } from 'node:worker_threads';
-import { type Clock, errorMessage, type Log } from '../../base/index.ts';
+import type { Clock, Log } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
-import { startComputeThread } from '../../graph/index.ts';
-import type { WireError } from '../../learning/index.ts';
+import { startWorker, Thread, type WireError, type WorkerHandle } from '../../threads/index.ts';
 import { BaseUnusableError, InferenceUnavailableError, OverloadedError } from '../errors.ts';
-import type { InferenceWorker } from '../layers/inference-thread.ts';
 import type { Command, Notice, Pass, PretrainedWorkerOptions, Result, Work } from './protocol.ts';
 
-/** A worker that has jobs and sends nothing for this time is stopped as hung. Converting the weights of a large model takes minutes. */
+/** Converting the weights of a large model takes minutes. */
 const SILENCE_MS = 600_000;
-/** The time that a worker has to end by itself. Terminating it within a call of onnxruntime can abort the process. */
-const CLOSE_MS = 5_000;
-/** Limits the JavaScript heap, which has the tokenizers. Weights are outside of it. */
-const WORKER_LIMITS = { maxYoungGenerationSizeMb: 8, maxOldGenerationSizeMb: 768 } as const;
 
-export function startPretrainedWorker(workerData: PretrainedWorkerOptions): InferenceWorker {
-  // The worker has the extension of this file: .ts as source, .js when compiled.
-  const url = new URL(`./worker.${import.meta.url.endsWith('.ts') ? 'ts' : 'js'}`, import.meta.url);
-  return startComputeThread(
-    () => new Worker(url, { workerData, resourceLimits: WORKER_LIMITS, execArgv: [], name: 'pretrained' }),
-  );
-}
+/** Its heap has the tokenizers. */
+export const startPretrainedWorker = (workerData: PretrainedWorkerOptions): WorkerHandle =>
+  startWorker(new URL('./worker.ts', import.meta.url), { name: 'pretrained', heapMb: 768, workerData });
 
 export interface PretrainedThreadOptions {
   readonly clock: Clock;
@@ -33,39 +22,26 @@ interface Job extends PromiseWithResolvers<Result> {
   readonly onPass: ((pass: Pass) => Promise<Float32Array>) | undefined;
 }
 
-/** Sends jobs to one worker for pretrained models, and watches it. */
-export class PretrainedThread {
+/** Sends jobs to one worker for pretrained models. A job is a call, whose results arrive as notices. */
+export class PretrainedThread extends Thread<Command, Notice> {
   /** Ids of the weights that the worker has. */
   readonly held = new Set<number>();
-  readonly #worker: InferenceWorker;
-  readonly #options: PretrainedThreadOptions;
   readonly #jobs = new Map<number, Job>();
-  readonly #exited = Promise.withResolvers<void>();
   #nextJob = 0;
-  #cancelWatch: (() => void) | undefined;
-  #isStopped = false;
 
-  constructor(worker: InferenceWorker, options: PretrainedThreadOptions) {
-    this.#worker = worker;
-    this.#options = options;
-    worker.on('message', (notice: Notice) => this.#onNotice(notice));
-    worker.on('error', (error) => this.#fail(`crashed: ${errorMessage(error)}`));
-    worker.on('exit', (code) => {
-      this.#fail(`ended with code ${code}`);
-      this.#exited.resolve();
+  constructor(worker: WorkerHandle, options: PretrainedThreadOptions) {
+    const { clock, log } = options;
+    super(worker, {
+      clock,
+      stoppedError: (what) => new InferenceUnavailableError(`The worker for pretrained models ${what}.`),
+      onNotice: (notice) => this.#onNotice(notice, options),
+      onFailure: (err) =>
+        log.error({ err }, 'the worker for pretrained models stopped; the next request starts another'),
     });
-  }
-
-  get isStopped(): boolean {
-    return this.#isStopped;
   }
 
   get isIdle(): boolean {
     return this.held.size === 0 && this.#jobs.size === 0;
-  }
-
-  send(command: Command): void {
-    if (!this.#isStopped) this.#worker.postMessage(command);
   }
 
   /**
@@ -85,22 +61,21 @@ export class PretrainedThread {
       this.send({ kind: 'cancel', job: id });
       job.reject(new InferenceUnavailableError('The request was cancelled.'));
     };
-    this.send({ kind: 'start', job: id, weights, work });
-    if (this.#jobs.set(id, job).size === 1) this.#watch();
+    this.#jobs.set(id, job);
+    this.call({ kind: 'start', job: id, weights, work }, { silenceMs: SILENCE_MS }).catch((error: unknown) => {
+      this.#jobs.delete(id);
+      job.reject(error);
+    });
     if (signal?.aborted === true) cancel();
     signal?.addEventListener('abort', cancel);
     return job.promise.finally(() => signal?.removeEventListener('abort', cancel));
   }
 
-  async close(): Promise<void> {
-    this.send({ kind: 'close' });
-    this.#stop('was closed');
-    const cancel = this.#options.clock.after(CLOSE_MS, () => void this.#worker.terminate());
-    await this.#exited.promise.finally(cancel);
+  override close(): Promise<void> {
+    return super.close({ kind: 'close' });
   }
 
-  #onNotice(notice: Notice): void {
-    const { log, onBatch } = this.#options;
+  #onNotice(notice: Notice, { log, onBatch }: PretrainedThreadOptions): void {
     if (notice.kind === 'batch') onBatch?.(notice.inputs);
     else if (notice.kind === 'pass') void this.#pass(notice);
     else if (notice.kind === 'log') log[notice.entry[0]](notice.entry[2] ?? {}, notice.entry[1]);
@@ -111,7 +86,6 @@ export class PretrainedThread {
       else if (notice.isLast) job?.resolve(notice.result);
       else job?.onPiece?.(notice.result);
     }
-    this.#watch();
   }
 
   async #pass({ job: id, pass, request }: Extract<Notice, { kind: 'pass' }>): Promise<void> {
@@ -124,36 +98,10 @@ export class PretrainedThread {
       this.send({ kind: 'cancel', job: id });
     }
   }
-
-  #watch(): void {
-    this.#cancelWatch?.();
-    if (this.#jobs.size === 0) return;
-    this.#cancelWatch = this.#options.clock.after(SILENCE_MS, () =>
-      this.#fail(`did not answer within ${SILENCE_MS / 1000} s`),
-    );
-  }
-
-  #fail(what: string): void {
-    if (this.#isStopped) return;
-    this.#options.log.error(
-      { err: this.#stop(what) },
-      'the worker for pretrained models stopped; the next request starts another',
-    );
-    void this.#worker.terminate();
-  }
-
-  #stop(what: string): Error {
-    const error = new InferenceUnavailableError(`The worker for pretrained models ${what}.`);
-    this.#isStopped = true;
-    this.#cancelWatch?.();
-    for (const { reject } of this.#jobs.values()) reject(error);
-    this.#jobs.clear();
-    return error;
-  }
 }
 
 function errorOf({ name, reason, message, code }: WireError): Error {
-  if (name === 'BadInputError') return new BadInputError(message, { code });
+  if (name === 'BadInputError') return new BadInputError(message, { code: code as BadInputError['code'] });
   if (name === 'OverloadedError') return new OverloadedError(message);
   return reason === '' ? new Error(message) : new BaseUnusableError(reason, message);
 }

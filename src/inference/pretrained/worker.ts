@@ -1,17 +1,16 @@
+/** The worker for pretrained models: runs a PretrainedEngine. thread.ts starts it; nothing imports it. */
+
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
-import { parentPort, workerData } from 'node:worker_threads';
+import { workerData } from 'node:worker_threads';
 import type { LearnerLog } from '../../learning/index.ts';
+import { notify, serve } from '../../threads/index.ts';
 import { PretrainedEngine } from './engine.ts';
 import { inferenceExecutors } from './executors.ts';
 import type { Command, Notice, PretrainedWorkerOptions } from './protocol.ts';
 
-/** The worker for pretrained models: runs a PretrainedEngine. thread.ts starts it; nothing imports it. */
-const port = parentPort;
-if (port === null) throw new Error('worker.ts runs as a worker thread only: use PretrainedCache.');
-
 const { backend, memoryLimit } = workerData as PretrainedWorkerOptions;
-const send = (notice: Notice): void => port.postMessage(notice);
+const send = notify<Notice>;
 const log: LearnerLog = (...entry) => send({ kind: 'log', entry });
 const engine = new PretrainedEngine({
   executor: inferenceExecutors(backend, log),
@@ -20,11 +19,10 @@ const engine = new PretrainedEngine({
   now: () => performance.now(),
   send,
 });
-port.on('message', (command: Command) => {
-  // In a worker, `exit` ends only the thread.
-  if (command.kind === 'close') void engine.close().then(() => process.exit());
-  else engine.handle(command);
-});
+// In a worker, `exit` ends only the thread.
+serve((command: Command) =>
+  command.kind === 'close' ? engine.close().then(() => process.exit()) : engine.handle(command),
+);
 
 /** Without mapped files. They have the weights of onnxruntime, which a training thread shares, and would be counted twice. */
 function usedBytes(): number {

@@ -1,6 +1,6 @@
 import type { LayerRange } from '../../api/index.ts';
-import type { BackendName, LearnerLog, WireError } from '../../learning/index.ts';
-import type { StageCall, StageError, StageResult } from '../../pipeline/index.ts';
+import type { BackendName, LearnerLog } from '../../learning/index.ts';
+import type { StageCall, StageResult } from '../../pipeline/index.ts';
 import type { BaseUse } from '../pretrained/protocol.ts';
 
 /** `workerData` of the worker for stages. */
@@ -36,8 +36,4 @@ export interface StageAnswer {
   readonly sessions: number;
 }
 
-/** Messages of the worker. Commands are answered in their order. */
-export type StageNotice =
-  | { readonly kind: 'done'; readonly answer: StageAnswer }
-  | { readonly kind: 'failed'; readonly error: WireError; readonly code: StageError['code'] }
-  | { readonly kind: 'log'; readonly entry: Parameters<LearnerLog> };
+export type StageNotice = Parameters<LearnerLog>;

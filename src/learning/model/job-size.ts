@@ -10,13 +10,22 @@ export function checkJobWeights(weights: number, maxWeights: number): void {
   throw new ModelError(`The model has ${weights} weights, but the network accepts at most ${maxWeights} in a job.`);
 }
 
+export interface ModelSize {
+  readonly weights: number;
+  /** What the layers compute for one batch. */
+  readonly batchValues: number;
+}
+
+export function sizeOf(layers: readonly GraphLayer[], batchSize: number): ModelSize {
+  const sum = (parts: readonly Pick<GraphLayer, 'shape'>[]) => parts.reduce((all, one) => all + product(one.shape), 0);
+  return { weights: sum(layers.flatMap(({ weights }) => weights)), batchValues: batchSize * sum(layers) };
+}
+
 /** Checks the model of a job before anything is allocated. @throws ModelError */
-export function checkJobLayers(layers: readonly GraphLayer[], batchSize: number, maxWeights: number): void {
-  const sum = (shapes: readonly GraphLayer['shape'][]): number => shapes.reduce((all, one) => all + product(one), 0);
-  checkJobWeights(sum(layers.flatMap(({ weights }) => weights.map(({ shape }) => shape))), maxWeights);
-  const values = batchSize * sum(layers.map(({ shape }) => shape));
-  if (values <= MAX_BATCH_VALUES) return;
+export function checkJobSize({ weights, batchValues }: ModelSize, maxWeights: number): void {
+  checkJobWeights(weights, maxWeights);
+  if (batchValues <= MAX_BATCH_VALUES) return;
   throw new ModelError(
-    `The layers compute ${values} values for a batch, but the limit of a job is ${MAX_BATCH_VALUES}. Lower learning.batchSize.`,
+    `The layers compute ${batchValues} values for a batch, but the limit of a job is ${MAX_BATCH_VALUES}. Lower learning.batchSize.`,
   );
 }

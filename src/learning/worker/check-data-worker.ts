@@ -1,6 +1,5 @@
 /** The thread of check-data.ts; nothing imports it. */
 import { tmpdir } from 'node:os';
-import { parentPort, workerData } from 'node:worker_threads';
 import { hasOwnProbe } from '../../api/index.ts';
 import {
   asOwn,
@@ -11,10 +10,10 @@ import {
   readConversations,
   readRawExamples,
 } from '../../data/index.ts';
+import { serve } from '../../threads/index.ts';
 import { checkTokens } from '../model/check-tokens.ts';
 import type { CheckDataOptions } from './check-data.ts';
 import { heldOutRows } from './held-out-rows.ts';
-import { toWire } from './protocol.ts';
 import { pulledOf, restoring } from './restore.ts';
 
 /** The learner still has its tables in memory, so these go to the scratch folder early. */
@@ -41,6 +40,5 @@ async function read(files: CheckDataOptions, context: ReadContext): Promise<void
   }
 }
 
-const options = workerData as CheckDataOptions;
 const limits = { ...DEFAULT_DATA_LIMITS, memoryBytes: MEMORY_BYTES };
-parentPort?.postMessage(await read(options, { limits, scratch: options.scratch ?? tmpdir() }).catch(toWire));
+serve((options: CheckDataOptions) => read(options, { limits, scratch: options.scratch ?? tmpdir() }));

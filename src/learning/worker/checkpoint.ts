@@ -7,7 +7,7 @@ import { type Disk, namesIn, realDisk, removeIfThere, replaceFile } from '../../
 import { CheckpointsUnusableError } from '../errors.ts';
 import { unpackFloat32 } from '../exchange/compression.ts';
 import type { LearnerLog, Snapshot } from '../types.ts';
-import { garbageCollector } from './free-memory.ts';
+import { collectGarbage } from './free-memory.ts';
 import { memoryOf } from './protocol.ts';
 
 const PREFIX = 'checkpoint-';
@@ -81,7 +81,7 @@ export class CheckpointStore {
       try {
         const snapshot = read(await this.#bytes(file));
         // Frees the content of the file, and what was decoded from it.
-        garbageCollector(memoryOf(snapshot)[0]?.byteLength ?? 0)?.();
+        collectGarbage(memoryOf(snapshot)[0]?.byteLength ?? 0);
         return snapshot;
       } catch (error) {
         const why = errorMessage(error);

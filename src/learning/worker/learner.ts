@@ -1,278 +1,203 @@
-import type { EventEmitter } from 'node:events';
-import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
-import { toError } from '../../base/index.ts';
-import type { DataProgress } from '../../data/index.ts';
-import { StallTimer } from '../../data/index.ts';
-import { startComputeThread } from '../../graph/index.ts';
-import { LearnerStoppedError } from '../errors.ts';
-import type { EmbeddingKeeper } from '../head/embedding-keeper.ts';
-import type { Learner, LearnerInit, LearnerLog, ModelInput, TrainingBackend } from '../types.ts';
+import { toError, untilAborted } from '../../base/index.ts';
+import { batched } from '../../threads/index.ts';
+import { LearnerMovedError, LearnerStoppedError } from '../errors.ts';
+import type { Learner, LearnerInit, TrainingBackend } from '../types.ts';
 import { servePipeline } from './lora/remote-pipeline.ts';
 import {
-  type Arguments,
+  type Answer,
   fromWire,
   memoryOf,
+  type Notice,
   OPERATIONS,
   type Operation,
-  type Report,
   type Request,
-  type Result,
+  type Started,
   type WorkerOptions,
 } from './protocol.ts';
 import { serveKeeper } from './remote-keeper.ts';
+import { loadMeter, TrainingThreads } from './sharing.ts';
 import { joinStateBudget } from './state-budget.ts';
+import type { Tenant, TrainingThread } from './training-thread.ts';
 
-const second = 1000;
-/** Includes the wait for earlier calls. */
-const DEFAULT_DEADLINE_MS = 60 * second;
+/** For the calls of one batch together. */
+const DEFAULT_DEADLINE_MS = 60_000;
 /** How long a start may make no progress: loading TensorFlow on a busy core takes a while. Reading data counts as progress. */
-const START_STALL_MS = 180 * second;
+const START_STALL_MS = 180_000;
 /** Both times are longer by this factor with a transformer: loading it, an update or an evaluation can take minutes on a busy core. */
 const PRETRAINED_PATIENCE = 15;
-/** Limits the JavaScript heap of the worker. Tables and weights are outside of it. */
-export const WORKER_LIMITS = { maxYoungGenerationSizeMb: 8, maxOldGenerationSizeMb: 256 } as const;
 
 /** Calls whose messages and snapshots are moved to the worker, because copies of a large model need much memory. */
 const MOVED: ReadonlySet<Operation> = new Set(['merge', 'load', 'score', 'validate', 'evaluate']);
 
-interface Pending {
-  readonly operation: Operation;
-  readonly resolve: (result: unknown) => void;
-  readonly reject: (error: Error) => void;
-  /** Ends the worker if the call takes too long; none before the worker is ready. */
-  timer: NodeJS.Timeout | undefined;
-}
+let nextId = 0;
 
-/** What the learner needs of the thread that trains. */
-export type TrainingThread = Pick<Worker, 'postMessage' | 'terminate'> & Pick<EventEmitter, 'on'>;
-
-/** Starts the training worker of one model. The caller awaits `ready` and, in the end, `close`. */
-export function createLearner(init: LearnerInit, startThread = startWorker): Learner {
-  const client = new WorkerClient(init, startThread);
-  const methods = OPERATIONS.map((name) => [name, (...given: Arguments<Operation>) => client.call(name, given)]);
+/**
+ * Starts to train one model in a worker. The caller awaits `ready` and, in the end, `close`.
+ * @param threads small models with the same one share workers
+ */
+export function createLearner(init: LearnerInit, threads = new TrainingThreads()): Learner {
+  const client = new WorkerClient(init, threads);
+  const methods = OPERATIONS.map((operation) => [
+    operation,
+    (...given: unknown[]) => client.call({ operation, arguments: given } as Request),
+  ]);
   return Object.assign(client, Object.fromEntries(methods) as Pick<Learner, Operation>);
 }
 
-function startWorker(name: string, workerData: WorkerOptions): TrainingThread {
-  // The worker has the extension of this file: .ts as source, .js when compiled.
-  const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js';
-  return startComputeThread(
-    () =>
-      new Worker(new URL(`./worker.${extension}`, import.meta.url), {
-        workerData,
-        transferList: [
-          ...memoryOf(workerData.resume),
-          ...(workerData.keeperPort === undefined ? [] : [workerData.keeperPort]),
-          ...(workerData.pipelinePort === undefined ? [] : [workerData.pipelinePort.port]),
-        ],
-        resourceLimits: WORKER_LIMITS,
-        // Flags of the process (a test runner's loaders) are not for the worker.
-        execArgv: [],
-        name: `learner ${name}`,
-      }),
-  );
-}
-
-/** Sends calls to the worker, and stops it if it hangs. */
-class WorkerClient implements Omit<Learner, Operation> {
+/** Finds a thread for the model, and sends its calls there. */
+class WorkerClient implements Omit<Learner, Operation>, Tenant {
+  readonly id = nextId++;
+  readonly name: string;
+  backend: TrainingBackend = 'cpu';
+  maxMessageBytes = 0;
+  maxStateBytes = 0;
   misfits: readonly string[] = [];
-  readonly #worker: TrainingThread;
-  readonly #name: string;
-  readonly #log: LearnerLog;
-  readonly #spent: LearnerInit['spent'];
-  readonly #deadline: number;
-  readonly #pending = new Map<number, Pending>();
-  /** Calls of this turn of the event loop. They are sent and answered together, because each message wakes a thread. */
-  readonly #queued: Request[] = [];
-  readonly #ready = Promise.withResolvers<void>();
-  readonly #startTimer: StallTimer;
-  readonly #onProgress: LearnerInit['onProgress'];
-  readonly #budget: ReturnType<typeof joinStateBudget> | undefined;
-  /** What is being read, for messages. */
-  #reading: DataProgress | undefined;
-  #backend: TrainingBackend = 'cpu';
-  #maxMessageBytes = 0;
-  #input: ModelInput | undefined;
-  #audit: Learner['audit'];
-  #split: Learner['split'];
-  #maxStateBytes = 0;
-  #isReady = false;
-  #nextId = 0;
-  /** Why the learner has stopped. */
-  #stopped: Error | undefined;
+  input: Learner['input'];
+  audit: Learner['audit'];
+  split: Learner['split'];
+  /** Not all of it, which would keep the data files in memory. */
+  readonly #init: Pick<LearnerInit, 'model' | 'log' | 'spent' | 'onProgress'>;
+  readonly #threads: TrainingThreads;
+  readonly #limits: { readonly callMs: number; readonly startMs: number };
+  readonly #isBusyAfter: ReturnType<typeof loadMeter>;
+  readonly #stopped = new AbortController();
+  readonly #started: Promise<TrainingThread>;
+  /** Each learner has one batch under way, so those of a thread take turns. */
+  readonly #send = batched(
+    (requests: Request[]) => untilAborted(this.#run(requests), this.#stopped.signal),
+    queueMicrotask,
+  );
+  #thread: TrainingThread | undefined;
+  #left: Promise<void> | undefined;
+  #mustMove = false;
+  /** What the start does, for messages. */
+  #activity = 'started';
 
-  constructor(init: LearnerInit, startThread: typeof startWorker) {
+  constructor(init: LearnerInit, threads: TrainingThreads) {
     const { log, spent, onProgress, deadlineMilliseconds, startStallMilliseconds, embeddings, pipeline, ...rest } =
       init;
-    this.#name = init.model.name;
-    this.#log = log;
-    this.#spent = spent;
-    this.#onProgress = onProgress;
-    const patience = init.model.spec.architecture.pretrained === undefined ? 1 : PRETRAINED_PATIENCE;
-    this.#deadline = deadlineMilliseconds ?? DEFAULT_DEADLINE_MS * patience;
-    // Without this a failure before ready() is called would end the process.
-    this.#ready.promise.catch(() => undefined);
-    this.#budget = init.audit && init.model.spec.learning.audit && joinStateBudget();
-    this.#worker = startThread(init.model.name, {
+    const { model } = init;
+    this.name = model.name;
+    this.#init = { model, log, spent, onProgress };
+    this.#threads = threads;
+    this.#isBusyAfter = loadMeter(threads.clock);
+    const patience = model.spec.architecture.pretrained === undefined ? 1 : PRETRAINED_PATIENCE;
+    this.#limits = {
+      callMs: deadlineMilliseconds ?? DEFAULT_DEADLINE_MS * patience,
+      startMs: startStallMilliseconds ?? START_STALL_MS * patience,
+    };
+    const { signal } = this.#stopped;
+    const options = {
       ...rest,
-      ...(embeddings && { keeperPort: this.#portTo(embeddings) }),
+      ...(embeddings && { keeperPort: serveKeeper(embeddings, (error) => this.#end(toError(error))) }),
       ...(pipeline && { pipelinePort: servePipeline(pipeline) }),
-      ...(this.#budget && { sharers: this.#budget.sharers }),
-    });
-    this.#worker.on('message', (reports: readonly Report[]) => {
-      for (const report of reports) this.#onReport(report);
-    });
-    this.#worker.on('error', (error) => this.#stop(`crashed: ${error.message}`, error));
-    this.#worker.on('exit', (code) => this.#stop(`ended with code ${code}`));
-    const stall = startStallMilliseconds ?? START_STALL_MS * patience;
-    this.#startTimer = new StallTimer(stall, () => {
-      const where = this.#reading === undefined ? 'while it started' : `while it read ${this.#reading.file}`;
-      this.#kill(`did not advance for ${stall / second} s ${where}`);
-    });
+      ...(init.audit && model.spec.learning.audit && { sharers: joinStateBudget(signal) }),
+    };
+    this.#started = untilAborted(this.#place(options, threads.mayShare(init)), signal);
+    this.#started.catch((error: unknown) => this.#end(toError(error)));
   }
 
-  get backend(): TrainingBackend {
-    return this.#backend;
-  }
-
-  get maxMessageBytes(): number {
-    return this.#maxMessageBytes;
-  }
-
-  get input(): ModelInput | undefined {
-    return this.#input;
-  }
-
-  get audit(): Learner['audit'] {
-    return this.#audit;
-  }
-
-  get split(): Learner['split'] {
-    return this.#split;
-  }
-
-  get maxStateBytes(): number {
-    return this.#maxStateBytes;
-  }
-
-  ready(): Promise<void> {
-    return this.#ready.promise;
+  async ready(): Promise<void> {
+    await this.#started;
   }
 
   async close(): Promise<void> {
     this.#stop('was closed');
-    await this.#worker.terminate();
+    await this.#left;
   }
 
-  call<O extends Operation>(operation: O, given: Arguments<O>): Promise<Result<O>> {
-    if (this.#stopped !== undefined) return Promise.reject(this.#stopped);
-    const id = this.#nextId++;
-    return new Promise<Result<O>>((resolve, reject) => {
-      const timer = this.#isReady ? this.#deadlineOf(operation) : undefined;
-      this.#pending.set(id, { operation, resolve: resolve as (result: unknown) => void, reject, timer });
-      if (this.#queued.length === 0) queueMicrotask(() => this.#post(this.#queued.splice(0)));
-      this.#queued.push({ id, operation, arguments: given } as Request);
-    });
+  async call(request: Request): Promise<unknown> {
+    // Other calls still work, so that the weights can be saved.
+    if (this.#mustMove && request.operation === 'update')
+      throw new LearnerMovedError(`Model ${this.name} is too busy to share a training thread, and gets its own.`);
+    const answer = await this.#send(request);
+    this.#init.spent?.(request.operation, answer.cpuSeconds);
+    if (this.#thread?.isOpen === true && this.#isBusyAfter(answer.cpuSeconds)) this.#outgrow(this.#thread);
+    if ('error' in answer) throw fromWire(answer.error);
+    return answer.result;
   }
 
-  #portTo(keeper: EmbeddingKeeper): MessagePort {
-    const { port1, port2 } = new MessageChannel();
-    serveKeeper(port1, keeper, (error) => {
-      this.#end(toError(error));
-      void this.#worker.terminate();
-    });
-    return port2;
+  onNotice(notice: Notice): void {
+    if ('log' in notice) this.#init.log(...notice.log);
+    else {
+      this.#activity = `read ${notice.progress.file}`;
+      this.#init.onProgress?.(notice.progress);
+    }
   }
 
-  #deadlineOf(operation: Operation): NodeJS.Timeout {
-    return setTimeout(
-      () => this.#kill(`did not answer ${operation} within ${this.#deadline / second} s`),
-      this.#deadline,
-    );
+  onFailure({ message, cause }: Error, suspect: Tenant): void {
+    if (suspect === this) this.#threads.isolate(this.#init.model);
+    // Another model may have used up the memory, so only a failure in a thread of its own counts as a crash.
+    const moved = `A shared training thread ${message}. It was running model ${suspect.name}, which now gets its own.`;
+    if (this.#thread?.size === 1) this.#stop(message, cause);
+    else this.#end(new LearnerMovedError(moved, { cause }));
   }
 
-  #post(requests: readonly Request[]): void {
+  async #place(options: WorkerOptions, mayShare: boolean): Promise<TrainingThread> {
+    const { signal } = this.#stopped;
+    if (mayShare) {
+      await this.#threads.share(options.backend, signal, (thread) => this.#start(thread, options));
+      if (this.#thread !== undefined && !this.#mustMove) return this.#thread;
+      await this.#thread?.leave(this);
+      this.#mustMove = false;
+      signal.throwIfAborted();
+    }
+    const thread = this.#threads.create();
+    thread.isTaken = true;
+    await this.#start(thread, options);
+    return thread;
+  }
+
+  async #start(thread: TrainingThread, options: WorkerOptions): Promise<void> {
+    this.#thread = thread;
+    thread.join(this);
+    const ports = [options.keeperPort, options.pipelinePort?.port].filter((port) => port !== undefined);
     try {
-      const moved = requests.filter(({ operation }) => MOVED.has(operation));
-      this.#worker.postMessage(
-        requests,
-        moved.flatMap((request) => memoryOf(request.arguments[0])),
+      const { facts, isLarge } = await thread.call<Started>(
+        { kind: 'start', learner: this.id, options },
+        {
+          // Otherwise another thread may need the weights.
+          transfer: thread.isTaken ? [...memoryOf(options.resume), ...ports] : [],
+          silenceMs: this.#limits.startMs,
+          hung: (seconds) => `did not advance for ${seconds} s while it ${this.#activity}`,
+        },
       );
+      Object.assign(this, facts);
+      if (isLarge) this.#outgrow(thread, facts !== undefined);
     } catch (error) {
-      // A value cannot be cloned, such as a function: only the call with it fails.
-      if (requests.length > 1) for (const request of requests) this.#post([request]);
-      else for (const { id } of requests) this.#settle(id)?.reject(toError(error));
+      // At once, so that nobody joins a thread in which only this start has run.
+      this.#end(toError(error));
     }
   }
 
-  #onReport(report: Report): void {
-    switch (report.kind) {
-      case 'ready':
-        this.#startTimer.stop();
-        for (const pending of this.#pending.values()) pending.timer = this.#deadlineOf(pending.operation);
-        this.#backend = report.backend;
-        this.#maxMessageBytes = report.maxMessageBytes;
-        this.#input = report.input;
-        this.misfits = report.misfits ?? [];
-        this.#audit = report.audit;
-        this.#split = report.split;
-        this.#maxStateBytes = report.maxStateBytes;
-        this.#isReady = true;
-        this.#ready.resolve();
-        return;
-      case 'unready':
-        this.#end(fromWire(report.error));
-        return;
-      case 'log':
-        this.#log(...report.entry);
-        return;
-      case 'progress':
-        this.#startTimer.advance();
-        this.#reading = report.progress;
-        this.#onProgress?.(report.progress);
-        return;
-      case 'done':
-        this.#answered(report)?.resolve(report.result);
-        return;
-      case 'failed':
-        this.#answered(report)?.reject(fromWire(report.error));
-        return;
-    }
+  #outgrow(thread: TrainingThread, isAlone = thread.size === 1): void {
+    this.#threads.isolate(this.#init.model);
+    if (isAlone) thread.isTaken = true;
+    else this.#mustMove = true;
   }
 
-  #answered({ id, cpuSeconds }: { readonly id: number; readonly cpuSeconds: number }): Pending | undefined {
-    const pending = this.#settle(id);
-    if (pending !== undefined) this.#spent?.(pending.operation, cpuSeconds);
-    return pending;
-  }
-
-  #settle(id: number): Pending | undefined {
-    const pending = this.#pending.get(id);
-    if (pending !== undefined) clearTimeout(pending.timer);
-    this.#pending.delete(id);
-    return pending;
-  }
-
-  #kill(what: string): void {
-    this.#stop(what);
-    void this.#worker.terminate();
-  }
-
-  #stop(what: string, cause?: Error): void {
-    this.#end(
-      new LearnerStoppedError(`The training worker of model ${this.#name} ${what}. Create a new learner to continue.`, {
-        cause,
-      }),
+  async #run(requests: readonly Request[]): Promise<readonly Answer[]> {
+    const thread = await this.#started;
+    this.#stopped.signal.throwIfAborted();
+    const moved = requests.filter(({ operation }) => MOVED.has(operation));
+    return thread.call(
+      { kind: 'run', learner: this.id, requests },
+      {
+        transfer: moved.flatMap((request) => memoryOf(request.arguments[0])),
+        silenceMs: this.#limits.callMs,
+        hung: (seconds) => `did not answer ${requests[0]?.operation} within ${seconds} s`,
+      },
     );
   }
 
-  /** Keeps the first reason: later ones, such as the exit after a crash, say less. */
+  #stop(what: string, cause?: unknown): void {
+    const message = `The training worker of model ${this.name} ${what}. Create a new learner to continue.`;
+    this.#end(new LearnerStoppedError(message, { cause }));
+  }
+
+  /** The first reason is kept. */
   #end(error: Error): void {
-    if (this.#stopped !== undefined) return;
-    this.#stopped = error;
-    this.#budget?.leave();
-    this.#startTimer.stop();
-    this.#ready.reject(error);
-    for (const id of [...this.#pending.keys()]) this.#settle(id)?.reject(error);
+    this.#stopped.abort(error);
+    this.#left ??= this.#thread?.leave(this);
   }
 }

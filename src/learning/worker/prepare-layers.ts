@@ -2,7 +2,7 @@ import { seedOf } from '../../base/index.ts';
 import { ModelError, type Tables } from '../../data/index.ts';
 import { checkTokens } from '../model/check-tokens.ts';
 import { graphFor } from '../model/graph.ts';
-import { checkJobLayers } from '../model/job-size.ts';
+import { checkJobSize, sizeOf } from '../model/job-size.ts';
 import { vocabularyOf } from '../model/topology.ts';
 import { CompiledModel } from '../runtime/compiled-model.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
@@ -28,12 +28,9 @@ export async function prepareLayers(backend: Backend, given: EngineOptions, tabl
         'The model takes token ids, which cannot be scaled. Remove offset and factor from data.schema.columns.',
       );
     checkTokens({ ...tables, shared: withProgress(shared, init) }, spec);
-    if (given.maxWeights !== undefined)
-      checkJobLayers(
-        graphFor(spec.architecture, record, task.output).layers,
-        spec.learning.batchSize,
-        given.maxWeights,
-      );
+    const size = sizeOf(graphFor(spec.architecture, record, task.output).layers, spec.learning.batchSize);
+    if (given.maxWeights !== undefined) checkJobSize(size, given.maxWeights);
+    given.onSize?.(size);
     const compile = async (): Promise<CompiledModel> => {
       const model = await buildModel(backend, spec.architecture, record, task, seedOf(uid));
       return new CompiledModel(backend, model, spec, shared.columns, task);

@@ -1,5 +1,6 @@
 import { type Dataset, fileNameOf, type ReadContext, type Tables } from '../../data/index.ts';
 import type { LoadModelOptions } from '../../pretrained/index.ts';
+import type { ModelSize } from '../model/job-size.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
 import type { BackendName, BaseModel, LearnerInit, LearnerLog, ModelInput, TrainingBackend } from '../types.ts';
 import type { HeldOutRows } from './held-out-rows.ts';
@@ -35,6 +36,8 @@ export interface EngineOptions
   readonly pipelinePort?: PipelinePort | undefined;
   /** LearnerInit.backend. It chooses the executor of a pretrained model. */
   readonly wantedBackend?: BackendName | undefined;
+  /** Called before the layers are allocated. It can throw to prevent that. */
+  readonly onSize?: (size: ModelSize) => void;
   readonly log?: LearnerLog | undefined;
   /** The most bytes of start states to keep for audits. Default: all of `stateBudget`. */
   readonly stateBudget?: (() => number) | undefined;

@@ -3,8 +3,9 @@ import type { PretrainedReason } from '../../api/index.ts';
 import type { DataProgress } from '../../data/index.ts';
 import { BadInputError, DataError, type DataReason, ModelError } from '../../data/index.ts';
 import { PretrainedError } from '../../pretrained/index.ts';
+import type { WireError } from '../../threads/index.ts';
 import { BackendUnavailableError, LearnerStoppedError, TrainingDivergedError } from '../errors.ts';
-import type { Evaluation, Learner, LearnerInit, LearnerLog, ModelInput, Snapshot, TrainingBackend } from '../types.ts';
+import type { Evaluation, Learner, LearnerInit, LearnerLog, Snapshot } from '../types.ts';
 import type { PipelinePort } from './lora/remote-pipeline.ts';
 
 /** The methods of Learner that the worker runs. Each calls the method of Engine with the same name. */
@@ -31,15 +32,15 @@ export const OPERATIONS = [
 ] as const satisfies readonly (keyof Learner)[];
 export type Operation = (typeof OPERATIONS)[number];
 
-export type Arguments<O extends Operation> = Parameters<Learner[O]>;
-export type Result<O extends Operation> = Awaited<ReturnType<Learner[O]>>;
+type Arguments<O extends Operation> = Parameters<Learner[O]>;
+type Result<O extends Operation> = Awaited<ReturnType<Learner[O]>>;
 
 /** The operations as the worker implements them: synchronously. The worker adds the duration of `evaluate`. */
 export type Operations = {
   readonly [O in Operation]: (...given: Arguments<O>) => O extends 'evaluate' ? Evaluation : Result<O>;
 };
 
-/** `workerData`: a LearnerInit without what stays on the main thread. */
+/** A LearnerInit without what stays on the main thread. */
 export type WorkerOptions = Omit<
   LearnerInit,
   'log' | 'spent' | 'onProgress' | 'deadlineMilliseconds' | 'startStallMilliseconds' | 'embeddings' | 'pipeline'
@@ -53,27 +54,27 @@ export type WorkerOptions = Omit<
 };
 
 export type Request = {
-  readonly [O in Operation]: { readonly id: number; readonly operation: O; readonly arguments: Arguments<O> };
+  readonly [O in Operation]: { readonly operation: O; readonly arguments: Arguments<O> };
 }[Operation];
 
-/** Messages of the worker. */
-export type Report =
-  | {
-      readonly kind: 'ready';
-      readonly backend: TrainingBackend;
-      readonly maxMessageBytes: number;
-      readonly input: ModelInput;
-      readonly misfits?: readonly string[];
-      readonly audit: Learner['audit'];
-      readonly split?: Learner['split'];
-      readonly maxStateBytes: number;
-    }
-  | { readonly kind: 'unready'; readonly error: WireError }
-  | { readonly kind: 'log'; readonly entry: Parameters<LearnerLog> }
-  /** The start advances: data are read. */
-  | { readonly kind: 'progress'; readonly progress: DataProgress }
-  | { readonly kind: 'done'; readonly id: number; readonly cpuSeconds: number; readonly result: unknown }
-  | { readonly kind: 'failed'; readonly id: number; readonly cpuSeconds: number; readonly error: WireError };
+/** `start` is answered with Started, and `run` with one Answer for each request. */
+export type Command = { readonly learner: number } & (
+  | { readonly kind: 'start'; readonly options: WorkerOptions }
+  | { readonly kind: 'run'; readonly requests: readonly Request[] }
+  | { readonly kind: 'close' }
+);
+
+export interface Started {
+  readonly isLarge: boolean;
+  /** Absent if it was not started, because it is large and the worker has other models. */
+  readonly facts?: Omit<Learner, Operation | 'ready' | 'close'>;
+}
+
+export type Answer = { readonly cpuSeconds: number } & ({ readonly result: unknown } | { readonly error: WireError });
+
+export type Notice =
+  | { readonly learner: number; readonly log: Parameters<LearnerLog> }
+  | { readonly learner: number; readonly progress: DataProgress };
 
 /** The memory of a message or a snapshot, to move it to the other thread instead of copying it; nothing for other values. */
 export function memoryOf(value: unknown): ArrayBuffer[] {
@@ -84,25 +85,6 @@ export function memoryOf(value: unknown): ArrayBuffer[] {
   }
   const { tensors = [] } = (value ?? {}) as Partial<Snapshot>;
   return [...new Set(tensors.map(({ data }) => data.buffer as ArrayBuffer))];
-}
-
-/** An error as plain data. Structured clone would lose its class. */
-export interface WireError {
-  readonly name: string;
-  readonly reason: string;
-  readonly message: string;
-  readonly code?: BadInputError['code'];
-}
-
-export function toWire(error: unknown): WireError {
-  if (!(error instanceof Error)) return { name: 'Error', reason: '', message: String(error) };
-  const reason = 'reason' in error ? String(error.reason) : '';
-  return {
-    name: error.name,
-    reason,
-    message: error.message,
-    ...(error instanceof BadInputError && { code: error.code }),
-  };
 }
 
 export function fromWire({ name, reason, message, code }: WireError): Error {
@@ -116,7 +98,7 @@ export function fromWire({ name, reason, message, code }: WireError): Error {
     case 'TrainingDivergedError':
       return new TrainingDivergedError(message);
     case 'BadInputError':
-      return new BadInputError(message, { code });
+      return new BadInputError(message, { code: code as BadInputError['code'] });
     case 'BackendUnavailableError':
       return new BackendUnavailableError(message);
     case 'LearnerStoppedError':

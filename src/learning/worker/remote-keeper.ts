@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import type { MessagePort } from 'node:worker_threads';
+import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { type EmbeddingKeeper, KEEPER_METHODS } from '../head/embedding-keeper.ts';
 
 interface Call {
@@ -21,7 +21,8 @@ export function remoteKeeper(port: MessagePort): EmbeddingKeeper {
 }
 
 /** Answers `remoteKeeper` until the worker ends. @param onFailure must end the worker, which gets no answer */
-export function serveKeeper(port: MessagePort, keeper: EmbeddingKeeper, onFailure: (error: unknown) => void): void {
+export function serveKeeper(keeper: EmbeddingKeeper, onFailure: (error: unknown) => void): MessagePort {
+  const { port1: port, port2: remote } = new MessageChannel();
   port.on('message', async ({ method, given }: Call) => {
     try {
       port.postMessage({ result: await Reflect.apply(keeper[method], keeper, given) });
@@ -29,4 +30,5 @@ export function serveKeeper(port: MessagePort, keeper: EmbeddingKeeper, onFailur
       onFailure(error);
     }
   });
+  return remote;
 }

@@ -8,10 +8,11 @@ const UNLIMITED_BYTES = 128 * 1024 * 1024;
 /** The number of learners with audits in this process, in memory that their workers can read. */
 const learners = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
 
-/** Counts a learner among those that share the budget, until `leave` is called. */
-export function joinStateBudget(): { readonly sharers: Int32Array; leave(): void } {
+/** Counts a learner among those that share the budget, until the signal is aborted. */
+export function joinStateBudget(signal: AbortSignal): Int32Array {
   Atomics.add(learners, 0, 1);
-  return { sharers: learners, leave: () => void Atomics.sub(learners, 0, 1) };
+  signal.addEventListener('abort', () => Atomics.sub(learners, 0, 1));
+  return learners;
 }
 
 /** How many bytes of start states one learner may keep at present. */

@@ -1,38 +1,103 @@
-import { parentPort, workerData } from 'node:worker_threads';
+/** The training worker: runs an Engine for each of its learners. sharing.ts starts it; nothing imports it. */
+import { oneAtATime } from '../../base/index.ts';
 import type { DataProgress, OnDataProgress } from '../../data/index.ts';
-import { loadBackend } from '../runtime/tensorflow/backend.ts';
+import { notify, serve, toWire } from '../../threads/index.ts';
+import { type Backend, loadBackend } from '../runtime/tensorflow/backend.ts';
 import type { Evaluation, LearnerLog, TimedEvaluation } from '../types.ts';
 import { cpuSeconds } from './cpu-time.ts';
 import { Engine } from './engine.ts';
-import { garbageCollector } from './free-memory.ts';
-import { memoryOf, type Operations, type Report, type Request, toWire, type WorkerOptions } from './protocol.ts';
+import { collectGarbage } from './free-memory.ts';
+import {
+  type Answer,
+  type Command,
+  memoryOf,
+  type Notice,
+  type Operations,
+  type Request,
+  type Started,
+  type WorkerOptions,
+} from './protocol.ts';
 import { remoteKeeper } from './remote-keeper.ts';
+import { isSmall, SMALL } from './sharing.ts';
 import { stateBudget } from './state-budget.ts';
 import { trainingBackend } from './training-backend.ts';
 
 const PROGRESS_MS = 1000;
 
-/** The training worker: runs an Engine and answers messages. learner.ts starts it; nothing imports it. */
-const port = parentPort;
-if (port === null) throw new Error('worker.ts runs as a worker thread only: use createLearner.');
+const engines = new Map<number, Engine>();
+let backend: Promise<Backend> | undefined;
+// Nothing may run during a start, which switches the backend of TensorFlow.js for a while.
+const inTurn = oneAtATime();
+serve(
+  (command: Command) => inTurn(() => handle(command)),
+  (result) => (Array.isArray(result) ? result.flatMap((one) => memoryOf('result' in one && one.result)) : []),
+);
 
-const report = (...what: readonly Report[]): void => port.postMessage(what);
-const log: LearnerLog = (...entry) => report({ kind: 'log', entry });
+async function handle(command: Command): Promise<Started | Answer[] | undefined> {
+  if (command.kind === 'start') return start(command.learner, command.options);
+  if (command.kind === 'run') return command.requests.map((one) => answer(engines.get(command.learner) as Engine, one));
+  engines.get(command.learner)?.dispose();
+  if (engines.delete(command.learner)) collectGarbage();
+  return undefined;
+}
+
+async function start(learner: number, init: WorkerOptions): Promise<Started> {
+  const { name: model, spec } = init.model;
+  const log: LearnerLog = (...entry) => notify<Notice>({ learner, log: entry });
+  let isLarge = false;
+  let began: number | undefined;
+  const checkSize = (fits: boolean): void => {
+    isLarge ||= !fits;
+    if (isLarge && engines.size > 0) throw new RangeError('The model is too large to share a thread.');
+  };
+  const load = () => (backend ??= trainingBackend(spec, init.backend, (name) => loadBackend(name, log)));
+  const engine = await Engine.create(load, {
+    ...init,
+    wantedBackend: init.backend,
+    embeddings: init.keeperPort && remoteKeeper(init.keeperPort),
+    stateBudget: stateBudget(init.sharers),
+    log,
+    onSize: (size) => checkSize(isSmall(size)),
+    onProgress: throttled((progress) => {
+      if (engines.has(learner)) return;
+      notify<Notice>({ learner, progress });
+      began ??= cpuSeconds();
+      checkSize(cpuSeconds() - began <= SMALL.cpuSeconds);
+    }),
+  }).catch((error: unknown) => {
+    // Readers wrap the error of `checkSize` in their own.
+    if (!isLarge || engines.size === 0) throw error;
+  });
+  if (engine === undefined) return { isLarge };
+  engines.set(learner, engine);
+  init.keeperPort?.close();
+  log('debug', 'runtime selected', { model, runtime: engine.runtime });
+  const { notes = [], ownNotes = [] } = engine.inputWithNotes;
+  for (const note of [...notes, ...ownNotes.map((own) => `Own data: ${own}`)]) log('info', note, { model });
+  // Only the start needs the data files and the checkpoint, and they would stay in memory as long as the engine.
+  for (const field of Object.keys(init)) Reflect.deleteProperty(init, field);
+  const { maxMessageBytes, input, misfits, audit, split, maxStateBytes } = engine;
+  collectGarbage(maxMessageBytes);
+  return { isLarge, facts: { backend: engine.backend, maxMessageBytes, input, misfits, audit, split, maxStateBytes } };
+}
+
+function answer(engine: Engine, request: Request): Answer {
+  const before = cpuSeconds();
+  try {
+    return { result: perform(engine, request), cpuSeconds: cpuSeconds() - before };
+  } catch (thrown) {
+    const error = toWire(thrown);
+    // A trap of WebAssembly may have damaged the tensors of other models. In a worker, `exit` ends only the thread.
+    if (error.name === 'RuntimeError' && engines.size > 1) process.exit(1);
+    return { error, cpuSeconds: cpuSeconds() - before };
+  } finally {
+    collectGarbage(engine.maxMessageBytes);
+  }
+}
 
 function perform(engine: Operations, request: Request): unknown {
   if (request.operation === 'evaluate') return timed(() => engine.evaluate(...request.arguments));
   return Reflect.apply(engine[request.operation], engine, request.arguments);
-}
-
-function answer(engine: Engine, request: Request): Report {
-  const { id } = request;
-  const before = cpuSeconds();
-  try {
-    const result = perform(engine, request);
-    return { kind: 'done', id, cpuSeconds: cpuSeconds() - before, result };
-  } catch (error) {
-    return { kind: 'failed', id, cpuSeconds: cpuSeconds() - before, error: toWire(error) };
-  }
 }
 
 function timed(evaluate: () => Evaluation): TimedEvaluation {
@@ -41,7 +106,7 @@ function timed(evaluate: () => Evaluation): TimedEvaluation {
 }
 
 /** Reports progress once a second at most: bytes and rows of a file come one by one and are reported together. */
-function progressReporter(): OnDataProgress {
+function throttled(report: OnDataProgress): OnDataProgress {
   let reportedAt = Number.NEGATIVE_INFINITY;
   let known: DataProgress | undefined;
   return (progress) => {
@@ -50,48 +115,6 @@ function progressReporter(): OnDataProgress {
     const now = performance.now();
     if (now - reportedAt < PROGRESS_MS) return;
     reportedAt = now;
-    report({ kind: 'progress', progress: known });
+    report(known);
   };
-}
-
-try {
-  const init = workerData as WorkerOptions;
-  const engine = await Engine.create(
-    () => trainingBackend(init.model.spec, init.backend, (name) => loadBackend(name, log)),
-    {
-      ...init,
-      wantedBackend: init.backend,
-      embeddings: init.keeperPort && remoteKeeper(init.keeperPort),
-      stateBudget: stateBudget(init.sharers),
-      log,
-      onProgress: progressReporter(),
-    },
-  );
-  init.keeperPort?.close();
-  log('debug', 'runtime selected', { model: init.model.name, runtime: engine.runtime });
-  const { notes = [], ownNotes = [] } = engine.inputWithNotes;
-  for (const note of [...notes, ...ownNotes.map((own) => `Own data: ${own}`)]) {
-    log('info', note, { model: init.model.name });
-  }
-  // Only the start needs the data files and the checkpoint, and they would stay in memory as long as the worker runs.
-  for (const field of Object.keys(init)) Reflect.deleteProperty(init, field);
-  const collect = garbageCollector(engine.maxMessageBytes);
-  collect?.();
-  // Earlier messages have waited in the port.
-  port.on('message', (requests: readonly Request[]) => {
-    const answers = requests.map((request) => {
-      const given = answer(engine, request);
-      collect?.();
-      return given;
-    });
-    port.postMessage(
-      answers,
-      answers.flatMap((given) => (given.kind === 'done' ? memoryOf(given.result) : [])),
-    );
-  });
-  const { backend, maxMessageBytes, input, misfits, audit, split, maxStateBytes } = engine;
-  report({ kind: 'ready', backend, maxMessageBytes, input, misfits, audit, split, maxStateBytes });
-} catch (error) {
-  report({ kind: 'unready', error: toWire(error) });
-  port.close();
 }

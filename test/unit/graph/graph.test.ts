@@ -202,9 +202,9 @@ describe('onnxruntime', () => {
       const { parentPort } = await import('node:worker_threads');
       for (;;) parentPort.postMessage(session.run(feeds).y.shape);`;
     const script = `
-      import { Worker } from 'node:worker_threads';
-      import { startComputeThread } from './src/graph/index.ts';
-      const worker = startComputeThread(() => new Worker(${JSON.stringify(work)}, { eval: true }));
+      import { startWorker } from './src/threads/index.ts';
+      const entry = new URL(${JSON.stringify(`data:text/javascript,${encodeURIComponent(work)}`)});
+      const worker = startWorker(entry, { name: 'test', heapMb: 256 });
       worker.once('message', () => setTimeout(() => worker.terminate().then(() => console.log('terminated')), 50));`;
     expect(execFileSync(process.execPath, ['--input-type=module', '-e', script]).toString()).toBe('terminated\n');
   });

@@ -18,9 +18,10 @@ class InlineWorker extends EventEmitter {
   isHung = false;
   isTerminated = false;
 
-  postMessage(requests: InferenceRequest[]): void {
+  postMessage({ id, request: requests }: { id: number; request: InferenceRequest[] }): void {
     this.batches.push(requests);
-    if (!this.isHung) void this.#engine.then(async (one) => this.emit('message', await one.run(requests)));
+    if (!this.isHung)
+      void this.#engine.then(async (one) => this.emit('message', { id, result: await one.run(requests) }));
   }
 
   async terminate(): Promise<number> {
@@ -182,7 +183,7 @@ describe('the cache of models', () => {
     const failure = predictor.predict([image(1)]).catch((error: unknown) => error);
     await settled();
     if (fault === 'hangs') await clock.pass(120_000);
-    else workers[0]!.emit('error', new Error('out of memory'));
+    else for (const event of ['error', 'exit']) workers[0]!.emit(event, new Error('out of memory'));
     expect(await failure).toBeInstanceOf(InferenceUnavailableError);
     expect([predictor.isLoaded, workers[0]?.isTerminated]).toEqual([false, true]);
     expect(await (await cache.load(weights())).predict([image(1)])).toHaveLength(1);

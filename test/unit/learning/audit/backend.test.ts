@@ -43,12 +43,12 @@ describe('the backend of an audited model', () => {
 describe('the memory for start states', () => {
   it('is a sixth of the limit, shared between the audited models', () => {
     const MiB = 2 ** 20;
-    const first = joinStateBudget();
-    const budget = stateBudget(first.sharers, 768 * MiB);
-    const second = joinStateBudget();
+    const [first, second] = [new AbortController(), new AbortController()];
+    const budget = stateBudget(joinStateBudget(first.signal), 768 * MiB);
+    joinStateBudget(second.signal);
     expect(budget()).toBe(64 * MiB);
-    second.leave();
+    second.abort();
     expect(budget()).toBe(128 * MiB);
-    first.leave();
+    first.abort();
   });
 });

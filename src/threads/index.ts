@@ -1,0 +1,7 @@
+// The host of all worker threads: start, memory limit, calls, batches, deadlines and crashes. A worker's entry file calls `serve`.
+// It imports only base. Other modules import only this file.
+export { batched } from './batched.ts';
+export { toWire, type WireError } from './messages.ts';
+export { notify, serve } from './serve.ts';
+export { startWorker, uninterrupted, type WorkerHandle } from './start-worker.ts';
+export { type CallOptions, Thread } from './thread.ts';

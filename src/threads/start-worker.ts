@@ -1,0 +1,64 @@
+import type { EventEmitter } from 'node:events';
+import { extname } from 'node:path';
+import { getEnvironmentData, setEnvironmentData, Worker } from 'node:worker_threads';
+
+/** Name of the flags that a worker shares with the thread that has started it. */
+const FLAGS = 'murmuration/uninterrupted';
+const IS_INSIDE = 0;
+const IS_ENDING = 1;
+
+/** What a Thread needs of a worker. */
+export type WorkerHandle = Pick<Worker, 'postMessage' | 'terminate'> & Pick<EventEmitter, 'on'>;
+
+interface StartOptions {
+  readonly name: string;
+  /** Limits the JavaScript heap. Typed arrays and the memory of WebAssembly are outside of it. */
+  readonly heapMb: number;
+  readonly workerData?: unknown;
+}
+
+/** @param entry a source file. The built package runs the compiled one instead */
+export function startWorker(entry: URL, { name, heapMb, workerData }: StartOptions): WorkerHandle {
+  // A worker cannot do this itself: it has only a copy of the environment, which onnxruntime does not see.
+  process.env.ORT_DISABLE_TELEMETRY = '1';
+  const flags = new Int32Array(new SharedArrayBuffer(8));
+  setEnvironmentData(FLAGS, flags);
+  let worker: Worker;
+  try {
+    worker = new Worker(new URL(entry.href.replace(/\.ts$/, extname(import.meta.url))), {
+      name,
+      workerData,
+      resourceLimits: { maxYoungGenerationSizeMb: 8, maxOldGenerationSizeMb: heapMb },
+      // Flags of the process (a test runner's loaders) are not for the worker.
+      execArgv: [],
+    });
+  } finally {
+    setEnvironmentData(FLAGS, undefined);
+  }
+  const terminate = worker.terminate.bind(worker);
+  const hasExited = new Promise((resolve) => worker.once('exit', resolve));
+  worker.terminate = async () => {
+    Atomics.store(flags, IS_ENDING, 1);
+    const inside = Atomics.waitAsync(flags, IS_INSIDE, 1);
+    if (inside.async) await Promise.race([inside.value, hasExited]);
+    return terminate();
+  };
+  return worker;
+}
+
+/**
+ * Makes a call during which this worker is not terminated, because an addon such as onnxruntime would abort the whole process. In a worker
+ * that is being terminated, it waits for that instead.
+ */
+export function uninterrupted<T>(call: () => T): T {
+  const flags = getEnvironmentData(FLAGS);
+  if (!(flags instanceof Int32Array)) return call();
+  Atomics.store(flags, IS_INSIDE, 1);
+  try {
+    if (Atomics.load(flags, IS_ENDING) === 0) return call();
+  } finally {
+    Atomics.store(flags, IS_INSIDE, 0);
+    Atomics.notify(flags, IS_INSIDE);
+  }
+  for (;;) Atomics.wait(flags, IS_ENDING, 1);
+}
