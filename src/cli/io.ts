@@ -1,10 +1,10 @@
 /** Streams, environment, time and signals of a command, passed in so that tests can replace them. */
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as wait } from 'node:timers/promises';
+import { decodeText } from '../base/text.ts';
 import { type LinePrompt, linePrompt } from './chat/line-prompt.ts';
 import { hiddenPrompt } from './keys/hidden-prompt.ts';
 import { type SignalSource, stopSignal } from './stop-signal.ts';
-import { decodeText } from './text.ts';
 
 /** A stream to write to. */
 export interface Output {

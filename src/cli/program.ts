@@ -1,5 +1,6 @@
 /** The program `murmur` with all its commands. A command's code is imported when it runs, so that --help answers at once. */
 import { Command } from 'commander';
+import { releaseVersion } from '../client/folders.ts';
 import { withExamples } from './flags.ts';
 import type { Io } from './io.ts';
 import { addChain } from './program/chain-commands.ts';
@@ -21,7 +22,6 @@ import { addStake } from './program/stake-commands.ts';
 import { addUi } from './program/ui-command.ts';
 import { addUpgrade } from './program/upgrade-commands.ts';
 import { addUser } from './program/user-commands.ts';
-import { releaseVersion } from './project.ts';
 
 /** The program `murmur`, ready to parse. Parsing rejects with a CommanderError instead of ending the process. */
 export function createProgram(io: Io): Command {

@@ -5,7 +5,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { loadKubeConfig } from '../../src/cli/cluster/find-kubeconfig.ts';
+import { loadKubeConfig } from '../../src/client/cluster/find-kubeconfig.ts';
 import { Client, Pod } from '../../src/kube/index.ts';
 import { Model, Network } from '../../src/operator/kinds.ts';
 import { FULL } from '../full-form.ts';

@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { releaseVersion } from '../../src/cli/project.ts';
+import { releaseVersion } from '../../src/client/folders.ts';
 import { hasHistory, PREVIOUS, unpack } from '../unit/releases/sources.ts';
 import { eventually, Home } from './cluster.ts';
 import { checkStatus } from './life/checks.ts';

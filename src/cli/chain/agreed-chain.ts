@@ -2,9 +2,9 @@
 
 import { deepEqual } from '../../base/index.ts';
 import { deploymentOf } from '../../chain/index.ts';
+import type { Connection } from '../../client/cluster/connection.ts';
+import { usageError } from '../../client/errors.ts';
 import { type AgreedChain, printable } from '../../joint/index.ts';
-import type { Connection } from '../cluster/connection.ts';
-import { usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
 import type { JointNetwork } from '../network/joint-network.ts';
 import { type ChainFlags, withChain } from './connect.ts';

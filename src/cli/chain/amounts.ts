@@ -1,7 +1,7 @@
 /** Amounts, shares and times of a chain, as people write and read them. Pure. */
 import { type ChainView, formatAmount, parseAmount } from '../../chain/index.ts';
+import { usageError } from '../../client/errors.ts';
 import { printable } from '../../joint/index.ts';
-import { usageError } from '../errors.ts';
 import { cut } from '../render/table.ts';
 
 export type Token = ChainView['token'];

@@ -2,9 +2,9 @@
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { CHAIN_SECRET_KEYS } from '../../api/index.ts';
 import type { Address } from '../../chain/index.ts';
+import type { Connection } from '../../client/cluster/connection.ts';
+import { failed } from '../../client/errors.ts';
 import { AlreadyExists, Secret } from '../../kube/index.ts';
-import type { Connection } from '../cluster/connection.ts';
-import { failed } from '../errors.ts';
 import { walletInSecret } from './wallet.ts';
 
 const encoded = (key: string, text: string) => ({ [key]: Buffer.from(text).toString('base64') });

@@ -1,11 +1,11 @@
 /** Finds the deployment that a command is about, in a file or in the cluster, and connects to its chain. */
 import { type Chain, ChainError, connectChain, type Deployment, type DeploymentFile } from '../../chain/index.ts';
+import { withConnection } from '../../client/cluster/connection.ts';
+import { failed, usageError } from '../../client/errors.ts';
+import { given } from '../../client/repeated-flags.ts';
 import { printable } from '../../joint/index.ts';
-import { withConnection } from '../cluster/connection.ts';
-import { failed, usageError } from '../errors.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { given } from '../repeated-flags.ts';
 import { readDeployment } from './deployment-file.ts';
 import { chainOfNetwork } from './network-chain.ts';
 

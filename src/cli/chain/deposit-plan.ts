@@ -9,8 +9,8 @@ import {
   depositDigest,
   dueDeposit,
 } from '../../chain/index.ts';
+import { failed, usageError } from '../../client/errors.ts';
 import { verifySignature } from '../../trust/index.ts';
-import { failed, usageError } from '../errors.ts';
 import { tokens } from './amounts.ts';
 import type { StakeKey } from './stake-keys.ts';
 

@@ -1,10 +1,10 @@
 /** The network in the cluster that a deployment is for, with its founders. */
 import { isJointNetwork, type Network } from '../../api/index.ts';
 import { addressOfKey, type Member, wantedLimits } from '../../chain/index.ts';
+import type { Connection } from '../../client/cluster/connection.ts';
+import { listedKinds } from '../../client/cluster/list.ts';
+import { failed, usageError } from '../../client/errors.ts';
 import { resolveAgreements, seatsOf } from '../../joint/index.ts';
-import type { Connection } from '../cluster/connection.ts';
-import { failed, usageError } from '../errors.ts';
-import { listedKinds } from '../fleet/read.ts';
 import { listNetworks, readNetwork } from '../network/joint-network.ts';
 import { validatorsOf } from './stake-keys.ts';
 

@@ -1,7 +1,7 @@
 /** What is shown about a job. */
 import { type Chain, type ChainJob, type ChainView, formatAmount, type JobOptions } from '../../chain/index.ts';
+import { failed } from '../../client/errors.ts';
 import { vetJobSpec } from '../../joint/index.ts';
-import { failed } from '../errors.ts';
 import { shown, startOfPeriod, timeText, WHOLE } from './amounts.ts';
 
 /** A statement is accepted for so many periods. */

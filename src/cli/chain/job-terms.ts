@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { loraSettingsOf, type ModelSpec } from '../../api/index.ts';
 import type { ChainView, Hex, JobTerms } from '../../chain/index.ts';
-import { usageError } from '../errors.ts';
+import { usageError } from '../../client/errors.ts';
 import { readTokens, tokens, WHOLE } from './amounts.ts';
 
 const MILLION = 1_000_000n;

@@ -1,9 +1,9 @@
 /** The chain of a Network in the cluster. */
 import { CHAIN_SECRET_KEYS, type ChainSpec, type Network } from '../../api/index.ts';
 import { type Deployment, deploymentOf } from '../../chain/index.ts';
+import type { Connection } from '../../client/cluster/connection.ts';
+import { failed, timedOut, usageError } from '../../client/errors.ts';
 import { type Existing, Secret } from '../../kube/index.ts';
-import type { Connection } from '../cluster/connection.ts';
-import { failed, timedOut, usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
 import { listNetworks, NetworkKind, problemsOf } from '../network/joint-network.ts';
 import { duration } from '../render/duration.ts';

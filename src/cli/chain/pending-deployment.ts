@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
 import { z } from 'zod';
 import { type DeployProgress, hashSchema } from '../../chain/index.ts';
+import { failed } from '../../client/errors.ts';
 import { readIfThere, realDisk, removeIfThere } from '../../disk/index.ts';
-import { failed } from '../errors.ts';
 import type { Io } from '../io.ts';
 import { writeJson } from './deployment-file.ts';
 

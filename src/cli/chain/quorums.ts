@@ -1,8 +1,9 @@
 /** Who holds the weight of a deployment, and which of them together make a quorum. Pure. */
+
+import { compareNames } from '../../base/text.ts';
 import { type Address, addressOfKey, type ChainKey, type ChainView } from '../../chain/index.ts';
 import { type Agreement, quorumOf, seatsOf } from '../../joint/index.ts';
 import { quorumWeight } from '../../trust/index.ts';
-import { compareNames } from '../text.ts';
 
 /** The names of owners, by the addresses of their stake keys. */
 export type OwnerNames = ReadonlyMap<Address, string>;

@@ -1,6 +1,6 @@
 /** Makes the changes of a proposal from flags, and describes them. Pure. */
 import type { Address, Bonds, ChainView, JobOrder, Penalties, Release, RuleChange } from '../../chain/index.ts';
-import { usageError } from '../errors.ts';
+import { usageError } from '../../client/errors.ts';
 import { percent, readTokens, shown, type Token, tokens } from './amounts.ts';
 
 export interface BondFlags {

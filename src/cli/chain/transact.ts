@@ -1,7 +1,7 @@
 /** Shows what transactions will do, asks, and sends them. */
 import type { Call, Deployment, Receipt } from '../../chain/index.ts';
+import { failed, timedOut, usageError } from '../../client/errors.ts';
 import { printable } from '../../joint/index.ts';
-import { failed, timedOut, usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
 import { duration } from '../render/duration.ts';
 import { ether, type Token, tokens } from './amounts.ts';

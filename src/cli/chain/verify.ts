@@ -8,8 +8,8 @@ import {
   deploymentOf,
   type Member,
 } from '../../chain/index.ts';
-import type { Connection } from '../cluster/connection.ts';
-import { failed } from '../errors.ts';
+import type { Connection } from '../../client/cluster/connection.ts';
+import { failed } from '../../client/errors.ts';
 import { exposuresOf } from './exposures.ts';
 import { type ChosenNetwork, foundingOf } from './founders.ts';
 import { ownerNames } from './quorums.ts';

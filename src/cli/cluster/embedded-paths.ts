@@ -1,9 +1,9 @@
 /** Paths and kubeconfig context of an embedded cluster, by its name. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { kubeconfigOf } from '../../client/cluster/find-kubeconfig.ts';
 import type { Io } from '../io.ts';
 import { cacheFolder } from './cache-folder.ts';
-import { kubeconfigOf } from './find-kubeconfig.ts';
 
 /** Paths of one embedded cluster. */
 export interface ClusterPaths {

@@ -2,9 +2,9 @@
 import { spawn } from 'node:child_process';
 import { mkdir, open, readFile, rename, rm, statfs } from 'node:fs/promises';
 import { systemClock } from '../../base/index.ts';
-import { failed } from '../errors.ts';
+import { failed } from '../../client/errors.ts';
+import { ownProgram } from '../../client/folders.ts';
 import type { Io } from '../io.ts';
-import { ownProgram } from '../project.ts';
 import { duration } from '../render/duration.ts';
 import { compiledFolder } from './cache-folder.ts';
 import type { ClusterPaths } from './embedded-paths.ts';

@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { releaseVersion } from '../../client/folders.ts';
 import type { Io } from '../io.ts';
-import { releaseVersion } from '../project.ts';
 import { compiledFolder } from './cache-folder.ts';
 
 /** The embedded cluster runs images of this repository only, with any tag. */

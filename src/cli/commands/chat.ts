@@ -1,10 +1,10 @@
-import { type ChatSettings, Conversation } from '../chat/conversation.ts';
+import { type ChatSettings, Conversation } from '../../client/chat/conversation.ts';
+import { withConnection } from '../../client/cluster/connection.ts';
+import { CommandError, explain, failed, usageError, withSource } from '../../client/errors.ts';
+import { type InferenceFlags, Servers } from '../../client/predict/servers.ts';
 import type { LinePrompt } from '../chat/line-prompt.ts';
-import { withConnection } from '../cluster/connection.ts';
-import { CommandError, explain, failed, usageError, withSource } from '../errors.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { type InferenceFlags, Servers } from '../pod/inference.ts';
 import { jsonText } from '../render/json.ts';
 
 /** Flags of `murmur chat`. */

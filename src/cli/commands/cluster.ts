@@ -1,14 +1,14 @@
 import { once } from 'node:events';
 import { mkdir, rm } from 'node:fs/promises';
 import { systemClock } from '../../base/index.ts';
+import { failed } from '../../client/errors.ts';
+import { ownProgram } from '../../client/folders.ts';
 import { clusterPaths } from '../cluster/embedded-paths.ts';
 import { fileLog } from '../cluster/file-log.ts';
 import { ownImage, ownImageEnv, ownRepository } from '../cluster/own-image.ts';
 import { claim, rewrite } from '../cluster/process-record.ts';
 import { writeKubeconfig } from '../cluster/write-kubeconfig.ts';
-import { failed } from '../errors.ts';
 import type { Io } from '../io.ts';
-import { ownProgram } from '../project.ts';
 import { podLogger } from './pod-logger.ts';
 
 /** Flags of `murmur cluster`. */

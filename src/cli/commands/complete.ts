@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
+import { connect } from '../../client/cluster/connection.ts';
+import { loadKubeConfig, namespaceOf } from '../../client/cluster/find-kubeconfig.ts';
+import { printable } from '../../client/pod/exchange.ts';
 import { defineKind, type KubeObject, Namespace } from '../../kube/index.ts';
-import { connect } from '../cluster/connection.ts';
-import { loadKubeConfig, namespaceOf } from '../cluster/find-kubeconfig.ts';
 import { type Completion, complete, type ResourceKind } from '../completion/complete.ts';
 import type { Io } from '../io.ts';
-import { printable } from '../pod/exchange.ts';
 
 /** A slow cluster must not block the shell. */
 const TIMEOUT_MS = 2000;

@@ -2,6 +2,8 @@ import { type FileHandle, open, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, resolve } from 'node:path';
 import { OwnReading, TrainingSpec } from '../../api/index.ts';
+import { failed, fileReason, usageError } from '../../client/errors.ts';
+import { printable } from '../../client/pod/exchange.ts';
 import {
   DataError,
   type DataFile,
@@ -15,13 +17,11 @@ import {
   readTable,
   type TableSpec,
 } from '../../data/index.ts';
+import { suggestSchema } from '../../data/suggest-schema.ts';
 import { type DataSummary, specFor, storedName, summarize } from '../data/describe.ts';
 import { summarizeTexts, type TextSummary } from '../data/describe-texts.ts';
-import { suggestSchema } from '../data/suggest-schema.ts';
-import { failed, fileReason, usageError } from '../errors.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { printable } from '../pod/exchange.ts';
 import { printJson } from '../render/json.ts';
 import { readingText } from '../render/reading.ts';
 import { yamlText } from '../render/yaml.ts';

@@ -1,10 +1,10 @@
+import { withConnection } from '../../client/cluster/connection.ts';
+import { CommandError, exitCodes, failed, reasonOf } from '../../client/errors.ts';
 import type { ChainFlags } from '../chain/connect.ts';
-import { withConnection } from '../cluster/connection.ts';
+import { examineContracts } from '../chain/examine-contracts.ts';
 import { examine } from '../doctor/examine.ts';
 import { type Finding, findingsOf } from '../doctor/finding.ts';
-import { examineContracts } from '../doctor/read-contracts.ts';
 import { readFacts } from '../doctor/read-facts.ts';
-import { CommandError, exitCodes, failed, reasonOf } from '../errors.ts';
 import type { Io } from '../io.ts';
 import { findingsText } from '../render/findings.ts';
 import { printJson } from '../render/json.ts';

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
-import { type Connection, connect, toCommandError } from '../cluster/connection.ts';
+import { type Connection, connect, toCommandError } from '../../client/cluster/connection.ts';
+import { loadKubeConfig, namespaceOf } from '../../client/cluster/find-kubeconfig.ts';
+import { isCheckout } from '../../client/folders.ts';
 import { clusterExists, clusterPaths } from '../cluster/embedded-paths.ts';
 import { removeFiles, stopProcess } from '../cluster/embedded-process.ts';
-import { loadKubeConfig, namespaceOf } from '../cluster/find-kubeconfig.ts';
 import type { Io } from '../io.ts';
-import { isCheckout } from '../project.ts';
 import { plural } from '../render/numbers.ts';
 import { chainFolder, removeChain } from '../trial-chain/chain-process.ts';
 import { hasTracesOfKind } from '../up/choose-cluster.ts';

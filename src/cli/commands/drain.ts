@@ -1,13 +1,13 @@
 import type { ValidatorNode } from '../../api/index.ts';
+import { type Connection, withConnection } from '../../client/cluster/connection.ts';
+import { listedKinds } from '../../client/cluster/list.ts';
+import { failed, timedOut } from '../../client/errors.ts';
+import { printable } from '../../client/pod/exchange.ts';
 import { type Existing, Forbidden } from '../../kube/index.ts';
-import { type Connection, withConnection } from '../cluster/connection.ts';
 import { findDrained } from '../drain/find-drained.ts';
 import { type DrainState, drainState } from '../drain/progress.ts';
-import { failed, timedOut } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
-import { listedKinds } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
-import { printable } from '../pod/exchange.ts';
 import { duration } from '../render/duration.ts';
 import { plural } from '../render/numbers.ts';
 

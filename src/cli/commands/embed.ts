@@ -1,14 +1,14 @@
-import { withConnection } from '../cluster/connection.ts';
-import { askEmbeddings } from '../embed/ask-embeddings.ts';
+import { withConnection } from '../../client/cluster/connection.ts';
+import { askEmbeddings } from '../../client/embed/ask-embeddings.ts';
+import { usageError } from '../../client/errors.ts';
+import { printable } from '../../client/pod/exchange.ts';
+import { batchesOf } from '../../client/predict/batches.ts';
+import { openInput } from '../../client/predict/input-file.ts';
+import { RAW_BATCH_ROWS, type RawSource, rawRecords } from '../../client/predict/raw-inputs.ts';
+import { type InferenceFlags, Servers } from '../../client/predict/servers.ts';
 import { jsonPrinter, tablePrinter } from '../embed/print-embeddings.ts';
-import { usageError } from '../errors.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { printable } from '../pod/exchange.ts';
-import { type InferenceFlags, Servers } from '../pod/inference.ts';
-import { batchesOf } from '../predict/batches.ts';
-import { openInput } from '../predict/input-file.ts';
-import { RAW_BATCH_ROWS, type RawSource, rawRecords } from '../predict/raw-inputs.ts';
 import { plural } from '../render/numbers.ts';
 
 /** Flags of `murmur embed`. */

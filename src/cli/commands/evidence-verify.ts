@@ -1,9 +1,9 @@
-import { CommandError, reasonOf } from '../errors.ts';
-import type { ClaimFlags } from '../evidence/claim-files.ts';
+import { CommandError, reasonOf } from '../../client/errors.ts';
+import type { ClaimFlags } from '../../client/evidence/claim-files.ts';
+import { evidenceIn, type SignedAccusation, shownFile } from '../../client/evidence/read-evidence.ts';
+import { accusationLine, errorOf, provenText, undecided, type Verdict } from '../../client/evidence/verdict.ts';
+import type { VersionSource } from '../../client/evidence/verify-receipt.ts';
 import { evidenceLine, verdictText } from '../evidence/describe-evidence.ts';
-import { evidenceIn, type SignedAccusation, shownFile } from '../evidence/read-evidence.ts';
-import { accusationLine, errorOf, provenText, undecided, type Verdict } from '../evidence/verdict.ts';
-import type { VersionSource } from '../evidence/verify-receipt.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { printJson } from '../render/json.ts';
@@ -35,8 +35,12 @@ export async function evidenceVerify(flags: EvidenceVerifyFlags, io: Io): Promis
 async function computeAgain({ accusation }: SignedAccusation, flags: EvidenceVerifyFlags, io: Io): Promise<Verdict> {
   try {
     if (accusation.reason === 'FalseClaim')
-      return await (await import('../evidence/verify-claim.ts')).verifyClaim(accusation, flags, io);
-    const finding = await (await import('../evidence/verify-receipt.ts')).verifyForgedAnswer(accusation, flags, io);
+      return await (await import('../../client/evidence/verify-claim.ts')).verifyClaim(accusation, flags, io);
+    const finding = await (await import('../../client/evidence/verify-receipt.ts')).verifyForgedAnswer(
+      accusation,
+      flags,
+      io,
+    );
     const answer = finding === 'proven' ? 'another answer' : 'the answer that was signed';
     return { finding, why: `version ${accusation.receipt.receipt.version} gives ${answer}` };
   } catch (error) {

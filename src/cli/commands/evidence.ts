@@ -1,9 +1,14 @@
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { modelUid } from '../../api/index.ts';
-import { type Connection, withConnection } from '../cluster/connection.ts';
-import { failed, fileReason, usageError } from '../errors.ts';
-import { askEvidence, type Collected } from '../evidence/ask-evidence.ts';
+import { runningIn } from '../../client/cluster/choose.ts';
+import { type Connection, withConnection } from '../../client/cluster/connection.ts';
+import { listFleets } from '../../client/cluster/list.ts';
+import { failed, fileReason, usageError } from '../../client/errors.ts';
+import { askEvidence, type Collected } from '../../client/evidence/ask-evidence.ts';
+import { type AnyEvidence, evidenceJson } from '../../client/evidence/read-evidence.ts';
+import { fetchAccusation } from '../../client/evidence/transfer.ts';
+import { apiKeyOf } from '../../client/predict/api-key.ts';
 import {
   type ConvictionLine,
   convictionLines,
@@ -13,14 +18,9 @@ import {
   evidenceTable,
   type Names,
 } from '../evidence/describe-evidence.ts';
-import { type AnyEvidence, evidenceJson } from '../evidence/read-evidence.ts';
-import { fetchAccusation } from '../evidence/transfer.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Listed } from '../fleet/listed.ts';
-import { listFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
-import { apiKeyOf } from '../predict/api-key.ts';
-import { runningIn } from '../predict/choose.ts';
 import { jsonText, printJson } from '../render/json.ts';
 
 /** Maximum number of validators to ask in each network. They gossip evidence to each other. */

@@ -1,14 +1,14 @@
-import { withConnection } from '../cluster/connection.ts';
-import { failed, reasonOf, usageError } from '../errors.ts';
+import { withConnection } from '../../client/cluster/connection.ts';
+import { listedKinds } from '../../client/cluster/list.ts';
+import { failed, reasonOf, usageError } from '../../client/errors.ts';
+import { printable } from '../../client/pod/exchange.ts';
 import type { ClusterFlags } from '../flags.ts';
 import { chooseNodes } from '../fleet/choose-nodes.ts';
-import { listedKinds } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
 import { after, followLog, type Position } from '../logs/follow-log.ts';
 import { lineText } from '../logs/line-text.ts';
 import { mergeLogs } from '../logs/merge-logs.ts';
 import { readLines } from '../logs/read-lines.ts';
-import { printable } from '../pod/exchange.ts';
 
 /** Flags of `murmur logs`. */
 export interface LogsFlags extends ClusterFlags {

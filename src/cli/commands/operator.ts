@@ -1,13 +1,13 @@
 import type { Logger } from 'pino';
 import { parseListenAddress } from '../../api/listen-address.ts';
 import { systemClock } from '../../base/index.ts';
+import { usageError } from '../../client/errors.ts';
+import { releaseVersion } from '../../client/folders.ts';
 import type { ClusterConfig } from '../../kube/index.ts';
 import type { RunningPage } from '../../ui/index.ts';
-import { usageError } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { imageOfPod } from '../pod/image-of-pod.ts';
-import { releaseVersion } from '../project.ts';
 import { podLogger } from './pod-logger.ts';
 
 /** Flags of `murmur operator`. `namespace` is the one that the operator runs in. */
@@ -93,5 +93,5 @@ async function clusterOf(flags: ClusterFlags, io: Io): Promise<ClusterConfig> {
   const isNamed = flags.kubeconfig !== undefined || flags.context !== undefined || (io.env.KUBECONFIG ?? '') !== '';
   const folder = io.env.SERVICE_ACCOUNT_FOLDER;
   if (!isNamed && InCluster.has(folder)) return new InCluster(io.env, folder);
-  return (await import('../cluster/find-kubeconfig.ts')).loadKubeConfig(flags, io);
+  return (await import('../../client/cluster/find-kubeconfig.ts')).loadKubeConfig(flags, io);
 }

@@ -1,12 +1,12 @@
 import { z } from 'zod';
-import { withConnection } from '../cluster/connection.ts';
-import { failed, reasonOf, withSource } from '../errors.ts';
+import { withConnection } from '../../client/cluster/connection.ts';
+import { listedKinds } from '../../client/cluster/list.ts';
+import { failed, reasonOf, withSource } from '../../client/errors.ts';
+import { exchange, fetchJson, MAX_JSON_BYTES, type Pod, refusalOf } from '../../client/pod/exchange.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import { chooseNode } from '../fleet/choose-nodes.ts';
-import { listedKinds } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
 import { exchangesOf, knownPeers } from '../peers/known-peers.ts';
-import { exchange, fetchJson, MAX_JSON_BYTES, type Pod, refusalOf } from '../pod/exchange.ts';
 import { printJson } from '../render/json.ts';
 import { peersText } from '../render/peers.ts';
 

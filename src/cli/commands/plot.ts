@@ -1,18 +1,18 @@
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { withConnection } from '../cluster/connection.ts';
-import { failed, fileReason, usageError } from '../errors.ts';
+import { compareNames } from '../../base/text.ts';
+import { chooseModel, runningFor } from '../../client/cluster/choose.ts';
+import { withConnection } from '../../client/cluster/connection.ts';
+import { listFleets } from '../../client/cluster/list.ts';
+import { failed, fileReason, usageError } from '../../client/errors.ts';
 import type { ClusterFlags } from '../flags.ts';
-import { listFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
 import { chooseMetrics, valueAt } from '../plot/choose-metrics.ts';
 import { askCurves, MAX_VALIDATORS } from '../plot/fetch-curves.ts';
 import { plotFormats } from '../plot/formats.ts';
 import { plot as draw } from '../plot/svg.ts';
-import { chooseModel, runningFor } from '../predict/choose.ts';
 import { jsonText } from '../render/json.ts';
 import { plural } from '../render/numbers.ts';
-import { compareNames } from '../text.ts';
 
 /** Flags of `murmur plot`. */
 export interface PlotFlags extends ClusterFlags {

@@ -1,5 +1,5 @@
 import { type DestinationStream, type Logger, pino } from 'pino';
-import { usageError } from '../errors.ts';
+import { usageError } from '../../client/errors.ts';
 import type { Io } from '../io.ts';
 
 const levels = ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'];

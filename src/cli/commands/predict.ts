@@ -1,20 +1,20 @@
 import type { Model } from '../../api/index.ts';
-import { type Connection, withConnection } from '../cluster/connection.ts';
-import { failed, usageError, withSource } from '../errors.ts';
+import { chooseModel, chooseValidators } from '../../client/cluster/choose.ts';
+import { type Connection, withConnection } from '../../client/cluster/connection.ts';
+import { listFleets } from '../../client/cluster/list.ts';
+import { failed, usageError, withSource } from '../../client/errors.ts';
+import type { CheckedReceipt } from '../../client/evidence/receipts.ts';
+import { printable } from '../../client/pod/exchange.ts';
+import { API_KEY_ADVICE, apiKeyOf } from '../../client/predict/api-key.ts';
+import { askValidator } from '../../client/predict/ask.ts';
+import { predictAll } from '../../client/predict/batches.ts';
+import { describeVersion } from '../../client/predict/describe.ts';
+import { type InputFile, openInput, recordsOf } from '../../client/predict/input-file.ts';
+import { type Answer, correctionOf, type ReceiptReader } from '../../client/predict/instances.ts';
+import { RAW_BATCH_ROWS, type RawSource, rawRecords } from '../../client/predict/raw-inputs.ts';
+import { checkCommand, whenFree } from '../../client/predict/servers.ts';
 import type { ClusterFlags } from '../flags.ts';
-import { listFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
-import { printable } from '../pod/exchange.ts';
-import { checkCommand, whenFree } from '../pod/inference.ts';
-import { API_KEY_ADVICE, apiKeyOf } from '../predict/api-key.ts';
-import { askValidator } from '../predict/ask.ts';
-import { predictAll } from '../predict/batches.ts';
-import { chooseModel, chooseValidators } from '../predict/choose.ts';
-import { describeVersion } from '../predict/describe.ts';
-import { type InputFile, openInput, recordsOf } from '../predict/input-file.ts';
-import { type Answer, correctionOf, type ReceiptReader } from '../predict/instances.ts';
-import { RAW_BATCH_ROWS, type RawSource, rawRecords } from '../predict/raw-inputs.ts';
-import type { CheckedReceipt } from '../predict/receipts.ts';
 import { answerCsv, answerFields, answerNotes, answerText } from '../render/answer.ts';
 import { printJson } from '../render/json.ts';
 
@@ -85,8 +85,8 @@ async function verifiedAnswer(
   connection: Connection,
   io: Io,
 ): Promise<Answer> {
-  const { receiptReader, verifyAnswers } = await import('../predict/receipts.ts');
-  const { choose } = await import('../pull/steps.ts');
+  const { receiptReader, verifyAnswers } = await import('../../client/evidence/receipts.ts');
+  const { choose } = await import('../../client/pull/pull-version.ts');
   const from = await choose({ model, authority }, connection, io.signal);
   const { receipts = [], ...answer } = await firstAnswer(pods, {
     ...question,

@@ -1,18 +1,18 @@
 import { resolve } from 'node:path';
-import { toCommandError, withConnection } from '../cluster/connection.ts';
-import { failed, usageError } from '../errors.ts';
+import { chooseModel } from '../../client/cluster/choose.ts';
+import { toCommandError, withConnection } from '../../client/cluster/connection.ts';
+import { listFleets } from '../../client/cluster/list.ts';
+import { failed, usageError } from '../../client/errors.ts';
+import { parseVersion } from '../../client/pull/choose-version.ts';
+import { inspectFolder } from '../../client/pull/folder.ts';
+import { chooseFormat, FORMATS, type Format } from '../../client/pull/formats.ts';
+import { METADATA_FILE } from '../../client/pull/model-files.ts';
+import { type Pulled, pullSteps } from '../../client/pull/pull-version.ts';
+import { given, quoted } from '../../client/repeated-flags.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
-import { listFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
-import { chooseModel } from '../predict/choose.ts';
-import { parseVersion } from '../pull/choose-version.ts';
-import { inspectFolder } from '../pull/folder.ts';
-import { chooseFormat, FORMATS, type Format } from '../pull/formats.ts';
-import { METADATA_FILE } from '../pull/model-files.ts';
-import { type Pulled, pullSteps } from '../pull/steps.ts';
 import { printJson } from '../render/json.ts';
 import { bytes, count } from '../render/numbers.ts';
-import { given, quoted } from '../repeated-flags.ts';
 import { runSteps } from '../up/show-steps.ts';
 
 /** Flags of `murmur pull`. */
@@ -44,7 +44,7 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
     const listed = await listFleets(connection.client, connection.namespace, io.signal);
     const format = chooseFormat(model, chooseModel(listed, model, connection).spec, flags.format);
     const pullOptions = { model, version, format, authority, out, shown, present, release };
-    const stepsOf = format === 'transformers' ? (await import('../pull/base-steps.ts')).baseSteps : pullSteps;
+    const stepsOf = format === 'transformers' ? (await import('../../client/pull/pull-base.ts')).baseSteps : pullSteps;
     const abort = new AbortController();
     const run = stepsOf(pullOptions, connection, io, AbortSignal.any([io.signal, abort.signal]));
     try {

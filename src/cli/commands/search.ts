@@ -1,13 +1,13 @@
 import { type Model, trainingMetricsOf } from '../../api/index.ts';
-import { withConnection } from '../cluster/connection.ts';
-import { failed, usageError } from '../errors.ts';
+import { type Location, runningIn } from '../../client/cluster/choose.ts';
+import { withConnection } from '../../client/cluster/connection.ts';
+import { listFleets } from '../../client/cluster/list.ts';
+import { failed, usageError } from '../../client/errors.ts';
+import { type Found, type FoundModel, searchNetwork } from '../../client/search/search-network.ts';
 import type { ClusterFlags } from '../flags.ts';
-import { listFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
-import { type Location, runningIn } from '../predict/choose.ts';
 import { printJson } from '../render/json.ts';
 import { modelsText } from '../render/models.ts';
-import { type Found, type FoundModel, searchNetwork } from '../search/search-network.ts';
 
 /** Flags of `murmur search`. */
 export interface SearchFlags extends ClusterFlags {

@@ -1,8 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { withConnection } from '../cluster/connection.ts';
-import { failed, usageError } from '../errors.ts';
+import { withConnection } from '../../client/cluster/connection.ts';
+import { failed, usageError } from '../../client/errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { bytes } from '../render/numbers.ts';

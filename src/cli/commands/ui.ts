@@ -1,7 +1,7 @@
 import { systemClock } from '../../base/index.ts';
+import { withConnection } from '../../client/cluster/connection.ts';
+import { failed, reasonOf, usageError } from '../../client/errors.ts';
 import { startPage } from '../../ui/index.ts';
-import { withConnection } from '../cluster/connection.ts';
-import { failed, reasonOf, usageError } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import { problemsOf } from '../fleet/problems.ts';
 import type { Io } from '../io.ts';

@@ -1,8 +1,8 @@
-import { withConnection } from '../cluster/connection.ts';
-import { failed } from '../errors.ts';
+import { withConnection } from '../../client/cluster/connection.ts';
+import { failed } from '../../client/errors.ts';
+import { isCheckout } from '../../client/folders.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { isCheckout } from '../project.ts';
 import { printJson } from '../render/json.ts';
 import { choose } from '../up/choose-cluster.ts';
 import { embeddedSteps } from '../up/embedded-steps.ts';

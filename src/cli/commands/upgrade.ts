@@ -1,9 +1,9 @@
 import { ANNOTATIONS } from '../../api/index.ts';
+import { type Connection, withConnection } from '../../client/cluster/connection.ts';
+import { listedKinds } from '../../client/cluster/list.ts';
+import { failed } from '../../client/errors.ts';
 import type { Existing } from '../../kube/index.ts';
-import { type Connection, withConnection } from '../cluster/connection.ts';
-import { failed } from '../errors.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
-import { listedKinds } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
 import { printJson } from '../render/json.ts';
 import { upgradesText } from '../render/upgrades.ts';

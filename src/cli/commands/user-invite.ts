@@ -1,16 +1,16 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { PORTS } from '../../api/index.ts';
+import { failed, fileReason, usageError } from '../../client/errors.ts';
+import { admitPeer, checkAcceptsUsers, checkName, removeMembership } from '../../client/user/admission.ts';
+import { type ModelConnection, type SessionFlags, withModel } from '../../client/user/join-overlay.ts';
 import { Forbidden, Pod } from '../../kube/index.ts';
 import { addressText, generateIdentity } from '../../membership/index.ts';
 import { invitationText } from '../../user/index.ts';
-import { failed, fileReason, usageError } from '../errors.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { printJson } from '../render/json.ts';
 import { plural } from '../render/numbers.ts';
-import { admitPeer, checkAcceptsUsers, checkName, removeMembership } from '../user/admission.ts';
-import { type ModelConnection, type SessionFlags, withModel } from '../user/join-overlay.ts';
 
 /** Flags of `murmur user invite`. */
 export interface UserInviteFlags extends SessionFlags, OutputFlags {

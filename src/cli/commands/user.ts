@@ -1,20 +1,26 @@
 import { readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
+import { decodeText, hasUtf16Mark } from '../../base/text.ts';
+import { failed, fileReason, usageError } from '../../client/errors.ts';
+import { readVerifiedCharter } from '../../client/pull/read-charter.ts';
+import { given } from '../../client/repeated-flags.ts';
+import { admit, checkName, withdraw } from '../../client/user/admission.ts';
+import { identityFile, readIdentity } from '../../client/user/identity.ts';
+import {
+  type ModelConnection,
+  openSession,
+  type Session,
+  type SessionFlags,
+  withModel,
+} from '../../client/user/join-overlay.ts';
+import { type Entry, removeEntry, writeEntry } from '../../client/user/membership.ts';
 import { DataError, type DataFile } from '../../data/index.ts';
 import { forgetAt, type Round, type Share, User, UserError } from '../../user/index.ts';
-import { failed, fileReason, usageError } from '../errors.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { readVerifiedCharter } from '../pull/read-charter.ts';
 import { duration } from '../render/duration.ts';
 import { printJson } from '../render/json.ts';
 import { count, measure, plural, share as shareText } from '../render/numbers.ts';
-import { given } from '../repeated-flags.ts';
-import { decodeText, hasUtf16Mark } from '../text.ts';
-import { admit, checkName, withdraw } from '../user/admission.ts';
-import { identityFile, readIdentity } from '../user/identity.ts';
-import { type ModelConnection, openSession, type Session, type SessionFlags, withModel } from '../user/join-overlay.ts';
-import { type Entry, removeEntry, writeEntry } from '../user/membership.ts';
 
 const second = 1000;
 /** Shortest time between rounds: each round sends three requests to every chosen validator. */

@@ -1,8 +1,8 @@
 import { OwnReading } from '../../api/index.ts';
+import { usageError } from '../../client/errors.ts';
+import { releaseVersion } from '../../client/folders.ts';
 import type { ValidatorOptions } from '../../validator/index.ts';
-import { usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
-import { releaseVersion } from '../project.ts';
 import { podLogger } from './pod-logger.ts';
 
 /** Flags of `murmur validator`. The operator writes them into the pod. */

@@ -1,6 +1,7 @@
 /** Describes a table that a pretrained model reads as texts. */
+
+import { printable } from '../../client/pod/exchange.ts';
 import type { RawExamples, TableSpec } from '../../data/index.ts';
-import { printable } from '../pod/exchange.ts';
 import { cut, table } from '../render/table.ts';
 import { type DataSummary, summarize } from './describe.ts';
 

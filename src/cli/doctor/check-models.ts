@@ -1,7 +1,7 @@
 /** Checks that validators can get and load the pretrained models of the namespace. Pure. */
 import { findCondition, MODEL_CONDITIONS, type Model, PRETRAINED_REASONS, REASONS } from '../../api/index.ts';
+import { printable } from '../../client/pod/exchange.ts';
 import { pretrainedLine } from '../fleet/pretrained-line.ts';
-import { printable } from '../pod/exchange.ts';
 import { baseText } from '../render/pretrained.ts';
 import type { Facts } from './facts.ts';
 import { type Finding, findingsOf } from './finding.ts';

@@ -1,12 +1,12 @@
 /** All checks of `murmur doctor`, in the order in which they are shown. Pure. */
 
-import { checkChains } from './check-chains.ts';
+import { checkChains } from '../chain/check-chains.ts';
+import { checkOwners } from '../network/check-owners.ts';
 import { checkAdmission, checkKinds, checkOperator, checkVersion } from './check-installation.ts';
 import { checkModels } from './check-models.ts';
 import { checkPodSecurity, checkQuotas } from './check-namespace.ts';
 import { checkNetwork } from './check-network.ts';
 import { checkClocks, checkDns, checkGpus } from './check-nodes.ts';
-import { checkOwners } from './check-owners.ts';
 import { checkPermissions } from './check-permissions.ts';
 import { checkResources } from './check-resources.ts';
 import { checkStakes } from './check-stakes.ts';

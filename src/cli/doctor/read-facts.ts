@@ -1,5 +1,9 @@
 /** Reads what the checks of `murmur doctor` need. What the user may not read, or the cluster does not have, is noted as such. */
 import { KINDS, type Network } from '../../api/index.ts';
+import type { Connection } from '../../client/cluster/connection.ts';
+import { clientKind, listFleets } from '../../client/cluster/list.ts';
+import { releaseVersion } from '../../client/folders.ts';
+import { parseJson, readBytes } from '../../client/pod/exchange.ts';
 import {
   defineKind,
   Forbidden,
@@ -12,11 +16,7 @@ import {
   NotFound,
   Pod,
 } from '../../kube/index.ts';
-import type { Connection } from '../cluster/connection.ts';
-import { clientKind, listFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
-import { parseJson, readBytes } from '../pod/exchange.ts';
-import { releaseVersion } from '../project.ts';
 import { systemNamespace } from '../up/helm-release.ts';
 import { neededPermissions } from './check-permissions.ts';
 import type { Definition, Facts, NetworkPolicy, Permission, Read, ResourceQuota, StorageClass } from './facts.ts';

@@ -1,7 +1,7 @@
 /** Selects the validators to drain. Pure. */
 import type { ValidatorNode } from '../../api/index.ts';
-import type { Connection } from '../cluster/connection.ts';
-import { usageError } from '../errors.ts';
+import type { Connection } from '../../client/cluster/connection.ts';
+import { usageError } from '../../client/errors.ts';
 import { chooseNode } from '../fleet/choose-nodes.ts';
 
 /** What is drained: one validator, or all that run on a Kubernetes node, in any namespace that was listed. */

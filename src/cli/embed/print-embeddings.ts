@@ -1,7 +1,8 @@
 /** Prints embeddings. No vector is kept, so a file of any size fits into memory. */
+
+import { printable } from '../../client/pod/exchange.ts';
+import type { InputRecord } from '../../client/predict/instances.ts';
 import type { Io } from '../io.ts';
-import { printable } from '../pod/exchange.ts';
-import type { InputRecord } from '../predict/instances.ts';
 import { jsonText } from '../render/json.ts';
 import { plural } from '../render/numbers.ts';
 import { cut, table } from '../render/table.ts';

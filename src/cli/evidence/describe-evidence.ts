@@ -1,10 +1,10 @@
 /** Formats evidence as text and JSON. Pure. */
 import { shortCid } from '../../api/index.ts';
+import type { SaidConviction } from '../../client/evidence/ask-evidence.ts';
+import type { AccusationLine } from '../../client/evidence/verdict.ts';
+import { printable } from '../../client/pod/exchange.ts';
 import { type Evidence, evidenceId, showEvidence } from '../../trust/index.ts';
-import { printable } from '../pod/exchange.ts';
 import { table } from '../render/table.ts';
-import type { SaidConviction } from './ask-evidence.ts';
-import type { AccusationLine } from './verdict.ts';
 
 /** One double vote, with the fields of `-o json`. */
 export interface EvidenceLine {

@@ -25,7 +25,7 @@ import {
   type WorkStatus,
   whyUnaudited,
 } from '../../api/index.ts';
-import { compareNames } from '../text.ts';
+import { compareNames } from '../../base/text.ts';
 import { type ChainLine, chainLines } from './chain-line.ts';
 import type { Listed } from './listed.ts';
 import { type NetworkLine, networkLine } from './network-line.ts';

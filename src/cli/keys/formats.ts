@@ -3,9 +3,9 @@ import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { generateKeyPairFromSeed, privateKeyToProtobuf } from '@libp2p/crypto/keys';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { decryptKeystore, encryptKeystore, KeystoreError, looksLikeKeystore } from '../../chain/index.ts';
+import { failed, reasonOf, usageError } from '../../client/errors.ts';
 import { parseIdentity } from '../../membership/index.ts';
 import { addressOf as addressBytes, parseStakeKey, publicKeyOf } from '../../trust/index.ts';
-import { failed, reasonOf, usageError } from '../errors.ts';
 
 export const keyKinds = ['stake', 'identity'] as const;
 export type KeyKind = (typeof keyKinds)[number];

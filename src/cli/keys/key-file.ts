@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { failed, fileReason } from '../errors.ts';
+import { failed, fileReason } from '../../client/errors.ts';
 import type { Io } from '../io.ts';
 
 /**

@@ -1,7 +1,7 @@
 /** Passwords of key files. They come from a file or a prompt, never from a flag's value, which every user of the machine can see. */
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { failed, fileReason, usageError } from '../errors.ts';
+import { failed, fileReason, usageError } from '../../client/errors.ts';
 import type { Io } from '../io.ts';
 
 export interface PasswordFlags {

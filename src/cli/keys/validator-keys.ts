@@ -1,10 +1,10 @@
 /** Finds the keys of a validator and the Secrets that contain them. */
 import { KEY_FILE, type ValidatorNode } from '../../api/index.ts';
+import { listedKinds } from '../../client/cluster/list.ts';
+import { failed } from '../../client/errors.ts';
 import { type Client, type Existing, Secret } from '../../kube/index.ts';
 import { keySecretName } from '../../operator/index.ts';
 import { stakePublicKey } from '../../trust/index.ts';
-import { failed } from '../errors.ts';
-import { listedKinds } from '../fleet/read.ts';
 import { type KeyKind, storedKey, type ValidatorKey } from './formats.ts';
 
 /** The cluster and namespace of a command. */

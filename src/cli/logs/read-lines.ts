@@ -1,7 +1,8 @@
 /** Reads the log of a container through the API server, line by line. */
+
+import { failed } from '../../client/errors.ts';
+import { readBytes, refusalOf } from '../../client/pod/exchange.ts';
 import type { Transport } from '../../kube/index.ts';
-import { failed } from '../errors.ts';
-import { readBytes, refusalOf } from '../pod/exchange.ts';
 
 /** The container whose log is read, and which part of it. */
 export interface LogRequest {

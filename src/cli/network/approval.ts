@@ -1,5 +1,7 @@
 /** Shows an agreement, asks the administrator, and has the operator sign it. The authority key never leaves the cluster. */
 import { deepEqual } from '../../base/index.ts';
+import type { Connection } from '../../client/cluster/connection.ts';
+import { failed, usageError } from '../../client/errors.ts';
 import {
   type Agreement,
   agreementDigest,
@@ -10,8 +12,6 @@ import {
   resolveAgreements,
   type SignedAgreement,
 } from '../../joint/index.ts';
-import type { Connection } from '../cluster/connection.ts';
-import { failed, usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
 import {
   authorityOf,

@@ -3,12 +3,12 @@ import { createReadStream } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { decodeText } from '../../base/text.ts';
+import { failed, fileReason, usageError } from '../../client/errors.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { errorCode } from '../../disk/index.ts';
 import { type Card, decodeAgreements, decodeCard, type SignedAgreement } from '../../joint/index.ts';
-import { failed, fileReason, usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
-import { decodeText } from '../text.ts';
 
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
 

@@ -7,6 +7,9 @@ import {
   KINDS,
   type Network,
 } from '../../api/index.ts';
+import type { Connection } from '../../client/cluster/connection.ts';
+import { clientKind, listedKinds } from '../../client/cluster/list.ts';
+import { failed, timedOut, usageError } from '../../client/errors.ts';
 import {
   type Agreement,
   type Card,
@@ -17,10 +20,7 @@ import {
   type SignedAgreement,
 } from '../../joint/index.ts';
 import { ConfigMap, Conflict, type Existing, NotFound } from '../../kube/index.ts';
-import type { Connection } from '../cluster/connection.ts';
-import { failed, timedOut, usageError } from '../errors.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
-import { clientKind, listedKinds } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
 import { duration } from '../render/duration.ts';
 

@@ -1,11 +1,11 @@
 /** What a model of an agreement costs each validator, and what it makes them download. */
 import { DEFAULT_HUB, ModelSpec, type Pretrained } from '../../api/index.ts';
 import { systemClock } from '../../base/index.ts';
+import { reasonOf } from '../../client/errors.ts';
 import { ModelError } from '../../data/index.ts';
 import { type AgreedModel, modelProblems, printable } from '../../joint/index.ts';
 import { graphOf } from '../../learning/index.ts';
 import type { PretrainedSource } from '../../pretrained/index.ts';
-import { reasonOf } from '../errors.ts';
 import type { Io } from '../io.ts';
 
 /** The memory of a validator without any model. */

@@ -1,6 +1,7 @@
 /** Makes a first agreement, or a successor, from what an administrator asks for. Pure. */
 import { ModelSpec, specWarnings } from '../../api/index.ts';
 import { FULL_FACTOR, isRecord } from '../../base/index.ts';
+import { usageError } from '../../client/errors.ts';
 import { MalformedError } from '../../codec/index.ts';
 import {
   type AgreedChain,
@@ -15,7 +16,6 @@ import {
   type Owner,
   withoutLocalFields,
 } from '../../joint/index.ts';
-import { usageError } from '../errors.ts';
 import type { ManifestObject } from '../up/manifest.ts';
 import { changesOf } from './review.ts';
 

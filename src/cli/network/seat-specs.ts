@@ -1,8 +1,8 @@
 /** Chooses the seats of a new Network, and how they are reached. Pure. */
 import type { SeatSpec, ValidatorNode } from '../../api/index.ts';
+import { compareNames } from '../../base/text.ts';
+import { failed, usageError } from '../../client/errors.ts';
 import { MAX_SEATS } from '../../joint/index.ts';
-import { failed, usageError } from '../errors.ts';
-import { compareNames } from '../text.ts';
 
 export interface SeatFlags {
   readonly seats?: readonly string[];

@@ -1,6 +1,6 @@
 /** Decides which panels `murmur plot` draws. Pure. */
 import { type MetricName, type Model, metricOf, TASK_METRICS, type TaskName } from '../../api/index.ts';
-import { usageError } from '../errors.ts';
+import { usageError } from '../../client/errors.ts';
 import type { Sample } from './fetch-curves.ts';
 
 export type PlotMetric = MetricName | 'divergence';

@@ -1,7 +1,8 @@
 /** Reads the learning curves that the web page shows. */
+
+import { runningIn } from '../../client/cluster/choose.ts';
 import type { Transport } from '../../kube/index.ts';
 import type { CurvePoint, ReadCurves } from '../../ui/index.ts';
-import { runningIn } from '../predict/choose.ts';
 import { askCurves, type Curve, MAX_VALIDATORS } from './fetch-curves.ts';
 
 /**

@@ -1,10 +1,10 @@
 /** Fetches learning curves from the validators of a model. */
 import { z } from 'zod';
 import { METRIC_NAMES, type Metrics } from '../../api/index.ts';
-import { withSource } from '../errors.ts';
-import { fetchJson, type Pod } from '../pod/exchange.ts';
-import { count } from '../pod/shapes.ts';
-import type { Running } from '../predict/choose.ts';
+import type { Running } from '../../client/cluster/choose.ts';
+import { withSource } from '../../client/errors.ts';
+import { fetchJson, type Pod } from '../../client/pod/exchange.ts';
+import { count } from '../../client/pod/shapes.ts';
 
 /** Measurements of a model on one validator at one time. null: not measured. */
 export interface Sample {

@@ -1,9 +1,9 @@
 /** The commands that work with one model or look for models. */
 import { type Command, Option } from 'commander';
+import { releaseVersion } from '../../client/folders.ts';
 import { readCount, readNames, withApiKey, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { plotFormats } from '../plot/formats.ts';
-import { releaseVersion } from '../project.ts';
 
 export function addPredict(program: Command, io: Io): void {
   const predict = program

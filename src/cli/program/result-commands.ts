@@ -1,8 +1,8 @@
 /** The commands for the result of a job: pull it, check its origin, and pay for keeping it. */
 import { type Command, Option } from 'commander';
+import { releaseVersion } from '../../client/folders.ts';
 import { readCount, withExamples } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { releaseVersion } from '../project.ts';
 import { readAddress, withChainFlags, withWalletFlags } from './chain-flags.ts';
 
 export function addResults(job: Command, io: Io): void {
@@ -66,5 +66,5 @@ export function addProvenance(program: Command, io: Io): void {
   withExamples(withChainFlags(provenance), [
     ['murmur provenance job-1 --chain market.json', 'the result of a job'],
     ['murmur provenance digits -o json', 'a model of the Network in the cluster; as JSON'],
-  ]).action(async (folder, flags) => (await import('../commands/provenance.ts')).provenance(folder, flags, io));
+  ]).action(async (folder, flags) => (await import('../commands/job/provenance.ts')).provenance(folder, flags, io));
 }

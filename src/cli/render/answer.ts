@@ -1,6 +1,6 @@
 /** Formats predictions. Pure. */
-import { printable } from '../pod/exchange.ts';
-import type { Answer } from '../predict/instances.ts';
+import { printable } from '../../client/pod/exchange.ts';
+import type { Answer } from '../../client/predict/instances.ts';
 import { count, measure, plural, share } from './numbers.ts';
 import { type Column, table } from './table.ts';
 

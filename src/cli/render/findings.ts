@@ -1,6 +1,7 @@
 /** Formats the findings of `murmur doctor`. Pure. */
+
+import { printable } from '../../client/pod/exchange.ts';
 import type { Finding, Level } from '../doctor/finding.ts';
-import { printable } from '../pod/exchange.ts';
 import { plural } from './numbers.ts';
 
 const marks: Readonly<Record<Level, string>> = { ok: '✔', warning: '!', error: '✖', unknown: '?' };

@@ -1,6 +1,6 @@
 /** Formats the results of `murmur search` as a table. Pure. */
 import type { MetricName } from '../../api/index.ts';
-import type { FoundModel } from '../search/search-network.ts';
+import type { FoundModel } from '../../client/search/search-network.ts';
 import { METRIC_LABELS, metricValue } from './metrics.ts';
 import { bytes, count } from './numbers.ts';
 import { type Column, table } from './table.ts';

@@ -1,7 +1,8 @@
 /** Formats the pretrained model of a Model. Pure. */
+
+import { printable } from '../../client/pod/exchange.ts';
 import type { PretrainedLine } from '../fleet/pretrained-line.ts';
 import type { ModelLine } from '../fleet/state.ts';
-import { printable } from '../pod/exchange.ts';
 import { bar } from './bar.ts';
 
 const SOURCES = { hub: 'the hub', claim: 'the claim', peers: 'other validators' } as const;

@@ -1,5 +1,9 @@
 /** Collects diagnostics of a fleet. It never reads Secrets or ConfigMaps. */
 import { isTrue, KINDS, NODE_CONDITIONS, PORTS, type ValidatorNode } from '../../api/index.ts';
+import type { Connection } from '../../client/cluster/connection.ts';
+import { clientKind, listedKinds } from '../../client/cluster/list.ts';
+import { reasonOf } from '../../client/errors.ts';
+import { exchange, MAX_JSON_BYTES, printable, refusalOf } from '../../client/pod/exchange.ts';
 import {
   type AnyKind,
   defineKind,
@@ -11,14 +15,10 @@ import {
   PodDisruptionBudget,
   Service,
 } from '../../kube/index.ts';
-import type { Connection } from '../cluster/connection.ts';
 import { examine } from '../doctor/examine.ts';
 import { networkPolicies, readFacts, resourceQuotas, storageClasses } from '../doctor/read-facts.ts';
-import { reasonOf } from '../errors.ts';
-import { clientKind, listedKinds } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
 import { readLines } from '../logs/read-lines.ts';
-import { exchange, MAX_JSON_BYTES, printable, refusalOf } from '../pod/exchange.ts';
 import { redactObject, redactText } from './redact.ts';
 
 /** A file of the bundle, already without secrets. */

@@ -5,11 +5,11 @@ import { open, readFile, rm } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { usageError } from '../../client/errors.ts';
 import { realDisk, replaceFile } from '../../disk/index.ts';
 import { cacheFolder } from '../cluster/cache-folder.ts';
 import { killProcess } from '../cluster/embedded-process.ts';
 import { commandLine } from '../cluster/process-record.ts';
-import { usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
 
 const USUAL_PORT = 8545;

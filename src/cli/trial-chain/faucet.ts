@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import { type Address, addressOfAccount, deployTestToken, toHex } from '../../chain/index.ts';
-import { failed } from '../errors.ts';
+import { failed } from '../../client/errors.ts';
 import type { Io } from '../io.ts';
 
 /** Of ether and of the test token. */

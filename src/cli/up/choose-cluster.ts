@@ -4,13 +4,13 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { z } from 'zod';
+import { kubeconfigOf, loadKubeConfig } from '../../client/cluster/find-kubeconfig.ts';
+import { usageError } from '../../client/errors.ts';
+import { isCheckout } from '../../client/folders.ts';
 import { cacheFolder } from '../cluster/cache-folder.ts';
 import { clusterExists, clusterPaths, embeddedName } from '../cluster/embedded-paths.ts';
-import { kubeconfigOf, loadKubeConfig } from '../cluster/find-kubeconfig.ts';
-import { usageError } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { isCheckout } from '../project.ts';
 import { type ToolOptions, tryTool } from './run-program.ts';
 import { findProgram, type RequestedSettings, type Settings } from './settings.ts';
 

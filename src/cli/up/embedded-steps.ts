@@ -1,14 +1,14 @@
 /** The steps of `up` in an embedded cluster: no Docker, no image, no Helm. */
 
-import { connect, toCommandError } from '../cluster/connection.ts';
+import { connect, toCommandError } from '../../client/cluster/connection.ts';
+import { loadKubeConfig } from '../../client/cluster/find-kubeconfig.ts';
+import { isCheckout } from '../../client/folders.ts';
 import { clusterPaths } from '../cluster/embedded-paths.ts';
 import { ensureProcess, type Started } from '../cluster/embedded-process.ts';
-import { loadKubeConfig } from '../cluster/find-kubeconfig.ts';
 import { ownImage } from '../cluster/own-image.ts';
 import { runningProcess } from '../cluster/process-record.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { isCheckout } from '../project.ts';
 import { resourceWarning } from './check-machine.ts';
 import type { Applied, ManifestObject } from './manifest.ts';
 import { installOperator, operatorReady } from './operator-pod.ts';

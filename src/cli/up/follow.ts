@@ -1,4 +1,9 @@
 /** Shows the fleet while it learns: a live table on a terminal, else one line every 10 s. */
+
+import type { Connection } from '../../client/cluster/connection.ts';
+import { toCommandError } from '../../client/cluster/connection.ts';
+import { readFleets } from '../../client/cluster/list.ts';
+import { type CommandError, failed, reasonOf, timedOut } from '../../client/errors.ts';
 import {
   ConnectionFailed,
   DeadlineExceeded,
@@ -7,11 +12,7 @@ import {
   ServiceUnavailable,
   TooManyRequests,
 } from '../../kube/index.ts';
-import type { Connection } from '../cluster/connection.ts';
-import { toCommandError } from '../cluster/connection.ts';
-import { type CommandError, failed, reasonOf, timedOut } from '../errors.ts';
 import type { Problem } from '../fleet/problems.ts';
-import { readFleets } from '../fleet/read.ts';
 import type { FleetState } from '../fleet/state.ts';
 import type { Io } from '../io.ts';
 import { duration } from '../render/duration.ts';

@@ -1,6 +1,6 @@
 /** Installs and removes the operator with Helm. */
 import { z } from 'zod';
-import { failed } from '../errors.ts';
+import { failed } from '../../client/errors.ts';
 import { quiet, type ToolOptions, tool, tryTool } from './run-program.ts';
 import { underLock } from './under-lock.ts';
 

@@ -2,8 +2,8 @@
  * The steps of `up` in a kind cluster or an existing one, where Helm installs the operator. They run in parallel as far
  * as possible.
  */
-import { loadKubeConfig } from '../cluster/find-kubeconfig.ts';
-import { failed } from '../errors.ts';
+import { loadKubeConfig } from '../../client/cluster/find-kubeconfig.ts';
+import { failed } from '../../client/errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { bytes } from '../render/numbers.ts';

@@ -3,10 +3,10 @@ import { readFile } from 'node:fs/promises';
 import { parseAllDocuments } from 'yaml';
 import { z } from 'zod';
 import { deepEqual } from '../../base/index.ts';
+import { decodeText } from '../../base/text.ts';
+import { failed, fileReason, usageError } from '../../client/errors.ts';
 import { type AnyKind, type Client, defineKind, type KubeObject, NotFound } from '../../kube/index.ts';
-import { failed, fileReason, usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
-import { decodeText } from '../text.ts';
 
 const fieldManager = 'murmur-up';
 const DELETE_TIMEOUT_MS = 120_000;

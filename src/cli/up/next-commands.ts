@@ -1,11 +1,11 @@
 /** The commands that `up` suggests when the fleet is running. Pure. */
 import { dirname, relative } from 'node:path';
 import { PORTS } from '../../api/index.ts';
+import { given } from '../../client/repeated-flags.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { FleetState, ModelLine } from '../fleet/state.ts';
 import type { Io } from '../io.ts';
 import { table } from '../render/table.ts';
-import { given } from '../repeated-flags.ts';
 import type { ClusterKind } from './cluster-kinds.ts';
 import type { RequestedSettings } from './settings.ts';
 

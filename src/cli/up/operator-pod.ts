@@ -1,6 +1,7 @@
 /** Runs the operator in an embedded cluster, as a pod: embedded clusters have no Deployments. */
+
+import { failed } from '../../client/errors.ts';
 import { type Client, type Existing, Namespace, Pod } from '../../kube/index.ts';
-import { failed } from '../errors.ts';
 import type { Io } from '../io.ts';
 import { isPodReady } from '../pod/ready.ts';
 import { systemNamespace } from './helm-release.ts';

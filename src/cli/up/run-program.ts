@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { failed } from '../errors.ts';
+import { failed } from '../../client/errors.ts';
 import type { Io } from '../io.ts';
 
 const keptLines = 40;

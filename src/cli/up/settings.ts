@@ -1,10 +1,10 @@
 /** The settings of `up` and `down`, from flags and environment variables. */
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { failed, usageError } from '../errors.ts';
+import { failed, usageError } from '../../client/errors.ts';
+import { isCheckout, namedFile, projectFolder } from '../../client/folders.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { isCheckout, namedFile, projectFolder } from '../project.ts';
 import { type ClusterKind, clusterKinds } from './cluster-kinds.ts';
 import { type ToolOptions, tool } from './run-program.ts';
 

@@ -1,7 +1,7 @@
 /** The parts of `up` that are the same for all kinds of clusters. */
 
-import { connect, toCommandError } from '../cluster/connection.ts';
-import { loadKubeConfig, namespaceOf } from '../cluster/find-kubeconfig.ts';
+import { connect, toCommandError } from '../../client/cluster/connection.ts';
+import { loadKubeConfig, namespaceOf } from '../../client/cluster/find-kubeconfig.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { type Applied, applyManifest, type ManifestObject } from './manifest.ts';

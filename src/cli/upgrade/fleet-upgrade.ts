@@ -1,6 +1,6 @@
 /** What the status of a fleet says about its upgrade. Pure. */
 import { findCondition, type ValidatorFleet, type ValidatorFleetStatus } from '../../api/index.ts';
-import { failed, usageError } from '../errors.ts';
+import { failed, usageError } from '../../client/errors.ts';
 
 type Revision = NonNullable<ValidatorFleetStatus['revisions']>[number];
 

@@ -5,8 +5,8 @@ import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { patient } from '../../time-limits.ts';
-import { cases } from '../../unit/cli/cluster/kubeconfig-cases.ts';
-import { Stage, serverPair } from '../../unit/cli/cluster/kubeconfig-stage.ts';
+import { cases } from '../../unit/client/cluster/kubeconfig-cases.ts';
+import { Stage, serverPair } from '../../unit/client/cluster/kubeconfig-stage.ts';
 
 const kubectlFile = [process.env.KUBEBUILDER_ASSETS ?? '', ...(process.env.PATH ?? '').split(delimiter)]
   .map((folder) => join(folder, 'kubectl'))

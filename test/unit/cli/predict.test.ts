@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { Listed } from '../../../src/cli/fleet/listed.ts';
-import { askValidator, type PredictRequest } from '../../../src/cli/predict/ask.ts';
-import { chooseValidators } from '../../../src/cli/predict/choose.ts';
-import { correctionOf, readInstances } from '../../../src/cli/predict/instances.ts';
 import { answerText } from '../../../src/cli/render/answer.ts';
+import { chooseValidators } from '../../../src/client/cluster/choose.ts';
+import { askValidator, type PredictRequest } from '../../../src/client/predict/ask.ts';
+import { correctionOf, readInstances } from '../../../src/client/predict/instances.ts';
 import type { TransportRequest, TransportResponse } from '../../../src/kube/index.ts';
 import { condition, model, node, readyNode } from './fleet/objects.ts';
 

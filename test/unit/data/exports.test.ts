@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { suggestSchema } from '../../../src/cli/data/suggest-schema.ts';
 import { readTable, type TableSpec } from '../../../src/data/index.ts';
+import { suggestSchema } from '../../../src/data/suggest-schema.ts';
 import { ownOf, refusal, shown, tableOf } from './read-data.ts';
 
 const file = (name: string): Buffer => readFileSync(new URL(`./exports/${name}`, import.meta.url));

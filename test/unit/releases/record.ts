@@ -6,7 +6,7 @@ import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { KINDS, ModelSpec } from '../../../src/api/index.ts';
-import { releaseVersion } from '../../../src/cli/project.ts';
+import { releaseVersion } from '../../../src/client/folders.ts';
 import {
   type Charter,
   encodeSignedCharter,

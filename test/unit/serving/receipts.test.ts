@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { type Model, ModelSpec } from '../../../src/api/index.ts';
 import { receiptHeaderOf, receiptInHeader, verifyReceipt } from '../../../src/audit/index.ts';
 import { systemClock } from '../../../src/base/index.ts';
-import { checkCommand } from '../../../src/cli/pod/inference.ts';
+import { checkCommand } from '../../../src/client/predict/servers.ts';
 import { decodeChecked, encode } from '../../../src/codec/index.ts';
 import { type Answer, Drain, serveOpenAi, servePredictions } from '../../../src/serving/index.ts';
 import { createServer } from '../../../src/validator/http/json-server.ts';

@@ -8,6 +8,8 @@ import {
   dueDeposit,
   formatAmount,
 } from '../../../chain/index.ts';
+import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
+import { failed, usageError } from '../../../client/errors.ts';
 import { readTokens, tokenSummary, tokens } from '../../chain/amounts.ts';
 import { ensureGasAccount, mayHaveKey, storeRpc } from '../../chain/chain-secrets.ts';
 import { type ChainFlags, hostOf, withChain } from '../../chain/connect.ts';
@@ -19,8 +21,6 @@ import { hasPolicy, type PolicyFlags, policyOf, policyRows } from '../../chain/p
 import { validatorsOf } from '../../chain/stake-keys.ts';
 import { agree, type Rows } from '../../chain/transact.ts';
 import { checkDeployment } from '../../chain/verify.ts';
-import { type Connection, withConnection } from '../../cluster/connection.ts';
-import { failed, usageError } from '../../errors.ts';
 import type { Io } from '../../io.ts';
 import { changeSpec, isObserved, NetworkKind } from '../../network/joint-network.ts';
 import { type SeatFlags, seatSpecs } from '../../network/seat-specs.ts';

@@ -7,6 +7,8 @@ import {
   deployContracts,
   inspectChain,
 } from '../../../chain/index.ts';
+import { withConnection } from '../../../client/cluster/connection.ts';
+import { usageError } from '../../../client/errors.ts';
 import { ether, percent, tokenSummary, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, explained, hostOf, neededRpc } from '../../chain/connect.ts';
 import { checkIsFree, writeJson } from '../../chain/deployment-file.ts';
@@ -17,8 +19,6 @@ import { type BondFlags, bondsOf, changeValue } from '../../chain/rule-changes.t
 import { checkNextDeployment } from '../../chain/successor.ts';
 import { agree, checkGas, inTime, type Rows } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
-import { withConnection } from '../../cluster/connection.ts';
-import { usageError } from '../../errors.ts';
 import type { Io } from '../../io.ts';
 import { duration } from '../../render/duration.ts';
 import { printJson } from '../../render/json.ts';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { failed, usageError } from '../../errors.ts';
+import { failed, usageError } from '../../../client/errors.ts';
 import type { OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { printJson } from '../../render/json.ts';

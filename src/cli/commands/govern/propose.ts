@@ -1,4 +1,5 @@
 import type { Call, Proposal } from '../../../chain/index.ts';
+import { failed, usageError } from '../../../client/errors.ts';
 import { tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { namedProposal } from '../../chain/find-proposals.ts';
@@ -6,7 +7,6 @@ import { fullId, proposalSummary, proposalWarnings, shortId, stateText } from '.
 import { type ChangeFlags, changesFrom, changeValue } from '../../chain/rule-changes.ts';
 import { transact } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
-import { failed, usageError } from '../../errors.ts';
 import type { Io } from '../../io.ts';
 import { printJson } from '../../render/json.ts';
 

@@ -1,10 +1,10 @@
 import { type Call, ChainError, type Proposal } from '../../../chain/index.ts';
+import { failed } from '../../../client/errors.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { namedProposal } from '../../chain/find-proposals.ts';
 import { fullId, proposalRows, proposalSummary, proposalWarnings, shortId, stateText } from '../../chain/proposals.ts';
 import { transact } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
-import { failed } from '../../errors.ts';
 import type { Io } from '../../io.ts';
 import { printJson } from '../../render/json.ts';
 

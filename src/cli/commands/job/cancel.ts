@@ -1,10 +1,10 @@
 import { type Call, formatAmount } from '../../../chain/index.ts';
+import { failed } from '../../../client/errors.ts';
 import { startOfPeriod, timeText, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { neededJob, refundOf, STATEMENT_PERIODS } from '../../chain/job-summary.ts';
 import { type Rows, transact } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
-import { failed } from '../../errors.ts';
 import type { Io } from '../../io.ts';
 import { printJson } from '../../render/json.ts';
 

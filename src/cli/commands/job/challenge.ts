@@ -7,15 +7,15 @@ import {
   type JobStorage,
   type OpenChallenge,
 } from '../../../chain/index.ts';
+import { failed } from '../../../client/errors.ts';
+import { resultOf } from '../../../client/results/find-job.ts';
 import { timeText, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, type ConnectedChain, withChain } from '../../chain/connect.ts';
 import { neededJob } from '../../chain/job-summary.ts';
 import { type Sending, transact } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
-import { failed } from '../../errors.ts';
 import type { Io } from '../../io.ts';
 import { printJson } from '../../render/json.ts';
-import { resultOf } from '../../results/find-job.ts';
 
 /** Each piece can be asked for once. So many are tried to find one that is new. */
 const MAX_DRAWS = 32;

@@ -2,25 +2,32 @@ import { resolve } from 'node:path';
 import { shortCid } from '../../../api/index.ts';
 import type { ChainJob } from '../../../chain/index.ts';
 import { updatesOf, versionOfDigest } from '../../../chunks/index.ts';
+import { failed, usageError } from '../../../client/errors.ts';
+import { type FetchContext, fetchChunks, fetchManifestBlock, unwritable } from '../../../client/pull/fetch-version.ts';
+import { addFiles, inspectFolder } from '../../../client/pull/folder.ts';
+import {
+  checkFormat,
+  chooseFormat,
+  FORMATS,
+  type Format,
+  formatFiles,
+  hasFormat,
+} from '../../../client/pull/formats.ts';
+import { METADATA_FILE } from '../../../client/pull/model-files.ts';
+import { chunksText, once } from '../../../client/pull/pull-version.ts';
+import { quoted } from '../../../client/repeated-flags.ts';
+import { ResultDownload } from '../../../client/results/download.ts';
+import { findJob, resultOf } from '../../../client/results/find-job.ts';
+import { describedManifest, resultFiles } from '../../../client/results/job-folder.ts';
+import { identityFile, readIdentity } from '../../../client/user/identity.ts';
 import { vetJobSpec } from '../../../joint/index.ts';
 import { isEndpoint, startBuyerNode } from '../../../overlay/index.ts';
 import { shown as safe } from '../../chain/amounts.ts';
 import { type ChainFlags, type ConnectedChain, withChain } from '../../chain/connect.ts';
-import { failed, usageError } from '../../errors.ts';
 import type { Io } from '../../io.ts';
-import { type FetchContext, fetchChunks, fetchManifestBlock, unwritable } from '../../pull/fetch-version.ts';
-import { addFiles, inspectFolder } from '../../pull/folder.ts';
-import { checkFormat, chooseFormat, FORMATS, type Format, formatFiles, hasFormat } from '../../pull/formats.ts';
-import { METADATA_FILE } from '../../pull/model-files.ts';
-import { chunksText, once } from '../../pull/steps.ts';
 import { printJson } from '../../render/json.ts';
 import { bytes, count, plural } from '../../render/numbers.ts';
-import { quoted } from '../../repeated-flags.ts';
-import { ResultDownload } from '../../results/download.ts';
-import { findJob, resultOf } from '../../results/find-job.ts';
-import { describedManifest, resultFiles } from '../../results/job-folder.ts';
 import { runSteps, type Step } from '../../up/show-steps.ts';
-import { identityFile, readIdentity } from '../../user/identity.ts';
 
 /** Flags of `murmur job pull`. */
 export interface JobPullFlags extends ChainFlags {

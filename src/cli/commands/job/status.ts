@@ -1,9 +1,9 @@
 import { type Address, type Chain, ChainError, type ChainView } from '../../../chain/index.ts';
+import { failed, timedOut } from '../../../client/errors.ts';
 import { shown, tokenSummary } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { type JobSummary, jobSummary, neededJob } from '../../chain/job-summary.ts';
 import { rowLines } from '../../chain/transact.ts';
-import { failed, timedOut } from '../../errors.ts';
 import type { Io } from '../../io.ts';
 import { duration } from '../../render/duration.ts';
 import { printJson } from '../../render/json.ts';

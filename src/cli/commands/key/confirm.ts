@@ -1,9 +1,9 @@
 import { CONFIRMATION_FILE } from '../../../api/index.ts';
+import { withConnection } from '../../../client/cluster/connection.ts';
+import { failed } from '../../../client/errors.ts';
 import { NotFound, Secret } from '../../../kube/index.ts';
 import { keySecretName } from '../../../operator/index.ts';
 import { agree } from '../../chain/transact.ts';
-import { withConnection } from '../../cluster/connection.ts';
-import { failed } from '../../errors.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { findValidator } from '../../keys/validator-keys.ts';

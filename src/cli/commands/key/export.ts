@@ -1,6 +1,6 @@
+import { withConnection } from '../../../client/cluster/connection.ts';
+import { failed, usageError } from '../../../client/errors.ts';
 import { Secret } from '../../../kube/index.ts';
-import { withConnection } from '../../cluster/connection.ts';
-import { failed, usageError } from '../../errors.ts';
 import type { ClusterFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { type KeyFormat, type KeyKind, writeKey } from '../../keys/formats.ts';

@@ -1,11 +1,11 @@
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { KEY_FILE } from '../../../api/index.ts';
+import { withConnection } from '../../../client/cluster/connection.ts';
+import { listedKinds } from '../../../client/cluster/list.ts';
+import { failed, fileReason, usageError } from '../../../client/errors.ts';
 import { AlreadyExists, Secret } from '../../../kube/index.ts';
-import { withConnection } from '../../cluster/connection.ts';
-import { failed, fileReason, usageError } from '../../errors.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
-import { listedKinds } from '../../fleet/read.ts';
 import type { Io } from '../../io.ts';
 import { type KeyKind, readKey, storedKey } from '../../keys/formats.ts';
 import { oldPassword, type PasswordFlags } from '../../keys/password.ts';

@@ -1,13 +1,13 @@
 import type { ValidatorNode } from '../../../api/index.ts';
+import { compareNames } from '../../../base/text.ts';
+import { withConnection } from '../../../client/cluster/connection.ts';
+import { listedKinds } from '../../../client/cluster/list.ts';
 import { keySecretName } from '../../../operator/index.ts';
-import { withConnection } from '../../cluster/connection.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
-import { listedKinds } from '../../fleet/read.ts';
 import type { Io } from '../../io.ts';
 import { addressOf, type KeyKind, keyKinds } from '../../keys/formats.ts';
 import { printJson } from '../../render/json.ts';
 import { type Column, table } from '../../render/table.ts';
-import { compareNames } from '../../text.ts';
 
 export interface KeyListFlags extends ClusterFlags, OutputFlags {}
 

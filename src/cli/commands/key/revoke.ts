@@ -1,9 +1,9 @@
 import { ANNOTATIONS, KINDS, reservationName, type StakeKeyReservation } from '../../../api/index.ts';
+import { withConnection } from '../../../client/cluster/connection.ts';
+import { clientKind } from '../../../client/cluster/list.ts';
+import { failed } from '../../../client/errors.ts';
 import { AlreadyExists, type Client, NotFound } from '../../../kube/index.ts';
-import { withConnection } from '../../cluster/connection.ts';
-import { failed } from '../../errors.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
-import { clientKind } from '../../fleet/read.ts';
 import type { Io } from '../../io.ts';
 import { type Replaced, replaceKey } from '../../keys/replace-key.ts';
 import { findValidator } from '../../keys/validator-keys.ts';

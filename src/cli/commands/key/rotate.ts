@@ -1,4 +1,4 @@
-import { withConnection } from '../../cluster/connection.ts';
+import { withConnection } from '../../../client/cluster/connection.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import type { KeyKind } from '../../keys/formats.ts';

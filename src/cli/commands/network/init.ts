@@ -1,9 +1,9 @@
 import { KINDS, Network } from '../../../api/index.ts';
+import { withConnection } from '../../../client/cluster/connection.ts';
+import { listedKinds } from '../../../client/cluster/list.ts';
+import { usageError } from '../../../client/errors.ts';
 import { decodeCard } from '../../../joint/index.ts';
-import { withConnection } from '../../cluster/connection.ts';
-import { usageError } from '../../errors.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
-import { listedKinds } from '../../fleet/read.ts';
 import type { Io } from '../../io.ts';
 import { writeOwnFile } from '../../network/files.ts';
 import {

@@ -1,6 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { basename, extname } from 'node:path';
 import { FULL_FACTOR, isRecord } from '../../../base/index.ts';
+import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
+import { failed, usageError } from '../../../client/errors.ts';
 import {
   type Agreement,
   decodeAgreements,
@@ -14,8 +16,6 @@ import {
 import { wishedChain } from '../../chain/agreed-chain.ts';
 import type { ChainFlags } from '../../chain/connect.ts';
 import { hasPolicy, type PolicyFlags } from '../../chain/policy.ts';
-import { type Connection, withConnection } from '../../cluster/connection.ts';
-import { failed, usageError } from '../../errors.ts';
 import type { Io } from '../../io.ts';
 import { type ApprovalFlags, approve, checkedCosts, progressOf, progressText } from '../../network/approval.ts';
 import { readCard, readText, writeOwnFile } from '../../network/files.ts';

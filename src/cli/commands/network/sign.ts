@@ -1,3 +1,5 @@
+import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
+import { failed } from '../../../client/errors.ts';
 import {
   agreementDigest,
   decodeAgreements,
@@ -6,8 +8,6 @@ import {
   resolveAgreements,
   type SignedAgreement,
 } from '../../../joint/index.ts';
-import { type Connection, withConnection } from '../../cluster/connection.ts';
-import { failed } from '../../errors.ts';
 import type { Io } from '../../io.ts';
 import {
   type ApprovalFlags,

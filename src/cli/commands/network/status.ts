@@ -1,7 +1,7 @@
 import { type MetricName, type NetworkStatus, parseMetrics } from '../../../api/index.ts';
+import { withConnection } from '../../../client/cluster/connection.ts';
+import { usageError } from '../../../client/errors.ts';
 import { decodeAgreements, encodeAgreements, printable, quorumOf, resolveAgreements } from '../../../joint/index.ts';
-import { withConnection } from '../../cluster/connection.ts';
-import { usageError } from '../../errors.ts';
 import type { Io } from '../../io.ts';
 import { writeOwnFile } from '../../network/files.ts';
 import { changeSpec, type NetworkFlags, problemsOf, readNetwork } from '../../network/joint-network.ts';

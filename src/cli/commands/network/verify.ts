@@ -1,6 +1,9 @@
 import { stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { z } from 'zod';
+import { failed, usageError } from '../../../client/errors.ts';
+import { METADATA_FILE } from '../../../client/pull/model-files.ts';
+import { readSetAnswer, setAnswerFields } from '../../../client/pull/set-answer.ts';
 import {
   agreementDigest,
   type JointCertificateCheck,
@@ -12,13 +15,10 @@ import {
   votingSetOfAgreement,
 } from '../../../joint/index.ts';
 import { votesOf } from '../../../trust/index.ts';
-import { failed, usageError } from '../../errors.ts';
 import type { OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { readAgreements, readText } from '../../network/files.ts';
 import { shortDigest } from '../../network/review.ts';
-import { METADATA_FILE } from '../../pull/model-files.ts';
-import { readSetAnswer, setAnswerFields } from '../../pull/set-answer.ts';
 import { printJson } from '../../render/json.ts';
 
 const shownSchema = z.object({ certificate: setAnswerFields.certificate });

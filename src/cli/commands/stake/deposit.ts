@@ -1,6 +1,8 @@
 import type { Network } from '../../../api/index.ts';
 import { deepEqual } from '../../../base/index.ts';
 import { type Address, type ChainView, formatAmount, lowerCase } from '../../../chain/index.ts';
+import { withConnection } from '../../../client/cluster/connection.ts';
+import { failed, usageError } from '../../../client/errors.ts';
 import { readTokens, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { consentOf, depositCalls } from '../../chain/deposit-plan.ts';
@@ -10,8 +12,6 @@ import { ownerNames } from '../../chain/quorums.ts';
 import { agreementOf, keyNamed, stakeKeysOf } from '../../chain/stake-keys.ts';
 import { checkTokens, type Rows, transact } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
-import { withConnection } from '../../cluster/connection.ts';
-import { failed, usageError } from '../../errors.ts';
 import type { Io } from '../../io.ts';
 import { isObserved } from '../../network/joint-network.ts';
 import { printJson } from '../../render/json.ts';

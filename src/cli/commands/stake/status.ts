@@ -1,3 +1,4 @@
+import { compareNames } from '../../../base/text.ts';
 import { type ChainKey, type ChainView, formatAmount } from '../../../chain/index.ts';
 import { timeText, tokenSummary, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
@@ -6,7 +7,6 @@ import { ownKeys, type StakeKey } from '../../chain/stake-keys.ts';
 import type { Io } from '../../io.ts';
 import { printJson } from '../../render/json.ts';
 import { table } from '../../render/table.ts';
-import { compareNames } from '../../text.ts';
 
 /** Shows all deposits of a deployment, and our validators that have none. */
 export async function stakeStatus(flags: ChainFlags, io: Io): Promise<void> {

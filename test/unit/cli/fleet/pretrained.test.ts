@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { Model } from '../../../../src/api/index.ts';
-import type { Connection } from '../../../../src/cli/cluster/connection.ts';
 import { checkModels } from '../../../../src/cli/doctor/check-models.ts';
 import type { Listed } from '../../../../src/cli/fleet/listed.ts';
 import { fleetState } from '../../../../src/cli/fleet/state.ts';
@@ -8,6 +7,7 @@ import { chooseMetrics } from '../../../../src/cli/plot/choose-metrics.ts';
 import { fleetText } from '../../../../src/cli/render/fleet.ts';
 import { follow } from '../../../../src/cli/up/follow.ts';
 import { nextText } from '../../../../src/cli/up/next-commands.ts';
+import type { Connection } from '../../../../src/client/cluster/connection.ts';
 import { viewOf } from '../../../../src/ui/view.ts';
 import { fakeIo } from '../fake-io.ts';
 import { condition, convergedModel, model, now, readyNode } from './objects.ts';

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { encryptKeystore } from '../../../../src/chain/keystore.ts';
-import { CommandError } from '../../../../src/cli/errors.ts';
 import {
   type KeyFormat,
   type KeyKind,
@@ -9,6 +8,7 @@ import {
   type ValidatorKey,
   writeKey,
 } from '../../../../src/cli/keys/formats.ts';
+import { CommandError } from '../../../../src/client/errors.ts';
 import { generateIdentity } from '../../../../src/membership/index.ts';
 import { generateStakeKey } from '../../../../src/trust/index.ts';
 

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { run } from '../../../../src/cli/run.ts';
+import { WalledCluster } from '../../client/pod/walled-cluster.ts';
 import { fakeIo } from '../fake-io.ts';
 import { readyNode } from '../fleet/objects.ts';
-import { WalledCluster } from './walled-cluster.ts';
 
 it.each(['hangs', 'refuses'] as const)('a command reaches a validator where the pod proxy %s', async (proxy) => {
   const folder = await mkdtemp(join(tmpdir(), 'cli-walled-'));

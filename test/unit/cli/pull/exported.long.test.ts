@@ -6,9 +6,9 @@ import { LAYERS, PRESETS } from '../../../../src/api/index.ts';
 import { seeded } from '../../../../src/base/random.ts';
 import { graphOf, type ModelDescription, type NamedTensor } from '../../../../src/learning/index.ts';
 import { InferenceModel } from '../../../../src/learning/runtime/inference-model.ts';
+import { StoredModel } from '../../client/pull/stored-model.ts';
 import { wasm } from '../../learning/fleet.ts';
 import { MODELS, VOCABULARY } from './exported-models.ts';
-import { StoredModel } from './stored-model.ts';
 
 const run = promisify(execFile);
 

@@ -6,12 +6,12 @@ import { ModelSpec } from '../../../../src/api/index.ts';
 import { encodeAccusation, RECEIPT_HEADER, receiptInHeader } from '../../../../src/audit/index.ts';
 // Loaded here, so that no test spends its time limit on them.
 import '../../../../src/cli/commands/pull.ts';
-import '../../../../src/cli/pull/base-steps.ts';
+import '../../../../src/client/pull/pull-base.ts';
 import type { CharterModel } from '../../../../src/membership/index.ts';
 import { FULL } from '../../../full-form.ts';
+import { FakeCluster } from '../../client/pull/fake-cluster.ts';
 import { jsonLines, modelFolder, TEXTS } from '../../learning/lora/engines.ts';
 import { eventually, Flock } from '../../validator/flock.ts';
-import { FakeCluster } from './fake-cluster.ts';
 
 const from = (path: string, lora?: object) => ({ pretrained: { claim: { claimName: 'files', path }, lora } });
 const source = (path: string) => ({ claim: { claimName: 'files', path } });

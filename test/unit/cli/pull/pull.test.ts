@@ -4,7 +4,7 @@ import { unzipSync } from 'fflate';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { type BuiltVersion, bestVersionOf, decodeManifest, manifestCid } from '../../../../src/chunks/index.ts';
 import type { ModelDescription, ModelInput } from '../../../../src/learning/index.ts';
-import { DIGESTS, StoredModel, type VersionOptions } from './stored-model.ts';
+import { DIGESTS, StoredModel, type VersionOptions } from '../../client/pull/stored-model.ts';
 import { tensorFlow } from './tensorflow.ts';
 
 /** Two columns and two classes: small enough to compute by hand. */

@@ -3,8 +3,8 @@ import type { Model } from '../../../../src/api/index.ts';
 import { fleetState } from '../../../../src/cli/fleet/state.ts';
 import { fleetLineText, fleetText, progress } from '../../../../src/cli/render/fleet.ts';
 import { modelsText } from '../../../../src/cli/render/models.ts';
-import type { FoundModel } from '../../../../src/cli/search/search-network.ts';
 import { missingOf } from '../../../../src/cli/up/not-ready.ts';
+import type { FoundModel } from '../../../../src/client/search/search-network.ts';
 import { condition, model, now, readyNode, regressionModel } from '../fleet/objects.ts';
 
 const nodes = [readyNode('flock-0', { models: [{ name: 'prices', age: 3000, loss: '0.190' }] })];

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { type OwnReading, TrainingSpec } from '../../../../src/api/index.ts';
-import { suggestSchema } from '../../../../src/cli/data/suggest-schema.ts';
 import { DEFAULT_DATA_LIMITS, misfitsOf, prepareData, readRawExamples, readTable } from '../../../../src/data/index.ts';
+import { suggestSchema } from '../../../../src/data/suggest-schema.ts';
 import { scratch } from '../read-data.ts';
 import { type Change, inCents, LOAN_DATA, loans } from './loans.ts';
 

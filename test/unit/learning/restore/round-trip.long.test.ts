@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Format } from '../../../../src/cli/pull/formats.ts';
+import type { Format } from '../../../../src/client/pull/formats.ts';
 import type { Instance } from '../../../../src/data/index.ts';
 import { MODELS } from '../../cli/pull/exported-models.ts';
 import { npy, png, zip } from '../../data/data-files.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type ChainView, depositDigest, toHex } from '../../../../src/chain/index.ts';
 import { encryptKeystore } from '../../../../src/chain/keystore.ts';
-import { checkChains } from '../../../../src/cli/doctor/check-chains.ts';
+import { checkChains } from '../../../../src/cli/chain/check-chains.ts';
 import { depositIdentity, generateIdentity } from '../../../../src/membership/index.ts';
 import { NO_EARNINGS } from '../../../../src/operator/chain/earnings.ts';
 import { depositEvents } from '../../../../src/operator/chain/events.ts';

@@ -1,0 +1,66 @@
+/** Says which owners of a joint network can be reached, and why not, from the status of its Network. Pure. */
+import { isJointNetwork, type Network, type NetworkStatus } from '../../api/index.ts';
+import type { Facts } from '../doctor/facts.ts';
+import { type Finding, findingsOf, whyUnknown } from '../doctor/finding.ts';
+
+type Owner = NonNullable<NetworkStatus['owners']>[number];
+
+const { ok, warning, error, unknown } = findingsOf('owners');
+
+/** The status has the last contact to the minute, and an owner counts as present for a minute after it. */
+const HEARD_MS = 120_000;
+/** With one, that owner can cut the others off from each other. */
+const MIN_EXPOSED_OWNERS = 2;
+const EXPOSE =
+  'Give a seat an address and a service in spec.seats of the Network, and propose an agreement with the new card.';
+
+export function checkOwners({ networks, serverNow, where }: Facts): readonly Finding[] {
+  if ('unknown' in networks) return networks.unknown === 'Forbidden' ? [unknown(whyUnknown(networks, 'networks'))] : [];
+  return networks.value.filter(isJointNetwork).flatMap((network) => checkOne(network, serverNow, where));
+}
+
+function checkOne({ metadata: { name }, spec, status }: Network, now: number, where: string): readonly Finding[] {
+  const owners = status?.owners ?? [];
+  const us = owners.find((owner) => owner.name === spec.owner);
+  if (us === undefined)
+    return [warning(`Network ${name} has no agreement in force.`, `See kubectl describe net ${name} ${where}.`)];
+  const others = owners.filter((owner) => owner !== us);
+  const reached =
+    us.connected === 0
+      ? [error(`No seat of ours in network ${name} is reporting.`, `See kubectl get vn ${where}.`)]
+      : others.map((owner) => checkOwner(owner, us, `Owner ${owner.name} of network ${name}`, now));
+  return [...reached, ...checkExposure(name, owners)];
+}
+
+function checkOwner(owner: Owner, us: Owner, who: string, now: number): Finding {
+  const { connected, seats, exposed, blocked, lastContact, problem } = owner;
+  if (blocked === true)
+    return warning(`${who} is blocked.`, 'To connect again, remove it from spec.blocked of the Network.');
+  if (connected > 0) return ok(`${who} is connected with ${connected} of ${seats} seats.`);
+  const bothOnlyDial = exposed === 0 && us.exposed === 0;
+  const why = bothOnlyDial
+    ? 'both sides only dial'
+    : exposed === 0
+      ? 'it only dials, and has not reached our seats'
+      : problem;
+  const because = why === undefined ? '.' : `: ${why.replace(/\.$/, '')}.`;
+  const fix = bothOnlyDial ? EXPOSE : `Ask ${owner.name} to run murmur doctor, which shows its side.`;
+  if (lastContact !== undefined && now - Date.parse(lastContact) < HEARD_MS)
+    return warning(`${who} is heard from, but not connected, so we exchange no models with it${because}`, fix);
+  const since = lastContact === undefined ? '' : ` since ${lastContact}`;
+  return error(`${who} cannot be reached${since}${because}`, fix);
+}
+
+function checkExposure(name: string, owners: readonly Owner[]): readonly Finding[] {
+  const exposed = owners.filter((owner) => owner.exposed !== 0);
+  if (exposed.length >= MIN_EXPOSED_OWNERS || owners.length === 1) return [];
+  const [only] = exposed;
+  return [
+    only === undefined
+      ? error(`No owner of network ${name} exposes a seat, so none can connect.`, EXPOSE)
+      : warning(
+          `Only ${only.name} exposes a seat in network ${name}, so all connections depend on it.`,
+          `Expose a seat of a second owner. ${EXPOSE}`,
+        ),
+  ];
+}

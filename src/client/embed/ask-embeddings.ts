@@ -1,0 +1,43 @@
+/** Asks one validator for the embeddings of a batch, in OpenAI's format. */
+import { z } from 'zod';
+import { reasonOf } from '../errors.ts';
+import { exchange, keyHeaders, MAX_JSON_BYTES, parseJson, type Result, refusalOf } from '../pod/exchange.ts';
+import type { InputRecord } from '../predict/instances.ts';
+import { INFERENCE_TIMEOUT_MS, type Server } from '../predict/servers.ts';
+
+const answer = z.object({ data: z.array(z.object({ embedding: z.array(z.number()).min(1) })) });
+
+/** Validators find the format of an image in its bytes. */
+const inputOf = ({ instance }: InputRecord): unknown =>
+  typeof instance === 'object' && 'b64' in instance
+    ? `data:image/${String(instance.b64).startsWith('/9j/') ? 'jpeg' : 'png'};base64,${instance.b64}`
+    : instance;
+
+/** One vector for each record. Throws only when `signal` is aborted. */
+export async function askEmbeddings(
+  server: Server,
+  model: string,
+  records: readonly InputRecord[],
+  signal: AbortSignal,
+): Promise<Result<readonly (readonly number[])[]>> {
+  try {
+    const { status, bytes } = await exchange(server, {
+      path: '/v1/embeddings',
+      accept: 'application/json',
+      headers: keyHeaders(server.apiKey),
+      body: JSON.stringify({ model, input: records.map(inputOf) }),
+      maxBytes: MAX_JSON_BYTES,
+      timeoutMs: INFERENCE_TIMEOUT_MS,
+      isSlow: true,
+      signal,
+    });
+    if (status !== 200) return { refusal: refusalOf(status, bytes) };
+    const vectors = answer.safeParse(parseJson(bytes)).data?.data.map(({ embedding }) => embedding);
+    const isComplete =
+      vectors?.length === records.length && vectors.every(({ length }) => length === server.metadata.dimensions);
+    return isComplete ? { value: vectors } : { refusal: 'its answer has an unexpected format' };
+  } catch (error) {
+    signal.throwIfAborted();
+    return { refusal: reasonOf(error) };
+  }
+}

@@ -1,0 +1,89 @@
+/** Gets an accusation from validators, and gives evidence to them. */
+import { z } from 'zod';
+import { MAX_ACCUSATION_BYTES } from '../../audit/index.ts';
+import type { Io } from '../../cli/io.ts';
+import { MalformedError } from '../../codec/index.ts';
+import { failed, reasonOf, withSource } from '../errors.ts';
+import { exchange, keyHeaders, type Pod, type PodRequest, parseJson, printable, refusalOf } from '../pod/exchange.ts';
+import { type AnyEvidence, evidenceJson, type SignedAccusation, signedAccusation } from './read-evidence.ts';
+
+/** Longer than a validator checks. */
+const TIMEOUT_MS = 6 * 60_000;
+/** A busy validator is asked again so often, a second apart. */
+const TRIES = 5;
+
+type Where = Omit<Pod, 'pod'>;
+
+/** The body of an answer with status 200, or why there is none. */
+async function ask(pod: Pod, request: Omit<PodRequest, 'signal'>, io: Io): Promise<Buffer | string> {
+  const { signal } = io;
+  try {
+    for (let tried = 1; ; tried++) {
+      const { status, bytes } = await exchange(pod, { ...request, timeoutMs: TIMEOUT_MS, signal });
+      if (status === 200) return bytes;
+      if (status !== 429 || tried === TRIES) return refusalOf(status, bytes);
+      await io.wait(1000, signal);
+    }
+  } catch (error) {
+    signal.throwIfAborted();
+    return reasonOf(error);
+  }
+}
+
+/** Asks the pods in turn until one sends the accusation with this id. @throws CommandError */
+export async function fetchAccusation(
+  where: Where,
+  { id, pods, apiKey }: { readonly id: string; readonly pods: readonly string[]; readonly apiKey: string | undefined },
+  io: Io,
+): Promise<SignedAccusation> {
+  const path = `/v1/evidence/${id}`;
+  const request = { path, accept: '*/*', headers: keyHeaders(apiKey), maxBytes: MAX_ACCUSATION_BYTES };
+  const refusals: string[] = [];
+  for (const pod of pods) {
+    const answer = await ask({ ...where, pod }, request, io);
+    const found = typeof answer === 'string' ? undefined : signedOrNot(answer);
+    if (found?.id === id) return found;
+    refusals.push(withSource(pod, typeof answer === 'string' ? answer : 'it has sent something else'));
+  }
+  throw failed(
+    `No validator has sent evidence ${id}: ${refusals.join('; ') || 'none keeps it, since it is too large'}.`,
+    'See what else they have: murmur evidence list',
+  );
+}
+
+function signedOrNot(bytes: Uint8Array): SignedAccusation | undefined {
+  try {
+    return signedAccusation(bytes);
+  } catch (error) {
+    if (error instanceof MalformedError) return undefined;
+    throw error;
+  }
+}
+
+const judgementSchema = z.object({ finding: z.enum(['proven', 'refuted', 'undecided']), why: z.string().max(500) });
+
+/** What one validator has made of submitted evidence. */
+export interface Submission {
+  readonly pod: string;
+  readonly finding: z.output<typeof judgementSchema>['finding'];
+  readonly why: string;
+}
+
+/** Gives evidence to each pod, one after another. The word of one validator is not enough: it may be the accused. */
+export async function submitTo(
+  where: Where,
+  pods: readonly string[],
+  evidence: AnyEvidence,
+  io: Io,
+): Promise<readonly Submission[]> {
+  const body = JSON.stringify(evidenceJson(evidence));
+  const request = { path: '/v1/evidence', accept: 'application/json', body, maxBytes: 4096, isSlow: true };
+  const submissions: Submission[] = [];
+  for (const pod of pods) {
+    const answer = await ask({ ...where, pod }, request, io);
+    const said = typeof answer === 'string' ? undefined : judgementSchema.safeParse(parseJson(answer)).data;
+    const why = said?.why ?? (typeof answer === 'string' ? answer : 'Its answer has an unexpected format.');
+    submissions.push({ pod, finding: said?.finding ?? 'undecided', why: printable(why) });
+  }
+  return submissions;
+}

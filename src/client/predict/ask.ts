@@ -1,0 +1,62 @@
+/** Sends a prediction request to one validator, through the API server's proxy to its pod. */
+import { RECEIPT_HEADER } from '../../audit/index.ts';
+import type { Instance } from '../../data/index.ts';
+import { reasonOf } from '../errors.ts';
+import { errorIn, exchange, keyHeaders, MAX_JSON_BYTES, type Pod, parseJson, printable } from '../pod/exchange.ts';
+import { modelPath } from './describe.ts';
+import { overflowIn, type Predictions, type ReceiptReader, readPredictions } from './instances.ts';
+import { INFERENCE_TIMEOUT_MS } from './servers.ts';
+
+/** A prediction request and the pod to send it to. */
+export interface PredictRequest extends Pod {
+  readonly model: string;
+  /** The number of the version to ask. Default: what the Model serves. */
+  readonly age?: number | undefined;
+  readonly apiKey?: string | undefined;
+  readonly instances: readonly (Instance | string)[];
+  readonly isPretrained?: boolean;
+  /** With it, a receipt is asked for, and the answer counts only if this accepts it. */
+  readonly acceptReceipt?: ReceiptReader<undefined> | undefined;
+  readonly signal: AbortSignal;
+}
+
+/** Predictions, or why there are none: the request is wrong, or this validator cannot answer and another one may. */
+export type Reply = Predictions | { readonly refusal: string; readonly blames: 'request' | 'validator' };
+
+/** Asks one pod. Throws only when `signal` is aborted. */
+export async function askValidator(request: PredictRequest): Promise<Reply> {
+  const { model, age, apiKey, instances, acceptReceipt, signal } = request;
+  const sent = JSON.stringify({ instances });
+  try {
+    const { status, headers, bytes } = await exchange(request, {
+      path: `${modelPath(model, age)}:predict`,
+      accept: 'application/json',
+      headers: { ...keyHeaders(apiKey), ...(acceptReceipt && { [RECEIPT_HEADER]: 'required' }) },
+      ...(request.isPretrained && { isSlow: true, timeoutMs: INFERENCE_TIMEOUT_MS }),
+      body: sent,
+      maxBytes: MAX_JSON_BYTES,
+      signal,
+    });
+    const body = status < 300 ? parseJson(bytes) : undefined;
+    const answer = readPredictions(body);
+    if (answer !== undefined) {
+      const header = headers?.[RECEIPT_HEADER]?.toString();
+      const refusal = acceptReceipt?.(header, { input: new TextEncoder().encode(sent), output: bytes }, answer);
+      return refusal === undefined ? answer : { refusal, blames: 'validator' };
+    }
+    const overflow = overflowIn(body);
+    if (overflow !== undefined) {
+      return {
+        refusal: `Instance ${overflow} has values so large that model ${model} overflows float32.`,
+        blames: 'request',
+      };
+    }
+    const text = errorIn(bytes) ?? printable(bytes.toString('utf8').slice(0, 200));
+    // 404: the pod, or the model in it, is not there (yet). 429: it is busy.
+    const wrong = status >= 400 && status < 500 && status !== 404 && status !== 429;
+    return wrong ? { refusal: text, blames: 'request' } : { refusal: `${status} ${text}`.trim(), blames: 'validator' };
+  } catch (error) {
+    if (signal.aborted) throw signal.reason;
+    return { refusal: reasonOf(error), blames: 'validator' };
+  }
+}

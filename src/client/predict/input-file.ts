@@ -1,0 +1,137 @@
+/** The file that `murmur predict` or `murmur embed` reads. */
+import { open, readFile, stat } from 'node:fs/promises';
+import { isRecord } from '../../base/index.ts';
+import { decodeText } from '../../base/text.ts';
+import type { Io } from '../../cli/io.ts';
+import {
+  type Cell,
+  type DataBytes,
+  DataError,
+  type Instance,
+  type ModelInputs,
+  type UnlabelledOptions,
+  type UnlabelledRecord,
+  unlabelledRecords,
+  valuesIn,
+} from '../../data/index.ts';
+import { CommandError, failed, fileReason, usageError } from '../errors.ts';
+import { namedFile } from '../folders.ts';
+import { readInstances } from './instances.ts';
+
+export interface InputFile {
+  /** As the user gave it; `-` is standard input. */
+  readonly name: string;
+  readonly bytes: DataBytes;
+  /** Its rows, if it is the JSON of a request. */
+  readonly instances: readonly Instance[] | undefined;
+  close(): Promise<void>;
+}
+
+const HEAD_BYTES = 4096;
+/** Larger files are read in parts, unless they are the JSON of a request. */
+const MEMORY_BYTES = 16 * 1024 * 1024;
+
+/** @throws CommandError if the file cannot be read, or is invalid JSON for a request */
+export async function openInput(name: string, io: Io, { readsRequests = true } = {}): Promise<InputFile> {
+  const inMemory = (bytes: Uint8Array): InputFile => ({
+    name,
+    bytes,
+    instances: readsRequests ? instancesIn(bytes, name) : undefined,
+    close: async () => undefined,
+  });
+  try {
+    if (name === '-') return inMemory(await (io.readBytes?.() ?? io.readInput().then((text) => Buffer.from(text))));
+    const path = namedFile(name, io.folder);
+    const found = await stat(path);
+    if (found.isDirectory())
+      return { name, bytes: { folder: path }, instances: undefined, close: async () => undefined };
+    if (found.size <= MEMORY_BYTES) return inMemory(await readFile(path));
+    const handle = await open(path);
+    const { buffer } = await handle.read(Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0);
+    if (!readsRequests || !isRequest(decodeText(buffer))) {
+      return {
+        name,
+        bytes: { descriptor: handle.fd, size: found.size },
+        instances: undefined,
+        close: () => handle.close(),
+      };
+    }
+    await handle.close();
+    return inMemory(await readFile(path));
+  } catch (error) {
+    if (error instanceof CommandError) throw error;
+    throw usageError(
+      `The file ${name} cannot be read: ${fileReason(error)}.`,
+      readsRequests
+        ? 'Give --file a table, an array, images, or JSON with rows.'
+        : 'Give --file texts, a table or images.',
+    );
+  }
+}
+
+const isFlat = (bytes: DataBytes): boolean =>
+  bytes instanceof Uint8Array && !/\[\s*\[/.test(decodeText(bytes.subarray(0, HEAD_BYTES)));
+const isRequest = (head: string): boolean => /^\s*\{/.test(head) && /"instances"\s*:\s*\[/.test(head);
+
+/** The rows of a request, of a list of rows, or of one row; undefined for other files, also for JSON that only a table can be. */
+function instancesIn(bytes: Uint8Array, name: string): readonly Instance[] | undefined {
+  const head = decodeText(bytes.subarray(0, HEAD_BYTES));
+  if (!/^\s*[[{]/.test(head)) return undefined;
+  const text = decodeText(bytes);
+  const isLines = /^\s*\[[^[\]\n]*\]\r?\n\[/.test(head);
+  if (isRequest(head) || (/^\s*\[\s*([-\d"[\]]|true|false|null)/.test(head) && !isLines))
+    return readInstances(text, name);
+  try {
+    return readInstances(text, name);
+  } catch (error) {
+    if (error instanceof CommandError) return undefined;
+    throw error;
+  }
+}
+
+/** How to read tables. */
+export type ReadingOptions = Omit<UnlabelledOptions, keyof ModelInputs>;
+
+/**
+ * The records of the file. Those of a request are passed on as they are.
+ * @param inputs absent if the validator has not said what the model takes
+ * @throws CommandError
+ */
+export async function* recordsOf(
+  { name, bytes, instances }: InputFile,
+  inputs: ModelInputs | undefined,
+  options: ReadingOptions,
+): AsyncGenerator<UnlabelledRecord> {
+  if (instances !== undefined && !isTable(instances, bytes, inputs)) {
+    // A flat list is one row, unless the model takes one value.
+    const [first] = instances;
+    const areScalars =
+      instances.length === 1 && Array.isArray(first) && inputs !== undefined && valuesIn(inputs) === 1 && isFlat(bytes);
+    for (const [i, instance] of (areScalars ? first.map((value: Cell) => [value]) : instances).entries())
+      yield { row: i + 1, instance };
+    return;
+  }
+  const shown = name === '-' ? 'the input' : name;
+  if (inputs === undefined) {
+    throw failed(
+      `${shown} cannot be read, because validators of release 0.2.0 do not describe a model before its first certified version.`,
+      'Try again later, or give --file JSON such as {"instances": [[0, 1, 2]]}.',
+    );
+  }
+  try {
+    yield* unlabelledRecords(bytes, shown, { ...options, ...inputs });
+  } catch (error) {
+    throw error instanceof DataError ? usageError(error.message) : error;
+  }
+}
+
+/** Whether a list of objects has other keys than a request may have, such as ignored columns. */
+function isTable(instances: readonly Instance[], bytes: DataBytes, inputs: ModelInputs | undefined): boolean {
+  if (inputs === undefined || !(bytes instanceof Uint8Array) || isRequest(decodeText(bytes.subarray(0, HEAD_BYTES))))
+    return false;
+  const count = inputs.schema?.columns.length ?? 0;
+  const label = inputs.schema?.label?.toLowerCase();
+  return instances.some(
+    (one) => isRecord(one) && Object.keys(one).filter((key) => key.toLowerCase() !== label).length !== count,
+  );
+}

@@ -1,0 +1,29 @@
+/** Reads a job and its result from the chain. */
+import type { ChainJob, JobResult } from '../../chain/index.ts';
+import type { ConnectedChain } from '../../cli/chain/connect.ts';
+import { failed } from '../errors.ts';
+
+/** @throws CommandError */
+export async function findJob(
+  { chain, where }: ConnectedChain,
+  id: number,
+  at: 'finalized' | 'latest',
+): Promise<ChainJob> {
+  const job = await chain.job(id, { at });
+  if (job !== undefined) return job;
+  throw failed(
+    `There is no job ${id}${at === 'finalized' ? ' in a finalized block' : ''}.`,
+    `List the jobs: murmur job list ${where}`,
+  );
+}
+
+/** @throws CommandError if no statement has named one */
+export function resultOf({ id, result, closedAt }: ChainJob, { where }: ConnectedChain): JobResult {
+  if (result !== undefined) return result;
+  if (closedAt !== 0)
+    throw failed(`Job ${id} has ended without a result.`, `See why: murmur job status ${id} ${where}`);
+  throw failed(
+    `Job ${id} has no result yet.`,
+    `Validators attest one after each period of training. See how far it is: murmur job status ${id} ${where}`,
+  );
+}
