@@ -14,4 +14,5 @@ export * from './log.ts';
 export * from './one-at-a-time.ts';
 export * from './quantity.ts';
 export * from './random.ts';
+export * from './text.ts';
 export * from './tokenization.ts';

@@ -1,4 +1,4 @@
-/** Orders names, and decodes text files given by users: UTF-8 or UTF-16. Pure. */
+/** Orders names, cuts lines, and decodes text files given by users: UTF-8 or UTF-16. Pure. */
 
 /** Orders names with numbers in numeric order: flock-2 before flock-10. */
 export const compareNames = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true });
@@ -21,4 +21,11 @@ export function decodeText(bytes: Uint8Array): string {
         : 'utf-8';
   // TextDecoder removes the byte order mark.
   return new TextDecoder(encoding).decode(bytes);
+}
+
+/** Cuts a line to `width` characters, ending in `…` if something was cut. */
+export function cut(line: string, width: number): string {
+  const characters = [...line];
+  if (characters.length <= width) return line;
+  return width < 1 ? '' : `${characters.slice(0, width - 1).join('')}…`;
 }

@@ -2,13 +2,10 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseListenAddress } from '../api/listen-address.ts';
 import { parseDuration } from '../base/index.ts';
+import type { ClusterOptions } from '../client/cluster/find-kubeconfig.ts';
 
 /** Which cluster and namespace a command talks to. */
-export interface ClusterFlags {
-  readonly namespace?: string;
-  readonly kubeconfig?: string;
-  readonly context?: string;
-}
+export type ClusterFlags = ClusterOptions;
 
 /** How a result is printed: as text, or as JSON with stable fields. */
 export interface OutputFlags {

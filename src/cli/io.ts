@@ -1,7 +1,8 @@
 /** Streams, environment, time and signals of a command, passed in so that tests can replace them. */
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as wait } from 'node:timers/promises';
-import { decodeText } from '../base/text.ts';
+import { decodeText } from '../base/index.ts';
+import type { InputIo } from '../client/io.ts';
 import { type LinePrompt, linePrompt } from './chat/line-prompt.ts';
 import { hiddenPrompt } from './keys/hidden-prompt.ts';
 import { type SignalSource, stopSignal } from './stop-signal.ts';
@@ -14,29 +15,16 @@ export interface Output {
   readonly rows?: number;
 }
 
-/** What a command reads from and writes to. */
-export interface Io {
+/** What a command reads from and writes to. The first SIGINT or SIGTERM aborts its signal. */
+export interface Io extends InputIo {
   /** Results. */
   readonly out: Output;
   /** Progress and errors. */
   readonly err: Output;
-  /** All of standard input as text. */
-  readonly readInput: () => Promise<string>;
-  /** All of standard input as it is. */
-  readonly readBytes?: () => Promise<Uint8Array>;
   /** Asks for a password without showing it. Missing if there is no terminal. */
   readonly askHidden?: ((question: string) => Promise<string>) | undefined;
   /** Starts to read lines from the terminal. Missing if there is none. */
   readonly openPrompt?: (() => LinePrompt) | undefined;
-  readonly env: Readonly<Record<string, string | undefined>>;
-  /** Folder that relative paths start from. */
-  readonly folder: string;
-  /** Milliseconds since the epoch. */
-  readonly now: () => number;
-  /** Resolves after the given time; rejects when the signal aborts. */
-  readonly wait: (milliseconds: number, signal: AbortSignal) => Promise<void>;
-  /** Aborted by the first SIGINT or SIGTERM. */
-  readonly signal: AbortSignal;
 }
 
 /** The streams, environment and signals of this process. */
@@ -44,6 +32,7 @@ export function processIo(source: SignalSource = process): Io {
   return {
     out: process.stdout,
     err: process.stderr,
+    note: (line) => void process.stderr.write(`${line}\n`),
     readInput: async () => decodeText(await buffer(process.stdin)),
     readBytes: () => buffer(process.stdin),
     // Only commands that ask open the standard input.

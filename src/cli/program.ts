@@ -4,7 +4,7 @@ import { releaseVersion } from '../client/folders.ts';
 import { withExamples } from './flags.ts';
 import type { Io } from './io.ts';
 import { addChain } from './program/chain-commands.ts';
-import { addDown, addStatus, addTop, addUp } from './program/cluster-commands.ts';
+import { addDown, addStatus, addTop, addUi, addUp } from './program/cluster-commands.ts';
 import { clusterFlagsAnywhere } from './program/cluster-flags.ts';
 import { addEvidence } from './program/evidence-commands.ts';
 import { addGovern } from './program/govern-commands.ts';
@@ -19,7 +19,6 @@ import { addChat, addEmbed } from './program/pretrained-commands.ts';
 import { addProvenance } from './program/result-commands.ts';
 import { addCompletion } from './program/shell-commands.ts';
 import { addStake } from './program/stake-commands.ts';
-import { addUi } from './program/ui-command.ts';
 import { addUpgrade } from './program/upgrade-commands.ts';
 import { addUser } from './program/user-commands.ts';
 

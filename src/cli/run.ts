@@ -1,6 +1,6 @@
 /** Parses a command line, runs the command and returns the exit code. */
 import { CommanderError } from 'commander';
-import { type ExitCode, exitCodeOf, exitCodes, explain } from '../client/errors.ts';
+import { type ExitCode, exitCodeOf, exitCodes, explain } from './errors.ts';
 import type { Io } from './io.ts';
 import { createProgram } from './program.ts';
 

@@ -1,7 +1,7 @@
 /** Runs one command in this process and sets the exit code. */
 import { enableCompileCache } from 'node:module';
-import { exitCodes } from '../client/errors.ts';
-import { compiledFolder } from './cluster/cache-folder.ts';
+import { compiledFolder } from '../client/folders.ts';
+import { exitCodes } from './errors.ts';
 import { processIo } from './io.ts';
 import { run } from './run.ts';
 

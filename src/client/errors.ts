@@ -1,33 +1,30 @@
-/** Exit codes, and errors that say what was tried, why it failed and how to fix it. */
+/** Errors that say what was tried, why it failed and how to fix it. */
 
-/** Exit codes of all commands. Scripts rely on them. */
-export const exitCodes = { done: 0, failed: 1, misused: 2, timedOut: 3 } as const;
-export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
+/** Whether it was tried and failed, the input is wrong, or the time was over. */
+type FailureKind = 'failed' | 'misused' | 'timedOut';
 
 /** An error that the user can act on. `message` says what was tried and why it failed, `fix` what to do about it. */
 export class CommandError extends Error {
-  readonly exitCode: ExitCode;
+  readonly kind: FailureKind;
   readonly fix: string | undefined;
 
-  constructor(exitCode: ExitCode, message: string, fix?: string, cause?: unknown) {
+  constructor(kind: FailureKind, message: string, fix?: string, cause?: unknown) {
     super(message, cause === undefined ? undefined : { cause });
     this.name = 'CommandError';
-    this.exitCode = exitCode;
+    this.kind = kind;
     this.fix = fix;
   }
 }
 
-/** The command ran and failed: exit code 1. */
+/** The command ran and failed. */
 export const failed = (message: string, fix?: string, cause?: unknown): CommandError =>
-  new CommandError(exitCodes.failed, message, fix, cause);
+  new CommandError('failed', message, fix, cause);
 
-/** The command line or its input is wrong: exit code 2. */
-export const usageError = (message: string, fix?: string): CommandError =>
-  new CommandError(exitCodes.misused, message, fix);
+/** The command line or its input is wrong. */
+export const usageError = (message: string, fix?: string): CommandError => new CommandError('misused', message, fix);
 
-/** The command stopped waiting: exit code 3. What it waited for may still happen. */
-export const timedOut = (message: string, fix?: string): CommandError =>
-  new CommandError(exitCodes.timedOut, message, fix);
+/** The command stopped waiting. What it waited for may still happen. */
+export const timedOut = (message: string, fix?: string): CommandError => new CommandError('timedOut', message, fix);
 
 /** The message of an error and of its causes, as one line without a stack. */
 export function reasonOf(error: unknown): string {
@@ -51,37 +48,6 @@ export function fileReason(error: unknown): string {
 
 /** `flock-0: the volume is full`, without a full stop, to be used inside a sentence. */
 export const withSource = (who: string, why: string): string => `${who}: ${why.replace(/\.$/, '')}`;
-
-/** What a failed command prints on stderr: the reason, the fix on its own line, and the stack with --debug. */
-export function explain(error: unknown, debug: boolean): string {
-  const fix = error instanceof CommandError ? error.fix : undefined;
-  const lines = [`murmur: ${error instanceof CommandError ? reasonWithCause(error) : reasonOf(error)}`];
-  if (fix !== undefined) lines.push(`Fix: ${fix}`);
-  if (debug && error instanceof Error) lines.push(stackOf(error));
-  else if (isBug(error))
-    lines.push('Fix: this is a bug in murmur. Run the command again with --debug and report its output.');
-  return lines.join('\n');
-}
-
-/** Exit code for any thrown value. */
-export const exitCodeOf = (error: unknown): ExitCode =>
-  error instanceof CommandError ? error.exitCode : exitCodes.failed;
-
-/** Errors thrown by JavaScript itself, whose messages are not meant for users. */
-function isBug(error: unknown): boolean {
-  if (!(error instanceof Error)) return true;
-  return [TypeError, ReferenceError, RangeError, SyntaxError].some((builtin) => error.constructor === builtin);
-}
-
-function reasonWithCause(error: CommandError): string {
-  const why = error.cause === undefined ? '' : reasonOf(error.cause);
-  return why === '' || error.message.includes(why) ? error.message : `${error.message.replace(/[.:]$/, '')}: ${why}`;
-}
-
-function stackOf(error: Error, depth = 0): string {
-  const own = error.stack ?? error.message;
-  return error.cause instanceof Error && depth < 6 ? `${own}\ncaused by: ${stackOf(error.cause, depth + 1)}` : own;
-}
 
 function codeOf(error: Error): string | undefined {
   const { code } = error as { readonly code?: unknown };

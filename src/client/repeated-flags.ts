@@ -1,9 +1,4 @@
-/** Repeats the flags that selected cluster and namespace, for commands that are printed as advice. Pure. */
-import type { ClusterFlags } from '../cli/flags.ts';
-
-/** `-n vision --context prod`. kubectl takes the same flags. */
-export const whereText = ({ kubeconfig, context }: ClusterFlags, namespace: string): string =>
-  ['-n', quoted(namespace), ...given('--kubeconfig', kubeconfig), ...given('--context', context)].join(' ');
+/** Words of the commands that messages give as advice. Pure. */
 
 /** A flag with its value, or nothing if it was not given. */
 export const given = (flag: string, value: string | undefined): readonly string[] =>

@@ -46,6 +46,7 @@ export {
   splitRows,
 } from './split.ts';
 export { isInheritedSplit, type SplitBasis, type SplitSummary, stableSplit } from './stable-split.ts';
+export { suggestSchema } from './suggest-schema.ts';
 export {
   asOwn,
   type DataSpec,

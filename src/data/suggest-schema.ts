@@ -1,7 +1,9 @@
 /** Suggests `data.schema` for a table. Others will read it, so its numbers are rounded, and rare names are pointed out. Pure. */
 import type { DataSchema } from '../api/index.ts';
-import { cut } from '../cli/render/table.ts';
-import { type Dataset, type SourceColumn, scalingOf } from './index.ts';
+import { cut } from '../base/index.ts';
+import type { Dataset } from './dataset.ts';
+import type { SourceColumn } from './schema.ts';
+import { scalingOf } from './split.ts';
 
 /** A category or class with fewer rows can identify the people in them. */
 const MIN_ROWS = 10;

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { cut } from '../base/index.ts';
 import { MalformedError } from '../codec/index.ts';
 import { MAX_OWNERS, peerIdText } from '../membership/index.ts';
 import {
@@ -86,3 +87,6 @@ function checked<T>(value: unknown, schema: z.ZodType<T>, what: string): T {
 /** Text of another owner for a terminal or a log: control characters, and those that reorder or hide text, are shown as escapes. */
 export const printable = (text: string): string =>
   text.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`);
+
+/** Text of a stranger, such as from a chain, safe to print and of limited length. */
+export const shown = (text: string, width = 200): string => cut(printable(text.slice(0, width + 1)), width);

@@ -13,12 +13,14 @@ const layers = [
   ['downloads', 'learning', 'overlay', 'settlement'],
   ['inference'],
   ['serving', 'user'],
+  ['client'],
   ['operator', 'validator', 'embedded', 'ui'],
   ['cli'],
 ] as const;
 /** Folders of modules that have some: each may import those before it, and files beside them. */
 const folders: Readonly<Record<string, readonly string[]>> = {
   kube: ['objects', 'client', 'cache', 'manager'],
+  client: ['pod', 'cluster', 'predict', 'chat', 'embed', 'search', 'pull', 'user', 'evidence', 'results'],
   pretrained: ['checkpoint', 'hub', 'encoder', 'decoder', 'lora', 'stages'],
   learning: ['task', 'model', 'export', 'runtime', 'privacy', 'head', 'exchange', 'audit', 'worker'],
   inference: ['layers', 'pretrained', 'stages'],
@@ -117,9 +119,9 @@ describe('the architecture', () => {
     expect(imports.filter(({ to }) => !to.startsWith('src/')).map(text)).toEqual([]);
   });
 
-  it('enters a module by its index.ts', () => {
+  it('enters a module by its index.ts, but for the client, of which a command loads only its part', () => {
     const climbed = between.filter(({ to }) => to !== `src/${moduleOf(to)}/index.ts` && !otherEntries.includes(to));
-    expect(climbed.map(text)).toEqual([]);
+    expect(climbed.filter(({ to }) => moduleOf(to) !== 'client').map(text)).toEqual([]);
   });
 
   it('says in the index.ts of each module what lives there', () => {

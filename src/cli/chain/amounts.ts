@@ -1,8 +1,7 @@
 /** Amounts, shares and times of a chain, as people write and read them. Pure. */
 import { type ChainView, formatAmount, parseAmount } from '../../chain/index.ts';
 import { usageError } from '../../client/errors.ts';
-import { printable } from '../../joint/index.ts';
-import { cut } from '../render/table.ts';
+import { shown } from '../../joint/index.ts';
 
 export type Token = ChainView['token'];
 
@@ -11,9 +10,6 @@ const MAX_AMOUNT = 2n ** 128n - 1n;
 export const ETHER_DECIMALS = 18;
 /** 100 % in basis points. */
 export const WHOLE = 10_000;
-
-/** Text from the chain, safe to print and of limited length. */
-export const shown = (text: string, width = 200): string => cut(printable(text.slice(0, width + 1)), width);
 
 /** `12.5 USDC` */
 export const tokens = (amount: bigint, { symbol, decimals }: Token): string =>

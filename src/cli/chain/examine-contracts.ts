@@ -3,10 +3,10 @@ import { findCondition, NETWORK_CONDITIONS, type Network, REASONS } from '../../
 import type { Chain } from '../../chain/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { CommandError, reasonOf } from '../../client/errors.ts';
+import { duration } from '../../client/numbers.ts';
 import { Forbidden } from '../../kube/index.ts';
 import { type Finding, findingsOf } from '../doctor/finding.ts';
 import type { Io } from '../io.ts';
-import { duration } from '../render/duration.ts';
 import { checkContracts, type GovernanceFacts } from './check-contracts.ts';
 import { type ChainFlags, explained, withChain } from './connect.ts';
 import { listProposals } from './find-proposals.ts';

@@ -1,8 +1,8 @@
 /** What is shown about a job. */
 import { type Chain, type ChainJob, type ChainView, formatAmount, type JobOptions } from '../../chain/index.ts';
 import { failed } from '../../client/errors.ts';
-import { vetJobSpec } from '../../joint/index.ts';
-import { shown, startOfPeriod, timeText, WHOLE } from './amounts.ts';
+import { shown, vetJobSpec } from '../../joint/index.ts';
+import { startOfPeriod, timeText, WHOLE } from './amounts.ts';
 
 /** A statement is accepted for so many periods. */
 export const STATEMENT_PERIODS = 7;

@@ -2,7 +2,7 @@
 import { Accepts } from '../../api/index.ts';
 import { formatAmount } from '../../chain/index.ts';
 import { usageError } from '../../client/errors.ts';
-import { count, plural } from '../render/numbers.ts';
+import { count, plural } from '../../client/numbers.ts';
 import { readTokens, type Token } from './amounts.ts';
 import type { Rows } from './transact.ts';
 

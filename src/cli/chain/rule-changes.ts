@@ -1,7 +1,8 @@
 /** Makes the changes of a proposal from flags, and describes them. Pure. */
 import type { Address, Bonds, ChainView, JobOrder, Penalties, Release, RuleChange } from '../../chain/index.ts';
 import { usageError } from '../../client/errors.ts';
-import { percent, readTokens, shown, type Token, tokens } from './amounts.ts';
+import { shown } from '../../joint/index.ts';
+import { percent, readTokens, type Token, tokens } from './amounts.ts';
 
 export interface BondFlags {
   readonly jobBond?: string;

@@ -1,14 +1,13 @@
 /** The validators in the cluster that can have deposits. */
 import { isJointNetwork, type Network, type ValidatorNode } from '../../api/index.ts';
-import { compareNames } from '../../base/text.ts';
+import { compareNames } from '../../base/index.ts';
 import { type Address, addressOfKey } from '../../chain/index.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
 import { usageError } from '../../client/errors.ts';
-import { type Agreement, resolveAgreements } from '../../joint/index.ts';
+import { type Agreement, resolveAgreements, shown } from '../../joint/index.ts';
 import type { Io } from '../io.ts';
 import { readNetwork } from '../network/joint-network.ts';
-import { shown } from './amounts.ts';
 import type { ChainFlags } from './connect.ts';
 import { chainOfNetwork } from './network-chain.ts';
 

@@ -1,9 +1,9 @@
 /** Shows what transactions will do, asks, and sends them. */
 import type { Call, Deployment, Receipt } from '../../chain/index.ts';
 import { failed, timedOut, usageError } from '../../client/errors.ts';
+import { duration } from '../../client/numbers.ts';
 import { printable } from '../../joint/index.ts';
 import type { Io } from '../io.ts';
-import { duration } from '../render/duration.ts';
 import { ether, type Token, tokens } from './amounts.ts';
 import type { ConnectedChain } from './connect.ts';
 import type { Wallet, WalletFlags } from './wallet.ts';

@@ -1,9 +1,9 @@
-/** Paths and kubeconfig context of an embedded cluster, by its name. */
+/** Paths of an embedded cluster, by its name. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { kubeconfigOf } from '../../client/cluster/find-kubeconfig.ts';
+import { cacheFolder } from '../../client/folders.ts';
 import type { Io } from '../io.ts';
-import { cacheFolder } from './cache-folder.ts';
 
 /** Paths of one embedded cluster. */
 export interface ClusterPaths {
@@ -30,9 +30,3 @@ export function clusterPaths(name: string, env: Io['env']): ClusterPaths {
 
 /** Whether an embedded cluster of this name exists, running or not. */
 export const clusterExists = ({ folder }: ClusterPaths): boolean => existsSync(folder);
-
-/** Name of the context in its kubeconfig. */
-export const contextOf = (name: string): string => `embedded-${name}`;
-
-/** Name of the embedded cluster that a context belongs to, undefined for other clusters. */
-export const embeddedName = (context: string): string | undefined => /^embedded-(.+)$/.exec(context)?.[1];

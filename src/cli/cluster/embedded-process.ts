@@ -3,11 +3,11 @@ import { spawn } from 'node:child_process';
 import { mkdir, open, readFile, rename, rm, statfs } from 'node:fs/promises';
 import { systemClock } from '../../base/index.ts';
 import { failed } from '../../client/errors.ts';
-import { ownProgram } from '../../client/folders.ts';
+import { compiledFolder } from '../../client/folders.ts';
+import { duration } from '../../client/numbers.ts';
 import type { Io } from '../io.ts';
-import { duration } from '../render/duration.ts';
-import { compiledFolder } from './cache-folder.ts';
 import type { ClusterPaths } from './embedded-paths.ts';
+import { ownProgram } from './own-image.ts';
 import { isCluster, type ProcessRecord, runningProcess } from './process-record.ts';
 
 /** How long the API server may take to answer. A busy machine is slow to start it. */

@@ -3,9 +3,8 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { releaseVersion } from '../../client/folders.ts';
+import { compiledFolder, releaseVersion } from '../../client/folders.ts';
 import type { Io } from '../io.ts';
-import { compiledFolder } from './cache-folder.ts';
 
 /** The embedded cluster runs images of this repository only, with any tag. */
 export const ownRepository = 'murmuration';
@@ -26,3 +25,9 @@ export const ownImageEnv = (env: Io['env']): Readonly<Record<string, string>> =>
   MALLOC_MMAP_THRESHOLD_: '262144',
   NODE_COMPILE_CACHE: compiledFolder(env),
 });
+
+/** The command that starts this program again, to be followed by its arguments. */
+export const ownProgram = (): readonly [string, ...string[]] => {
+  const extension = import.meta.url.slice(import.meta.url.lastIndexOf('.'));
+  return [process.execPath, ...process.execArgv, fileURLToPath(new URL(`../main${extension}`, import.meta.url))];
+};

@@ -2,8 +2,9 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { contextOf } from '../../client/cluster/find-kubeconfig.ts';
 import { yamlText } from '../render/yaml.ts';
-import { type ClusterPaths, contextOf } from './embedded-paths.ts';
+import type { ClusterPaths } from './embedded-paths.ts';
 
 /** Address and credentials of its API server. */
 export interface Access {

@@ -1,14 +1,15 @@
 import { type ChatSettings, Conversation } from '../../client/chat/conversation.ts';
 import { withConnection } from '../../client/cluster/connection.ts';
-import { CommandError, explain, failed, usageError, withSource } from '../../client/errors.ts';
-import { type InferenceFlags, Servers } from '../../client/predict/servers.ts';
+import { CommandError, failed, usageError, withSource } from '../../client/errors.ts';
+import { type InferenceOptions, Servers } from '../../client/predict/servers.ts';
 import type { LinePrompt } from '../chat/line-prompt.ts';
+import { explain } from '../errors.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { jsonText } from '../render/json.ts';
 
 /** Flags of `murmur chat`. */
-export interface ChatFlags extends InferenceFlags, ChatSettings, OutputFlags {
+export interface ChatFlags extends InferenceOptions, ChatSettings, OutputFlags {
   readonly prompt: string | undefined;
 }
 
@@ -24,7 +25,7 @@ export async function chat(flags: ChatFlags, io: Io): Promise<void> {
   if (prompt?.trim() === '') throw usageError('The prompt is empty.', `Give one: murmur chat ${flags.model} 'Hello'`);
   await withConnection(flags, io, async (connection) => {
     const servers = await Servers.of('chat', flags, connection, io);
-    const conversation = new Conversation(servers, flags, (note) => void io.err.write(`${note}\n`));
+    const conversation = new Conversation(servers, flags, io.note);
     if (openPrompt === undefined) return answer(conversation, prompt ?? '', flags, io);
     io.err.write(`Chatting with ${flags.model}. Ctrl-C stops an answer, and Ctrl-D ends the chat.\n`);
     await converse(conversation, openPrompt(), flags, io);

@@ -15,9 +15,9 @@ import {
   Refusal,
   readExamples,
   readTable,
+  suggestSchema,
   type TableSpec,
 } from '../../data/index.ts';
-import { suggestSchema } from '../../data/suggest-schema.ts';
 import { type DataSummary, specFor, storedName, summarize } from '../data/describe.ts';
 import { summarizeTexts, type TextSummary } from '../data/describe-texts.ts';
 import type { OutputFlags } from '../flags.ts';

@@ -1,5 +1,6 @@
 import { withConnection } from '../../client/cluster/connection.ts';
-import { CommandError, exitCodes, failed, reasonOf } from '../../client/errors.ts';
+import { CommandError, failed, reasonOf } from '../../client/errors.ts';
+import { plural } from '../../client/numbers.ts';
 import type { ChainFlags } from '../chain/connect.ts';
 import { examineContracts } from '../chain/examine-contracts.ts';
 import { examine } from '../doctor/examine.ts';
@@ -8,7 +9,6 @@ import { readFacts } from '../doctor/read-facts.ts';
 import type { Io } from '../io.ts';
 import { findingsText } from '../render/findings.ts';
 import { printJson } from '../render/json.ts';
-import { plural } from '../render/numbers.ts';
 
 /** Checks what fleets need from the cluster. @throws CommandError (code 1) if something must be fixed */
 export async function doctor(flags: ChainFlags, io: Io): Promise<void> {
@@ -29,7 +29,7 @@ async function collectFindings(flags: ChainFlags, io: Io): Promise<readonly Find
       return [...examine(facts), ...contracts.flat()];
     });
   } catch (error) {
-    if (!(error instanceof CommandError) || error.exitCode !== exitCodes.failed) throw error;
+    if (!(error instanceof CommandError) || error.kind !== 'failed') throw error;
     return [findingsOf('cluster').error(reasonOf(error), error.fix ?? 'Check the connection to the cluster.')];
   }
 }

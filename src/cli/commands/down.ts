@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs';
 import { type Connection, connect, toCommandError } from '../../client/cluster/connection.ts';
-import { loadKubeConfig, namespaceOf } from '../../client/cluster/find-kubeconfig.ts';
+import { loadKubeConfig, namespaceOf, systemNamespace } from '../../client/cluster/find-kubeconfig.ts';
 import { isCheckout } from '../../client/folders.ts';
+import { plural } from '../../client/numbers.ts';
 import { clusterExists, clusterPaths } from '../cluster/embedded-paths.ts';
 import { removeFiles, stopProcess } from '../cluster/embedded-process.ts';
 import type { Io } from '../io.ts';
-import { plural } from '../render/numbers.ts';
 import { chainFolder, removeChain } from '../trial-chain/chain-process.ts';
 import { hasTracesOfKind } from '../up/choose-cluster.ts';
-import { removeRelease, systemNamespace } from '../up/helm-release.ts';
+import { removeRelease } from '../up/helm-release.ts';
 import { deleteManifest, readManifest } from '../up/manifest.ts';
 import { removeOperator } from '../up/operator-pod.ts';
 import { type ToolOptions, tryTool } from '../up/run-program.ts';

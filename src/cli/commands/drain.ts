@@ -2,14 +2,13 @@ import type { ValidatorNode } from '../../api/index.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
 import { failed, timedOut } from '../../client/errors.ts';
+import { duration, plural } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { type Existing, Forbidden } from '../../kube/index.ts';
 import { findDrained } from '../drain/find-drained.ts';
 import { type DrainState, drainState } from '../drain/progress.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { duration } from '../render/duration.ts';
-import { plural } from '../render/numbers.ts';
 
 /** Flags of `murmur drain`. */
 export interface DrainFlags extends ClusterFlags {

@@ -1,18 +1,18 @@
 import { withConnection } from '../../client/cluster/connection.ts';
 import { askEmbeddings } from '../../client/embed/ask-embeddings.ts';
 import { usageError } from '../../client/errors.ts';
+import { plural } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { batchesOf } from '../../client/predict/batches.ts';
 import { openInput } from '../../client/predict/input-file.ts';
 import { RAW_BATCH_ROWS, type RawSource, rawRecords } from '../../client/predict/raw-inputs.ts';
-import { type InferenceFlags, Servers } from '../../client/predict/servers.ts';
+import { type InferenceOptions, Servers } from '../../client/predict/servers.ts';
 import { jsonPrinter, tablePrinter } from '../embed/print-embeddings.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { plural } from '../render/numbers.ts';
 
 /** Flags of `murmur embed`. */
-export interface EmbedFlags extends InferenceFlags, OutputFlags {
+export interface EmbedFlags extends InferenceOptions, OutputFlags {
   readonly texts: readonly string[];
   readonly file?: string;
   readonly column?: readonly string[];

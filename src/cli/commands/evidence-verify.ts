@@ -1,14 +1,16 @@
-import { CommandError, reasonOf } from '../../client/errors.ts';
-import type { ClaimFlags } from '../../client/evidence/claim-files.ts';
-import { evidenceIn, type SignedAccusation, shownFile } from '../../client/evidence/read-evidence.ts';
-import { accusationLine, errorOf, provenText, undecided, type Verdict } from '../../client/evidence/verdict.ts';
+import type { AccusationReason } from '../../audit/index.ts';
+import { type CommandError, failed, usageError } from '../../client/errors.ts';
+import type { ClaimFiles } from '../../client/evidence/claim-files.ts';
+import { evidenceIn, shownFile } from '../../client/evidence/read-evidence.ts';
+import { type AccusationLine, accusationLine, type Verdict } from '../../client/evidence/verdict.ts';
+import { computeAgain } from '../../client/evidence/verify.ts';
 import type { VersionSource } from '../../client/evidence/verify-receipt.ts';
 import { evidenceLine, verdictText } from '../evidence/describe-evidence.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { printJson } from '../render/json.ts';
 
-export interface EvidenceVerifyFlags extends OutputFlags, ClaimFlags, VersionSource {
+export interface EvidenceVerifyFlags extends OutputFlags, ClaimFiles, VersionSource {
   readonly file: string;
 }
 
@@ -31,20 +33,26 @@ export async function evidenceVerify(flags: EvidenceVerifyFlags, io: Io): Promis
   if (!valid) throw errorOf(shownFile(file), verdict);
 }
 
-/** What computes is loaded only now, since that takes long. A failure to compute says nothing about the evidence. */
-async function computeAgain({ accusation }: SignedAccusation, flags: EvidenceVerifyFlags, io: Io): Promise<Verdict> {
-  try {
-    if (accusation.reason === 'FalseClaim')
-      return await (await import('../../client/evidence/verify-claim.ts')).verifyClaim(accusation, flags, io);
-    const finding = await (await import('../../client/evidence/verify-receipt.ts')).verifyForgedAnswer(
-      accusation,
-      flags,
-      io,
-    );
-    const answer = finding === 'proven' ? 'another answer' : 'the answer that was signed';
-    return { finding, why: `version ${accusation.receipt.receipt.version} gives ${answer}` };
-  } catch (error) {
-    io.signal.throwIfAborted();
-    return undecided(reasonOf(error), error instanceof CommandError ? error.fix : undefined);
-  }
-}
+const SIGNED: Readonly<Record<AccusationReason, string>> = {
+  FalseClaim: 'a false claim',
+  ForgedAnswer: 'a forged answer',
+};
+
+const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+
+/** Only the identity key signs, so the stake key is no more than a name here. */
+const provenText = ({ reason, peerId, publicKey, network, model }: AccusationLine, why: string): string =>
+  [
+    `The evidence is valid: this peer has signed ${SIGNED[reason]}. ${sentence(why)}`,
+    `peer id    ${peerId}`,
+    `stake key  ${publicKey}`,
+    `network    ${network}`,
+    `model      ${model}`,
+    'It counts against the stake key only if a validator has both keys: murmur key list',
+  ].join('\n');
+
+/** Exit code 1 if the file proves nothing, and 2 if other input is needed to decide. */
+const errorOf = (file: string, { finding, why, fix }: Verdict): CommandError =>
+  finding === 'refuted'
+    ? failed(`${file} proves nothing: ${why}.`, 'Do not hold it against the validator.')
+    : usageError(`${file} cannot be checked here. ${sentence(why)}`, fix);

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { modelUid } from '../../api/index.ts';
 import { runningIn } from '../../client/cluster/choose.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
-import { listFleets } from '../../client/cluster/list.ts';
+import { type Listed, listFleets } from '../../client/cluster/list.ts';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
 import { askEvidence, type Collected } from '../../client/evidence/ask-evidence.ts';
 import { type AnyEvidence, evidenceJson } from '../../client/evidence/read-evidence.ts';
@@ -19,7 +19,6 @@ import {
   type Names,
 } from '../evidence/describe-evidence.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
-import type { Listed } from '../fleet/listed.ts';
 import type { Io } from '../io.ts';
 import { jsonText, printJson } from '../render/json.ts';
 

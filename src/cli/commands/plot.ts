@@ -1,10 +1,11 @@
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { compareNames } from '../../base/text.ts';
+import { compareNames } from '../../base/index.ts';
 import { chooseModel, runningFor } from '../../client/cluster/choose.ts';
 import { withConnection } from '../../client/cluster/connection.ts';
 import { listFleets } from '../../client/cluster/list.ts';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
+import { plural } from '../../client/numbers.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { chooseMetrics, valueAt } from '../plot/choose-metrics.ts';
@@ -12,7 +13,6 @@ import { askCurves, MAX_VALIDATORS } from '../plot/fetch-curves.ts';
 import { plotFormats } from '../plot/formats.ts';
 import { plot as draw } from '../plot/svg.ts';
 import { jsonText } from '../render/json.ts';
-import { plural } from '../render/numbers.ts';
 
 /** Flags of `murmur plot`. */
 export interface PlotFlags extends ClusterFlags {

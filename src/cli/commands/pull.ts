@@ -1,18 +1,16 @@
-import { resolve } from 'node:path';
 import { chooseModel } from '../../client/cluster/choose.ts';
 import { toCommandError, withConnection } from '../../client/cluster/connection.ts';
 import { listFleets } from '../../client/cluster/list.ts';
-import { failed, usageError } from '../../client/errors.ts';
+import { failed } from '../../client/errors.ts';
+import { bytes, count } from '../../client/numbers.ts';
 import { parseVersion } from '../../client/pull/choose-version.ts';
-import { inspectFolder } from '../../client/pull/folder.ts';
 import { chooseFormat, FORMATS, type Format } from '../../client/pull/formats.ts';
-import { METADATA_FILE } from '../../client/pull/model-files.ts';
-import { type Pulled, pullSteps } from '../../client/pull/pull-version.ts';
+import { type Pulled, targetFolder } from '../../client/pull/pull-version.ts';
 import { given, quoted } from '../../client/repeated-flags.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
+import { baseSteps, pullSteps } from '../pull/steps.ts';
 import { printJson } from '../render/json.ts';
-import { bytes, count } from '../render/numbers.ts';
 import { runSteps } from '../up/show-steps.ts';
 
 /** Flags of `murmur pull`. */
@@ -32,21 +30,14 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
   const { model, authority, release } = flags;
   const version = flags.version === undefined ? undefined : parseVersion(flags.version);
   const shown = flags.out ?? `./${model}`;
-  const out = resolve(io.folder, shown);
-  const present = await inspectFolder(out, METADATA_FILE);
-  if (present.is === 'other') {
-    throw usageError(
-      `${shown} exists and is not a pulled model: ${present.what}.`,
-      'Choose another folder with --out.',
-    );
-  }
+  const target = await targetFolder(shown, io.folder);
   const pulled = await withConnection(flags, io, async (connection) => {
     const listed = await listFleets(connection.client, connection.namespace, io.signal);
     const format = chooseFormat(model, chooseModel(listed, model, connection).spec, flags.format);
-    const pullOptions = { model, version, format, authority, out, shown, present, release };
-    const stepsOf = format === 'transformers' ? (await import('../../client/pull/pull-base.ts')).baseSteps : pullSteps;
+    const pullOptions = { ...target, model, version, format, authority, release };
+    const stepsOf = format === 'transformers' ? baseSteps : pullSteps;
     const abort = new AbortController();
-    const run = stepsOf(pullOptions, connection, io, AbortSignal.any([io.signal, abort.signal]));
+    const run = stepsOf(pullOptions, { connection, io, signal: AbortSignal.any([io.signal, abort.signal]) });
     try {
       await runSteps(run.steps, io, (reason) => abort.abort(reason));
       return await run.outcome();

@@ -1,6 +1,6 @@
 import { withConnection } from '../../client/cluster/connection.ts';
-import { readFleets } from '../../client/cluster/list.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
+import { readFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
 import { fleetText } from '../render/fleet.ts';
 import { printJson } from '../render/json.ts';

@@ -1,7 +1,7 @@
 import { toCommandError, withConnection } from '../../client/cluster/connection.ts';
-import { readFleets } from '../../client/cluster/list.ts';
 import { CommandError, reasonOf, usageError } from '../../client/errors.ts';
 import type { ClusterFlags } from '../flags.ts';
+import { readFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
 import { fleetText } from '../render/fleet.ts';
 import { LiveBlock } from '../render/live.ts';

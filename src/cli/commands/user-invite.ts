@@ -2,18 +2,18 @@ import { rm, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { PORTS } from '../../api/index.ts';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
+import { plural } from '../../client/numbers.ts';
 import { admitPeer, checkAcceptsUsers, checkName, removeMembership } from '../../client/user/admission.ts';
-import { type ModelConnection, type SessionFlags, withModel } from '../../client/user/join-overlay.ts';
+import { type ModelConnection, type SessionOptions, withModel } from '../../client/user/join-overlay.ts';
 import { Forbidden, Pod } from '../../kube/index.ts';
 import { addressText, generateIdentity } from '../../membership/index.ts';
 import { invitationText } from '../../user/index.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { printJson } from '../render/json.ts';
-import { plural } from '../render/numbers.ts';
 
 /** Flags of `murmur user invite`. */
-export interface UserInviteFlags extends SessionFlags, OutputFlags {
+export interface UserInviteFlags extends SessionOptions, OutputFlags {
   /** File to write; - for standard output. */
   readonly out: string;
   readonly name: string;

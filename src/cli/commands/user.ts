@@ -1,7 +1,9 @@
 import { readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { decodeText, hasUtf16Mark } from '../../base/text.ts';
+import { type Logger, pino } from 'pino';
+import { decodeText, hasUtf16Mark } from '../../base/index.ts';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
+import { count, duration, measure, plural, share as shareText } from '../../client/numbers.ts';
 import { readVerifiedCharter } from '../../client/pull/read-charter.ts';
 import { given } from '../../client/repeated-flags.ts';
 import { admit, checkName, withdraw } from '../../client/user/admission.ts';
@@ -10,7 +12,7 @@ import {
   type ModelConnection,
   openSession,
   type Session,
-  type SessionFlags,
+  type SessionOptions,
   withModel,
 } from '../../client/user/join-overlay.ts';
 import { type Entry, removeEntry, writeEntry } from '../../client/user/membership.ts';
@@ -18,9 +20,7 @@ import { DataError, type DataFile } from '../../data/index.ts';
 import { forgetAt, type Round, type Share, User, UserError } from '../../user/index.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { duration } from '../render/duration.ts';
 import { printJson } from '../render/json.ts';
-import { count, measure, plural, share as shareText } from '../render/numbers.ts';
 
 const second = 1000;
 /** Shortest time between rounds: each round sends three requests to every chosen validator. */
@@ -30,7 +30,8 @@ const DEFAULT_ROUNDS = 10;
 const KEPT_ROUNDS = 100;
 
 /** Flags of `murmur user join`. */
-export interface UserJoinFlags extends SessionFlags, OutputFlags {
+export interface UserJoinFlags extends SessionOptions, OutputFlags {
+  readonly debug?: boolean;
   readonly data: string;
   readonly share: Share;
   readonly to: number;
@@ -44,7 +45,8 @@ export interface UserJoinFlags extends SessionFlags, OutputFlags {
 }
 
 /** Flags of `murmur user leave`. */
-export interface UserLeaveFlags extends SessionFlags, OutputFlags {
+export interface UserLeaveFlags extends SessionOptions, OutputFlags {
+  readonly debug?: boolean;
   readonly identity?: string;
 }
 
@@ -63,7 +65,7 @@ export async function userJoin(flags: UserJoinFlags, io: Io): Promise<void> {
     io.err.write(`You joined network ${network} as ${identity.peerId}, until ${until}.\n`);
     const rounds: Round[] = [];
     try {
-      await using session = await openSession(place, trusted, identity, flags);
+      await using session = await openSession(place, trusted, identity, logOf(flags));
       await runRounds(flags, data, { ...place, session, entry: admission.entry }, rounds, io);
     } catch (error) {
       if (rounds.length === 0 && !io.signal.aborted) {
@@ -158,7 +160,7 @@ async function forgetRows(
   const member = trusted.charter.members.find(({ peerId }) => peerId === identity.peerId);
   // Validators delete a user's rows when the membership ends, so a former member has none left.
   if (member?.role !== 'user') return [];
-  await using session = await openSession(place, trusted, identity, flags);
+  await using session = await openSession(place, trusted, identity, logOf(flags));
   const uid = trusted.charter.models.find(({ name }) => name === flags.model)?.uid ?? '';
   // Awaited here, since the session closes at the end of this block.
   return await forgetAt({ ...session, now: io.now }, uid, io.signal);
@@ -239,3 +241,6 @@ function explainRoundError(error: unknown, refusals: readonly string[], where: s
     `Check the validators: murmur status ${where}. You also need permission to get and create pods/portforward.`,
   );
 }
+
+const logOf = ({ debug }: { readonly debug?: boolean }): Logger =>
+  pino({ level: debug ? 'debug' : 'silent' }, pino.destination(2));

@@ -1,5 +1,5 @@
 /** Checks the storage classes that the volumes of validators use. Pure. */
-import type { Listed } from '../fleet/listed.ts';
+import type { Listed } from '../../client/cluster/list.ts';
 import type { Facts, StorageClass } from './facts.ts';
 import { type Finding, findingsOf, whyUnknown } from './finding.ts';
 import { specsOf } from './validator-specs.ts';

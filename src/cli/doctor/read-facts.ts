@@ -1,6 +1,7 @@
 /** Reads what the checks of `murmur doctor` need. What the user may not read, or the cluster does not have, is noted as such. */
 import { KINDS, type Network } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
+import { systemNamespace } from '../../client/cluster/find-kubeconfig.ts';
 import { clientKind, listFleets } from '../../client/cluster/list.ts';
 import { releaseVersion } from '../../client/folders.ts';
 import { parseJson, readBytes } from '../../client/pod/exchange.ts';
@@ -17,7 +18,6 @@ import {
   Pod,
 } from '../../kube/index.ts';
 import type { Io } from '../io.ts';
-import { systemNamespace } from '../up/helm-release.ts';
 import { neededPermissions } from './check-permissions.ts';
 import type { Definition, Facts, NetworkPolicy, Permission, Read, ResourceQuota, StorageClass } from './facts.ts';
 import { specsOf } from './validator-specs.ts';

@@ -1,6 +1,6 @@
 /** The specs of all validators that a namespace has or should have. Pure. */
 import { LABELS, type ValidatorNodeSpec } from '../../api/index.ts';
-import type { Listed } from '../fleet/listed.ts';
+import type { Listed } from '../../client/cluster/list.ts';
 
 /** A spec with the number of validators that it is for. */
 export interface SpecUse {

@@ -1,11 +1,12 @@
 /** Prints embeddings. No vector is kept, so a file of any size fits into memory. */
 
+import { cut } from '../../base/index.ts';
+import { plural } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import type { InputRecord } from '../../client/predict/instances.ts';
 import type { Io } from '../io.ts';
 import { jsonText } from '../render/json.ts';
-import { plural } from '../render/numbers.ts';
-import { cut, table } from '../render/table.ts';
+import { table } from '../render/table.ts';
 
 export interface Printer {
   add(record: InputRecord, vector: readonly number[]): void;

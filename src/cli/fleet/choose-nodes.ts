@@ -1,6 +1,6 @@
 /** Selects validators by their names or by the name of their fleet. Pure. */
 import { LABELS, type ValidatorNode } from '../../api/index.ts';
-import { compareNames } from '../../base/text.ts';
+import { compareNames } from '../../base/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { usageError } from '../../client/errors.ts';
 

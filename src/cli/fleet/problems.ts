@@ -10,7 +10,7 @@ import {
   REASONS,
   UNTRAINABLE,
 } from '../../api/index.ts';
-import type { Listed } from './listed.ts';
+import type { Listed } from '../../client/cluster/list.ts';
 
 /** What is wrong with one object, as its condition says. */
 export interface Problem {

@@ -25,9 +25,9 @@ import {
   type WorkStatus,
   whyUnaudited,
 } from '../../api/index.ts';
-import { compareNames } from '../../base/text.ts';
+import { compareNames } from '../../base/index.ts';
+import type { Listed } from '../../client/cluster/list.ts';
 import { type ChainLine, chainLines } from './chain-line.ts';
-import type { Listed } from './listed.ts';
 import { type NetworkLine, networkLine } from './network-line.ts';
 import { type PretrainedLine, pretrainedLine } from './pretrained-line.ts';
 import { type Problem, problemsOf } from './problems.ts';

@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { decodeText } from '../../base/text.ts';
+import { decodeText } from '../../base/index.ts';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { errorCode } from '../../disk/index.ts';

@@ -10,6 +10,7 @@ import {
 import type { Connection } from '../../client/cluster/connection.ts';
 import { clientKind, listedKinds } from '../../client/cluster/list.ts';
 import { failed, timedOut, usageError } from '../../client/errors.ts';
+import { duration } from '../../client/numbers.ts';
 import {
   type Agreement,
   type Card,
@@ -22,7 +23,6 @@ import {
 import { ConfigMap, Conflict, type Existing, NotFound } from '../../kube/index.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { duration } from '../render/duration.ts';
 
 export const NetworkKind = clientKind<Network>(KINDS.Network);
 const POLL_MS = 500;

@@ -1,6 +1,7 @@
 /** Describes an agreement to the administrator who is to sign it. Pure. */
 import { loraSettingsOf, ModelSpec } from '../../api/index.ts';
-import { deepEqual, FULL_FACTOR, isRecord } from '../../base/index.ts';
+import { cut, deepEqual, FULL_FACTOR, isRecord } from '../../base/index.ts';
+import { bytes, count, plural } from '../../client/numbers.ts';
 import {
   type AgreedChain,
   type AgreedModel,
@@ -15,8 +16,7 @@ import { isMajority, quorumWeight } from '../../trust/index.ts';
 import { LEAVING_RISK } from '../chain/exposures.ts';
 import { policyRows } from '../chain/policy.ts';
 import { rowLines } from '../chain/transact.ts';
-import { bytes, count, plural } from '../render/numbers.ts';
-import { cut, table } from '../render/table.ts';
+import { table } from '../render/table.ts';
 import { type ModelCost, PROCESS_BYTES } from './model-cost.ts';
 import { privacyOf, totalLines } from './totals.ts';
 

@@ -1,6 +1,6 @@
 /** Chooses the seats of a new Network, and how they are reached. Pure. */
 import type { SeatSpec, ValidatorNode } from '../../api/index.ts';
-import { compareNames } from '../../base/text.ts';
+import { compareNames } from '../../base/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { MAX_SEATS } from '../../joint/index.ts';
 

@@ -1,6 +1,6 @@
 /** Reads a validator's view of its peers from its status and metrics. Pure. */
 import type { ValidatorNode } from '../../api/index.ts';
-import { compareNames } from '../../base/text.ts';
+import { compareNames } from '../../base/index.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { samplesOf } from './read-metrics.ts';
 

@@ -1,9 +1,8 @@
 /** Draws learning curves as SVG. Pure. */
 import { isHigherBetter, type MetricName } from '../../api/index.ts';
+import { duration, plural } from '../../client/numbers.ts';
 import { linearScale, linePath, px, roundUp, scoreAxisStart, timeTicks } from '../../ui/index.ts';
-import { duration } from '../render/duration.ts';
 import { METRIC_LABELS } from '../render/metrics.ts';
-import { plural } from '../render/numbers.ts';
 import { DEFAULT_METRICS, type PlotMetric, valueAt } from './choose-metrics.ts';
 import type { Curve, Sample } from './fetch-curves.ts';
 

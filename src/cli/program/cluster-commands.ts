@@ -1,6 +1,6 @@
 /** The commands that create and remove a cluster with a fleet, and show its status. */
 import { type Command, Option } from 'commander';
-import { readDuration, withCluster, withExamples, withOutput } from '../flags.ts';
+import { readCount, readDuration, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { clusterKinds } from '../up/cluster-kinds.ts';
 
@@ -66,4 +66,15 @@ export function addTop(program: Command, io: Io): void {
     ['murmur top', 'fleets in the current namespace'],
     ['murmur top -n vision --every 5s', 'fleets in another namespace, updated every 5 s'],
   ]).action(async (flags) => (await import('../commands/top.ts')).top(flags, io));
+}
+
+export function addUi(program: Command, io: Io): void {
+  const ui = program
+    .command('ui')
+    .description('Serve a web page that shows fleets, models and events, updated until Ctrl-C.')
+    .option('--port <number>', 'port on 127.0.0.1 (default: a free one)', readCount);
+  withExamples(withCluster(ui), [
+    ['murmur ui', 'prints the address of the page'],
+    ['murmur ui -n vision --port 8400', 'fleets in another namespace, always at the same port'],
+  ]).action(async (flags) => (await import('../commands/ui.ts')).ui(flags, io));
 }

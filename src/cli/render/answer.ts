@@ -1,7 +1,8 @@
 /** Formats predictions. Pure. */
+
+import { count, measure, plural, share } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import type { Answer } from '../../client/predict/instances.ts';
-import { count, measure, plural, share } from './numbers.ts';
 import { type Column, table } from './table.ts';
 
 interface Row {

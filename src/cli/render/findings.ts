@@ -1,8 +1,8 @@
 /** Formats the findings of `murmur doctor`. Pure. */
 
+import { plural } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import type { Finding, Level } from '../doctor/finding.ts';
-import { plural } from './numbers.ts';
 
 const marks: Readonly<Record<Level, string>> = { ok: '✔', warning: '!', error: '✖', unknown: '?' };
 

@@ -1,15 +1,15 @@
 /** Formats the state of fleets as text. Pure. */
 import { isHigherBetter } from '../../api/index.ts';
+import { cut } from '../../base/index.ts';
+import { count, duration, measure, part, plural, share } from '../../client/numbers.ts';
 import type { NetworkLine } from '../fleet/network-line.ts';
 import type { Problem } from '../fleet/problems.ts';
 import type { FleetState, ModelLine, ValidatorLine } from '../fleet/state.ts';
 import { bar } from './bar.ts';
 import { chainText } from './chain-summary.ts';
-import { duration } from './duration.ts';
 import { metricsText, metricText } from './metrics.ts';
-import { count, measure, part, plural, share } from './numbers.ts';
 import { pretrainedText, storingText } from './pretrained.ts';
-import { type Column, cut, table } from './table.ts';
+import { type Column, table } from './table.ts';
 import { workText } from './work.ts';
 
 const barWidth = 20;

@@ -1,6 +1,6 @@
 /** Formats the metrics of models. Pure. */
 import { isHigherBetter, METRIC_NAMES, type MetricName, type Metrics } from '../../api/index.ts';
-import { measure, share } from './numbers.ts';
+import { measure, share } from '../../client/numbers.ts';
 
 export const METRIC_LABELS: Readonly<Record<MetricName, string>> = {
   accuracy: 'accuracy',

@@ -1,8 +1,8 @@
 /** Formats the results of `murmur search` as a table. Pure. */
 import type { MetricName } from '../../api/index.ts';
+import { bytes, count } from '../../client/numbers.ts';
 import type { FoundModel } from '../../client/search/search-network.ts';
 import { METRIC_LABELS, metricValue } from './metrics.ts';
-import { bytes, count } from './numbers.ts';
 import { type Column, table } from './table.ts';
 
 const labelsText = ({ labels }: FoundModel): string =>

@@ -1,6 +1,7 @@
 /** Formats a validator's view of its peers. Pure. */
+
+import { bytes, count, share, unknown } from '../../client/numbers.ts';
 import type { Exchanges, KnownPeer } from '../peers/known-peers.ts';
-import { bytes, count, share, unknown } from './numbers.ts';
 import { type Column, table } from './table.ts';
 
 const columns: readonly Column<KnownPeer>[] = [

@@ -1,7 +1,8 @@
 /** Formats how a data file was parsed. Pure. */
+
+import { plural } from '../../client/numbers.ts';
 import type { DataSummary } from '../data/describe.ts';
 import { type TextSummary, textRows } from '../data/describe-texts.ts';
-import { plural } from './numbers.ts';
 import { table } from './table.ts';
 
 /** Columns of which the first rows are shown; more do not fit on a screen. */

@@ -1,4 +1,5 @@
 /** Formats plain text tables like those of kubectl. Pure. */
+import { cut } from '../../base/index.ts';
 
 /** A column, left-aligned: its heading and the text of each cell. */
 export interface Column<Row> {
@@ -25,13 +26,6 @@ export function table<Row>(
       width,
     ),
   );
-}
-
-/** Cuts a line to `width` characters, ending in `…` if something was cut. */
-export function cut(line: string, width: number): string {
-  const characters = [...line];
-  if (characters.length <= width) return line;
-  return width < 1 ? '' : `${characters.slice(0, width - 1).join('')}…`;
 }
 
 function pad(text: string, width: number): string {

@@ -1,7 +1,7 @@
 /** Formats the upgrades of fleets. Pure. */
+
+import { duration, part, unknown } from '../../client/numbers.ts';
 import type { FleetUpgrade } from '../upgrade/fleet-upgrade.ts';
-import { duration } from './duration.ts';
-import { part, unknown } from './numbers.ts';
 import { table } from './table.ts';
 
 /** A line for each fleet, then what they wait for, and the revisions if there is one fleet only. @param now unix ms */

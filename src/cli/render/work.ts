@@ -1,7 +1,7 @@
 /** Formats the audited work of validators. Pure. */
 import type { WorkStatus } from '../../api/index.ts';
+import { count } from '../../client/numbers.ts';
 import type { FleetState } from '../fleet/state.ts';
-import { count } from './numbers.ts';
 import { type Column, table } from './table.ts';
 
 const columns: readonly Column<WorkStatus & { readonly name: string }>[] = [

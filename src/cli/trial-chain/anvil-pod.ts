@@ -1,7 +1,6 @@
 /** Anvil as a pod of a kind cluster, in the namespace of the operator. */
 import { dirname } from 'node:path';
-import { kubeconfigOf } from '../../client/cluster/find-kubeconfig.ts';
-import { systemNamespace } from '../up/helm-release.ts';
+import { kubeconfigOf, systemNamespace } from '../../client/cluster/find-kubeconfig.ts';
 import { quiet, type ToolOptions, tool } from '../up/run-program.ts';
 import { program, script } from '../up/settings.ts';
 import { ANVIL_VERSION, anvilArguments, anvilProgram } from './anvil-program.ts';

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { chmod, mkdir, mkdtemp, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { failed } from '../../client/errors.ts';
-import { cacheFolder } from '../cluster/cache-folder.ts';
+import { cacheFolder } from '../../client/folders.ts';
 import { quiet, type ToolOptions, tool, tryTool } from '../up/run-program.ts';
 
 export const ANVIL_VERSION = '1.7.1';

@@ -1,6 +1,6 @@
 /** Checks whether this machine has enough memory and CPU for a fleet in an embedded cluster. */
 import { availableParallelism, loadavg, platform } from 'node:os';
-import { plural } from '../render/numbers.ts';
+import { plural } from '../../client/numbers.ts';
 import type { ManifestObject } from './manifest.ts';
 
 const mebibyte = 1024 * 1024;

@@ -2,8 +2,8 @@
 
 import type { Connection } from '../../client/cluster/connection.ts';
 import { toCommandError } from '../../client/cluster/connection.ts';
-import { readFleets } from '../../client/cluster/list.ts';
 import { type CommandError, failed, reasonOf, timedOut } from '../../client/errors.ts';
+import { duration } from '../../client/numbers.ts';
 import {
   ConnectionFailed,
   DeadlineExceeded,
@@ -13,9 +13,9 @@ import {
   TooManyRequests,
 } from '../../kube/index.ts';
 import type { Problem } from '../fleet/problems.ts';
+import { readFleets } from '../fleet/read.ts';
 import type { FleetState } from '../fleet/state.ts';
 import type { Io } from '../io.ts';
-import { duration } from '../render/duration.ts';
 import { fleetLineText, fleetText, problemsText } from '../render/fleet.ts';
 import { LiveBlock } from '../render/live.ts';
 import { missingOf, type ObjectNames, stoppedShort } from './not-ready.ts';

@@ -1,11 +1,9 @@
 /** Installs and removes the operator with Helm. */
 import { z } from 'zod';
+import { systemNamespace } from '../../client/cluster/find-kubeconfig.ts';
 import { failed } from '../../client/errors.ts';
 import { quiet, type ToolOptions, tool, tryTool } from './run-program.ts';
 import { underLock } from './under-lock.ts';
-
-/** Namespace of the operator. */
-export const systemNamespace = 'murmuration-system';
 
 /** The chart to install, its values, and the cluster. */
 export interface Release {

@@ -2,12 +2,12 @@
  * The steps of `up` in a kind cluster or an existing one, where Helm installs the operator. They run in parallel as far
  * as possible.
  */
-import { loadKubeConfig } from '../../client/cluster/find-kubeconfig.ts';
+import { loadKubeConfig, systemNamespace } from '../../client/cluster/find-kubeconfig.ts';
 import { failed } from '../../client/errors.ts';
+import { bytes } from '../../client/numbers.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { bytes } from '../render/numbers.ts';
-import { installRelease, systemNamespace } from './helm-release.ts';
+import { installRelease } from './helm-release.ts';
 import type { Applied, ManifestObject } from './manifest.ts';
 import { versionOf } from './program-versions.ts';
 import { quiet, type ToolOptions, tryTool } from './run-program.ts';

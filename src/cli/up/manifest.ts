@@ -2,8 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { parseAllDocuments } from 'yaml';
 import { z } from 'zod';
-import { deepEqual } from '../../base/index.ts';
-import { decodeText } from '../../base/text.ts';
+import { decodeText, deepEqual } from '../../base/index.ts';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
 import { type AnyKind, type Client, defineKind, type KubeObject, NotFound } from '../../kube/index.ts';
 import type { Io } from '../io.ts';

@@ -1,7 +1,8 @@
 /** Lists which objects of a manifest are not ready yet, and why. Pure. */
+
+import { count, plural } from '../../client/numbers.ts';
 import type { FleetState, ModelLine } from '../fleet/state.ts';
 import { plateauText, targetText } from '../render/fleet.ts';
-import { count, plural } from '../render/numbers.ts';
 import { storingText } from '../render/pretrained.ts';
 
 /** Names of the objects in a manifest. */

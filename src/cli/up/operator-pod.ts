@@ -1,10 +1,10 @@
 /** Runs the operator in an embedded cluster, as a pod: embedded clusters have no Deployments. */
 
+import { systemNamespace } from '../../client/cluster/find-kubeconfig.ts';
 import { failed } from '../../client/errors.ts';
 import { type Client, type Existing, Namespace, Pod } from '../../kube/index.ts';
 import type { Io } from '../io.ts';
 import { isPodReady } from '../pod/ready.ts';
-import { systemNamespace } from './helm-release.ts';
 
 const name = 'murmuration-operator';
 const key = { namespace: systemNamespace, name };

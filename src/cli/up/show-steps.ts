@@ -1,8 +1,8 @@
 /** Runs steps in parallel and shows their progress: a live list on a terminal, else plain lines. */
 import { Listr, ListrLogger, ProcessOutput } from 'listr2';
+import { cut } from '../../base/index.ts';
+import { duration } from '../../client/numbers.ts';
 import type { Io } from '../io.ts';
-import { duration } from '../render/duration.ts';
-import { cut } from '../render/table.ts';
 
 const nameWidth = 10;
 const textWidth = 68;

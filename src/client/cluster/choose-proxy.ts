@@ -1,8 +1,8 @@
 /** Chooses the proxy for an API server as kubectl does. The variables follow Go's `httpproxy` package. Pure. */
 import { BlockList, isIP } from 'node:net';
 import { domainToASCII } from 'node:url';
-import type { Io } from '../../cli/io.ts';
 import { failed } from '../errors.ts';
+import type { ClientIo } from '../io.ts';
 import type { ClusterFields } from './kubeconfig-fields.ts';
 import { type Entry, invalidField } from './read-kubeconfig.ts';
 
@@ -10,7 +10,7 @@ const SCHEMES = ['http:', 'https:', 'socks5:', 'socks5h:'];
 const EXPECTED = 'it must be an http, https or socks5 URL, such as http://host:port';
 
 /** `proxy-url` always applies. HTTPS_PROXY or HTTP_PROXY applies unless the server is local or in NO_PROXY. */
-export function chooseProxy(server: URL, cluster: Entry<ClusterFields>, env: Io['env']): URL | undefined {
+export function chooseProxy(server: URL, cluster: Entry<ClusterFields>, env: ClientIo['env']): URL | undefined {
   const own = cluster.fields['proxy-url'];
   if (own !== undefined) {
     const proxy = parseProxy(own);
@@ -39,7 +39,7 @@ const isLoopback = (host: string): boolean =>
   host === 'localhost' || isWithin(host, '127.0.0.0', 8) || isWithin(host, '::1', 128);
 
 /** Unlike kubectl, a pod reaches its own API server directly: a proxy outside cannot reach the address of a Service. */
-const isOwnCluster = (host: string, { KUBERNETES_SERVICE_HOST: own }: Io['env']): boolean =>
+const isOwnCluster = (host: string, { KUBERNETES_SERVICE_HOST: own }: ClientIo['env']): boolean =>
   !!own && (host === own || isWithin(host, own) || /^kubernetes(\.default(\.svc(\..*)?)?)?$/.test(host));
 
 /** An entry of NO_PROXY is `*`, a CIDR range, or an IP address or domain with an optional port. */

@@ -1,13 +1,13 @@
 /** Selects the validators to ask: those of the model's network, ready ones first. Pure. */
 import { findCondition, isTrue, type Model, NODE_CONDITIONS } from '../../api/index.ts';
-import type { Listed } from '../../cli/fleet/listed.ts';
 import { failed, usageError } from '../errors.ts';
 import type { Connection } from './connection.ts';
+import type { Listed } from './list.ts';
 
 /** Where the objects were listed, for messages. */
 export type Location = Pick<Connection, 'namespace' | 'where'>;
 
-/** The Model of that name. @throws CommandError (exit code 2) that lists the valid names */
+/** The Model of that name. @throws CommandError that lists the valid names */
 export function chooseModel(listed: Pick<Listed, 'models'>, modelName: string, { namespace }: Location): Model {
   const model = listed.models.find((one) => one.metadata.name === modelName);
   if (model !== undefined) return model;

@@ -1,9 +1,6 @@
 /** The connection of a command to its cluster, and messages for the errors of the API server. */
 
 import { systemClock } from '../../base/index.ts';
-import { embeddedName } from '../../cli/cluster/embedded-paths.ts';
-import type { ClusterFlags } from '../../cli/flags.ts';
-import type { Io } from '../../cli/io.ts';
 import {
   Client,
   ConnectionFailed,
@@ -18,10 +15,11 @@ import {
   Unauthorized,
 } from '../../kube/index.ts';
 import { CommandError, failed } from '../errors.ts';
+import type { ClientIo } from '../io.ts';
 import { ForwardFallback } from '../pod/forward-fallback.ts';
 import { Tunnels } from '../pod/tunnels.ts';
-import { whereText } from '../repeated-flags.ts';
-import { loadKubeConfig, namespaceOf } from './find-kubeconfig.ts';
+import { given, quoted } from '../repeated-flags.ts';
+import { type ClusterOptions, embeddedName, loadKubeConfig, namespaceOf } from './find-kubeconfig.ts';
 import type { ResolvedConfig } from './resolve-config.ts';
 
 /** What commands need to talk to a cluster. */
@@ -42,17 +40,17 @@ export interface Connection {
   close(): Promise<void>;
 }
 
-/** Connects to the cluster that flags and environment select, runs `act`, and closes the connection. */
+/** Connects to the cluster that options and environment select, runs `act`, and closes the connection. */
 export async function withConnection<T>(
-  flags: ClusterFlags,
-  io: Io,
+  options: ClusterOptions,
+  io: ClientIo,
   act: (connection: Connection) => Promise<T>,
 ): Promise<T> {
-  const config = await loadKubeConfig(flags, io);
+  const config = await loadKubeConfig(options, io);
   // Before any time limit of the command starts, and before it draws on the terminal.
   await config.signIn(io.signal);
-  const namespace = namespaceOf(config, flags);
-  const connection = { ...connect(config, namespace, io.signal), where: whereText(flags, namespace) };
+  const namespace = namespaceOf(config, options);
+  const connection = { ...connect(config, namespace, io.signal), where: whereText(options, namespace) };
   try {
     return await act(connection);
   } catch (error) {
@@ -149,3 +147,7 @@ export function toCommandError(
   }
   return error;
 }
+
+/** `-n vision --context prod`. kubectl takes the same flags. */
+export const whereText = ({ kubeconfig, context }: ClusterOptions, namespace: string): string =>
+  ['-n', quoted(namespace), ...given('--kubeconfig', kubeconfig), ...given('--context', context)].join(' ');

@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process';
 import { createSecureContext } from 'node:tls';
 import { isatty } from 'node:tty';
 import { z } from 'zod';
-import type { Io } from '../../cli/io.ts';
 import { type CommandError, failed, reasonOf } from '../errors.ts';
+import type { ClientIo } from '../io.ts';
 import type { ExecFields } from './kubeconfig-fields.ts';
 
 /** What a plugin returns: a token, a client certificate with its key (PEM), or both. */
@@ -17,7 +17,7 @@ export interface PluginCredential {
 }
 
 /** Where a plugin runs. Its prompts go straight to the standard error of this process. */
-export interface PluginIo extends Pick<Io, 'env' | 'folder'>, Partial<Pick<Io, 'now' | 'signal'>> {
+export interface PluginIo extends Pick<ClientIo, 'env' | 'folder'>, Partial<Pick<ClientIo, 'now' | 'signal'>> {
   /** Whether standard input is a terminal. By default, the operating system is asked. */
   readonly hasTerminal?: boolean;
 }
@@ -38,7 +38,7 @@ const credentialSchema = z.object({
 });
 
 /** By environment and plugin. A command may read its kubeconfig several times, and must ask for only one sign-in. */
-const caches = new WeakMap<Io['env'], Map<string, PluginCredential>>();
+const caches = new WeakMap<ClientIo['env'], Map<string, PluginCredential>>();
 
 export class ExecPlugin {
   readonly #exec: ExecFields;

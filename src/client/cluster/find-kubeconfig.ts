@@ -1,38 +1,47 @@
-/** Finds the kubeconfig for a command: from its flags, then $KUBECONFIG, then the cluster of `murmur up`, then ~/.kube/config. */
+/** Finds the kubeconfig from the options, then $KUBECONFIG, then the cluster of `murmur up`, then ~/.kube/config. */
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
-import { cacheFolder } from '../../cli/cluster/cache-folder.ts';
-import type { ClusterFlags } from '../../cli/flags.ts';
-import type { Io } from '../../cli/io.ts';
 import { failed, usageError } from '../errors.ts';
+import { cacheFolder } from '../folders.ts';
+import type { ClientIo } from '../io.ts';
 import type { PluginIo } from './exec-plugin.ts';
 import { podContext, readContext } from './read-kubeconfig.ts';
 import { type ResolvedConfig, resolveConfig } from './resolve-config.ts';
+
+/** Selects a cluster and a namespace, as for kubectl. */
+export interface ClusterOptions {
+  readonly namespace?: string;
+  readonly kubeconfig?: string;
+  readonly context?: string;
+}
 
 const SERVICE_ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
 const SERVICE_ACCOUNT_TOKEN = join(SERVICE_ACCOUNT_FOLDER, 'token');
 
 /** Path of the kubeconfig that `murmur up` writes for a cluster, embedded or kind. */
-export const kubeconfigOf = (name: string, env: Io['env']): string => join(cacheFolder(env), `kubeconfig-${name}`);
+export const kubeconfigOf = (name: string, env: ClientIo['env']): string =>
+  join(cacheFolder(env), `kubeconfig-${name}`);
 
 /** Reads the kubeconfig that applies. Never falls back to a default address such as localhost:8080. */
-export async function loadKubeConfig(flags: ClusterFlags, io: PluginIo): Promise<ResolvedConfig> {
-  const files = candidates(flags, io);
+export async function loadKubeConfig(options: ClusterOptions, io: PluginIo): Promise<ResolvedConfig> {
+  const files = candidates(options, io);
   if (files.length === 0 && !existsSync(SERVICE_ACCOUNT_TOKEN)) throw noCluster();
   return resolveConfig(
-    files.length === 0 ? podContext(io.env, SERVICE_ACCOUNT_FOLDER, flags.context) : readContext(files, flags.context),
+    files.length === 0
+      ? podContext(io.env, SERVICE_ACCOUNT_FOLDER, options.context)
+      : readContext(files, options.context),
     io,
   );
 }
 
 /** The namespace given with --namespace, else that of the context, else `default`. */
-export const namespaceOf = (config: ResolvedConfig, flags: ClusterFlags): string =>
-  flags.namespace ?? config.namespace ?? 'default';
+export const namespaceOf = (config: ResolvedConfig, options: ClusterOptions): string =>
+  options.namespace ?? config.namespace ?? 'default';
 
-function candidates(flags: ClusterFlags, { env, folder }: Pick<Io, 'env' | 'folder'>): readonly string[] {
-  if (flags.kubeconfig !== undefined) {
-    const file = resolve(folder, flags.kubeconfig);
+function candidates(options: ClusterOptions, { env, folder }: Pick<ClientIo, 'env' | 'folder'>): readonly string[] {
+  if (options.kubeconfig !== undefined) {
+    const file = resolve(folder, options.kubeconfig);
     if (!existsSync(file))
       throw usageError(`The kubeconfig ${file} does not exist.`, 'Check the path given to --kubeconfig.');
     return [file];
@@ -47,7 +56,7 @@ function candidates(flags: ClusterFlags, { env, folder }: Pick<Io, 'env' | 'fold
   const own = kubeconfigOf('murmuration', env);
   const usual = join(env.HOME ?? homedir(), '.kube', 'config');
   // A context given by name is looked up where kubectl looks first.
-  const order = flags.context === undefined && env.CLUSTER !== 'current' ? [own, usual] : [usual, own];
+  const order = options.context === undefined && env.CLUSTER !== 'current' ? [own, usual] : [usual, own];
   return order.filter((file) => existsSync(file)).slice(0, 1);
 }
 
@@ -56,3 +65,12 @@ const noCluster = () =>
     'No kubeconfig was found, so there is no cluster to talk to.',
     'Create a cluster with `murmur up`, or set --kubeconfig or KUBECONFIG.',
   );
+
+/** Name of the context in the kubeconfig of an embedded cluster. */
+export const contextOf = (name: string): string => `embedded-${name}`;
+
+/** Name of the embedded cluster that a context belongs to, undefined for other clusters. */
+export const embeddedName = (context: string): string | undefined => /^embedded-(.+)$/.exec(context)?.[1];
+
+/** Namespace of the operator. */
+export const systemNamespace = 'murmuration-system';

@@ -1,4 +1,4 @@
-/** Lists the custom resources of a namespace and summarises them. */
+/** Lists the custom resources of a namespace. */
 import {
   KINDS,
   type Model,
@@ -7,9 +7,17 @@ import {
   type ValidatorFleet,
   type ValidatorNode,
 } from '../../api/index.ts';
-import type { Listed } from '../../cli/fleet/listed.ts';
-import { type FleetState, fleetState } from '../../cli/fleet/state.ts';
 import { type Client, defineKind, Forbidden, type Kind, type KubeObject, NotFound } from '../../kube/index.ts';
+
+/** The custom resources of one namespace. */
+export interface Listed {
+  readonly fleets: readonly ValidatorFleet[];
+  readonly nodes: readonly ValidatorNode[];
+  readonly models: readonly Model[];
+  readonly shards: readonly ModelShard[];
+  /** Absent if they were not read. */
+  readonly networks?: readonly Network[];
+}
 
 /** One of Murmuration's kinds, in the form that the client takes. */
 export const clientKind = <T extends KubeObject>(kind: (typeof KINDS)[keyof typeof KINDS]): Kind<T> => {
@@ -49,18 +57,4 @@ export async function listNetworks(
     if (error instanceof NotFound || error instanceof Forbidden) return [];
     throw error;
   }
-}
-
-/** Lists them and the Networks, and returns the summary. */
-export async function readFleets(
-  client: Client,
-  namespace: string,
-  now: () => number,
-  signal: AbortSignal,
-): Promise<FleetState> {
-  const [listed, networks] = await Promise.all([
-    listFleets(client, namespace, signal),
-    listNetworks(client, namespace, signal),
-  ]);
-  return fleetState({ ...listed, networks }, now());
 }

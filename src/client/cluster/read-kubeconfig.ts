@@ -3,9 +3,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { LineCounter, parseAllDocuments } from 'yaml';
 import type { z } from 'zod';
-import { decodeText } from '../../base/text.ts';
-import type { Io } from '../../cli/io.ts';
+import { decodeText } from '../../base/index.ts';
 import { type CommandError, failed, fileReason, usageError } from '../errors.ts';
+import type { ClientIo } from '../io.ts';
 import {
   type ClusterFields,
   clusterFields,
@@ -76,7 +76,7 @@ export function readContext(paths: readonly string[], wanted: string | undefined
 }
 
 /** The context of a pod's service account. @param folder where its credentials are mounted */
-export function podContext(env: Io['env'], folder: string, wanted: string | undefined): Context {
+export function podContext(env: ClientIo['env'], folder: string, wanted: string | undefined): Context {
   const name = 'inClusterContext';
   if (wanted && wanted !== name) throw noContext(wanted, [name]);
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port = '443' } = env;

@@ -10,7 +10,7 @@ import { usageError } from '../errors.ts';
 import { projectFolder } from '../folders.ts';
 import { printable } from '../pod/exchange.ts';
 
-export interface ClaimFlags {
+export interface ClaimFiles {
   /** The data file, and its file of labels. */
   readonly data?: string | undefined;
   readonly labels?: string | undefined;
@@ -22,7 +22,7 @@ export interface ClaimFlags {
 }
 
 export interface FileOptions extends Pick<SourceContext, 'fetch' | 'scratch' | 'signal'> {
-  readonly flags: ClaimFlags;
+  readonly given: ClaimFiles;
   /** Relative paths start here. */
   readonly folder: string;
 }
@@ -35,13 +35,13 @@ const orDownload = (url: string | undefined): string =>
 /** @param opened closes the files @throws CommandError, DataError */
 export async function dataOf(
   { data }: TrainingSpec,
-  { flags, folder, ...options }: FileOptions,
+  { given, folder, ...options }: FileOptions,
   opened: AsyncDisposableStack,
 ): Promise<DataFile> {
   const context = { ...options, dataDir };
   const { builtin, url } = data.source;
-  if (flags.data === undefined) {
-    if (builtin === undefined && (url === undefined || flags.download !== true))
+  if (given.data === undefined) {
+    if (builtin === undefined && (url === undefined || given.download !== true))
       throw usageError('it needs the data of the model', `Name the data file with --data${orDownload(url)}.`);
     const source = url === undefined ? { builtin } : { url: redactedUrl(url) };
     const loaded = await loadData({ ...data, source }, context);
@@ -53,25 +53,25 @@ export async function dataOf(
     opened.defer(loaded.release);
     return 'records' in loaded.file ? loaded.file.records : loaded.file;
   };
-  const records = await local(flags.data, '--data');
+  const records = await local(given.data, '--data');
   if (data.labels === undefined) return records;
-  if (flags.labels === undefined) throw usageError('its data have a file of labels', 'Name that with --labels.');
-  return { records, labels: await local(flags.labels, '--labels') };
+  if (given.labels === undefined) throw usageError('its data have a file of labels', 'Name that with --labels.');
+  return { records, labels: await local(given.labels, '--labels') };
 }
 
 /** The model of `architecture.from`, if the spec has one. @throws CommandError, DataError, ModelError */
 export async function startOf(
   { architecture: { from } }: TrainingSpec,
-  { flags, folder, ...context }: FileOptions,
+  { given, folder, ...context }: FileOptions,
 ): Promise<LearnerInit['start']> {
   if (from === undefined) return undefined;
   const { sha256, url } = from;
-  if (flags.from !== undefined) {
-    const file = resolve(folder, flags.from);
+  if (given.from !== undefined) {
+    const file = resolve(folder, given.from);
     const claim = { claimName: 'local', path: basename(file) };
     return loadStart({ sha256, claim }, { ...context, claim: dirname(file) });
   }
-  if (url !== undefined && flags.download === true) return loadStart({ sha256, url: redactedUrl(url) }, context);
+  if (url !== undefined && given.download === true) return loadStart({ sha256, url: redactedUrl(url) }, context);
   throw usageError(
     'it needs the model of architecture.from',
     `Name its model.json or manifest.cbor with --from${orDownload(url)}.`,

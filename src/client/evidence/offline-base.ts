@@ -2,11 +2,11 @@
 import { join, resolve } from 'node:path';
 import { type Pretrained, shortCid } from '../../api/index.ts';
 import { systemClock } from '../../base/index.ts';
-import type { Io } from '../../cli/io.ts';
 import { cidOfFiles, hubFetcher } from '../../downloads/index.ts';
 import type { BaseModel } from '../../learning/index.ts';
 import { downloadFiles, filesInFolder, hubSource, PretrainedError } from '../../pretrained/index.ts';
 import { failed, usageError } from '../errors.ts';
+import type { ClientIo } from '../io.ts';
 
 export interface OfflineBaseOptions {
   /** The signed CID of the base. */
@@ -26,7 +26,7 @@ const PULL = 'murmur pull --format transformers';
 /** The CID is computed from the files, since other weights would make a true claim look false. @throws CommandError */
 export async function offlineBase(
   options: OfflineBaseOptions,
-  io: Pick<Io, 'env' | 'folder' | 'signal'>,
+  io: Pick<ClientIo, 'env' | 'folder' | 'signal'>,
 ): Promise<BaseModel> {
   const { cid, folder: given, scratch } = options;
   const name = given ?? options.pretrained.hub ?? '';
@@ -47,7 +47,7 @@ export async function offlineBase(
 /** The address of the hub is never that in the evidence, or a file could direct requests and the token anywhere. */
 async function download(
   { pretrained: { hub, commit, revision }, isDownloaded, scratch }: OfflineBaseOptions,
-  { env, signal }: Pick<Io, 'env' | 'signal'>,
+  { env, signal }: Pick<ClientIo, 'env' | 'signal'>,
 ): Promise<string> {
   if (hub === undefined || isDownloaded !== true) {
     throw usageError(

@@ -7,13 +7,12 @@ import {
   isSignedByAccused,
   MAX_ACCUSATION_BYTES,
 } from '../../audit/index.ts';
-import { isRecord } from '../../base/index.ts';
-import { decodeText } from '../../base/text.ts';
-import type { Io } from '../../cli/io.ts';
+import { decodeText, isRecord } from '../../base/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { decodeEvidence, type Evidence, readEvidence, showEvidence } from '../../trust/index.ts';
 import { failed, fileReason, reasonOf, usageError } from '../errors.ts';
 import { namedFile } from '../folders.ts';
+import type { InputIo } from '../io.ts';
 import { printable } from '../pod/exchange.ts';
 
 /** An accusation in base64, with room to spare. */
@@ -51,7 +50,7 @@ export const evidenceJson = (evidence: AnyEvidence): object =>
 export const shownFile = (file: string): string => (file === '-' ? 'Standard input' : file);
 
 /** Evidence from JSON, as `murmur evidence get` writes it, or from a file on a validator's volume. @throws CommandError */
-export async function evidenceIn(file: string, io: Io): Promise<AnyEvidence> {
+export async function evidenceIn(file: string, io: InputIo): Promise<AnyEvidence> {
   const bytes = await read(file, io);
   try {
     if (bytes[0] === FIRST_BYTE.doubleVote) return { doubleVote: decodeEvidence(bytes) };
@@ -69,7 +68,7 @@ export async function evidenceIn(file: string, io: Io): Promise<AnyEvidence> {
   }
 }
 
-async function read(file: string, io: Io): Promise<Uint8Array> {
+async function read(file: string, io: InputIo): Promise<Uint8Array> {
   const tooLarge = (size: number, most: number) => new Error(`it has ${size} bytes, and evidence has at most ${most}`);
   try {
     if (file === '-') return (await io.readBytes?.()) ?? Buffer.from(await io.readInput());

@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { z } from 'zod';
 import { assemble, decodeManifest, type Manifest, manifestCid } from '../../chunks/index.ts';
-import { cacheFolder } from '../../cli/cluster/cache-folder.ts';
-import type { Io } from '../../cli/io.ts';
 import type { NamedTensor } from '../../codec/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { failed, fileReason, usageError } from '../errors.ts';
+import { cacheFolder } from '../folders.ts';
+import type { ClientIo } from '../io.ts';
 import { chooseVersion } from '../pull/choose-version.ts';
 import { fetchInto } from '../pull/fetch-version.ts';
 import { inspectFolder, missingIn, readChunk } from '../pull/folder.ts';
@@ -27,16 +27,21 @@ export interface ReceiptWeights {
 const baseOf = (manifest: Manifest): string | undefined => (manifest.v === 1 ? undefined : manifest.base?.toString());
 
 /** Downloads a version after checking that it is certified. A base is kept in the cache folder. @throws CommandError */
-export async function fetchWeights(cid: string, from: Chosen, connection: Connection, io: Io): Promise<ReceiptWeights> {
+export async function fetchWeights(
+  cid: string,
+  from: Chosen,
+  connection: Connection,
+  io: ClientIo,
+): Promise<ReceiptWeights> {
   const { signal } = io;
   const context = { connection, io, signal };
   const model = from.model.name;
   const fetchBase = async (base: string) => {
     const out = join(cacheFolder(io.env), 'bases', base);
     const present = await inspectFolder(out, METADATA_FILE);
-    if (present.is !== 'pulled') io.err.write(`Downloading the pretrained model to ${out}\n`);
+    if (present.is !== 'pulled') io.note(`Downloading the pretrained model to ${out}`);
     const target = { model, out, shown: out, present, version: { kind: 'cid', cid: base } } as const;
-    await pullBase(target, from, context, () => undefined);
+    await pullBase(target, from, context);
     return { cid: base, folder: out };
   };
   if (cid === from.model.base?.cid) return { base: await fetchBase(cid) };
@@ -45,13 +50,7 @@ export async function fetchWeights(cid: string, from: Chosen, connection: Connec
   const { manifest } = found;
   const chunks = new Map<number, Uint8Array>();
   const write = async (chunk: number, bytes: Uint8Array) => void chunks.set(chunk, bytes);
-  await fetchInto(
-    { missing: [...manifest.chunks.keys()], write },
-    { model, shown: '' },
-    found,
-    context,
-    () => undefined,
-  );
+  await fetchInto({ missing: [...manifest.chunks.keys()], write }, { model, shown: '' }, found, context);
   const base = baseOf(manifest);
   return {
     trained: { manifest, tensors: () => assemble(manifest, async (_cid, chunk) => chunks.get(chunk)) },
@@ -62,7 +61,7 @@ export async function fetchWeights(cid: string, from: Chosen, connection: Connec
 const noteSchema = z.object({ version: z.object({ cid: z.string() }), pretrained: z.unknown().optional() });
 
 /** Finds a version, and its base if it has one, among folders of `murmur pull`. @throws CommandError */
-export async function pulledWeights(cid: string, folders: readonly string[], io: Io): Promise<ReceiptWeights> {
+export async function pulledWeights(cid: string, folders: readonly string[], io: ClientIo): Promise<ReceiptWeights> {
   const notes = await Promise.all(folders.map((shown) => noteIn(shown, io)));
   const find = (wanted: string, fix: string) => {
     const found = notes.find(({ version }) => version.cid === wanted);
@@ -87,7 +86,7 @@ export async function pulledWeights(cid: string, folders: readonly string[], io:
   };
 }
 
-async function noteIn(shown: string, io: Io) {
+async function noteIn(shown: string, io: ClientIo) {
   const folder = resolve(io.folder, shown);
   try {
     return { ...noteSchema.parse(JSON.parse(await readFile(join(folder, METADATA_FILE), 'utf8'))), folder, shown };

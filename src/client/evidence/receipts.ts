@@ -1,25 +1,27 @@
 /** `murmur predict --verify`: accepts only signed answers, and computes them again. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { accusationId, encodeAccusation, receiptInHeader, verifyReceipt } from '../../audit/index.ts';
-import type { Io } from '../../cli/io.ts';
+import { accusationId, encodeAccusation, RECEIPT_HEADER, receiptInHeader, verifyReceipt } from '../../audit/index.ts';
 import { isCurrent, wireName } from '../../membership/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { failed, fileReason } from '../errors.ts';
-import type { Predictions, ReceiptReader, Verified } from '../predict/instances.ts';
+import type { ClientIo } from '../io.ts';
+import type { Answer, Predictions, ReceiptReader, Verified } from '../predict/instances.ts';
+import { firstAnswer, type Question } from '../predict/predict.ts';
 import type { Chosen } from '../pull/pull-version.ts';
+import { choose } from '../pull/pull-version.ts';
 import { quoted } from '../repeated-flags.ts';
 import { fetchWeights } from './receipt-weights.ts';
 import { checkArithmetic, firstForged, type SignedRequest } from './verify-receipt.ts';
 
 /** A receipt with its request, and the name of its signer in the charter. */
-export interface CheckedReceipt extends SignedRequest {
+interface CheckedReceipt extends SignedRequest {
   readonly signer: string;
 }
 
 /** Checks all that needs no computing. A receipt that passes is evidence if the answer is wrong. @param now Unix milliseconds */
-export const receiptReader =
-  ({ charter, model }: Pick<Chosen, 'charter' | 'model'>, now: () => number): ReceiptReader<CheckedReceipt> =>
+const receiptReader =
+  ({ charter, model }: Pick<Chosen, 'charter' | 'model'>, now: () => number): ReceiptReader<CheckedReceipt>['read'] =>
   (header, bodies, { version }: Predictions) => {
     if (header === undefined) return 'its answer has no receipt';
     const signed = receiptInHeader(header);
@@ -42,17 +44,33 @@ export const receiptReader =
   };
 
 export interface VerifyOptions {
-  readonly from: Chosen;
+  /** Peer id of the expected signer of the charter. */
+  readonly authority: string | undefined;
   readonly connection: Connection;
   /** The folder for the receipts, as it was typed. */
   readonly save: string | undefined;
 }
 
+/** Predictions that a validator has signed, and that this machine has computed too. @throws CommandError */
+export async function verifiedAnswer(
+  pods: readonly string[],
+  question: Question,
+  options: VerifyOptions,
+  io: ClientIo,
+): Promise<Answer> {
+  const { authority, connection } = options;
+  const from = await choose({ model: question.model.metadata.name, authority }, connection, io.signal);
+  const reader = { header: RECEIPT_HEADER, read: receiptReader(from, io.now) };
+  const { receipts = [], ...answer } = await firstAnswer(pods, question, reader);
+  return { ...answer, verified: await verifyAnswers(receipts, from, options, io) };
+}
+
 /** Computes the answers of one version again. @throws CommandError; for a forged answer, after the evidence was written */
-export async function verifyAnswers(
+async function verifyAnswers(
   all: readonly CheckedReceipt[],
-  { from, connection, save }: VerifyOptions,
-  io: Io,
+  from: Chosen,
+  { connection, save }: VerifyOptions,
+  io: ClientIo,
 ): Promise<Verified> {
   // First, so that the receipts are kept if the version cannot be fetched.
   const files = save === undefined ? undefined : await write(all, save, 'receipt', io);
@@ -80,7 +98,7 @@ async function write(
   all: readonly SignedRequest[],
   folder: string,
   name: string,
-  io: Io,
+  io: ClientIo,
   before = '',
 ): Promise<string[]> {
   const files: string[] = [];

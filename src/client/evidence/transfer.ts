@@ -1,9 +1,9 @@
 /** Gets an accusation from validators, and gives evidence to them. */
 import { z } from 'zod';
 import { MAX_ACCUSATION_BYTES } from '../../audit/index.ts';
-import type { Io } from '../../cli/io.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { failed, reasonOf, withSource } from '../errors.ts';
+import type { ClientIo } from '../io.ts';
 import { exchange, keyHeaders, type Pod, type PodRequest, parseJson, printable, refusalOf } from '../pod/exchange.ts';
 import { type AnyEvidence, evidenceJson, type SignedAccusation, signedAccusation } from './read-evidence.ts';
 
@@ -15,7 +15,7 @@ const TRIES = 5;
 type Where = Omit<Pod, 'pod'>;
 
 /** The body of an answer with status 200, or why there is none. */
-async function ask(pod: Pod, request: Omit<PodRequest, 'signal'>, io: Io): Promise<Buffer | string> {
+async function ask(pod: Pod, request: Omit<PodRequest, 'signal'>, io: ClientIo): Promise<Buffer | string> {
   const { signal } = io;
   try {
     for (let tried = 1; ; tried++) {
@@ -34,7 +34,7 @@ async function ask(pod: Pod, request: Omit<PodRequest, 'signal'>, io: Io): Promi
 export async function fetchAccusation(
   where: Where,
   { id, pods, apiKey }: { readonly id: string; readonly pods: readonly string[]; readonly apiKey: string | undefined },
-  io: Io,
+  io: ClientIo,
 ): Promise<SignedAccusation> {
   const path = `/v1/evidence/${id}`;
   const request = { path, accept: '*/*', headers: keyHeaders(apiKey), maxBytes: MAX_ACCUSATION_BYTES };
@@ -74,7 +74,7 @@ export async function submitTo(
   where: Where,
   pods: readonly string[],
   evidence: AnyEvidence,
-  io: Io,
+  io: ClientIo,
 ): Promise<readonly Submission[]> {
   const body = JSON.stringify(evidenceJson(evidence));
   const request = { path: '/v1/evidence', accept: 'application/json', body, maxBytes: 4096, isSlow: true };

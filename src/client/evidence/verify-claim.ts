@@ -5,24 +5,24 @@ import { join } from 'node:path';
 import { TrainingSpec } from '../../api/index.ts';
 import type { FalseClaim } from '../../audit/index.ts';
 import { ARITHMETIC } from '../../base/index.ts';
-import type { Io } from '../../cli/io.ts';
 import { sha256OfData } from '../../data/index.ts';
 import { fileFetcher } from '../../downloads/index.ts';
 import { type Repeated, repeatOffline } from '../../learning/index.ts';
 import { usageError } from '../errors.ts';
+import type { ClientIo } from '../io.ts';
 import { printable } from '../pod/exchange.ts';
-import { type ClaimFlags, dataOf, startOf } from './claim-files.ts';
+import { type ClaimFiles, dataOf, startOf } from './claim-files.ts';
 import { offlineBase } from './offline-base.ts';
 import { undecided, type Verdict } from './verdict.ts';
 
 /** The caller has checked the signature. Spec and files count only if they give the signed terms. @throws if files are missing or unusable */
-export async function verifyClaim(accusation: FalseClaim, flags: ClaimFlags, io: Io): Promise<Verdict> {
+export async function verifyClaim(accusation: FalseClaim, given: ClaimFiles, io: ClientIo): Promise<Verdict> {
   const { arithmetic } = accusation.opening.signed.commitment.terms;
   if (arithmetic !== ARITHMETIC)
     return undecided(`it was computed with version ${arithmetic} of the arithmetic, and this is version ${ARITHMETIC}`);
   const spec = TrainingSpec.safeParse(accusation.model.spec).data;
   if (spec === undefined) return undecided('this release cannot read the spec in it');
-  const repeated = await repeat(accusation, spec, flags, io);
+  const repeated = await repeat(accusation, spec, given, io);
   if (repeated.verdict === 'incomparable') return undecided(repeated.why);
   if (repeated.verdict === 'wrong') return { finding: 'proven', why: repeated.what };
   return { finding: 'refuted', why: 'the update gives the result that the validator has claimed' };
@@ -31,8 +31,8 @@ export async function verifyClaim(accusation: FalseClaim, flags: ClaimFlags, io:
 async function repeat(
   { opening, model }: FalseClaim,
   spec: TrainingSpec,
-  flags: ClaimFlags,
-  io: Io,
+  given: ClaimFiles,
+  io: ClientIo,
 ): Promise<Repeated> {
   const { model: uid, terms } = opening.signed.commitment;
   await using opened = new AsyncDisposableStack();
@@ -40,7 +40,7 @@ async function repeat(
   opened.defer(() => rm(scratch, { recursive: true, force: true }));
   const { fetch, close } = fileFetcher(io.env, 'public');
   opened.defer(close);
-  const options = { flags, folder: io.folder, fetch, scratch, signal: io.signal };
+  const options = { given, folder: io.folder, fetch, scratch, signal: io.signal };
   const data = await dataOf(spec, options, opened);
   const digest = await sha256OfData(data, 'the data file');
   if (digest !== terms.data) {
@@ -55,8 +55,8 @@ async function repeat(
       {
         cid: terms.base ?? '',
         pretrained: { ...pretrained, commit: model.commit },
-        folder: flags.base,
-        isDownloaded: flags.download,
+        folder: given.base,
+        isDownloaded: given.download,
         scratch,
       },
       io,

@@ -13,14 +13,14 @@ import {
   verifyReceipt,
 } from '../../audit/index.ts';
 import { silent, systemClock, TOKENIZATION } from '../../base/index.ts';
-import type { ClusterFlags } from '../../cli/flags.ts';
-import type { Io } from '../../cli/io.ts';
 import { BadInputError, ModelError } from '../../data/index.ts';
 import { BaseUnusableError } from '../../inference/index.ts';
 import { Repeater } from '../../serving/index.ts';
 import { withConnection } from '../cluster/connection.ts';
+import type { ClusterOptions } from '../cluster/find-kubeconfig.ts';
 import { listFleets } from '../cluster/list.ts';
 import { failed } from '../errors.ts';
+import type { ClientIo } from '../io.ts';
 import { printable } from '../pod/exchange.ts';
 import { choose } from '../pull/pull-version.ts';
 import { fetchWeights, pulledWeights, type ReceiptWeights } from './receipt-weights.ts';
@@ -29,7 +29,7 @@ import { fetchWeights, pulledWeights, type ReceiptWeights } from './receipt-weig
 export type SignedRequest = Pick<ForgedAnswer, 'receipt' | 'input'>;
 
 /** Where the version comes from. */
-export interface VersionSource extends ClusterFlags {
+export interface VersionSource extends ClusterOptions {
   /** Folders of `murmur pull`: the version, and the base of a pretrained model. Without any, they are fetched from the cluster. */
   readonly pulled?: readonly string[] | undefined;
   /** Peer id of the authority, as for `murmur pull`. */
@@ -43,7 +43,7 @@ export interface VersionSource extends ClusterFlags {
 export async function verifyForgedAnswer(
   signed: SignedRequest,
   source: VersionSource,
-  io: Io,
+  io: ClientIo,
 ): Promise<'proven' | 'refuted'> {
   const { receipt } = signed.receipt;
   if (!verifyReceipt(signed.receipt, { input: signed.input }))
@@ -113,7 +113,7 @@ export function checkArithmetic({ arithmetic }: Receipt): void {
 const cannotRepeat = (why: string) =>
   failed(`The signed answer cannot be computed again, so it is neither right nor forged. ${why}`);
 
-function fromCluster({ model: uid, version }: Receipt, source: VersionSource, io: Io): Promise<ReceiptWeights> {
+function fromCluster({ model: uid, version }: Receipt, source: VersionSource, io: ClientIo): Promise<ReceiptWeights> {
   return withConnection(source, io, async (connection) => {
     const { models } = await listFleets(connection.client, connection.namespace, io.signal);
     const model = models.find((one) => modelUid(one) === uid)?.metadata.name;

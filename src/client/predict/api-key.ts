@@ -2,11 +2,11 @@
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { Model } from '../../api/index.ts';
-import { decodeText } from '../../base/text.ts';
-import type { Io } from '../../cli/io.ts';
+import { decodeText } from '../../base/index.ts';
 import { Forbidden, Secret } from '../../kube/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { failed, fileReason, usageError } from '../errors.ts';
+import type { ClientIo } from '../io.ts';
 
 const VARIABLE = 'MURMURATION_API_KEY';
 export const API_KEY_ADVICE = `Give the key with --api-key-file, or in ${VARIABLE}.`;
@@ -19,7 +19,7 @@ export async function apiKeyOf(
   { metadata, spec }: Model,
   file: string | undefined,
   { client, namespace }: Pick<Connection, 'namespace'> & { readonly client: Pick<Connection['client'], 'find'> },
-  { env, folder }: Pick<Io, 'env' | 'folder'>,
+  { env, folder }: Pick<ClientIo, 'env' | 'folder'>,
 ): Promise<string | undefined> {
   const reference = spec.serving?.apiKeySecretRef;
   if (reference === undefined) return undefined;

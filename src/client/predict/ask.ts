@@ -1,5 +1,3 @@
-/** Sends a prediction request to one validator, through the API server's proxy to its pod. */
-import { RECEIPT_HEADER } from '../../audit/index.ts';
 import type { Instance } from '../../data/index.ts';
 import { reasonOf } from '../errors.ts';
 import { errorIn, exchange, keyHeaders, MAX_JSON_BYTES, type Pod, parseJson, printable } from '../pod/exchange.ts';
@@ -31,7 +29,7 @@ export async function askValidator(request: PredictRequest): Promise<Reply> {
     const { status, headers, bytes } = await exchange(request, {
       path: `${modelPath(model, age)}:predict`,
       accept: 'application/json',
-      headers: { ...keyHeaders(apiKey), ...(acceptReceipt && { [RECEIPT_HEADER]: 'required' }) },
+      headers: { ...keyHeaders(apiKey), ...(acceptReceipt && { [acceptReceipt.header]: 'required' }) },
       ...(request.isPretrained && { isSlow: true, timeoutMs: INFERENCE_TIMEOUT_MS }),
       body: sent,
       maxBytes: MAX_JSON_BYTES,
@@ -40,8 +38,8 @@ export async function askValidator(request: PredictRequest): Promise<Reply> {
     const body = status < 300 ? parseJson(bytes) : undefined;
     const answer = readPredictions(body);
     if (answer !== undefined) {
-      const header = headers?.[RECEIPT_HEADER]?.toString();
-      const refusal = acceptReceipt?.(header, { input: new TextEncoder().encode(sent), output: bytes }, answer);
+      const header = acceptReceipt && headers?.[acceptReceipt.header]?.toString();
+      const refusal = acceptReceipt?.read(header, { input: new TextEncoder().encode(sent), output: bytes }, answer);
       return refusal === undefined ? answer : { refusal, blames: 'validator' };
     }
     const overflow = overflowIn(body);

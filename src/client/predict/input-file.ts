@@ -1,8 +1,6 @@
 /** The file that `murmur predict` or `murmur embed` reads. */
 import { open, readFile, stat } from 'node:fs/promises';
-import { isRecord } from '../../base/index.ts';
-import { decodeText } from '../../base/text.ts';
-import type { Io } from '../../cli/io.ts';
+import { decodeText, isRecord } from '../../base/index.ts';
 import {
   type Cell,
   type DataBytes,
@@ -16,6 +14,7 @@ import {
 } from '../../data/index.ts';
 import { CommandError, failed, fileReason, usageError } from '../errors.ts';
 import { namedFile } from '../folders.ts';
+import type { InputIo } from '../io.ts';
 import { readInstances } from './instances.ts';
 
 export interface InputFile {
@@ -32,7 +31,7 @@ const HEAD_BYTES = 4096;
 const MEMORY_BYTES = 16 * 1024 * 1024;
 
 /** @throws CommandError if the file cannot be read, or is invalid JSON for a request */
-export async function openInput(name: string, io: Io, { readsRequests = true } = {}): Promise<InputFile> {
+export async function openInput(name: string, io: InputIo, { readsRequests = true } = {}): Promise<InputFile> {
   const inMemory = (bytes: Uint8Array): InputFile => ({
     name,
     bytes,

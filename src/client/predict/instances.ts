@@ -39,12 +39,16 @@ export interface Predictions {
   readonly version?: AnsweringVersion;
 }
 
-/** Checks the header with a receipt against the bodies of request and answer. A text says why the answer is not accepted. */
-export type ReceiptReader<T> = (
-  header: string | undefined,
-  bodies: { readonly input: Uint8Array; readonly output: Uint8Array },
-  answer: Predictions,
-) => T | string;
+export interface ReceiptReader<T> {
+  /** The HTTP header that asks for a receipt, and carries it. */
+  readonly header: string;
+  /** Checks its value against the bodies of request and answer. A text says why the answer is not accepted. */
+  read(
+    value: string | undefined,
+    bodies: Readonly<Record<'input' | 'output', Uint8Array>>,
+    answer: Predictions,
+  ): T | string;
+}
 
 /** Present if all answers were signed, and computed again here. */
 export interface Verified {

@@ -1,7 +1,6 @@
 /** The texts and images that `predict` and `embed` send to a pretrained model. */
 import { createReadStream } from 'node:fs';
-import { isRecord } from '../../base/index.ts';
-import { decodeText } from '../../base/text.ts';
+import { decodeText, isRecord } from '../../base/index.ts';
 import {
   type DataBytes,
   DataError,

@@ -1,12 +1,12 @@
-/** Requests to pretrained models, which may have to be loaded first, and compute for long. */
+/** The validators that serve a model. Pretrained models may have to be loaded first, and compute for long. */
 import type { z } from 'zod';
 import type { Model } from '../../api/index.ts';
-import type { ClusterFlags } from '../../cli/flags.ts';
-import type { Io } from '../../cli/io.ts';
 import { chooseModel, chooseValidators } from '../cluster/choose.ts';
 import type { Connection } from '../cluster/connection.ts';
+import type { ClusterOptions } from '../cluster/find-kubeconfig.ts';
 import { listFleets } from '../cluster/list.ts';
-import { CommandError, exitCodes, failed, usageError, withSource } from '../errors.ts';
+import { CommandError, failed, usageError, withSource } from '../errors.ts';
+import type { ClientIo } from '../io.ts';
 import { fetchJson, type Pod, type Refused, type Result } from '../pod/exchange.ts';
 import { API_KEY_ADVICE, apiKeyOf } from './api-key.ts';
 import { LOAD_TIMEOUT_MS, modelPath, pretrainedMetadata } from './describe.ts';
@@ -19,7 +19,7 @@ const MAX_BUSY_MS = 3 * 60_000;
 /** Asks again while the validator is busy or loads the model. */
 export async function whenFree<T extends object>(
   ask: () => Promise<T>,
-  { now, wait, signal }: Pick<Io, 'now' | 'wait' | 'signal'>,
+  { now, wait, signal }: Pick<ClientIo, 'now' | 'wait' | 'signal'>,
 ): Promise<T> {
   for (const startedAt = now(); ; ) {
     const reply = await ask();
@@ -29,8 +29,10 @@ export async function whenFree<T extends object>(
   }
 }
 
+type Verb = 'embed' | 'chat' | 'predict';
+
 /** Refuses a model that this command cannot ask. @throws CommandError */
-export function checkCommand({ metadata: { name }, spec }: Model, command: 'embed' | 'chat' | 'predict'): void {
+export function checkCommand({ metadata: { name }, spec }: Model, command: Verb): void {
   const { task = 'classification' } = spec;
   const right = task === 'embedding' ? 'embed' : task === 'generation' ? 'chat' : 'predict';
   if (right === 'chat' && command === 'chat' && spec.serving?.receipts === 'always') {
@@ -43,10 +45,24 @@ export function checkCommand({ metadata: { name }, spec }: Model, command: 'embe
   throw usageError(`murmur ${command} cannot use model ${name}: its task is ${task}.`, `Use: murmur ${right} ${name}`);
 }
 
-/** Flags of the commands that ask a pretrained model. */
-export interface InferenceFlags extends ClusterFlags {
+/** The model to ask. */
+export interface InferenceOptions extends ClusterOptions {
   readonly model: string;
   readonly apiKeyFile?: string;
+}
+
+/** A Model, the pods to ask in this order, and its API key. @throws CommandError */
+export async function findServed(
+  command: Verb,
+  options: InferenceOptions,
+  connection: Connection,
+  io: ClientIo,
+): Promise<{ readonly model: Model } & Pick<ServersOptions, 'pods' | 'apiKey'>> {
+  const listed = await listFleets(connection.client, connection.namespace, io.signal);
+  const model = chooseModel(listed, options.model, connection);
+  checkCommand(model, command);
+  const pods = chooseValidators(listed, options.model, connection);
+  return { model, pods, apiKey: await apiKeyOf(model, options.apiKeyFile, connection, io) };
 }
 
 export type Metadata = z.output<typeof pretrainedMetadata>;
@@ -67,13 +83,14 @@ export class Servers {
   }
 
   /** @throws CommandError */
-  static async of(command: 'embed' | 'chat', flags: InferenceFlags, connection: Connection, io: Io): Promise<Servers> {
-    const listed = await listFleets(connection.client, connection.namespace, io.signal);
-    const model = chooseModel(listed, flags.model, connection);
-    checkCommand(model, command);
-    const pods = chooseValidators(listed, flags.model, connection);
-    const apiKey = await apiKeyOf(model, flags.apiKeyFile, connection, io);
-    return new Servers({ model: flags.model, pods, apiKey, connection, time: io });
+  static async of(
+    command: 'embed' | 'chat',
+    options: InferenceOptions,
+    connection: Connection,
+    io: ClientIo,
+  ): Promise<Servers> {
+    const { pods, apiKey } = await findServed(command, options, connection, io);
+    return new Servers({ model: options.model, pods, apiKey, connection, time: io });
   }
 
   /** The first answer. A refusal with a status that blames the request is not repeated. @throws CommandError */
@@ -111,7 +128,7 @@ export class Servers {
 }
 
 interface ServersOptions {
-  readonly time: Pick<Io, 'now' | 'wait'>;
+  readonly time: Pick<ClientIo, 'now' | 'wait'>;
   readonly model: string;
   readonly pods: readonly string[];
   readonly apiKey: string | undefined;
@@ -124,7 +141,7 @@ export class RejectedError extends CommandError {
 
   constructor(model: string, { refusal, code }: Refused) {
     const fix = refusal.startsWith('401') ? API_KEY_ADVICE : undefined;
-    super(exitCodes.misused, `Model ${model} rejected the request: ${refusal.slice(4)}`, fix);
+    super('misused', `Model ${model} rejected the request: ${refusal.slice(4)}`, fix);
     this.code = code;
   }
 }

@@ -2,14 +2,12 @@
 import type { CID } from 'multiformats/cid';
 import { PORTS, shortCid } from '../../api/index.ts';
 import { chunkLength, decodeManifest, MAX_MANIFEST_BYTES, type Manifest, parseBlockCid } from '../../chunks/index.ts';
-import type { Io } from '../../cli/io.ts';
-import { bar } from '../../cli/render/bar.ts';
-import { duration } from '../../cli/render/duration.ts';
-import { bytes as bytesText, count, plural } from '../../cli/render/numbers.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { type Charter, type CharterModel, isVersionName } from '../../membership/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { CommandError, failed, reasonOf, usageError } from '../errors.ts';
+import type { ClientIo } from '../io.ts';
+import { plural } from '../numbers.ts';
 import { readBytes, refusalOf } from '../pod/exchange.ts';
 import { BlockMissing, type BlockOptions, fetchBlocks, type Source, type WantedBlock } from './fetch-blocks.ts';
 import { type FolderState, missingIn, PulledFolder } from './folder.ts';
@@ -19,7 +17,6 @@ const second = 1000;
 const BLOCK_TIMEOUT_MS = 30 * second;
 /** An error message may be longer than a short block. */
 const minAnswerBytes = 4096;
-const barWidth = 20;
 
 /** The model to pull and the folder to write. */
 export interface Target {
@@ -33,7 +30,7 @@ export interface Target {
 /** Connection, clock and abort signal of a pull. */
 export interface PullContext {
   readonly connection: Connection;
-  readonly io: Pick<Io, 'now' | 'wait'>;
+  readonly io: Pick<ClientIo, 'now' | 'wait'>;
   readonly signal: AbortSignal;
 }
 
@@ -54,6 +51,16 @@ interface LocatedVersion {
   readonly manifest: Manifest;
   readonly sources: readonly Source[];
 }
+
+export interface Progress {
+  readonly manifest: Manifest;
+  /** Chunks that are here, also from an earlier pull. */
+  readonly chunks: number;
+  /** Downloaded in `elapsedMs`. */
+  readonly bytes: number;
+  readonly elapsedMs: number;
+}
+export type OnProgress = (progress: Progress) => void;
 
 /** The result of downloading all chunks. */
 export interface FetchedChunks {
@@ -114,7 +121,7 @@ export async function fetchChunks(
   target: Target,
   located: LocatedVersion,
   context: FetchContext,
-  say: (line: string) => void,
+  onProgress?: OnProgress,
 ): Promise<FetchedChunks> {
   const { manifest, version } = located;
   const { out, shown, present } = target;
@@ -125,7 +132,7 @@ export async function fetchChunks(
   const folder = await PulledFolder.open(out, version, manifest).catch((error: unknown) => {
     throw unwritable(shown, error);
   });
-  const fetched = await fetchInto(folder, target, located, context, say);
+  const fetched = await fetchInto(folder, target, located, context, onProgress);
   return { folder, fetched, alreadyHere: manifest.chunks.length - folder.missing.length };
 }
 
@@ -135,7 +142,7 @@ export async function fetchInto(
   { model, shown }: Pick<Target, 'model' | 'shown'>,
   { manifest, sources }: LocatedVersion,
   context: FetchContext,
-  say: (line: string) => void,
+  onProgress?: OnProgress,
 ): Promise<Map<string, number>> {
   const places = Map.groupBy(folder.missing, (chunk) => String(manifest.chunks[chunk]));
   const wanted = [...places].map(([cid, [chunk = 0]]) => ({
@@ -144,7 +151,8 @@ export async function fetchInto(
     index: chunk,
   }));
   const fetched = new Map<string, number>();
-  const progress = new Progress(manifest, folder.missing.length, context.io.now);
+  const startedAt = context.io.now();
+  const progress = { manifest, chunks: manifest.chunks.length - folder.missing.length, bytes: 0 };
   await fetchBlocks(wanted, sources, {
     ...optionsOf(context),
     onBlock: async ({ cid }, bytes, source) => {
@@ -152,10 +160,11 @@ export async function fetchInto(
         await folder.write(chunk, bytes).catch((error: unknown) => {
           throw unwritable(shown, error);
         });
-        progress.add(bytes.byteLength);
+        progress.chunks += 1;
+        progress.bytes += bytes.byteLength;
       }
       fetched.set(source, (fetched.get(source) ?? 0) + 1);
-      say(progress.text());
+      onProgress?.({ ...progress, elapsedMs: context.io.now() - startedAt });
     },
   }).catch((error: unknown) => {
     throw missing(error, model, context);
@@ -185,38 +194,6 @@ async function checkPulled(
       `${shown} has this version, but ${plural(damaged.length, 'chunk')} were changed or damaged.`,
       'Delete the folder and pull again.',
     );
-  }
-}
-
-/** Progress of the download, with rate and remaining time. */
-class Progress {
-  readonly #total: number;
-  readonly #chunks: number;
-  readonly #now: () => number;
-  readonly #begun: number;
-  #here: number;
-  #bytes = 0;
-
-  constructor(manifest: Manifest, missing: number, now: () => number) {
-    this.#total = manifest.bytes;
-    this.#chunks = manifest.chunks.length;
-    this.#here = manifest.chunks.length - missing;
-    this.#now = now;
-    this.#begun = now();
-  }
-
-  add(bytes: number): void {
-    this.#here += 1;
-    this.#bytes += bytes;
-  }
-
-  text(): string {
-    const share = this.#chunks === 0 ? 1 : this.#here / this.#chunks;
-    const elapsed = this.#now() - this.#begun;
-    const rate = elapsed > 0 ? (this.#bytes * second) / elapsed : 0;
-    const left =
-      rate > 0 ? `  ${bytesText(rate)}/s  ${duration(((1 - share) * this.#total * second) / rate)} left` : '';
-    return `${bar(share, barWidth)} ${count(this.#here)} of ${plural(this.#chunks, 'chunk')}, ${bytesText(this.#total)}${left}`;
   }
 }
 

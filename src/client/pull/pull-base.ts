@@ -1,13 +1,10 @@
-/** The steps of `murmur pull` for the files of a pretrained model. They have no certificate: the signed charter names them. */
+/** Pulls the files of a pretrained model. They have no certificate: the signed charter names them. */
 import { join } from 'node:path';
 import { z } from 'zod';
 import { type PretrainedPin, shortCid } from '../../api/index.ts';
 import { decodeManifest, type Manifest, matches } from '../../chunks/index.ts';
-import type { Io } from '../../cli/io.ts';
-import { plural } from '../../cli/render/numbers.ts';
 import { extentsOf, layoutOfManifest } from '../../downloads/index.ts';
 import { checkPin, matchesPin } from '../../pretrained/index.ts';
-import type { Connection } from '../cluster/connection.ts';
 import { failed, usageError } from '../errors.ts';
 import { fetchJson } from '../pod/exchange.ts';
 import { count } from '../pod/shapes.ts';
@@ -17,21 +14,13 @@ import {
   checkSameVersion,
   fetchInto,
   fetchManifestBlock,
+  type OnProgress,
   type PullContext,
   type Target,
   unwritable,
 } from './fetch-version.ts';
 import { json, METADATA_FILE } from './model-files.ts';
-import {
-  type Chosen,
-  charterStep,
-  choose,
-  chunksText,
-  once,
-  type Pulled,
-  type PullOptions,
-  type PullRun,
-} from './pull-version.ts';
+import type { Chosen, Pulled, PullOptions } from './pull-version.ts';
 
 const holders = z.array(
   z.object({
@@ -44,29 +33,12 @@ const holders = z.array(
 );
 const catalog = z.object({ models: z.array(z.object({ uid: z.string(), base: z.object({ holders }).optional() })) });
 
-export function baseSteps(options: PullOptions, connection: Connection, io: Io, signal: AbortSignal): PullRun {
-  const context = { connection, io, signal };
-  const chosen = once(() => choose(options, connection, signal));
-  const outcome = Promise.withResolvers<Pulled>();
-  const files: PullRun['steps'][number] = {
-    name: 'files',
-    run: async (report) => {
-      const from = await chosen();
-      report.begin();
-      const { pulled, manifest, pin, got } = await pullBase(options, from, context, report.say);
-      outcome.resolve(pulled);
-      return `${plural(pin.files.length, 'file')} with the pinned hashes: ${chunksText(manifest, got)}`;
-    },
-  };
-  return { steps: [charterStep(chosen), files], outcome: () => outcome.promise, version: () => undefined };
-}
-
 /** Downloads the files, or checks those that are there. @throws CommandError */
 export async function pullBase(
   options: Target & Pick<PullOptions, 'version'>,
   from: Chosen,
   context: PullContext,
-  say: (line: string) => void,
+  onProgress?: OnProgress,
 ) {
   const { out, shown, present, version: wanted } = options;
   const { model, authority, charter } = from;
@@ -101,7 +73,7 @@ export async function pullBase(
       pretrained: { hub: spec.architecture.pretrained?.hub, ...pin },
       pulledAt: new Date(context.io.now()).toISOString(),
     });
-    got = await download(options, { version: base.cid, manifest, sources, pin, note }, context, say);
+    got = await download(options, { version: base.cid, manifest, sources, pin, note }, context, onProgress);
   }
   const pulled: Pulled = {
     ...{ namespace, network: spec.network, model: name, folder: out, format: 'transformers', ...about },
@@ -121,7 +93,7 @@ interface Base {
 }
 
 /** Writes each chunk to its places in the files as it arrives. */
-async function download(options: Target, base: Base, context: PullContext, say: (line: string) => void) {
+async function download(options: Target, base: Base, context: PullContext, onProgress?: OnProgress) {
   const { out, shown } = options;
   const { version, manifest, pin, note } = base;
   const layout = layoutOfManifest(manifest, pin);
@@ -142,7 +114,7 @@ async function download(options: Target, base: Base, context: PullContext, say: 
     if (!matches(cid, await folder.read(extents[chunk] ?? []))) missing.push(chunk);
   }
   const write = (chunk: number, bytes: Uint8Array) => folder.write(extents[chunk] ?? [], bytes);
-  const fetched = await fetchInto({ missing, write }, options, base, context, say);
+  const fetched = await fetchInto({ missing, write }, options, base, context, onProgress);
   await folder.flush(pin).catch(refuse);
   await checkFiles(folder.part, pin, context, `Do not use these files, and delete ${folder.part}.`);
   await folder.finish({ name: METADATA_FILE, content: note }, out).catch(refuse);

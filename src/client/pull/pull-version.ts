@@ -1,24 +1,19 @@
-/**
- * The steps of `murmur pull`: check the charter, check signatures, download chunks, write the folder. Each waits for
- * the one before.
- */
+/** Pulls a certified version in four steps: `choose`, `verifyVersion`, `fetchChunks` and `finishPull`. */
+
+import { resolve } from 'node:path';
 import { modelUid, shortCid, type TaskName } from '../../api/index.ts';
-import { type Manifest, updatesOf } from '../../chunks/index.ts';
-import type { Io } from '../../cli/io.ts';
-import { bytes as bytesText, count, plural } from '../../cli/render/numbers.ts';
-import type { Step } from '../../cli/up/show-steps.ts';
+import { updatesOf } from '../../chunks/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import { chooseModel, runningFor } from '../cluster/choose.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { listFleets } from '../cluster/list.ts';
-import { failed } from '../errors.ts';
-import { signedText } from './check-certificate.ts';
+import { failed, usageError } from '../errors.ts';
 import { chooseVersion, type VerifiedVersion, type WantedVersion } from './choose-version.ts';
 import { type Described, describeVersion, UNDESCRIBED_WARNING } from './describe-version.ts';
-import { type FetchedChunks, fetchChunks, type Target, unwritable } from './fetch-version.ts';
-import { addFiles } from './folder.ts';
-import { checkFormat, type Format, formatFiles, hasFormat } from './formats.ts';
-import { modelFiles, verifiedThrough } from './model-files.ts';
+import { type FetchedChunks, type PullContext, type Target, unwritable } from './fetch-version.ts';
+import { addFiles, inspectFolder, type PulledFile } from './folder.ts';
+import { checkFormat, type Exported, type Format, formatFiles, hasFormat } from './formats.ts';
+import { METADATA_FILE, modelFiles, verifiedThrough } from './model-files.ts';
 import { readVerifiedCharter, type VerifiedCharter } from './read-charter.ts';
 
 const second = 1000;
@@ -77,101 +72,54 @@ export interface Chosen extends VerifiedCharter {
   readonly pods: ReadonlyMap<string, string>;
 }
 
-/** The steps and their outcome. `version` is known once a certificate was found. */
-export interface PullRun {
-  readonly steps: readonly Step[];
-  readonly outcome: () => Promise<Pulled>;
-  readonly version: () => string | undefined;
+/** Finds the wanted version, and checks its certificate and that the format can hold it. @throws CommandError */
+export async function verifyVersion(
+  options: PullOptions,
+  from: Chosen,
+  context: PullContext,
+): Promise<VerifiedVersion & Described> {
+  const { connection, io, signal } = context;
+  const now = Math.floor(io.now() / second);
+  const found = await chooseVersion(options.version, { ...connection, ...from, now, signal }, context);
+  const described = describeVersion(found, from.model);
+  checkFormat(options.format, described.description);
+  return { ...found, ...described };
 }
 
-export const charterStep = (chosen: () => Promise<Chosen>): Step => ({
-  name: 'charter',
-  run: async () => {
-    const { charter, authority } = await chosen();
-    return `number ${charter.seq}, signed by ${shortPeer(authority.peerId)} (${authority.from})`;
-  },
-});
-
-export function pullSteps(pullOptions: PullOptions, connection: Connection, io: Io, signal: AbortSignal): PullRun {
-  const { shown } = pullOptions;
-  const context = { connection, io, signal };
-  let version: string | undefined;
-  const chosen = once(() => choose(pullOptions, connection, signal));
-  const known = once(async () => {
-    const from = await chosen();
-    const now = Math.floor(io.now() / second);
-    const found = await chooseVersion(pullOptions.version, { ...connection, ...from, now, signal }, context);
-    version = found.version;
-    const described = describeVersion(found, from.model);
-    checkFormat(pullOptions.format, described.description);
-    return { ...found, ...described };
-  });
-  const bytes = Promise.withResolvers<FetchedChunks>();
-  bytes.promise.catch(() => undefined); // The step reports the failure.
-  const outcome = once(async () => {
-    const all = { ...(await chosen()), ...(await known()), ...(await bytes.promise) };
-    return finish(pullOptions, connection.namespace, all, io.now());
-  });
-  const steps: readonly Step[] = [
-    charterStep(chosen),
-    {
-      name: 'signatures',
-      run: async (report) => {
-        const { model } = await chosen();
-        report.begin();
-        const { version: cid, manifest, certificate, signers, isVouchedFor, namedBy } = await known();
-        const { quorum } = model.spec.versions;
-        const votes = `${signedText(signers, quorum)}${isVouchedFor ? '; confirmed by the charter' : ''}`;
-        const link = namedBy === undefined ? '' : `, the best according to ${shortCid(certificate.version)}`;
-        return `${shortCid(cid)} at ${plural(manifest.age, 'update')}${link}: ${votes}`;
-      },
-    },
-    {
-      name: 'chunks',
-      run: async (report) => {
-        try {
-          const what = await known();
-          report.begin();
-          const got = await fetchChunks(pullOptions, what, context, report.say);
-          bytes.resolve(got);
-          return chunksText(what.manifest, got);
-        } catch (error) {
-          bytes.reject(error);
-          throw error;
-        }
-      },
-    },
-    {
-      name: 'folder',
-      run: async (report) => {
-        const { folder } = await bytes.promise;
-        report.begin();
-        const isUnchanged = folder === undefined && (await hasFormat(pullOptions.out, pullOptions.format));
-        await outcome();
-        return isUnchanged ? `${shown}, unchanged` : `${shown}, checked and complete`;
-      },
-    },
-  ];
-  return { steps, outcome, version: () => version };
+/** Looks at the folder to pull into. @param shown relative to `folder` @throws CommandError if it holds something else */
+export async function targetFolder(shown: string, folder: string): Promise<Omit<Target, 'model'>> {
+  const out = resolve(folder, shown);
+  const present = await inspectFolder(out, METADATA_FILE);
+  if (present.is !== 'other') return { out, shown, present };
+  throw usageError(`${shown} exists and is not a pulled model: ${present.what}.`, 'Choose another folder with --out.');
 }
 
 /** Writes the files beside the weights and renames the folder to its final name, or adds a format to it. @throws CommandError */
-async function finish(
-  pullOptions: PullOptions,
-  namespace: string,
-  all: Chosen & VerifiedVersion & Described & FetchedChunks,
-  now: number,
-): Promise<Pulled> {
-  const { charter, authority, model, version, signers, input, manifest, folder } = all;
-  const { format, out, release } = pullOptions;
-  const about = { ...all, namespace, charterSeq: charter.seq, release, now };
+export async function writeFolder(
+  { format, out, shown }: Pick<PullOptions, 'format' | 'out' | 'shown'>,
+  about: Exported & FetchedChunks,
+  otherFiles: () => readonly PulledFile[],
+): Promise<void> {
+  const { folder } = about;
   try {
     if (folder !== undefined)
-      await folder.finish([...(await formatFiles(format, about, folder.part)), ...modelFiles(about)]);
+      await folder.finish([...(await formatFiles(format, about, folder.part)), ...otherFiles()]);
     else if (!(await hasFormat(out, format))) await addFiles(out, await formatFiles(format, about, out));
   } catch (error) {
-    throw unwritable(pullOptions.shown, error);
+    throw unwritable(shown, error);
   }
+}
+
+/** Completes the folder of a version whose chunks are here. @throws CommandError */
+export async function finishPull(
+  pullOptions: PullOptions,
+  all: Chosen & VerifiedVersion & Described & FetchedChunks,
+  { connection: { namespace }, io }: PullContext,
+): Promise<Pulled> {
+  const { charter, authority, model, version, signers, input, manifest } = all;
+  const { format, release } = pullOptions;
+  const about = { ...all, namespace, charterSeq: charter.seq, release, now: io.now() };
+  await writeFolder(pullOptions, about, () => modelFiles(about));
   return {
     namespace,
     network: model.spec.network,
@@ -198,6 +146,7 @@ async function finish(
   };
 }
 
+/** Finds a Model and its validators, and verifies the charter that names it. @throws CommandError */
 export async function choose(
   pullOptions: Pick<PullOptions, 'model' | 'authority'>,
   connection: Connection,
@@ -225,26 +174,4 @@ export async function choose(
     );
   }
   return { ...trusted, model, pods: new Map(running.map((one) => [one.node, one.pod])) };
-}
-
-export function chunksText(
-  { chunks, bytes }: Manifest,
-  { fetched, alreadyHere }: Omit<FetchedChunks, 'folder'>,
-): string {
-  const here = alreadyHere === 0 ? '' : `, ${count(alreadyHere)} already downloaded`;
-  const from = fetched.size === 0 ? '' : `, from ${plural(fetched.size, 'validator')}`;
-  return `${plural(chunks.length, 'chunk')}, ${bytesText(bytes)}${here}${from}`;
-}
-
-/** `12D3KooW…a1b2c3`. */
-const shortPeer = (peerId: string): string =>
-  peerId.length <= 16 ? peerId : `${peerId.slice(0, 8)}…${peerId.slice(-6)}`;
-
-/** Runs `act` on the first call only and returns the same result to all callers. */
-export function once<T>(act: () => Promise<T>): () => Promise<T> {
-  let done: Promise<T> | undefined;
-  return () => {
-    done ??= act();
-    return done;
-  };
 }

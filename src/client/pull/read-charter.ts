@@ -1,6 +1,5 @@
 /** Reads the charter of a network and checks the authority's signature. */
 import { AUTHORITY_RECORD, CHARTER_FILE, charterName, RECORD_FIELDS } from '../../api/index.ts';
-import { systemNamespace } from '../../cli/up/helm-release.ts';
 import { type Client, ConfigMap, Forbidden, Pod } from '../../kube/index.ts';
 import {
   type Charter,
@@ -10,6 +9,7 @@ import {
   peerIdText,
   type SignedCharter,
 } from '../../membership/index.ts';
+import { systemNamespace } from '../cluster/find-kubeconfig.ts';
 import { failed, reasonOf, usageError } from '../errors.ts';
 
 /** The key that signs charters. */

@@ -1,14 +1,15 @@
 /** Reads a job and its result from the chain. */
-import type { ChainJob, JobResult } from '../../chain/index.ts';
-import type { ConnectedChain } from '../../cli/chain/connect.ts';
+import type { Chain, ChainJob, JobResult } from '../../chain/index.ts';
 import { failed } from '../errors.ts';
 
+/** A chain, and the words that select it in the commands that messages advise. */
+interface JobSource {
+  readonly chain: Chain;
+  readonly where: string;
+}
+
 /** @throws CommandError */
-export async function findJob(
-  { chain, where }: ConnectedChain,
-  id: number,
-  at: 'finalized' | 'latest',
-): Promise<ChainJob> {
+export async function findJob({ chain, where }: JobSource, id: number, at: 'finalized' | 'latest'): Promise<ChainJob> {
   const job = await chain.job(id, { at });
   if (job !== undefined) return job;
   throw failed(
@@ -18,7 +19,7 @@ export async function findJob(
 }
 
 /** @throws CommandError if no statement has named one */
-export function resultOf({ id, result, closedAt }: ChainJob, { where }: ConnectedChain): JobResult {
+export function resultOf({ id, result, closedAt }: ChainJob, { where }: JobSource): JobResult {
   if (result !== undefined) return result;
   if (closedAt !== 0)
     throw failed(`Job ${id} has ended without a result.`, `See why: murmur job status ${id} ${where}`);

@@ -1,7 +1,7 @@
 /** Admits users to a model's network, and undoes that if it fails. Needs write access to ConfigMaps in the cluster. */
 import { USER_NAME } from '../../api/index.ts';
-import type { Io } from '../../cli/io.ts';
-import { exitCodeOf, exitCodes, failed, reasonOf, usageError } from '../errors.ts';
+import { CommandError, failed, reasonOf, usageError } from '../errors.ts';
+import type { ClientIo } from '../io.ts';
 import type { VerifiedCharter } from '../pull/read-charter.ts';
 import { discardIdentity, type UserIdentity, userIdentity } from './identity.ts';
 import type { ModelConnection } from './join-overlay.ts';
@@ -17,7 +17,7 @@ export interface MembershipOptions {
 }
 
 /** Output, clock and abort signal. */
-export type AdmissionIo = Pick<Io, 'err' | 'now' | 'wait' | 'signal'>;
+export type AdmissionIo = Pick<ClientIo, 'note' | 'now' | 'wait' | 'signal'>;
 
 /** A user that is in the charter. */
 export interface Admission {
@@ -26,7 +26,7 @@ export interface Admission {
   readonly trusted: VerifiedCharter;
 }
 
-/** Checks a user's name. @throws CommandError (exit code 2) if the operator would ignore the entry because of it */
+/** Checks a user's name. @throws CommandError if the operator would ignore the entry because of it */
 export function checkName(name: string): void {
   if (USER_NAME.test(name)) return;
   throw usageError(
@@ -90,7 +90,7 @@ export async function admit(
 export async function withdraw(
   scope: ModelConnection,
   { identity, entry }: Admission,
-  io: Pick<Io, 'err'>,
+  io: Pick<ClientIo, 'note'>,
 ): Promise<void> {
   if (!identity.isNew) return;
   await removeMembership(scope, entry, io);
@@ -98,17 +98,19 @@ export async function withdraw(
 }
 
 /** Removes a membership. One that cannot be removed expires. */
-export async function removeMembership({ client }: ModelConnection, entry: Entry, io: Pick<Io, 'err'>): Promise<void> {
+export async function removeMembership(
+  { client }: ModelConnection,
+  entry: Entry,
+  io: Pick<ClientIo, 'note'>,
+): Promise<void> {
   try {
     await removeEntry(client, entry);
   } catch (error) {
     const until = new Date(entry.until).toISOString();
-    io.err.write(
-      `The membership of ${entry.peerId} could not be removed: ${reasonOf(error)}. It expires at ${until}.\n`,
-    );
+    io.note(`The membership of ${entry.peerId} could not be removed: ${reasonOf(error)}. It expires at ${until}.`);
   }
 }
 
 /** Whether admission has failed for good. After a timeout it may still succeed, and after Ctrl-C the user may continue. */
-const isRefusal = (error: unknown, { signal }: Pick<Io, 'signal'>): boolean =>
-  !signal.aborted && exitCodeOf(error) !== exitCodes.timedOut;
+const isRefusal = (error: unknown, { signal }: Pick<ClientIo, 'signal'>): boolean =>
+  !signal.aborted && !(error instanceof CommandError && error.kind === 'timedOut');

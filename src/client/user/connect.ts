@@ -78,7 +78,7 @@ async function fromCluster(way: WithKubeconfig, signal: AbortSignal): Promise<Co
   const io = {
     env: process.env,
     folder: process.cwd(),
-    err: { write: () => undefined },
+    note: () => undefined,
     now: Date.now,
     wait: (milliseconds: number, until: AbortSignal) => sleep(milliseconds, undefined, { signal: until }),
     signal,

@@ -2,9 +2,9 @@
 import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import type { Io } from '../../cli/io.ts';
 import { generateIdentity, MalformedKeyError, parseIdentity } from '../../membership/index.ts';
 import { failed, fileReason } from '../errors.ts';
+import type { ClientIo } from '../io.ts';
 
 /** A user's key, in libp2p protobuf form. */
 export interface UserIdentity {
@@ -16,7 +16,7 @@ export interface UserIdentity {
 }
 
 /** Path of the key file: the one given with --identity, or the default. */
-export const identityFile = (given: string | undefined, { env, folder }: Pick<Io, 'env' | 'folder'>): string =>
+export const identityFile = (given: string | undefined, { env, folder }: Pick<ClientIo, 'env' | 'folder'>): string =>
   given === undefined
     ? join(env.XDG_CONFIG_HOME ?? join(env.HOME ?? homedir(), '.config'), 'murmuration', 'user.key')
     : resolve(folder, given);

@@ -1,22 +1,19 @@
-/** Finds a model's network in the cluster and joins its overlay as a user. */
-import { pino } from 'pino';
+import type { Logger } from 'pino';
 import { type Model, PORTS } from '../../api/index.ts';
-import type { ClusterFlags } from '../../cli/flags.ts';
-import type { Listed } from '../../cli/fleet/listed.ts';
-import type { Io } from '../../cli/io.ts';
 import { startPeer, type UserPeer } from '../../user/index.ts';
 import { chooseModel, runningFor } from '../cluster/choose.ts';
 import { type Connection, withConnection } from '../cluster/connection.ts';
-import { listFleets } from '../cluster/list.ts';
+import type { ClusterOptions } from '../cluster/find-kubeconfig.ts';
+import { type Listed, listFleets } from '../cluster/list.ts';
 import { failed } from '../errors.ts';
+import type { ClientIo } from '../io.ts';
 import type { VerifiedCharter } from '../pull/read-charter.ts';
 import type { UserIdentity } from './identity.ts';
 
-/** Flags that all `murmur user` commands share. */
-export interface SessionFlags extends ClusterFlags {
+/** The model that a user joins, and the authority to trust. */
+export interface SessionOptions extends ClusterOptions {
   readonly model: string;
   readonly authority?: string;
-  readonly debug?: boolean;
 }
 
 /** A model, and the objects and pods of its network. */
@@ -28,8 +25,12 @@ export interface ModelConnection extends Connection {
 }
 
 /** Finds the model and the validators of its network. @throws CommandError */
-export const withModel = <T>(flags: SessionFlags, io: Io, act: (scope: ModelConnection) => Promise<T>): Promise<T> =>
-  withConnection(flags, io, async (connection) => act(await findModel(connection, flags.model, io.signal)));
+export const withModel = <T>(
+  options: SessionOptions,
+  io: ClientIo,
+  act: (scope: ModelConnection) => Promise<T>,
+): Promise<T> =>
+  withConnection(options, io, async (connection) => act(await findModel(connection, options.model, io.signal)));
 
 /** @throws CommandError if there is no such model, or no validator of its network runs */
 export async function findModel(connection: Connection, name: string, signal: AbortSignal): Promise<ModelConnection> {
@@ -49,7 +50,7 @@ export async function openSession(
   { namespace, tunnels, listed, model }: Pick<ModelConnection, 'namespace' | 'tunnels' | 'listed' | 'model'>,
   { signed, authority }: VerifiedCharter,
   identity: UserIdentity,
-  { debug = false }: Pick<SessionFlags, 'debug'> = {},
+  log?: Logger,
 ): Promise<Session> {
   const pods = new Map(listed.nodes.map(({ metadata, status }) => [metadata.name, status?.podName]));
   try {
@@ -58,7 +59,7 @@ export async function openSession(
       identity: identity.key,
       authority: authority.peerId,
       charter: signed,
-      log: pino({ level: debug ? 'debug' : 'silent' }, pino.destination(2)),
+      log,
       reach: async ({ name }) => {
         const pod = pods.get(name);
         // Other users of this machine can connect to the port too, but the validator's handshake admits members only.

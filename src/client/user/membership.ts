@@ -1,8 +1,8 @@
 /** Memberships of users: ConfigMaps that the operator reads and adds to the charter. */
 import { USER_ENTRY_FIELDS, userEntryLabels, userEntryName } from '../../api/index.ts';
-import type { Io } from '../../cli/io.ts';
 import { type Client, ConfigMap, NotFound } from '../../kube/index.ts';
 import { timedOut, usageError } from '../errors.ts';
+import type { ClientIo } from '../io.ts';
 import { type CharterOptions, readVerifiedCharter, type VerifiedCharter } from '../pull/read-charter.ts';
 
 const second = 1000;
@@ -54,7 +54,7 @@ export async function removeEntry(
 export async function waitForAdmission(
   from: CharterOptions,
   entry: Entry,
-  io: Pick<Io, 'now' | 'wait'>,
+  io: Pick<ClientIo, 'now' | 'wait'>,
 ): Promise<VerifiedCharter> {
   const end = io.now() + ADMISSION_TIMEOUT_MS;
   const seconds = Math.floor(entry.until / second);

@@ -100,7 +100,7 @@ describe('murmur data', () => {
     expect(own).toMatchObject({ rows: 1, first: [[1, 4.5]], labels: [1] });
     writeFileSync(join(folder, 'own.csv'), 'kind,colour\ndog,red\n');
     await expect(json(PETS, { own: 'own.csv' })).rejects.toMatchObject({
-      exitCode: 1,
+      kind: 'failed',
       message: expect.stringContaining('no column "weight" in own.csv'),
     });
     writeFileSync(join(folder, 'own.csv'), 'kind,weight,colour\nbird,1,red\n');
@@ -150,10 +150,10 @@ describe('murmur data', () => {
 
   it('ends with status 1 where the file is refused, and 2 where the flags are wrong', async () => {
     await expect(shown('a,label\n1,0\nx,1\n')).rejects.toMatchObject({
-      exitCode: 1,
+      kind: 'failed',
       message: expect.stringContaining('Row 3 of train.csv'),
     });
-    await expect(shown(PETS, { dialect: ['decimal=dot'] })).rejects.toMatchObject({ exitCode: 2 });
-    await expect(shown(PETS, { file: 'none.csv' })).rejects.toMatchObject({ exitCode: 2 });
+    await expect(shown(PETS, { dialect: ['decimal=dot'] })).rejects.toMatchObject({ kind: 'misused' });
+    await expect(shown(PETS, { file: 'none.csv' })).rejects.toMatchObject({ kind: 'misused' });
   });
 });

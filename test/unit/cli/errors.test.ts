@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
-import { exitCodeOf, explain, failed, fileReason, reasonOf, timedOut, usageError } from '../../../src/client/errors.ts';
+import { exitCodeOf, explain } from '../../../src/cli/errors.ts';
+import { failed, fileReason, reasonOf, timedOut, usageError } from '../../../src/client/errors.ts';
 
 describe('errors in words', () => {
   it('have the exit codes that --help promises', () => {

@@ -21,6 +21,7 @@ export function fakeIo(change: Partial<Io> & { readonly terminal?: boolean } = {
   return {
     out: to(out),
     err: to(err),
+    note: (line) => void err.push(`${line}\n`),
     env: {},
     folder: process.cwd(),
     readInput: async () => '',

@@ -2,11 +2,11 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { Model } from '../../../src/api/index.ts';
-import { firstAnswer, type Question } from '../../../src/cli/commands/predict.ts';
 import { answerCsv, answerFields, answerNotes, answerText } from '../../../src/cli/render/answer.ts';
 import { unproxied } from '../../../src/client/pod/exchange.ts';
 import { apiKeyOf } from '../../../src/client/predict/api-key.ts';
 import { openInput } from '../../../src/client/predict/input-file.ts';
+import { firstAnswer, type Question } from '../../../src/client/predict/predict.ts';
 import { BadInputError } from '../../../src/data/index.ts';
 import { Forbidden, type TransportRequest } from '../../../src/kube/index.ts';
 import { apiKeyDigestOf } from '../../../src/membership/index.ts';
@@ -21,13 +21,13 @@ const LONG = `size\n${'1\n'.repeat(2100)}`;
 
 type Before = (path: string) => readonly [status: number, body: object] | undefined;
 
-interface Given extends Partial<Pick<Question, 'apiKey' | 'flags'>> {
+interface Given extends Partial<Pick<Question, 'apiKey' | 'options'>> {
   /** Called before each request; can answer it. */
   readonly before?: Before;
 }
 
 /** Predicts a file with the routes of a validator. */
-async function predicted(stand: Stand, text: string, { before, apiKey, flags = {} }: Given = {}) {
+async function predicted(stand: Stand, text: string, { before, apiKey, options = {} }: Given = {}) {
   const { http } = stand.http();
   const request = async ({ method, path: proxied, headers, body }: TransportRequest) => {
     const url = unproxied(proxied)?.path ?? '';
@@ -44,7 +44,7 @@ async function predicted(stand: Stand, text: string, { before, apiKey, flags = {
   const io = fakeIo({ readInput: async () => text });
   const connection = { transport, namespace: 'default', where: '-n default' };
   const input = await openInput('-', io);
-  return firstAnswer(['flock-0'], { connection, model: model(), input, apiKey, flags, signal: io.signal });
+  return firstAnswer(['flock-0'], { connection, model: model(), input, apiKey, options, signal: io.signal });
 }
 
 const valuesOf = ({ predictions }: Awaited<ReturnType<typeof predicted>>) => [...new Set(predictions.flat())];
@@ -76,12 +76,12 @@ describe('a file to predict', () => {
   it.each(['100', cidOf(100)])('is answered by the version %s, if that is asked for', async (version) => {
     const before: Before = (url) => (url.includes('/certificate?') ? [200, { certificate: { age: 100 } }] : undefined);
     expect(
-      valuesOf(await predicted(new Stand().serve('best', [100, 200], 200), '[1]', { before, flags: { version } })),
+      valuesOf(await predicted(new Stand().serve('best', [100, 200], 200), '[1]', { before, options: { version } })),
     ).toEqual([100]);
   });
 
   it('is not answered by another version than the one that is asked for', () =>
-    expect(predicted(new Stand().serve('best', [200], 200), '[1]', { flags: { version: '150' } })).rejects.toThrow(
+    expect(predicted(new Stand().serve('best', [200], 200), '[1]', { options: { version: '150' } })).rejects.toThrow(
       'flock-0: version 150 is not stored',
     ));
 
@@ -102,7 +102,7 @@ describe('a file to predict', () => {
     await expect(predicted(stand, LONG)).rejects.toMatchObject({
       message: expect.stringContaining('Instance 1025 has'),
       fix: 'Correct row 1027.',
-      exitCode: 2,
+      kind: 'misused',
     });
   });
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { Listed } from '../../../src/cli/fleet/listed.ts';
 import { answerText } from '../../../src/cli/render/answer.ts';
 import { chooseValidators } from '../../../src/client/cluster/choose.ts';
+import type { Listed } from '../../../src/client/cluster/list.ts';
 import { askValidator, type PredictRequest } from '../../../src/client/predict/ask.ts';
 import { correctionOf, readInstances } from '../../../src/client/predict/instances.ts';
 import type { TransportRequest, TransportResponse } from '../../../src/kube/index.ts';

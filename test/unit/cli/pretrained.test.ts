@@ -11,7 +11,7 @@ import '../../../src/cli/commands/chat.ts';
 import '../../../src/cli/commands/data.ts';
 import '../../../src/cli/commands/embed.ts';
 import '../../../src/cli/commands/predict.ts';
-import { FakeCluster } from '../client/pull/fake-cluster.ts';
+import { FakeCluster } from './pull/fake-cluster.ts';
 
 interface Asked {
   readonly pod: string;

@@ -3,7 +3,7 @@ import { runTwice, survive } from '../../../bench/trust/deposits/campaign.ts';
 import { FAULTS, type Fault } from '../../../bench/trust/deposits/faults.ts';
 import { StakedFlock } from '../../../bench/trust/deposits/staked-flock.ts';
 import { FULL } from '../../full-form.ts';
-import { FakeCluster } from '../client/pull/fake-cluster.ts';
+import { FakeCluster } from '../cli/pull/fake-cluster.ts';
 import { NETWORK } from './flock.ts';
 
 test('a network names a chain and certifies under its name, and only a key that runs twice on purpose is slashed', async () => {

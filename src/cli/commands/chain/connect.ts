@@ -10,6 +10,7 @@ import {
 } from '../../../chain/index.ts';
 import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
 import { failed, usageError } from '../../../client/errors.ts';
+import { duration } from '../../../client/numbers.ts';
 import { readTokens, tokenSummary, tokens } from '../../chain/amounts.ts';
 import { ensureGasAccount, mayHaveKey, storeRpc } from '../../chain/chain-secrets.ts';
 import { type ChainFlags, hostOf, withChain } from '../../chain/connect.ts';
@@ -24,7 +25,6 @@ import { checkDeployment } from '../../chain/verify.ts';
 import type { Io } from '../../io.ts';
 import { changeSpec, isObserved, NetworkKind } from '../../network/joint-network.ts';
 import { type SeatFlags, seatSpecs } from '../../network/seat-specs.ts';
-import { duration } from '../../render/duration.ts';
 import { printJson } from '../../render/json.ts';
 
 export interface ConnectFlags extends ChainFlags, PolicyFlags, SeatFlags {

@@ -9,6 +9,7 @@ import {
 } from '../../../chain/index.ts';
 import { withConnection } from '../../../client/cluster/connection.ts';
 import { usageError } from '../../../client/errors.ts';
+import { duration } from '../../../client/numbers.ts';
 import { ether, percent, tokenSummary, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, explained, hostOf, neededRpc } from '../../chain/connect.ts';
 import { checkIsFree, writeJson } from '../../chain/deployment-file.ts';
@@ -20,7 +21,6 @@ import { checkNextDeployment } from '../../chain/successor.ts';
 import { agree, checkGas, inTime, type Rows } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
 import type { Io } from '../../io.ts';
-import { duration } from '../../render/duration.ts';
 import { printJson } from '../../render/json.ts';
 
 const MAX_PERIOD_MS = 30 * 86_400_000;

@@ -1,14 +1,13 @@
 import { type Call, type ChainJob, type ChainView, formatAmount, type JobStorage } from '../../../chain/index.ts';
 import { failed, usageError } from '../../../client/errors.ts';
+import { duration, plural } from '../../../client/numbers.ts';
 import { findJob, resultOf } from '../../../client/results/find-job.ts';
 import { readTokens, timeText, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, type ConnectedChain, withChain } from '../../chain/connect.ts';
 import { type Rows, rowLines, transact } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
 import type { Io } from '../../io.ts';
-import { duration } from '../../render/duration.ts';
 import { printJson } from '../../render/json.ts';
-import { plural } from '../../render/numbers.ts';
 
 /** The limits of the contract. */
 const MAX = { holders: 255, periods: 3650 } as const;

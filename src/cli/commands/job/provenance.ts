@@ -1,32 +1,19 @@
-import { join, resolve } from 'node:path';
-import type { Chain, ChainJob, Hex } from '../../../chain/index.ts';
-import { ZERO_HASH } from '../../../chain/index.ts';
-import { checkedChunks, digestOfVersion, pieceRootOf, versionOfDigest } from '../../../chunks/index.ts';
+import { resolve } from 'node:path';
+import { checkedChunks, digestOfVersion, pieceRootOf } from '../../../chunks/index.ts';
 import { failed } from '../../../client/errors.ts';
-import { projectFolder, releaseVersion } from '../../../client/folders.ts';
+import { releaseVersion } from '../../../client/folders.ts';
 import { cidOf } from '../../../client/pull/fetch-version.ts';
 import { readChunk } from '../../../client/pull/folder.ts';
 import { MANIFEST_FILE } from '../../../client/pull/model-files.ts';
+import { readAttestation } from '../../../client/results/attestation.ts';
 import { checkFiles, readNotes } from '../../../client/results/check-files.ts';
 import { describedManifest } from '../../../client/results/job-folder.ts';
-import {
-  type Attested,
-  type Facts,
-  type JobDigests,
-  NOT_PROVEN,
-  type Verdict,
-  verdictOf,
-} from '../../../client/results/verdict.ts';
-import { loadData, sha256OfData } from '../../../data/index.ts';
-import { vetJobSpec } from '../../../joint/index.ts';
-import { specSha256Of } from '../../../learning/index.ts';
-import { shown as safe } from '../../chain/amounts.ts';
+import { NOT_PROVEN, type Verdict, verdictOf } from '../../../client/results/verdict.ts';
+import { shown as safe } from '../../../joint/index.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { type Rows, rowLines } from '../../chain/transact.ts';
 import type { Io } from '../../io.ts';
 import { printJson } from '../../render/json.ts';
-
-const MAX_PARENTS = 16;
 
 const FIXES: Readonly<Record<Exclude<Verdict, 'Attested'>, string>> = {
   Changed: 'Do not use this folder. Delete it, and pull the model again with this release of murmur.',
@@ -51,14 +38,11 @@ export async function provenance(shown: string, flags: ChainFlags, io: Io): Prom
   const chunks = checkedChunks(manifest, (_, index) => readChunk(folder, manifest, index));
   const pieces = files.changed.length === 0 ? await pieceRootOf(chunks) : undefined;
   const digest = digestOfVersion(cidOf(version));
-  const { facts, parents, deployment } = await withChain(flags, io, async ({ chain, deployment }) => {
-    const [{ network }, attested] = [await chain.view(), await chain.attestation(digest)];
-    const job = attested && (await jobOf(chain, attested, metadata.job?.id));
-    const ordered = job && (await digestsOf(job));
-    const facts: Facts = { manifest, files, pieces, network, attested, ordered, claimedJob: metadata.job?.id };
-    return { facts, parents: await parentsOf(chain, attested?.parent ?? ZERO_HASH), deployment };
-  });
-  const { verdict, problems } = verdictOf(facts);
+  const { parents, deployment, ...facts } = await withChain(flags, io, async ({ chain, deployment }) => ({
+    ...(await readAttestation(chain, digest, metadata.job?.id)),
+    deployment,
+  }));
+  const { verdict, problems } = verdictOf({ ...facts, manifest, files, pieces });
   const { attested, ordered } = facts;
   const job = ordered && {
     id: ordered.job.id,
@@ -104,39 +88,4 @@ export async function provenance(shown: string, flags: ChainFlags, io: Io): Prom
   }
   if (verdict !== 'Attested')
     throw failed(`${verdict.replace('NotA', 'Not a')}. ${problems.join(' ')}`, FIXES[verdict]);
-}
-
-/** The first attestation of a version may name no job, so the job that the folder names counts if the version is its result. */
-async function jobOf(chain: Chain, attested: Attested, claimed: number | undefined): Promise<ChainJob | undefined> {
-  const named = claimed === undefined ? undefined : await chain.job(claimed);
-  if (named?.result?.version === attested.version) return named;
-  return attested.job === 0 ? undefined : chain.job(attested.job);
-}
-
-/** Computes what validators put into a manifest. Nothing is downloaded: a spec has the digest of a file at an address. */
-async function digestsOf(job: ChainJob): Promise<JobDigests> {
-  const vetted = vetJobSpec(job.spec, undefined, job.terms.pay);
-  const data = 'spec' in vetted ? vetted.spec.data : undefined;
-  if ('problems' in vetted || data === undefined) return { job };
-  const spec = specSha256Of({ ...vetted.spec, data });
-  if (data.sha256 !== undefined || data.source.builtin === undefined) return { job, spec, data: data.sha256 };
-  const { file, release } = await loadData(data, { dataDir: join(projectFolder, 'data'), fetch });
-  return { job, spec, data: await sha256OfData(file, data.source.builtin).finally(release) };
-}
-
-/** The parent of a version, and further ones for as long as they were attested too. */
-async function parentsOf(
-  chain: Chain,
-  first: Hex,
-): Promise<readonly { version: string; period?: number; block?: number }[]> {
-  const parents = [];
-  for (let digest = first; digest !== ZERO_HASH && parents.length < MAX_PARENTS; ) {
-    const found = await chain.attestation(digest);
-    parents.push({
-      version: versionOfDigest(digest).toString(),
-      ...(found && { period: found.period, block: found.block }),
-    });
-    digest = found?.parent ?? ZERO_HASH;
-  }
-  return parents;
 }

@@ -1,32 +1,22 @@
-import { resolve } from 'node:path';
 import { shortCid } from '../../../api/index.ts';
 import type { ChainJob } from '../../../chain/index.ts';
 import { updatesOf, versionOfDigest } from '../../../chunks/index.ts';
 import { failed, usageError } from '../../../client/errors.ts';
-import { type FetchContext, fetchChunks, fetchManifestBlock, unwritable } from '../../../client/pull/fetch-version.ts';
-import { addFiles, inspectFolder } from '../../../client/pull/folder.ts';
-import {
-  checkFormat,
-  chooseFormat,
-  FORMATS,
-  type Format,
-  formatFiles,
-  hasFormat,
-} from '../../../client/pull/formats.ts';
-import { METADATA_FILE } from '../../../client/pull/model-files.ts';
-import { chunksText, once } from '../../../client/pull/pull-version.ts';
+import { bytes, count, plural } from '../../../client/numbers.ts';
+import { type FetchContext, fetchChunks, fetchManifestBlock } from '../../../client/pull/fetch-version.ts';
+import { checkFormat, chooseFormat, FORMATS, type Format } from '../../../client/pull/formats.ts';
+import { targetFolder, writeFolder } from '../../../client/pull/pull-version.ts';
 import { quoted } from '../../../client/repeated-flags.ts';
 import { ResultDownload } from '../../../client/results/download.ts';
 import { findJob, resultOf } from '../../../client/results/find-job.ts';
 import { describedManifest, resultFiles } from '../../../client/results/job-folder.ts';
 import { identityFile, readIdentity } from '../../../client/user/identity.ts';
-import { vetJobSpec } from '../../../joint/index.ts';
+import { shown as safe, vetJobSpec } from '../../../joint/index.ts';
 import { isEndpoint, startBuyerNode } from '../../../overlay/index.ts';
-import { shown as safe } from '../../chain/amounts.ts';
 import { type ChainFlags, type ConnectedChain, withChain } from '../../chain/connect.ts';
 import type { Io } from '../../io.ts';
+import { chunksText, once, showProgress } from '../../pull/steps.ts';
 import { printJson } from '../../render/json.ts';
-import { bytes, count, plural } from '../../render/numbers.ts';
 import { runSteps, type Step } from '../../up/show-steps.ts';
 
 /** Flags of `murmur job pull`. */
@@ -41,14 +31,7 @@ export interface JobPullFlags extends ChainFlags {
 
 /** Downloads the version that the chain names as the result of a job, and writes a folder like `murmur pull`. */
 export async function jobPull(id: number, flags: JobPullFlags, io: Io): Promise<void> {
-  const shown = flags.out ?? `./job-${id}`;
-  const out = resolve(io.folder, shown);
-  const present = await inspectFolder(out, METADATA_FILE);
-  if (present.is === 'other')
-    throw usageError(
-      `${shown} exists and is not a pulled model: ${present.what}.`,
-      'Choose another folder with --out.',
-    );
+  const { out, shown, present } = await targetFolder(flags.out ?? `./job-${id}`, io.folder);
   const { connected, job } = await withChain(flags, io, async (connected) => ({
     connected,
     job: await findJob(connected, id, 'finalized'),
@@ -79,22 +62,12 @@ export async function jobPull(id: number, flags: JobPullFlags, io: Io): Promise<
     const found = await described();
     report.begin();
     const target = { model: name, out, shown, present };
-    const got = await fetchChunks(target, { ...found, version, sources }, context, report.say);
+    const got = await fetchChunks(target, { ...found, version, sources }, context, showProgress(report));
     const certificate = await download.certificate(version, signal);
     const { hub, revision } = spec.architecture.pretrained ?? {};
     const model = { name, spec, pin: hub === undefined || revision === undefined ? undefined : { commit: revision } };
     const about = { ...found, version, name, model, job, deployment, certificate, release: flags.release };
-    try {
-      const { folder } = got;
-      if (folder !== undefined)
-        await folder.finish([
-          ...(await formatFiles(format, about, folder.part)),
-          ...resultFiles({ ...about, now: io.now() }),
-        ]);
-      else if (!(await hasFormat(out, format))) await addFiles(out, await formatFiles(format, about, out));
-    } catch (error) {
-      throw unwritable(shown, error);
-    }
+    await writeFolder({ format, out, shown }, { ...about, ...got }, () => resultFiles({ ...about, now: io.now() }));
     fetched = got.fetched;
     return chunksText(found.manifest, got);
   };

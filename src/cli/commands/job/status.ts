@@ -1,13 +1,13 @@
 import { type Address, type Chain, ChainError, type ChainView } from '../../../chain/index.ts';
 import { failed, timedOut } from '../../../client/errors.ts';
-import { shown, tokenSummary } from '../../chain/amounts.ts';
+import { count, duration, plural } from '../../../client/numbers.ts';
+import { shown } from '../../../joint/index.ts';
+import { tokenSummary } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { type JobSummary, jobSummary, neededJob } from '../../chain/job-summary.ts';
 import { rowLines } from '../../chain/transact.ts';
 import type { Io } from '../../io.ts';
-import { duration } from '../../render/duration.ts';
 import { printJson } from '../../render/json.ts';
-import { count, plural } from '../../render/numbers.ts';
 import { table } from '../../render/table.ts';
 
 /** Closed jobs are listed only if they are among so many newest. */

@@ -2,9 +2,17 @@ import { ModelSpec, specWarnings } from '../../../api/index.ts';
 import { isRecord } from '../../../base/index.ts';
 import { type Call, ChainError, type ChainView, type JobTerms } from '../../../chain/index.ts';
 import { usageError } from '../../../client/errors.ts';
+import { count, duration, plural } from '../../../client/numbers.ts';
 import { identityFile, userIdentity } from '../../../client/user/identity.ts';
-import { agreedSpecOf, encodeJobSpec, modelProblems, vetJobSpec, withoutLocalFields } from '../../../joint/index.ts';
-import { percent, shown, startOfPeriod, timeText, tokens } from '../../chain/amounts.ts';
+import {
+  agreedSpecOf,
+  encodeJobSpec,
+  modelProblems,
+  shown,
+  vetJobSpec,
+  withoutLocalFields,
+} from '../../../joint/index.ts';
+import { percent, startOfPeriod, timeText, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { pretrainedWarnings, publishedSpec } from '../../chain/job-offer.ts';
 import { type Order, orderOf, quorumWarnings, type TermsFlags } from '../../chain/job-terms.ts';
@@ -12,9 +20,7 @@ import { checkTokens, inTime, type Rows, transact } from '../../chain/transact.t
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
 import type { Io } from '../../io.ts';
 import { readText } from '../../network/files.ts';
-import { duration } from '../../render/duration.ts';
 import { printJson } from '../../render/json.ts';
-import { count, plural } from '../../render/numbers.ts';
 import { parseManifest } from '../../up/manifest.ts';
 
 export interface SubmitFlags extends ChainFlags, WalletFlags, TermsFlags {

@@ -1,4 +1,5 @@
 import { withConnection } from '../../../client/cluster/connection.ts';
+import { systemNamespace } from '../../../client/cluster/find-kubeconfig.ts';
 import { failed, usageError } from '../../../client/errors.ts';
 import { Secret } from '../../../kube/index.ts';
 import type { ClusterFlags } from '../../flags.ts';
@@ -8,7 +9,6 @@ import { writeKeyFile } from '../../keys/key-file.ts';
 import { newPassword, type PasswordFlags } from '../../keys/password.ts';
 import { findValidator, readValidatorKey } from '../../keys/validator-keys.ts';
 import { yamlText } from '../../render/yaml.ts';
-import { systemNamespace } from '../../up/helm-release.ts';
 
 const authoritySecret = 'murmuration-authority';
 

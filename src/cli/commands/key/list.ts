@@ -1,5 +1,5 @@
 import type { ValidatorNode } from '../../../api/index.ts';
-import { compareNames } from '../../../base/text.ts';
+import { compareNames } from '../../../base/index.ts';
 import { withConnection } from '../../../client/cluster/connection.ts';
 import { listedKinds } from '../../../client/cluster/list.ts';
 import { keySecretName } from '../../../operator/index.ts';

@@ -1,15 +1,14 @@
 import { type MetricName, type NetworkStatus, parseMetrics } from '../../../api/index.ts';
 import { withConnection } from '../../../client/cluster/connection.ts';
 import { usageError } from '../../../client/errors.ts';
+import { duration, part, unknown } from '../../../client/numbers.ts';
 import { decodeAgreements, encodeAgreements, printable, quorumOf, resolveAgreements } from '../../../joint/index.ts';
 import type { Io } from '../../io.ts';
 import { writeOwnFile } from '../../network/files.ts';
 import { changeSpec, type NetworkFlags, problemsOf, readNetwork } from '../../network/joint-network.ts';
 import { changesOf, shortDigest } from '../../network/review.ts';
-import { duration } from '../../render/duration.ts';
 import { printJson } from '../../render/json.ts';
 import { metricText, metricValue } from '../../render/metrics.ts';
-import { part, unknown } from '../../render/numbers.ts';
 import { table } from '../../render/table.ts';
 
 type OwnerStatus = NonNullable<NetworkStatus['owners']>[number];

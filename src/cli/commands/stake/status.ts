@@ -1,4 +1,4 @@
-import { compareNames } from '../../../base/text.ts';
+import { compareNames } from '../../../base/index.ts';
 import { type ChainKey, type ChainView, formatAmount } from '../../../chain/index.ts';
 import { timeText, tokenSummary, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';

@@ -1,5 +1,6 @@
 import { type Address, type Chain, ChainError, type ChainView, formatAmount, lowerCase } from '../../../chain/index.ts';
 import { failed, usageError } from '../../../client/errors.ts';
+import { duration } from '../../../client/numbers.ts';
 import { timeText, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { openBonds } from '../../chain/open-bonds.ts';
@@ -8,7 +9,6 @@ import { type Review, transact } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
 import { formerKeys, jobsToClose, type Withdrawal, withdrawalOf } from '../../chain/withdrawal.ts';
 import type { Io } from '../../io.ts';
-import { duration } from '../../render/duration.ts';
 import { printJson } from '../../render/json.ts';
 
 export interface WithdrawFlags extends ChainFlags, WalletFlags {

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { run } from '../../../../src/cli/run.ts';
 import { encodeEvidence, evidenceId, evidenceOf, showEvidence } from '../../../../src/trust/index.ts';
-import { FakeCluster } from '../../client/pull/fake-cluster.ts';
 import { folder, key, versionCid, vote } from '../../trust/fixtures.ts';
 import { fakeIo } from '../fake-io.ts';
+import { FakeCluster } from '../pull/fake-cluster.ts';
 
 const evidence = evidenceOf(vote(key(1)), vote(key(1), { version: versionCid(2) }))!;
 const id = evidenceId(evidence);

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { Model } from '../../../../src/api/index.ts';
 import { checkModels } from '../../../../src/cli/doctor/check-models.ts';
-import type { Listed } from '../../../../src/cli/fleet/listed.ts';
 import { fleetState } from '../../../../src/cli/fleet/state.ts';
 import { chooseMetrics } from '../../../../src/cli/plot/choose-metrics.ts';
 import { fleetText } from '../../../../src/cli/render/fleet.ts';
 import { follow } from '../../../../src/cli/up/follow.ts';
 import { nextText } from '../../../../src/cli/up/next-commands.ts';
 import type { Connection } from '../../../../src/client/cluster/connection.ts';
+import type { Listed } from '../../../../src/client/cluster/list.ts';
 import { viewOf } from '../../../../src/ui/view.ts';
 import { fakeIo } from '../fake-io.ts';
 import { condition, convergedModel, model, now, readyNode } from './objects.ts';
@@ -112,7 +112,7 @@ describe('up', () => {
       seconds: 50,
     });
     expect(await up((at) => listed(downloading(Math.min(at, 20))), 5000)).toMatchObject({
-      result: { exitCode: 3, message: expect.stringContaining('minilm is downloading 20 % of 90 MB') },
+      result: { kind: 'timedOut', message: expect.stringContaining('minilm is downloading 20 % of 90 MB') },
       seconds: 25,
     });
   });
@@ -137,7 +137,7 @@ describe('up', () => {
     );
     expect(await up(() => listed(stopped), 900_000)).toMatchObject({
       result: {
-        exitCode: 1,
+        kind: 'failed',
         message: expect.stringContaining('accuracy 0.900 of 0.95 (after 500 updates, stopped early)'),
       },
       seconds: 15,

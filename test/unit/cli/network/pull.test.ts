@@ -15,9 +15,9 @@ import {
 } from '../../../../src/joint/index.ts';
 import { encodeSignedCharter, signCharter } from '../../../../src/membership/index.ts';
 import { certificateOf, showCertificate, voteDigest } from '../../../../src/trust/index.ts';
-import { FakeCluster } from '../../client/pull/fake-cluster.ts';
 import { DIGESTS } from '../../client/pull/stored-model.ts';
 import { a, b, c, d, first, MODEL, signed } from '../../joint/owners.ts';
+import { FakeCluster } from '../pull/fake-cluster.ts';
 
 const agreement = first(a, b);
 const id = agreementDigest(agreement);

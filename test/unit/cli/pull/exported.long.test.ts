@@ -9,6 +9,7 @@ import { InferenceModel } from '../../../../src/learning/runtime/inference-model
 import { StoredModel } from '../../client/pull/stored-model.ts';
 import { wasm } from '../../learning/fleet.ts';
 import { MODELS, VOCABULARY } from './exported-models.ts';
+import { murmurAt } from './fake-cluster.ts';
 
 const run = promisify(execFile);
 
@@ -63,7 +64,7 @@ async function pullBoth(stored: StoredModel, description: ModelDescription, n: n
   const [tensors, rows] = [randomWeights(description, random), randomRows(description, random)];
   const { cid } = stored.store({ age: n + 1, tensors, description });
   for (const format of ['keras', 'onnx']) {
-    const { code, err } = await stored.cluster.murmur('pull', 'digits', '--out', `model-${n}`, '--format', format);
+    const { code, err } = await murmurAt(stored.cluster, 'pull', 'digits', '--out', `model-${n}`, '--format', format);
     if (code !== 0) throw new Error(err);
   }
   const model = await InferenceModel.create(await wasm(), 'digits', description);

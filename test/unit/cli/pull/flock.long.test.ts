@@ -16,8 +16,8 @@ import {
 import { fileCharterStore, generateIdentity, type Member } from '../../../../src/membership/index.ts';
 import { createOverlay, type Overlay, providerKey } from '../../../../src/overlay/index.ts';
 import { patient } from '../../../time-limits.ts';
-import { FakeCluster } from '../../client/pull/fake-cluster.ts';
 import { digits, eventually, Flock } from '../../validator/flock.ts';
+import { FakeCluster } from './fake-cluster.ts';
 import { tensorFlow } from './tensorflow.ts';
 
 /**

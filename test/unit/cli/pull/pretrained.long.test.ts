@@ -9,9 +9,9 @@ import '../../../../src/cli/commands/pull.ts';
 import '../../../../src/client/pull/pull-base.ts';
 import type { CharterModel } from '../../../../src/membership/index.ts';
 import { FULL } from '../../../full-form.ts';
-import { FakeCluster } from '../../client/pull/fake-cluster.ts';
 import { jsonLines, modelFolder, TEXTS } from '../../learning/lora/engines.ts';
 import { eventually, Flock } from '../../validator/flock.ts';
+import { FakeCluster } from './fake-cluster.ts';
 
 const from = (path: string, lora?: object) => ({ pretrained: { claim: { claimName: 'files', path }, lora } });
 const source = (path: string) => ({ claim: { claimName: 'files', path } });

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { type BuiltVersion, bestVersionOf, decodeManifest, manifestCid } from '../../../../src/chunks/index.ts';
 import type { ModelDescription, ModelInput } from '../../../../src/learning/index.ts';
 import { DIGESTS, StoredModel, type VersionOptions } from '../../client/pull/stored-model.ts';
+import { murmurAt } from './fake-cluster.ts';
 import { tensorFlow } from './tensorflow.ts';
 
 /** Two columns and two classes: small enough to compute by hand. */
@@ -56,7 +57,7 @@ const store = (age: number, options: Partial<VersionOptions> = {}): BuiltVersion
 const serve = (version: string) => stored.setSpec({ ...spec, serving: { version } });
 
 async function pullInto(out: string, ...flags: readonly string[]) {
-  const end = await stored.cluster.murmur('pull', 'digits', '--out', out, '-o', 'json', ...flags);
+  const end = await murmurAt(stored.cluster, 'pull', 'digits', '--out', out, '-o', 'json', ...flags);
   const folder = join(stored.cluster.folder, out);
   return {
     ...end,

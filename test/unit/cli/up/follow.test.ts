@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import type { Listed } from '../../../../src/cli/fleet/listed.ts';
+import { exitCodeOf } from '../../../../src/cli/errors.ts';
 import { fleetState } from '../../../../src/cli/fleet/state.ts';
 import { follow } from '../../../../src/cli/up/follow.ts';
 import { missingOf } from '../../../../src/cli/up/not-ready.ts';
 import type { Connection } from '../../../../src/client/cluster/connection.ts';
-import { exitCodeOf } from '../../../../src/client/errors.ts';
+import type { Listed } from '../../../../src/client/cluster/list.ts';
 import { ConnectionFailed, Forbidden } from '../../../../src/kube/index.ts';
 import { fakeIo } from '../fake-io.ts';
 import { condition, convergedModel, fleet, model, node, now, readyNode } from '../fleet/objects.ts';

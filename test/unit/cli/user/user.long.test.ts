@@ -6,8 +6,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Connected, connect, type Round, User } from '../../../../src/client/user/library.ts';
 import { readTable } from '../../../../src/data/index.ts';
 import type { Member } from '../../../../src/membership/index.ts';
-import { FakeCluster } from '../../client/pull/fake-cluster.ts';
 import { digits, eventually, Flock } from '../../validator/flock.ts';
+import { FakeCluster } from '../pull/fake-cluster.ts';
 
 /** What docs/guides/users.md says to type. */
 const lines = readFileSync(new URL('../../../../docs/guides/users.md', import.meta.url), 'utf8')

@@ -1,11 +1,11 @@
 import { once } from 'node:events';
 import { connect as connectTo } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { explain } from '../../../../src/cli/errors.ts';
 import { connect, withConnection } from '../../../../src/client/cluster/connection.ts';
 import { loadKubeConfig, namespaceOf } from '../../../../src/client/cluster/find-kubeconfig.ts';
 import { podContext } from '../../../../src/client/cluster/read-kubeconfig.ts';
 import { resolveConfig } from '../../../../src/client/cluster/resolve-config.ts';
-import { explain } from '../../../../src/client/errors.ts';
 import { Client, type ClusterConfig, InCluster, Namespace } from '../../../../src/kube/index.ts';
 import { fakeIo } from '../../cli/fake-io.ts';
 import { cases } from './kubeconfig-cases.ts';

@@ -15,7 +15,7 @@ import {
 import { type Certificate, showCertificate } from '../../../../src/trust/index.ts';
 import { certify, member, type Staker, staker } from '../../validator/fixtures.ts';
 import { digits } from '../../validator/flock.ts';
-import { FakeCluster } from './fake-cluster.ts';
+import { FakeApiServer } from '../fake-api-server.ts';
 
 export const DIGESTS = { spec: 'a'.repeat(64), data: 'b'.repeat(64), validation: 'c'.repeat(64) };
 
@@ -32,7 +32,7 @@ export interface VersionOptions extends Partial<Pick<Provenance, 'updates' | 'va
 
 /** A cluster whose one running validator answers with the versions that a test has stored, and does not train. */
 export class StoredModel implements AsyncDisposable {
-  cluster!: FakeCluster;
+  cluster!: FakeApiServer;
   /** What the validator says about the present data. */
   input: ModelInput | undefined;
   #model: CharterModel = digits();
@@ -61,7 +61,7 @@ export class StoredModel implements AsyncDisposable {
     }
     await new Promise<void>((resolve) => made.#server.listen(0, '127.0.0.1', resolve));
     const url = `http://127.0.0.1:${(made.#server.address() as AddressInfo).port}`;
-    made.cluster = await FakeCluster.start({
+    made.cluster = await FakeApiServer.start({
       pods: () => new Map([['flock-0', { url, blocksUrl: url }]]),
       models: () => [made.#model],
       charter: join(made.#folder, 'charter.bin'),

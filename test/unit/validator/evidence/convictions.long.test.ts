@@ -5,7 +5,7 @@ import { encodeAccusation, type FalseClaim } from '../../../../src/audit/index.t
 import { parseIdentity } from '../../../../src/membership/index.ts';
 import { FULL } from '../../../full-form.ts';
 import { patient } from '../../../time-limits.ts';
-import { FakeCluster } from '../../client/pull/fake-cluster.ts';
+import { FakeCluster } from '../../cli/pull/fake-cluster.ts';
 import { digits, eventually, Flock } from '../flock.ts';
 import { Consortium, JOINT_ID } from '../joint/consortium.ts';
 import { accuse, falsified, forgedAnswer, MODEL, type Signer, trainOnce } from './fixtures.ts';

@@ -14,7 +14,7 @@ import {
 } from '../../../../src/audit/index.ts';
 import { generateIdentity, parseIdentity } from '../../../../src/membership/index.ts';
 import { FULL } from '../../../full-form.ts';
-import { FakeCluster } from '../../client/pull/fake-cluster.ts';
+import { FakeCluster } from '../../cli/pull/fake-cluster.ts';
 import { digits, eventually, Flock } from '../flock.ts';
 import { eagerCheckerWorld, forgerWorld } from '../forger.ts';
 

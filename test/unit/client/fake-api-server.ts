@@ -12,9 +12,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { WebSocketServer } from 'ws';
-import type { Io } from '../../../../src/cli/io.ts';
-import { run } from '../../../../src/cli/run.ts';
-import { fakeIo } from '../../cli/fake-io.ts';
 
 /** An answer of a validator on its way through the API server: what a test may do to it. */
 export type Meddle = (
@@ -43,7 +40,7 @@ export interface ClusterInit {
 }
 
 /** As much of an API server as `search` and `pull` need: kinds of one namespace, charters, and the proxy to pods. */
-export class FakeCluster implements AsyncDisposable {
+export class FakeApiServer implements AsyncDisposable {
   readonly folder: string;
   readonly #init: ClusterInit;
   readonly #server = createServer((request, response) => void this.#answer(request, response));
@@ -53,20 +50,24 @@ export class FakeCluster implements AsyncDisposable {
   /** Whether the operator's namespace may be read. */
   seesOperator = true;
   meddle: Meddle = (_pod, _path, answer) => answer;
-  /** What of the world commands are given, where it is not the usual. */
-  io: Partial<Io> = {};
   /** Blocks asked for, by pod. */
   readonly asked: string[] = [];
   /** Changes the headers of the answer to a POST. */
   meddleHeaders = (headers: IncomingHttpHeaders): IncomingHttpHeaders => headers;
 
-  private constructor(folder: string, init: ClusterInit) {
+  constructor(folder: string, init: ClusterInit) {
     this.folder = folder;
     this.#init = init;
   }
 
-  static async start(init: ClusterInit): Promise<FakeCluster> {
-    const cluster = new FakeCluster(await mkdtemp(join(tmpdir(), 'murmur-pull-')), init);
+  static async start<T extends FakeApiServer>(
+    this: new (
+      folder: string,
+      init: ClusterInit,
+    ) => T,
+    init: ClusterInit,
+  ): Promise<T> {
+    const cluster = new this(await mkdtemp(join(tmpdir(), 'murmur-pull-')), init);
     cluster.#server.on('upgrade', (request, socket, head) => void cluster.#forward(request, socket as Socket, head));
     await new Promise<void>((resolve) => cluster.#server.listen(0, '127.0.0.1', resolve));
     const { port } = cluster.#server.address() as AddressInfo;
@@ -81,12 +82,9 @@ export class FakeCluster implements AsyncDisposable {
     return cluster;
   }
 
-  /** Runs a command against it, as `murmur` does. */
-  async murmur(...words: readonly string[]) {
-    const env = { KUBECONFIG: this.#kubeconfig, HOME: this.folder };
-    const io = fakeIo({ env, folder: this.folder, now: Date.now, ...this.io });
-    const code = await run(words, io);
-    return { code, out: io.written.out(), err: io.written.err() };
+  /** The environment in which a client finds it. */
+  get env(): Readonly<Record<string, string>> {
+    return { KUBECONFIG: this.#kubeconfig, HOME: this.folder };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,4 +1,5 @@
-/** Formats numbers: three significant digits, groups of three digits, with units. Pure. */
+/** Formats numbers for messages and tables: three significant digits, groups of three digits, with units. Pure. */
+import { durationText } from '../base/index.ts';
 
 /** Shown for unknown values. */
 export const unknown = '-';
@@ -54,3 +55,7 @@ export function plural(value: number, singular: string, many: string = `${singul
 function group(digits: string): string {
   return digits.replace(/\B(?=(\d{3})+(?!\d))/g, groupSeparator);
 }
+
+/** Formats a duration as in statuses; `-` if unknown. */
+export const duration = (milliseconds: number | undefined): string =>
+  milliseconds === undefined || !Number.isFinite(milliseconds) ? unknown : durationText(milliseconds);
