@@ -1,9 +1,11 @@
 import { writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
 import path from 'node:path';
+import { pino } from 'pino';
 import { expect, it, onTestFinished } from 'vitest';
 import { generateIdentity } from '../../../../src/membership/index.ts';
 import { startValidator, type ValidatorOptions } from '../../../../src/validator/index.ts';
+import { declared, ofValidator } from '../../metrics/registries.ts';
 import { folder, silent } from '../fixtures.ts';
 
 /** Options of a validator that could start. */
@@ -94,4 +96,31 @@ it('stops at once when aborted before the start, and is ready only with a charte
   await expect(fetch(`${running.url}/healthz`)).rejects.toThrow();
   const late = await startValidator(await options({ signal: AbortSignal.abort() }));
   await late.stopped;
+});
+
+it('stops training before it saves and closes its servers, and the network last, also after a failed start', async () => {
+  const order = 'audits learning versions bases receipts curves reputation gateway http serving pipelines network';
+  const stopped: string[] = [];
+  const write = (line: string): void => {
+    const { msg, service } = JSON.parse(line);
+    if (msg === 'stopping a service') stopped.push(service);
+  };
+  const given = await options({ log: pino({ level: 'debug' }, { write }), signal: AbortSignal.abort() });
+  await (await startValidator(given)).stopped;
+  expect(stopped.splice(0).join(' ')).toBe(order);
+  await expect(startValidator({ ...given, http: 'nowhere' })).rejects.toThrow('could not serve HTTP on nowhere');
+  expect(stopped.join(' ')).toBe(order);
+});
+
+it('has the routes of its features, and just the metrics that the tests of names and docs check', async () => {
+  const stop = new AbortController();
+  const { url, stopped } = await startValidator(await options({ signal: stop.signal }));
+  const evidence = await (await fetch(`${url}/v1/evidence`)).json();
+  const metrics = await (await fetch(`${url}/metrics`)).text();
+  stop.abort();
+  await stopped;
+  expect(evidence).toEqual({ evidence: [], convictions: [] });
+  expect(new Set(metrics.match(/(?<=^# TYPE )\S+/gm))).toEqual(
+    new Set(declared(ofValidator()).map(({ name }) => name)),
+  );
 });
