@@ -1,9 +1,7 @@
 import { deepEqual } from '../base/index.ts';
 import type { PartitionSlot } from '../data/index.ts';
-import type { SeatView } from '../learning/index.ts';
-import { type Charter, isCurrent, isSeat, localMembers, type Member } from '../membership/index.ts';
+import { type Charter, isCurrent, localMembers, type Member } from '../membership/index.ts';
 import type { Overlay } from '../overlay/index.ts';
-import { SeatRoster } from './joint/seat-roster.ts';
 
 /** Compares numbers within names as numbers. */
 const byName = new Intl.Collator('en', { numeric: true });
@@ -55,15 +53,15 @@ interface Listing {
   readonly otherIds: ReadonlySet<string>;
 }
 
-/** The validators of the active charter. Seats of other owners are left out, except where a method names them. */
-export class Roster extends SeatRoster {
+/** The validators of the own owner in the active charter. Topology knows those of others. */
+export class Roster {
   readonly #overlay: Pick<Overlay, 'peerId' | 'charter' | 'peers'>;
   readonly #now: () => number;
   #cached: Listing = { validators: NOBODY, ids: [], others: [], otherIds: new Set() };
+  #local: { readonly charter: Charter | undefined; readonly ids: ReadonlySet<string> } | undefined;
 
   /** @param now unix milliseconds */
   constructor(overlay: Pick<Overlay, 'peerId' | 'charter' | 'peers'>, now: () => number) {
-    super(overlay);
     this.#overlay = overlay;
     this.#now = now;
   }
@@ -85,22 +83,12 @@ export class Roster extends SeatRoster {
     return this.#overlay.peers().filter((peer) => otherIds.has(peer));
   };
 
-  /** Those that propose and vote: all validators, or the seats of a joint network. */
-  readonly voters = (): readonly Member[] =>
-    this.#overlay.charter?.joint === undefined ? this.validators() : this.seats();
-
-  /** Connected validators of all owners: those that can have versions of the charter's models. */
-  readonly allPeers = (): readonly string[] => [...this.peers(), ...this.foreignPeers()];
-
-  /** Undefined unless this validator is a seat that is connected to another owner. */
-  readonly seatView = (): SeatView | undefined => {
-    const connected = this.foreignPeers();
-    if (connected.length === 0) return undefined;
-    return {
-      owners: Map.groupBy(connected.toSorted(), (peer) => this.ownerOf(peer) ?? ''),
-      ownSeats: this.others().flatMap((member) => (isSeat(member) ? [member.peerId] : [])),
-      validators: this.validators().length,
-    };
+  /** Whether a peer is no member of the own owner. This also holds for one that has just left the charter, so it decides what a peer may get. */
+  readonly isOutsider = (peer: string): boolean => {
+    const { charter } = this.#overlay;
+    if (this.#local === undefined || this.#local.charter !== charter)
+      this.#local = { charter, ids: new Set(charter && localMembers(charter).map(({ peerId }) => peerId)) };
+    return !this.#local.ids.has(peer);
   };
 
   #listing(): Listing {

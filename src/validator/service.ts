@@ -1,6 +1,9 @@
 import type { FastifyInstance } from 'fastify';
 import type { CharterModel } from '../membership/index.ts';
 import type { ModelReport, Report } from '../overlay/index.ts';
+import type { LearnerHooks } from './learn/task-options.ts';
+import type { TrainingGate } from './learn/training-gate.ts';
+import type { WeightsCheck } from './versions/judge-version.ts';
 
 /** Work that goes on while the validator runs. `until` is aborted when it stops. */
 export interface Loop {
@@ -35,6 +38,10 @@ export interface Service {
   modelReport?(model: CharterModel): Partial<ModelReport>;
   /** Fields of a model in `GET /status`. */
   modelStatus?(model: CharterModel): object;
-  /** CIDs of blocks that must not be deleted. */
-  blocksInUse?(): Iterable<string>;
+  /** CIDs of blocks that must not be deleted. Undefined while that is not known: then none is. */
+  blocksInUse?(): Iterable<string> | undefined;
+
+  readonly gate?: TrainingGate;
+  readonly learnerHooks?: LearnerHooks;
+  readonly checkWeights?: WeightsCheck;
 }

@@ -11,7 +11,9 @@ const MAX_FOREIGN_PARTITIONS = 256;
 export interface AuditRolesOptions {
   /** This validator's peer id. */
   readonly self: string;
-  readonly roster: Pick<Roster, 'validators' | 'partners' | 'ids'>;
+  readonly roster: Pick<Roster, 'validators' | 'ids'>;
+  /** Those of other owners that this validator meets. */
+  readonly seats: () => readonly Member[];
   /** Monotonic clock, in milliseconds. */
   readonly monotonic: () => number;
 }
@@ -40,7 +42,7 @@ export class AuditRoles {
   partners(): readonly Member[] {
     const { roster } = this.#options;
     this.follow();
-    return [...roster.validators().filter(({ peerId }) => this.#paired.includes(peerId)), ...roster.partners()];
+    return [...roster.validators().filter(({ peerId }) => this.#paired.includes(peerId)), ...this.#options.seats()];
   }
 
   partner(peer: string): Member | undefined {
@@ -52,14 +54,14 @@ export class AuditRoles {
     const { roster } = this.#options;
     const validators = roster.validators();
     const own = validators.find(({ peerId }) => peerId === peer);
-    const seats = own === undefined || isSeat(own) ? roster.partners().length : 0;
+    const seats = own === undefined || isSeat(own) ? this.#options.seats().length : 0;
     return Math.max(1, seats + (own === undefined ? 0 : expectedRaters(validators.length)));
   }
 
   /** Whether a member has this partition, or has just had it. */
   mayTrainOn(peer: string, { index, of }: PartitionSlot): boolean {
-    const { roster, monotonic } = this.#options;
-    if (roster.partners().some(({ peerId }) => peerId === peer)) return of <= MAX_FOREIGN_PARTITIONS;
+    const { seats, monotonic } = this.#options;
+    if (seats().some(({ peerId }) => peerId === peer)) return of <= MAX_FOREIGN_PARTITIONS;
     this.follow();
     const orders = this.#recentOrders();
     if (orders.some(({ ids }) => ids.length === of && ids[index] === peer)) return true;

@@ -14,13 +14,13 @@ import type { Subject } from './audit-book.ts';
 import { AuditDrain } from './audit-drain.ts';
 import { auditMetrics } from './audit-metrics.ts';
 import { AuditRoles } from './audit-roles.ts';
-import { type AuditStore, openAuditStore } from './audit-store.ts';
+import { openAuditStore } from './audit-store.ts';
 import { audited, type Task } from './audited-task.ts';
 import { Auditor } from './auditor.ts';
 import { Claimant } from './claimant.ts';
 import { checkFalseClaim, type ExamineOptions, examine } from './examine.ts';
 import { AUDIT_PROTOCOL, MAX_DRAWN_BYTES, OPENING_TIMEOUT_MS } from './protocol.ts';
-import { UsualNorms } from './usual-norms.ts';
+import { checkNorm, UsualNorms } from './usual-norms.ts';
 
 /** How long a report waits for new claims. Later ones go into the next report. */
 const TAKE_MS = 250;
@@ -37,10 +37,7 @@ export interface AuditLinks {
 }
 
 /** Builds both sides of audits: this validator commits to its own work, and checks that of others. */
-export async function buildAudits(
-  context: ValidatorContext,
-  links: AuditLinks,
-): Promise<Service & Pick<AuditStore, 'startRun'>> {
+export async function buildAudits(context: ValidatorContext, links: AuditLinks): Promise<Service> {
   const { options, overlay, roster, state, problems, world, log } = context;
   const { tasks, stored, accusations, settling } = links;
   const { monotonic, sleep } = world;
@@ -48,7 +45,7 @@ export async function buildAudits(
   const store = await openAuditStore({ ...world, stateDir: options.stateDir, self, problems, log });
   const { book } = store;
   const metrics = auditMetrics(context.metrics.registry);
-  const roles = new AuditRoles({ self, roster, monotonic });
+  const roles = new AuditRoles({ self, roster, seats: () => context.topology().partners(), monotonic });
   const drain = new AuditDrain(world);
   const claimant = new Claimant({
     identity: parseIdentity(state.identity),
@@ -136,7 +133,8 @@ export async function buildAudits(
   };
   const nameOf = (peer: string) => overlay.charter?.members.find(({ peerId }) => peerId === peer)?.name;
   return {
-    startRun: store.startRun,
+    learnerHooks: { create: store.startRun },
+    checkWeights: checkNorm,
     loops: [{ what: 'save the results of audits', everyMs: 30_000, run: save }],
     async prepareReport() {
       const taking = tasks.list().flatMap((task) => (hasAudits(task) ? [claimant.take(task.model.uid)] : []));

@@ -1,5 +1,6 @@
 import type { NamedTensor } from '../../codec/index.ts';
 import type { Snapshot } from '../../learning/index.ts';
+import type { WeightsCheck } from '../versions/judge-version.ts';
 import type { AuditedTask } from './audited-task.ts';
 
 const second = 1000;
@@ -43,13 +44,15 @@ export function isUsualNorm(norm: number, reference: Reference, task: Pick<Audit
 }
 
 /**
- * Whether a proposed version has a far greater norm than the voter's own weights. If it were certified, it would be the reference: saturated
+ * Rejects a version with a far greater norm than the voter's own weights. If it were certified, it would be the reference: saturated
  * weights would count as usual, and honest ones would not.
  */
-export function isInflated(proposed: Snapshot, own: Snapshot): boolean {
+export const checkNorm: WeightsCheck = async ({ learning }, proposed, learner) => {
+  if (learning.audit === undefined) return undefined;
+  const own = await learner.snapshot();
   const most = MAX_PROPOSED_RATIO * referenceOf(own).norm * Math.max(1, proposed.age / own.age);
-  return referenceOf(proposed).norm > most;
-}
+  return referenceOf(proposed).norm > most ? 'its norm is far above that of the local model' : undefined;
+};
 
 export interface UsualNormsOptions {
   /** The newest certified version; undefined if there is none, or it cannot be fetched. */

@@ -30,7 +30,7 @@ export async function buildEvidence(
   tasks: Tasks,
   onConvicted: () => void,
 ): Promise<Evidence> {
-  const { options, state, overlay, roster, problems, world, log } = context;
+  const { options, state, overlay, roster, topology, problems, world, log } = context;
   const { reputation } = state;
   const charter = () => overlay.charter;
   const convictions = await step(`open the state folder ${options.stateDir}`, VOLUME_FIX, () =>
@@ -59,7 +59,7 @@ export async function buildEvidence(
   const stateBytes = (uid: string): number => tasks.get(uid)?.learner?.maxStateBytes ?? 0;
   const maxBytes = ({ reason, model }: ConvictionReport): number =>
     withOverhead(reason === 'FalseClaim' ? stateBytes(model) : MAX_ACCUSED_INPUT_BYTES);
-  const isValidator = (peer: string): boolean => roster.isValidator(peer) || roster.ownerOf(peer) !== undefined;
+  const isValidator = (peer: string): boolean => roster.isValidator(peer) || topology().ownerOf(peer) !== undefined;
   const inbox = new AccusationInbox({
     accusations,
     isValidator,

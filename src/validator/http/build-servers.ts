@@ -33,7 +33,7 @@ export interface Server extends Service {
 
 /** The server for health, metrics, status and predictions, with the routes of all services. */
 export function buildHttp(
-  { options, state, overlay, roster, neighbours, votingSets, metrics }: ValidatorContext,
+  { options, state, overlay, roster, topology, neighbours, votingSets, metrics }: ValidatorContext,
   { chunks: { holdings, replicas, swarm }, tasks, curves, versions, reporting: { facts }, serving, services }: Served,
 ): Server {
   const { chunks: store, certificates } = state;
@@ -41,7 +41,7 @@ export function buildHttp(
   const catalog = new Catalog({
     self: overlay.peerId,
     charter: () => overlay.charter,
-    validators: () => [...roster.validators(), ...roster.foreign()],
+    validators: () => [...new Set([...roster.validators(), ...topology().voters()])],
     task: (uid) => tasks.get(uid),
     latest: (uid) => versions.latest(uid),
     votingSet: (digest) => votingSets.get(digest),

@@ -49,7 +49,7 @@ export interface ServingLinks extends Required<Pick<PretrainedCacheOptions, 'pip
 
 export function buildServing(context: ValidatorContext, links: ServingLinks): Serving {
   const { tasks, bases, pipelineOf, receipts } = links;
-  const { backend, overlay, roster, neighbours, state, metrics, world, log } = context;
+  const { backend, overlay, roster, topology, neighbours, state, metrics, world, log } = context;
   const models = () => overlay.charter?.models ?? [];
   const stored = storeOf(links);
   const cache = world.createModelCache({ backend, clock, log });
@@ -67,7 +67,7 @@ export function buildServing(context: ValidatorContext, links: ServingLinks): Se
   const forwarder = new Forwarder({
     overlay,
     peers,
-    isForeign: (peer) => roster.ownerOf(peer) !== undefined,
+    isForeign: (peer) => topology().ownerOf(peer) !== undefined,
     signerOf: (peer) => receipts().signerOf(peer),
     reportOf,
     clock,

@@ -1,17 +1,8 @@
 import { type DataLimits, DEFAULT_DATA_LIMITS } from '../../data/index.ts';
 import { type Charter, jobOf } from '../../membership/index.ts';
+import type { ModelLimits } from '../model-limits.ts';
 
 const mebibyte = 1024 * 1024;
-
-/** What the model of a job may use. Its spec cannot show the sizes of files, nor where their addresses lead. */
-export interface JobLimits {
-  readonly hosts: readonly string[];
-  /** Undefined if the policy is gone. */
-  readonly maxWeights: number | undefined;
-  readonly data: DataLimits;
-  /** Of all files of a pretrained model. */
-  readonly baseBytes: number;
-}
 
 const DATA_LIMITS: DataLimits = {
   ...DEFAULT_DATA_LIMITS,
@@ -22,7 +13,7 @@ const DATA_LIMITS: DataLimits = {
 };
 
 /** Undefined for a model that belongs to no job. */
-export function jobLimitsOf(charter: Charter | undefined, uid: string): JobLimits | undefined {
+export function jobLimitsOf(charter: Charter | undefined, uid: string): ModelLimits | undefined {
   if (charter?.chain === undefined || jobOf(charter, uid) === undefined) return undefined;
   const { hosts, maxWeights } = charter.chain;
   return { hosts, maxWeights, data: DATA_LIMITS, baseBytes: 1024 * mebibyte };

@@ -1,8 +1,9 @@
 import type { Logger } from 'pino';
 import { everyAgeOf, loraSettingsOf } from '../../api/index.ts';
-import { type Charter, jobOf } from '../../membership/index.ts';
+import { type Charter, jobOf, type TrainingModel } from '../../membership/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
+import type { Exchanging, TrainingGate, TrainingState } from '../learn/training-gate.ts';
 import type { SettlementLink } from '../settlement/link.ts';
 import { JobPace, type Pace } from './job-pace.ts';
 
@@ -22,7 +23,7 @@ export interface JobTrainingOptions {
 }
 
 /** Decides when the models of jobs are trained: only while the work is paid. */
-export class JobTraining {
+export class JobTraining implements TrainingGate {
   readonly #options: JobTrainingOptions;
   readonly #jobs = new Map<string, { readonly steps: JobPace; logged: Pace }>();
 
@@ -30,17 +31,39 @@ export class JobTraining {
     this.#options = options;
   }
 
-  /** False for a model that belongs to no job. */
-  isPaused(uid: string): boolean {
-    return this.#paceOf(uid) !== 'training';
+  state(uid: string): TrainingState {
+    return this.#paceOf(uid) === 'training' ? 'train' : 'paused';
   }
 
-  isFinished(uid: string): boolean {
+  isDone(uid: string): boolean {
     return this.#paceOf(uid) === 'finished';
   }
 
-  /** Counts an update. */
-  updated({ model: { uid, spec } }: Pick<Task, 'model'>, isUnclaimed: boolean): void {
+  isOver(uid: string): boolean {
+    return jobOf(this.#options.charter() ?? {}, uid)?.isClosed === true;
+  }
+
+  /** Counts the own updates, and with `pay: gain` measures what the models of others do to the loss. */
+  meter(model: TrainingModel, learner: Exchanging): Exchanging {
+    const { charter, settling } = this.#options;
+    return {
+      message: (way) => learner.message(way),
+      merge: async (bytes, sender) => {
+        if (sender?.peer === undefined || jobOf(charter() ?? {}, model.uid)?.pay !== 'gain')
+          return learner.merge(bytes, sender);
+        const outcome = await learner.merge(bytes, { ...sender, isMeasured: true });
+        if (outcome.losses !== undefined) settling.current?.merged(model.uid, sender.peer, outcome.losses);
+        return outcome;
+      },
+      update: async (leased) => {
+        const result = await learner.update(leased);
+        this.#count(model, result.isUnclaimed === true);
+        return result;
+      },
+    };
+  }
+
+  #count({ uid, spec }: TrainingModel, isUnclaimed: boolean): void {
     const charter = this.#options.charter();
     if (charter?.chain === undefined || jobOf(charter, uid) === undefined) return;
     const { localSteps } = spec.architecture.pretrained?.lora === undefined ? spec.learning : loraSettingsOf(spec);

@@ -2,11 +2,11 @@ import { type Credit, creditOf, type Tally } from '../../audit/index.ts';
 import type { Member } from '../../membership/index.ts';
 import { type ModelReport, type Overlay, type OwnerReport, type Report, reportLimits } from '../../overlay/index.ts';
 import { Neighbours } from '../neighbours.ts';
-import type { Roster } from '../roster.ts';
+import type { SeatRoster } from './seat-roster.ts';
 
 export interface OtherOwnersOptions {
   readonly overlay: Pick<Overlay, 'peerId' | 'charter' | 'foreignSeats'>;
-  readonly roster: Pick<Roster, 'foreign'>;
+  readonly roster: Pick<SeatRoster, 'foreign'>;
   /** Monotonic clock, in milliseconds. */
   readonly monotonic: () => number;
 }

@@ -10,7 +10,7 @@ import {
   MAX_MAIL_REQUEST_BYTES,
 } from '../../joint/index.ts';
 import { type Overlay, Refusal } from '../../overlay/index.ts';
-import type { Roster } from '../roster.ts';
+import type { SeatRoster } from './seat-roster.ts';
 
 /** An owner can replace its record only this often. Each change makes the operator verify signatures. */
 const CHANGE_MS = 2_000;
@@ -18,7 +18,7 @@ const RETRY_MS = 3_000;
 
 export interface SeatMailboxOptions {
   readonly overlay: Pick<Overlay, 'charter' | 'handle' | 'request'>;
-  readonly roster: Pick<Roster, 'isSeat' | 'foreign' | 'foreignPeers' | 'ownerOf'>;
+  readonly roster: Pick<SeatRoster, 'isSeat' | 'foreign' | 'foreignPeers' | 'ownerOf'>;
   /** The record of another owner has changed. */
   readonly onMail: () => void;
   /** Monotonic clock, in milliseconds. */

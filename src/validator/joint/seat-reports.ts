@@ -3,6 +3,7 @@ import type { Evidence } from '../evidence/build-evidence.ts';
 import { encodeFitting } from '../report/report-size.ts';
 import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
+import type { Joint } from './build-joint.ts';
 import { jointReportOf } from './joint-report.ts';
 import { SeatMailbox } from './seat-mailbox.ts';
 
@@ -15,7 +16,8 @@ export interface SeatReportsLinks {
 
 /** Publishes reports, and delivers mail between owners. A seat tells its own owner more, and the others less. */
 export function buildSeatReports(
-  { overlay, roster, otherOwners, votingAges, world, log }: ValidatorContext,
+  { overlay, world, log }: ValidatorContext,
+  { seating: roster, otherOwners, votingAges }: Joint,
   { isDone, evidence, onNews }: SeatReportsLinks,
 ): Service & { readonly publish: (report: Report) => Promise<void> } {
   const mailbox = new SeatMailbox({ overlay, roster, onMail: onNews, monotonic: world.monotonic, log });

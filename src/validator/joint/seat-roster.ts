@@ -1,4 +1,4 @@
-import { type Charter, isForeign, isSeat, localMembers, type Member } from '../../membership/index.ts';
+import { type Charter, isForeign, isSeat, type Member } from '../../membership/index.ts';
 import type { Overlay } from '../../overlay/index.ts';
 
 /** The seats of one charter, as one validator sees them. */
@@ -10,8 +10,6 @@ interface Seating {
   /** Of the foreign seats, by peer id. */
   readonly owners: ReadonlyMap<string, string | undefined>;
   readonly partners: readonly Member[];
-  /** Peer ids of the members of the own owner. */
-  readonly local: ReadonlySet<string>;
 }
 
 function seatingOf(charter: Charter | undefined, self: string): Seating {
@@ -26,7 +24,6 @@ function seatingOf(charter: Charter | undefined, self: string): Seating {
     foreign,
     owners: new Map(foreign.map(({ peerId, owner }) => [peerId, owner])),
     partners: isOurs ? foreign.filter(({ owner = '' }) => !blocked.includes(owner)) : [],
-    local: new Set(charter && localMembers(charter).map(({ peerId }) => peerId)),
   };
 }
 
@@ -59,12 +56,6 @@ export class SeatRoster {
     const partners = this.partners().map(({ peerId }) => peerId);
     return partners.length === 0 ? [] : this.#overlay.peers().filter((peer) => partners.includes(peer));
   };
-
-  /**
-   * Whether a peer is no member of the own owner. Unlike `ownerOf`, this also holds for a seat that has just left the agreement, so it
-   * decides what a peer may get.
-   */
-  readonly isOutsider = (peer: string): boolean => !this.#seating().local.has(peer);
 
   #seating(): Seating {
     const { charter, peerId } = this.#overlay;

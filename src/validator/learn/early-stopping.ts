@@ -1,7 +1,28 @@
 import { isPlateau, type ModelSpec } from '../../api/index.ts';
 import { deepEqual } from '../../base/index.ts';
 import type { Manifest } from '../../chunks/index.ts';
+import type { ValidatorContext } from '../start/context.ts';
+import type { StoredVersions } from '../versions/stored-versions.ts';
+import type { Tasks } from './model-tasks.ts';
+import type { TrainingGate } from './training-gate.ts';
 import type { TrainingRun } from './training-run.ts';
+
+export function earlyStopping(
+  { overlay, neighbours, topology }: ValidatorContext,
+  tasks: Tasks,
+  stored: StoredVersions,
+): TrainingGate {
+  const isDone = (uid: string): boolean => {
+    const task = tasks.get(uid);
+    if (task === undefined) return false;
+    const isJoint = overlay.charter?.joint !== undefined;
+    const ages = [task.ownData?.findings.age, ...neighbours.reportsOf(uid).map(({ ownDataAge }) => ownDataAge)];
+    const newRowsAge = task.ownData && Math.max(...ages.map((age = 0) => age));
+    return stopsEarly(task.model.spec, task.run, stored.newest(uid)?.manifest, stored.best(uid), isJoint, newRowsAge);
+  };
+  // Owners can reach their plateau at different times. The versions that show it to the others need our updates too.
+  return { isDone, state: (uid) => (isDone(uid) && !topology().isAwaited(uid) ? 'paused' : 'train') };
+}
 
 /**
  * Whether training stops early: the newest certified version is `patience` updates past the best weights. Only certified facts count,

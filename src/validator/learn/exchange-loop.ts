@@ -1,17 +1,9 @@
-import type {
-  Learner,
-  MergeOutcome,
-  OwnerTurns,
-  Routing,
-  Sender,
-  SendPolicy,
-  Updated,
-  View,
-} from '../../learning/index.ts';
+import type { MergeOutcome, OwnerTurns, Routing, Sender, SendPolicy, Updated, View } from '../../learning/index.ts';
+import type { Exchanging } from './training-gate.ts';
 
 /** What the loop works with. */
 export interface ExchangeLoopOptions {
-  readonly learner: Pick<Learner, 'message' | 'merge' | 'update'>;
+  readonly learner: Exchanging;
   /** Decides whom to send to. */
   readonly routing: Routing;
   /** Decides how often to send. */
@@ -42,8 +34,6 @@ export interface ExchangeLoopOptions {
   readonly send: (peer: string, message: Uint8Array, signal: AbortSignal) => Promise<void>;
   /** While this is true nothing is trained or sent, but received models are merged. Default: never. */
   readonly isPaused?: (() => boolean) | undefined;
-  /** See Sender.isMeasured. Default: never. */
-  readonly isMeasured?: (() => boolean) | undefined;
   /** 0 <= x < 1. */
   readonly random: () => number;
   /** Resolves after the given time, rejects when aborted. */
@@ -166,9 +156,8 @@ export class ExchangeLoop {
   async #take(received: Received): Promise<number> {
     const { routing, sendPolicy, learner, monotonic, on } = this.#options;
     const { peer, message } = received;
-    const isMeasured = this.#options.isMeasured?.() === true;
     const { byteLength } = message; // merging transfers the bytes to the worker
-    const outcome = await learner.merge(message, { ...this.#senderOf(received), ...(isMeasured && { isMeasured }) });
+    const outcome = await learner.merge(message, this.#senderOf(received));
     routing.heard?.(peer, outcome.accepted || !Number.isNaN(outcome.gain), monotonic());
     on.merged(peer, byteLength, outcome);
     return outcome.accepted ? sendPolicy.reactive(outcome.isNews) : 0;

@@ -1,5 +1,4 @@
 import type { Logger } from 'pino';
-import { everyAgeOf } from '../../api/index.ts';
 import {
   createRouting,
   type Learner,
@@ -11,11 +10,10 @@ import {
 } from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
-import { privateUpdates } from '../privacy/private-updates.ts';
-import type { StepLease } from '../privacy/step-leases.ts';
 import type { ValidatorMetrics } from '../report/metrics.ts';
 import type { Deliveries } from './deliveries.ts';
 import { ExchangeLoop } from './exchange-loop.ts';
+import type { TrainingGate } from './training-gate.ts';
 
 /** What an exchange of models with neighbours needs; the same for all models of a validator. */
 export interface NeighbourOptions {
@@ -36,27 +34,14 @@ export interface NeighbourOptions {
     readonly view: () => SeatView | undefined;
     readonly ownerOf: (peer: string) => string | undefined;
     readonly provenAge: (uid: string) => number;
-    /** Whether another owner is not done. Its models must then be passed on, even if the own budget is spent. */
-    readonly isAnyTraining: (uid: string) => boolean;
   };
   readonly send: (peer: string, model: TrainingModel, message: Uint8Array, signal: AbortSignal) => Promise<void>;
   /** A neighbour's model was scored on the reference set. */
   readonly judged: (peer: string, gain: number) => void;
-  /** For jobs with `pay: gain`. */
-  readonly gains?: {
-    readonly isPaid: (uid: string) => boolean;
-    readonly measured: (uid: string, peer: string, losses: NonNullable<MergeOutcome['losses']>) => void;
-  };
-  /** Whether training of a model is paused. */
-  readonly isPaused?: (uid: string) => boolean;
+  /** Absent: all models are trained, but those with `learning.privacy` take no step, since their learners get no lease. */
+  readonly gate?: TrainingGate;
   /** What the other validators report of a model. */
   readonly reports: (uid: string) => readonly ModelReport[];
-  /** Absent: models with `learning.privacy` take no steps. */
-  readonly privacy?: {
-    readonly lease: (uid: string) => StepLease;
-    /** Has the last weights certified at this height, which no update will reach. */
-    readonly certifyAt: (uid: string, height: number) => void;
-  };
   readonly random: () => number;
   readonly sleep: (milliseconds: number, signal: AbortSignal) => Promise<void>;
   /** Milliseconds, never going back. */
@@ -73,7 +58,7 @@ export interface ExchangeEvents {
   /** A neighbour's model was merged. */
   readonly merged: (outcome: MergeOutcome) => void;
   /** The local model was trained. */
-  readonly updated: (age: number, isUnclaimed: boolean) => void;
+  readonly updated: (age: number) => void;
 }
 
 /** The loop that trains a model and exchanges it with neighbours, as its spec says; counted in the metrics. */
@@ -86,17 +71,14 @@ export function exchangeLoopOf(
   const { self, members, neighbours, trust, ages, random, sleep, monotonic, now, send, judged, metrics } = options;
   const { uid, name } = model;
   const { learning } = model.spec;
-  const leased = leasedUpdatesOf(model, learner, options);
   const { waitMilliseconds, tokens, fanout } = learning;
-  const { seat } = options;
+  const { seat, gate } = options;
   return new ExchangeLoop({
-    learner: leased?.learner ?? learner,
+    learner: gate?.meter?.(model, learner) ?? learner,
     routing: createRouting(learning, { self, uid, random, waitMilliseconds }),
     sendPolicy: tokens === undefined ? STEADY : new TokenAccount(tokens, random),
     waitMilliseconds,
-    isPaused: () =>
-      options.isPaused?.(uid) === true || (leased?.isPaused?.() === true && seat?.isAnyTraining(uid) !== true),
-    isMeasured: () => options.gains?.isPaid(uid) === true,
+    isPaused: gate && (() => gate.state(uid) !== 'train'),
     members,
     neighbours,
     trust,
@@ -125,29 +107,14 @@ export function exchangeLoopOf(
         metrics.exchangeBytes.inc({ model: name, direction: 'in' }, bytes);
         // Refused models count too: they are what lowers the reputation of an attacker.
         if (!Number.isNaN(outcome.gain)) judged(peer, outcome.gain);
-        if (outcome.losses !== undefined) options.gains?.measured(uid, peer, outcome.losses);
         if (outcome.accepted) merged(outcome);
         // A few percent of honest models are refused as well, so this is not logged as a warning. Metrics show the reputation of each peer.
         else log.debug({ peer, reason: outcome.reason }, "refused a neighbour's model");
       },
-      updated: ({ age, milliseconds, isUnclaimed = false }) => {
+      updated: ({ age, milliseconds }) => {
         metrics.updateSeconds.observe({ model: name }, milliseconds / 1000);
-        updated(age, isUnclaimed);
+        updated(age);
       },
     },
-  });
-}
-
-function leasedUpdatesOf({ uid, spec }: TrainingModel, learner: Learner, { privacy, reports }: NeighbourOptions) {
-  const { localSteps, privacy: budget } = spec.learning;
-  if (budget === undefined || privacy === undefined) return undefined;
-  const everyAge = everyAgeOf(spec);
-  return privateUpdates({
-    learner,
-    lease: () => privacy.lease(uid),
-    steps: budget.steps,
-    localSteps,
-    reports: () => reports(uid),
-    finished: (age) => privacy.certifyAt(uid, Math.ceil(age / everyAge) * everyAge),
   });
 }

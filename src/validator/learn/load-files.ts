@@ -13,7 +13,7 @@ import {
 import { fileFetcher, type Reach } from '../../downloads/index.ts';
 import { loadStart } from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
-import type { JobLimits } from '../jobs/job-limits.ts';
+import type { ModelLimits } from '../model-limits.ts';
 import type { ValidatorOptions } from '../start/options.ts';
 import { DataWatch } from './data-watch.ts';
 import type { LoadedData } from './start-learner.ts';
@@ -22,7 +22,7 @@ export interface LoadFilesOptions
   extends Pick<ValidatorOptions, 'mounts' | 'ownData' | 'ownReading' | 'dataDir' | 'scratch' | 'env'> {
   readonly onProgress?: OnDataProgress | undefined;
   /** For the model of a job. */
-  readonly limits?: JobLimits | undefined;
+  readonly limits?: ModelLimits | undefined;
   /** Where its URLs may lead. Default: anywhere. */
   readonly reach?: Reach;
 }

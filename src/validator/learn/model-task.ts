@@ -1,40 +1,23 @@
 import type { Logger } from 'pino';
-import { type Metrics, REASONS } from '../../api/index.ts';
-import { backoffMs } from '../../base/index.ts';
-import type { Manifest } from '../../chunks/index.ts';
-import { DataError, type DataProgress, ModelError, type OnDataProgress, type PartitionSlot } from '../../data/index.ts';
-import { isVolumeFull } from '../../disk/index.ts';
-import {
-  BackendUnavailableError,
-  type CheckpointStore,
-  type Learner,
-  LearnerStoppedError,
-  type Snapshot,
-  type TrainingBackend,
-  TrainingDivergedError,
-} from '../../learning/index.ts';
+import type { PartitionSlot } from '../../data/index.ts';
+import { type Learner, type LearnerInit, LearnerStoppedError, TrainingDivergedError } from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
-import type { LeaseReport, ProblemReport } from '../../overlay/index.ts';
-import { PretrainedError } from '../../pretrained/index.ts';
 import type { LastWeights } from '../../serving/index.ts';
-import type { Problems } from '../problems.ts';
-import { UserRowsFeeder, type UserRowsSource } from '../users/feed-user-rows.ts';
-import { NoRoomError } from '../volume/budget.ts';
-import { Crashes } from './crashes.ts';
-import { type DataWatch, POLL_MS } from './data-watch.ts';
+import { POLL_MS } from './data-watch.ts';
 import { Deliveries } from './deliveries.ts';
 import type { ExchangeLoop } from './exchange-loop.ts';
-import { exchangeLoopOf, type NeighbourOptions } from './exchange-model.ts';
+import { exchangeLoopOf } from './exchange-model.ts';
 import { followExport } from './follow-export.ts';
 import { lastWeightsOf } from './last-weights.ts';
 import { progressLogger } from './log-progress.ts';
 import { movedDivergence, reportedLoss } from './measurements.ts';
 import { OwnData } from './own/own-data.ts';
-import type { OwnFiles } from './own/own-files.ts';
 import { SameData } from './same-data.ts';
 import { CheckpointSaver } from './save-checkpoints.ts';
 import { type SplitKeeper, SplitOutdatedError } from './split/split-keeper.ts';
-import { chooseStart, type LoadedData, type Origin, type StartLearnerOptions, startLearner } from './start-learner.ts';
+import { chooseStart, type Origin, startLearner } from './start-learner.ts';
+import type { ModelTaskOptions } from './task-options.ts';
+import { type ModelProgress, TaskProgress } from './task-progress.ts';
 import { dataSha256Of, type TrainingRun, trainingRunOf } from './training-run.ts';
 
 const second = 1000;
@@ -42,50 +25,9 @@ const second = 1000;
 const EVALUATE_MS = 2 * second;
 /** but at most for this share of the time, because evaluating on many rows takes long. */
 const EVALUATE_SHARE = 0.05;
-/** Initial and maximum backoff before data that could not be used are read again. */
-const BACKOFF_MS = 2 * second;
-const MAX_BACKOFF_MS = 15 * second;
 /** How soon a checkpoint that could not be written is written again, if that is sooner than the next. */
 const SAVE_RETRY_MS = 15 * second;
-
-/** What a model task needs; shared by all tasks of a validator. */
-export interface ModelTaskOptions
-  extends Omit<StartLearnerOptions, 'resume' | 'onUnusable' | 'onProgress'>,
-    NeighbourOptions {
-  /** Where checkpoints of the model are kept; asked for once. */
-  readonly checkpoints: (model: TrainingModel) => Pick<CheckpointStore, 'save' | 'load'>;
-  readonly loadData: (model: TrainingModel, signal: AbortSignal, onProgress: OnDataProgress) => Promise<LoadedData>;
-  /** Notices changes of the data; absent: they are read only at the start. */
-  readonly watchData?: (model: TrainingModel) => DataWatch;
-  /** The same for the validator's own data. */
-  readonly ownFiles?: (model: TrainingModel) => OwnFiles | undefined;
-  /** Remembers the held-out rows; absent: rows are split by position. */
-  readonly split?: (model: TrainingModel) => SplitKeeper;
-  /** The newest certified version that neighbours know, if its age is above `age`. */
-  readonly catchUp: (model: TrainingModel, age: number, signal: AbortSignal) => Promise<Snapshot | undefined>;
-  /** The manifest of the newest certified version that is stored here. */
-  readonly newestManifest?: (uid: string, signal: AbortSignal) => Promise<Manifest | undefined>;
-  /** The age has grown; called after every update. */
-  readonly aged: (task: ModelTask, isUnclaimed?: boolean) => void;
-  /** User rows that the model is trained on too. */
-  readonly users?: UserRowsSource;
-  readonly problems: Problems;
-}
-
-/** The progress of a model on this validator; numbers are undefined until they are known. */
-export interface ModelProgress {
-  readonly age: number;
-  readonly loss?: number | undefined;
-  readonly accuracy?: number | undefined;
-  readonly metrics?: Metrics | undefined;
-  /** The metrics of `learning.baseline`. */
-  readonly alone?: Metrics | undefined;
-  readonly divergence?: number | undefined;
-  readonly problem?: ProblemReport | undefined;
-  readonly backend?: TrainingBackend | undefined;
-  /** How far the data are read, until the model can be trained. */
-  readonly data?: DataProgress | undefined;
-}
+const UNMEASURED = { loss: undefined, accuracy: undefined, metrics: undefined, alone: undefined };
 
 /**
  * One model on this validator, from its data to its checkpoints: loads the data, starts a learner, catches up and learns.
@@ -103,8 +45,7 @@ export class ModelTask {
   /** One for all learners: saves of the one that ends and of the next must not overlap. */
   readonly #checkpoints: CheckpointSaver;
   readonly #deliveries: Deliveries;
-  readonly #userRows: UserRowsFeeder;
-  readonly #crashes: Crashes;
+  readonly #progress: TaskProgress;
   readonly #stop = new AbortController();
   #partition: PartitionSlot;
   #origin: Origin | undefined;
@@ -116,11 +57,6 @@ export class ModelTask {
   #keepsWeights = true;
   #run: TrainingRun | undefined;
   #loop: ExchangeLoop | undefined;
-  #progress: ModelProgress = { age: 0 };
-  /** Learners in a row that failed. */
-  #failures = 0;
-  /** The age at which training has diverged. The problem is shown until another attempt gets further, or needs no more training. */
-  #divergedAt: number | undefined;
   #running: Promise<void> = Promise.resolve();
 
   constructor(model: TrainingModel, partition: PartitionSlot, options: ModelTaskOptions) {
@@ -140,13 +76,12 @@ export class ModelTask {
       problems,
       log: this.#log,
     });
-    this.#crashes = new Crashes(monotonic);
+    this.#progress = new TaskProgress(monotonic, this.ownData, this.#log);
     this.#deliveries = new Deliveries({ model, problems, monotonic });
-    this.#userRows = new UserRowsFeeder(model.uid, options.users, this.#log);
   }
 
   get progress(): ModelProgress {
-    return { ...this.#progress, problem: this.#progress.problem ?? this.#crashes.problem };
+    return this.#progress.current;
   }
 
   /** The weights of the previous learner, until the next one is loaded. */
@@ -162,12 +97,6 @@ export class ModelTask {
   /** What the learner trains, while the model is loaded. */
   get run(): TrainingRun | undefined {
     return this.#learner && this.#run;
-  }
-
-  /** The steps that it has, while a model with `learning.privacy` is loaded. */
-  get lease(): LeaseReport | undefined {
-    const { uid, spec } = this.model;
-    return this.#learner && spec.learning.privacy && this.#options.privacy?.lease(uid).report;
   }
 
   get origin(): Origin | undefined {
@@ -188,12 +117,17 @@ export class ModelTask {
   async repartition(partition: PartitionSlot): Promise<void> {
     if (isSame(partition, this.#partition)) return;
     this.#partition = partition;
-    if (this.#learner !== undefined) await this.#applyPartition(this.#learner);
+    await this.#applyPartition();
   }
 
-  /** Has the learner train on the user rows as they are now. Never rejects. */
-  async reloadUserRows(): Promise<void> {
-    if (this.#learner !== undefined) await this.#addUserRows(this.#learner);
+  /** Changes the learner, if the model is loaded. Never rejects: an error is reported as the problem of the model. */
+  async withLearner(change: (learner: Learner) => Promise<void> | undefined): Promise<void> {
+    try {
+      if (this.#learner !== undefined) await change(this.#learner);
+    } catch (error) {
+      // After a crash the next learner starts with the change.
+      if (!(error instanceof LearnerStoppedError)) this.#progress.report(error);
+    }
   }
 
   /** Takes a neighbour's model, which is merged in the next round. */
@@ -214,17 +148,8 @@ export class ModelTask {
         await this.#learn(signal);
       } catch (error) {
         if (signal.aborted) break;
-        if (error instanceof SplitOutdatedError) {
-          this.#log.info(error.message);
-          continue;
-        }
-        if (!this.#report(error)) {
-          this.#clearProblem();
-          this.#crashes.crashed(error, this.ownData !== undefined);
-        }
-        const wait = backoffMs(this.#failures, BACKOFF_MS, MAX_BACKOFF_MS);
-        this.#failures += 1;
-        await this.#options.sleep(wait, signal).catch(() => undefined);
+        if (error instanceof SplitOutdatedError) this.#log.info(error.message);
+        else await this.#options.sleep(this.#progress.failed(error), signal).catch(() => undefined);
       }
     }
     this.#checkpoints.clearProblem();
@@ -235,9 +160,7 @@ export class ModelTask {
   async #learn(signal: AbortSignal): Promise<void> {
     const { model } = this;
     const options = this.#options;
-    const onProgress = progressLogger(this.#log, options.monotonic, (data) => {
-      this.#progress = { ...this.#progress, data };
-    });
+    const onProgress = progressLogger(this.#log, options.monotonic, (data) => this.#progress.set({ data }));
     await this.sameData.begin();
     await this.ownData?.begin();
     const loaded = await options.loadData(model, signal, onProgress);
@@ -254,7 +177,7 @@ export class ModelTask {
         ...options,
         log: this.#log,
         onProgress,
-        createLearner: (init) => options.createLearner({ ...init, split: this.split?.basis(init.resume?.age) }),
+        createLearner: (init) => this.#createLearner({ ...init, split: this.split?.basis(init.resume?.age) }),
         resume: () => checkpoints.load(),
         onUnusable: (error) => checkpoints.reportUnusable(error),
       },
@@ -267,13 +190,11 @@ export class ModelTask {
     const end = AbortSignal.any([signal, ended.signal]);
     try {
       const from = { age: resumed ?? 0, backend: learner.backend, part: `${slot.index + 1} of ${slot.of}` };
-      const { age, backend } = from;
-      this.#progress = { ...this.#progress, data: undefined, age, backend };
-      if (this.#divergedAt === undefined) this.#clearProblem();
+      this.#progress.loaded(from);
       this.#log.info(from, resumed === undefined ? 'starts to learn' : 'resumes learning from its checkpoint');
-      this.#origin = await chooseStart(learner, resumed, await options.catchUp(model, age, end), this.#log);
+      this.#origin = await chooseStart(learner, resumed, await options.catchUp(model, from.age, end), this.#log);
       await followExport(learner, model.spec, await options.newestManifest?.(model.uid, end), this.#log);
-      this.#progress = { ...this.#progress, age: this.#origin.age };
+      this.#progress.set({ age: this.#origin.age });
       await this.ownData?.take(loaded, learner.misfits ?? [], this.#origin.age);
       this.sameData.check();
       const loop = this.#exchangeLoop(learner);
@@ -282,10 +203,9 @@ export class ModelTask {
       this.#learner = learner;
       this.#loop = loop;
       this.#last = undefined;
-      this.#crashes.started();
-      if (this.#divergedAt === undefined && this.#crashes.problem === undefined) this.#failures = 0;
-      if (this.#userRows.hasRows) await this.#addUserRows(learner);
-      if (!isSame(slot, this.#partition)) await this.#applyPartition(learner); // the fleet changed while it was loaded
+      this.#progress.started();
+      for (const hooks of options.hooks ?? []) await this.withLearner(() => hooks.loaded?.(model, learner));
+      if (!isSame(slot, this.#partition)) await this.#applyPartition(); // the fleet changed while it was loaded
       await this.#work(learner, loop, end);
     } catch (error) {
       isSound = !(error instanceof TrainingDivergedError);
@@ -298,9 +218,8 @@ export class ModelTask {
       if (hasBegun && isSound && this.#keepsWeights) this.#last = await lastWeightsOf(model, learner, this.#log);
       this.#learner = undefined;
       // A loss tells the operator that the model works, and these may be about other data than the next learner reads.
-      const { loss, accuracy, metrics, alone, ...unmeasured } = this.#progress;
-      if (!signal.aborted) this.#progress = unmeasured;
-      if (signal.aborted && hasBegun) await checkpoints.save(learner).catch((error: unknown) => this.#report(error));
+      if (!signal.aborted) this.#progress.set(UNMEASURED);
+      else if (hasBegun) await checkpoints.save(learner).catch((error: unknown) => this.#progress.report(error));
       await learner.close();
     }
   }
@@ -310,7 +229,7 @@ export class ModelTask {
     const saveEvery = this.model.spec.learning.checkpointSeconds * second;
     await Promise.race([
       loop.run(end).catch(async (error: unknown) => {
-        await this.#userRows.deleteIfDiverged(error);
+        for (const hooks of this.#options.hooks ?? []) await hooks.failed?.(this.model, error);
         throw error;
       }),
       this.#every(EVALUATE_MS, end, () => this.#evaluate(learner)),
@@ -324,32 +243,28 @@ export class ModelTask {
     ]);
   }
 
-  async #addUserRows(learner: Learner): Promise<void> {
-    await this.#userRows.feed(learner).catch((error: unknown) => this.#report(error));
+  #createLearner(init: LearnerInit, [first, ...rest] = this.#options.hooks ?? []): Learner {
+    if (first === undefined) return this.#options.createLearner(init);
+    const next = (changed: LearnerInit): Learner => this.#createLearner(changed, rest);
+    return first.create?.(init, next, this.#stop.signal) ?? next(init);
   }
 
-  async #applyPartition(learner: Learner): Promise<void> {
-    try {
+  #applyPartition(): Promise<void> {
+    return this.withLearner(async (learner) => {
       await learner.repartition(this.#partition);
       this.#log.info({ ...this.#partition }, 'trains on another part of the data');
-    } catch (error) {
-      // After a crash the next learner starts with the new part.
-      if (!(error instanceof LearnerStoppedError)) this.#report(error);
-    }
+    });
   }
 
   #exchangeLoop(learner: Learner): ExchangeLoop {
     return exchangeLoopOf(this.model, learner, this.#options, {
       deliveries: this.#deliveries,
       log: this.#log,
-      merged: ({ age, distance }) => {
-        const divergence = movedDivergence(this.#progress.divergence, distance);
-        this.#progress = { ...this.#progress, age, divergence };
-      },
-      updated: (age, isUnclaimed) => {
-        this.#progress = { ...this.#progress, age };
-        if (this.#divergedAt !== undefined && age > this.#divergedAt) this.#clearProblem();
-        this.#options.aged(this, isUnclaimed);
+      merged: ({ age, distance }) =>
+        this.#progress.set({ age, divergence: movedDivergence(this.progress.divergence, distance) }),
+      updated: (age) => {
+        this.#progress.updated(age);
+        this.#options.aged(this);
       },
     });
   }
@@ -368,46 +283,9 @@ export class ModelTask {
     await this.split?.check();
     const { loss, accuracy, metrics, alone, milliseconds } = await learner.evaluate();
     if (learner !== this.#learner) return EVALUATE_MS;
-    this.#crashes.survived();
-    this.#progress = { ...this.#progress, loss: reportedLoss(loss), accuracy, metrics, alone };
-    if (this.#divergedAt !== undefined && this.#options.isPaused?.(this.model.uid) === true) this.#clearProblem();
+    const needsTraining = (): boolean => this.#options.gate?.state(this.model.uid) !== 'paused';
+    this.#progress.evaluated({ loss: reportedLoss(loss), accuracy, metrics, alone }, needsTraining);
     return Math.max(EVALUATE_MS, milliseconds / EVALUATE_SHARE - milliseconds);
-  }
-
-  /** @returns whether the error has a known cause, which is now the problem of the model */
-  #report(error: unknown): boolean {
-    if (error instanceof DataError && this.ownData !== undefined) {
-      this.#setProblem(this.ownData.conceal(error));
-    } else if (error instanceof DataError || error instanceof PretrainedError) {
-      this.#setProblem({ reason: error.reason, message: error.message });
-    } else if (isVolumeFull(error) || error instanceof NoRoomError) {
-      this.#setProblem({ reason: REASONS.VolumeFull, message: error.message });
-    } else if (error instanceof ModelError) {
-      this.#setProblem({ reason: REASONS.ArchitectureInvalid, message: error.message });
-    } else if (error instanceof TrainingDivergedError) {
-      this.#setProblem({ reason: REASONS.TrainingDiverged, message: error.message });
-      this.#divergedAt = this.#progress.age;
-    } else if (error instanceof BackendUnavailableError) {
-      this.#setProblem({ reason: REASONS.Stuck, message: error.message });
-    } else if (error instanceof LearnerStoppedError) {
-      this.#log.error({ err: error }, 'the training worker ended; restarting it from the last checkpoint');
-      return false;
-    } else {
-      this.#log.error({ err: error }, 'learning stopped; trying again');
-      return false;
-    }
-    return true;
-  }
-
-  #clearProblem(): void {
-    this.#divergedAt = undefined;
-    this.#progress = { ...this.#progress, problem: undefined };
-  }
-
-  #setProblem({ reason, message }: ProblemReport): void {
-    this.#divergedAt = undefined;
-    if (this.#progress.problem?.message !== message) this.#log.error({ reason }, message);
-    this.#progress = { ...this.#progress, data: undefined, problem: { reason, message: message.slice(0, 500) } };
   }
 }
 

@@ -4,6 +4,7 @@ import type { TrainingModel } from '../../membership/index.ts';
 import type { ModelReport, Report } from '../../overlay/index.ts';
 import type { ModelTask } from './model-task.ts';
 import type { SameData } from './same-data.ts';
+import type { TrainingGate, TrainingState } from './training-gate.ts';
 
 export interface TrainingPauseOptions {
   /** This validator's peer id. */
@@ -44,7 +45,7 @@ interface Judged {
  * Each validator decides for itself. A member that reports a wrong accuracy can keep the others training, but cannot pause one
  * that has not reached the target.
  */
-export class TrainingPause {
+export class TrainingPause implements TrainingGate {
   readonly #options: TrainingPauseOptions;
   readonly #standings = new Map<string, Judged>();
 
@@ -52,8 +53,8 @@ export class TrainingPause {
     this.#options = options;
   }
 
-  isPaused(uid: string): boolean {
-    return this.#standings.get(uid)?.isPaused ?? false;
+  state(uid: string): TrainingState {
+    return this.#standings.get(uid)?.isPaused ? 'paused' : 'train';
   }
 
   /** Decides again for all models. */

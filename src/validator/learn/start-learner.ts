@@ -23,7 +23,6 @@ export interface LoadedData {
   readonly start?: LearnerInit['start'];
   readonly base?: BaseModel | undefined;
   readonly embeddings?: EmbeddingKeeper | undefined;
-  readonly pipeline?: LearnerInit['pipeline'];
   /** Closes the files, once the learner has read them. */
   release?(): Promise<void>;
 }
@@ -71,7 +70,6 @@ export async function startLearner(
     start: loaded.start,
     base: loaded.base,
     embeddings: loaded.embeddings,
-    pipeline: loaded.pipeline,
     scratch: options.scratch,
     onProgress: options.onProgress,
     backend,

@@ -105,11 +105,22 @@ export function buildPipelines(
     await once(until, 'abort');
     await Promise.all(tasks.list().map((task) => task.model.spec.pipeline && task.stop()));
   };
+  const of = (uid: string): Pipeline => {
+    const driver = drivers.get(uid) ?? driverOf(uid);
+    drivers.set(uid, driver);
+    return driver;
+  };
+
   return {
-    of(uid) {
-      const driver = drivers.get(uid) ?? driverOf(uid);
-      drivers.set(uid, driver);
-      return driver;
+    of,
+    learnerHooks: {
+      create(init, next, stopped) {
+        if (tasks.get(init.model.uid)?.model.spec.pipeline === undefined) return next(init);
+        const driver = of(init.model.uid);
+        // A step waits as long as a stage has no holder, and so would a task that stops.
+        const train: Pipeline['train'] = (pass, signal) => driver.train(pass, AbortSignal.any([signal, stopped]));
+        return next({ ...init, pipeline: { train } });
+      },
     },
     loops: [
       { what: 'load the stages that the charter places here', everyMs: 500, run: sync },

@@ -1,19 +1,18 @@
 import path from 'node:path';
 import { hubFetcher } from '../../downloads/index.ts';
 import type { HubFetch } from '../../pretrained/index.ts';
-import { reachOf } from '../downloads/reach.ts';
-import { jobLimitsOf } from '../jobs/job-limits.ts';
+import { reachOf } from '../model-limits.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { Demand } from '../volume/budget.ts';
 import { Bases, type SharedBase } from './bases.ts';
 import { keyOf } from './pretrained-model.ts';
-import { jobSourceOf, sourceOf } from './sources.ts';
+import { limitedSourceOf, sourceOf } from './sources.ts';
 
 /** @param onChange others wait for the next report */
 export function buildBases(
-  { options, state, overlay, roster, neighbours, metrics, world, log }: ValidatorContext,
+  { options, state, overlay, roster, neighbours, limitsOf, metrics, world, log }: ValidatorContext,
   { fetcher }: Pick<Chunks, 'fetcher'>,
   onChange: () => void,
   opened: AsyncDisposableStack,
@@ -45,11 +44,11 @@ export function buildBases(
     folders,
     caches,
     source(pretrained, uid) {
-      const limits = jobLimitsOf(overlay.charter, uid);
-      const reach = reachOf(overlay.charter, uid);
+      const limits = limitsOf(uid);
+      const reach = reachOf(overlay.charter, uid, limits);
       const fetch: HubFetch = (url, request) => hubs.fetch(url, request, reach);
       return limits
-        ? jobSourceOf(pretrained, options.mounts, fetch, limits, options.env)
+        ? limitedSourceOf(pretrained, options.mounts, fetch, limits, options.env)
         : sourceOf(pretrained, options.mounts, fetch);
     },
     onReceived: (source, bytes) => metrics.pretrainedDownloadBytes.inc({ source }, bytes),

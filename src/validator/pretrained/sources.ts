@@ -11,17 +11,17 @@ import {
   PretrainedError,
   type PretrainedSource,
 } from '../../pretrained/index.ts';
-import type { JobLimits } from '../jobs/job-limits.ts';
+import type { ModelLimits } from '../model-limits.ts';
 
 /**
  * The source of a job's pretrained model, which keeps to the limits of jobs. A job cannot name a mirror, so the owner does, in `HF_ENDPOINT`.
  * @throws PretrainedError
  */
-export function jobSourceOf(
+export function limitedSourceOf(
   pretrained: Pretrained,
   mounts: string,
   fetch: HubFetch,
-  limits: JobLimits,
+  limits: ModelLimits,
   { HF_ENDPOINT: endpoint }: Environment = {},
 ): PretrainedSource {
   if (endpoint && !/^https?:$/.test(URL.parse(endpoint)?.protocol ?? ''))

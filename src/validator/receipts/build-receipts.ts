@@ -70,25 +70,28 @@ export async function buildReceipts(context: ValidatorContext, links: ReceiptsLi
 
 /** Lets the validator judge accusations of forged answers, and look for such answers itself. */
 function buildChecks(context: ValidatorContext, { tasks, serving, accusations }: ReceiptsLinks): AnswerChecks {
-  const { overlay, roster, neighbours, otherOwners, state, world, log } = context;
+  const { overlay, topology, neighbours, state, world, log } = context;
   const metrics = receiptMetrics(context.metrics.registry);
   accusations.checkWith('ForgedAnswer', forgeryCheck(serving.server));
   const models = () => overlay.charter?.models ?? [];
   const isShared = (uid: string): boolean => models().some((one) => one.uid === uid && isCheckedByOthers(one));
   const foreign = new ForeignChecks({ isShared, server: serving.server, monotonic: world.monotonic });
   answerChecks(overlay, {
-    isValidator: (peer) => roster.ownerOf(peer) !== undefined,
-    answer: (uid, call, from) => foreign.answer(uid, call, roster.ownerOf(from) ?? ''),
+    isValidator: (peer) => topology().ownerOf(peer) !== undefined,
+    answer: (uid, call, from) => foreign.answer(uid, call, topology().ownerOf(from) ?? ''),
   });
   return new AnswerChecks({
     ...serving,
     models,
-    peers: () => roster.allPeers().filter((peer) => !state.reputation.isConvicted(peer)),
+    peers: () =>
+      topology()
+        .peers()
+        .filter((peer) => !state.reputation.isConvicted(peer)),
     servedBy(peer, uid) {
       const own = neighbours.report(peer)?.models.find((one) => one.uid === uid)?.serves;
       // Other owners do not say what they serve.
-      const theirs = isShared(uid) ? otherOwners.report(peer)?.models.find((one) => one.uid === uid) : undefined;
-      return own ?? theirs?.certified?.cid;
+      const theirs = isShared(uid) && topology().ownerOf(peer) !== undefined ? topology().report(peer) : undefined;
+      return own ?? theirs?.models.find((one) => one.uid === uid)?.certified?.cid;
     },
     validationRow: (uid, at) => tasks.get(uid)?.learner?.validationRow(at),
     accuse: (accusation) => accusations.add(accusation),

@@ -1,7 +1,5 @@
 import { systemClock } from '../../base/index.ts';
 import { CHUNKS_PROTOCOL, ChunkFetcher, Holdings, MAX_CHUNKS_FRAME_BYTES, Swarm } from '../../chunks/index.ts';
-import { KeptResults } from '../jobs/kept-results.ts';
-import { SharedBlocks } from '../joint/shared-blocks.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import { reportChunks } from '../report/reporter.ts';
 import type { Service } from '../service.ts';
@@ -27,8 +25,6 @@ export interface Chunks extends Service {
   readonly fetcher: ChunkFetcher;
   readonly replicas: Replicas;
   readonly baseReplicas: BaseReplicas;
-  readonly results: KeptResults;
-  readonly sharedBlocks: SharedBlocks;
 }
 
 export interface ChunksLinks {
@@ -40,7 +36,7 @@ export interface ChunksLinks {
 }
 
 export function buildChunks(
-  { state, overlay, roster, neighbours, problems, world, log }: ValidatorContext,
+  { state, overlay, roster, topology, neighbours, problems, world, log }: ValidatorContext,
   { versions, bases, services, onHeld }: ChunksLinks,
   opened: AsyncDisposableStack,
 ): Chunks {
@@ -48,17 +44,12 @@ export function buildChunks(
   const { random, nonce } = world;
   const holdings = new Holdings(store);
   opened.defer(() => holdings.close());
-  const sharedBlocks = new SharedBlocks({
-    charter: () => overlay.charter,
-    holdings,
-    embeddings: () => state.embeddings.inUse(),
-  });
   const swarm = new Swarm({
     store,
     holdings,
     channels: (events) =>
       overlay.channels(CHUNKS_PROTOCOL, { ...CHANNEL, maxFrameBytes: MAX_CHUNKS_FRAME_BYTES, isJoint: true }, events),
-    allowed: (peer, cid, version) => !roster.isOutsider(peer) || sharedBlocks.isSharedChunk(cid, version),
+    allowed: (peer, cid, version) => topology().mayRead(peer, { kind: 'chunk', cid, version }),
     isOutsider: roster.isOutsider,
     clock: systemClock,
     random,
@@ -93,16 +84,17 @@ export function buildChunks(
     bases,
     others: () => roster.others().map(({ peerId }) => peerId),
   });
-  const results = new KeptResults({ ...shared, peers: roster.allPeers, log });
   const replicas = new Replicas({
     ...shared,
-    peers: roster.allPeers,
-    holdsAll: roster.isSeat,
+    peers: () => topology().peers(),
+    holdsAll: () => topology().isRelay(),
     bases: baseReplicas,
-    results,
     kept: () => versions().stored.kept(),
     selected: () => versions().stored.selected(),
-    inUse: () => new Set(services().flatMap((service) => [...(service.blocksInUse?.() ?? [])])),
+    inUse() {
+      const all = services().map((service) => (service.blocksInUse ? service.blocksInUse() : []));
+      return all.every((blocks) => blocks !== undefined) ? new Set(all.flatMap((blocks) => [...blocks])) : undefined;
+    },
     log,
   });
   const challenged = { overlay, store, holdings, neighbours, peers: roster.peers, reputation, random, nonce };
@@ -110,14 +102,9 @@ export function buildChunks(
   const loops: Service['loops'] = [
     { what: 'fetch or delete chunks as the charter places them', everyMs: 1_000, run: (until) => replicas.sync(until) },
     { what: 'hold the chunks of pretrained models', everyMs: 1_000, run: (until) => baseReplicas.sync(until) },
-    {
-      what: 'keep the results of jobs',
-      everyMs: 1_000,
-      run: (until) => problems.writing('results', () => results.sync(until)),
-    },
     { what: 'challenge the storage of a neighbour', everyMs: 5_000, run: challenge },
   ];
-  return { holdings, swarm, fetcher, replicas, baseReplicas, results, sharedBlocks, loops };
+  return { holdings, swarm, fetcher, replicas, baseReplicas, loops };
 }
 
 export function buildAnnouncer(

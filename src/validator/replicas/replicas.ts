@@ -11,7 +11,6 @@ import {
   planRetention,
 } from '../../chunks/index.ts';
 import type { Charter } from '../../membership/index.ts';
-import type { KeptResults } from '../jobs/kept-results.ts';
 import type { Neighbours } from '../neighbours.ts';
 import type { Problems } from '../problems.ts';
 import type { BaseReplicas } from './base-replicas.ts';
@@ -46,12 +45,10 @@ export interface ReplicasOptions {
   readonly kept: () => readonly CertifiedVersion[];
   /** Older versions that are replicated like the newest: the best one of a model, and the one that its spec pins. */
   readonly selected: () => readonly Pick<CertifiedVersion, 'cid' | 'model'>[];
-  /** Blocks in use though no certified version names them. */
-  readonly inUse: () => ReadonlySet<string>;
+  /** Blocks in use though no certified version names them; undefined while that is not known. */
+  readonly inUse: () => ReadonlySet<string> | undefined;
   /** Holds the base versions of pretrained models. */
   readonly bases?: Pick<BaseReplicas, 'inUse' | 'standing'>;
-  /** Holds the results of jobs. */
-  readonly results?: Pick<KeptResults, 'inUse'>;
   readonly problems: Problems;
   readonly log: Logger;
 }
@@ -197,12 +194,12 @@ export class Replicas {
     }
   }
 
-  /** Undefined while it is not known which blocks the bases and the results of jobs need. */
+  /** Undefined while it is not known which blocks are needed. */
   #inUse(): ReadonlySet<string> | undefined {
-    const { inUse, bases, results } = this.#options;
+    const { inUse, bases } = this.#options;
     const ofBases = bases === undefined ? [] : bases.inUse();
-    const ofResults = results === undefined ? [] : results.inUse();
-    return ofBases && ofResults && new Set([...inUse(), ...ofBases, ...ofResults]);
+    const ofOthers = inUse();
+    return ofBases && ofOthers && new Set([...ofOthers, ...ofBases]);
   }
 
   /** Every kept version with its manifest; undefined while a manifest is missing. */

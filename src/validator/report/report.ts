@@ -178,7 +178,7 @@ const STARTED_AGAIN =
   'Training has started again, since the earlier weights do not fit the columns or classes that are read now. To keep an earlier version, save it with murmur pull before it is deleted.';
 
 function modelReport(
-  { model, progress, learner, sameData, lease, hasDiscardedWeights }: ModelTask,
+  { model, progress, learner, sameData, hasDiscardedWeights }: ModelTask,
   { latest, selected, certifiedAt, holdings }: ReportOptions,
 ): ModelReport {
   const certificate = latest(model.uid);
@@ -193,7 +193,6 @@ function modelReport(
     ...(progress.metrics === undefined ? {} : { metrics: progress.metrics }),
     ...(progress.alone === undefined ? {} : { alone: progress.alone }),
     ...selected(model),
-    ...(lease === undefined ? {} : { privacy: lease }),
     ...(certificate === undefined || manifest === undefined
       ? {}
       : {

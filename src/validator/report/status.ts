@@ -18,7 +18,7 @@ export function describeStatus(
     chunks: replicas.standing(),
     models: [
       ...parts.tasks().map((task) => {
-        const { model, progress, origin, partition, lease } = task;
+        const { model, progress, origin, partition } = task;
         const certificate = parts.latest(model.uid);
         return {
           name: model.name,
@@ -30,7 +30,6 @@ export function describeStatus(
           ...parts.selected(model),
           heldOut: task.split?.report.heldOut,
           partition,
-          privacy: lease,
           serves: parts.serves?.(model.uid),
           startedFrom: origin?.from,
           startedAtAge: origin?.age,

@@ -20,9 +20,9 @@ export async function buildSettlement(
   context: ValidatorContext,
   parts: SettlementParts,
 ): Promise<(until: AbortSignal) => Promise<void>> {
-  const { options, overlay, roster, problems, world, log } = context;
+  const { options, overlay, topology, problems, world, log } = context;
   const encodings = await loadEncodings();
-  const voters = new Voters(roster);
+  const voters = new Voters(() => topology().voters());
   let settlement: Settlement | undefined;
   const of = (network: string) => (settlement?.books.network === network ? settlement : undefined);
   answerWithNews(overlay, {

@@ -61,7 +61,7 @@ function hasReachedTarget({ model: uid }: CharterJob, { learning, versions }: Se
   const task = uid === undefined ? undefined : learning.tasks.get(uid);
   const target = task?.model.spec.learning.target;
   if (task === undefined || target === undefined || versions.stored.newest(task.model.uid) === undefined) return false;
-  if (learning.pause.isPaused(task.model.uid)) return true;
+  if (learning.pause.state(task.model.uid) === 'paused') return true;
   const { best } = versions.reports.of(task.model);
   return meets(target, best === undefined ? metricOf(task.progress, target.metric) : best.metrics?.[target.metric]);
 }

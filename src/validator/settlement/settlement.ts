@@ -61,7 +61,7 @@ export class Settlement implements Settling {
 
   constructor(options: SettlementOptions) {
     const { context, parts, books } = options;
-    const { overlay, roster, state, world, log } = context;
+    const { overlay, topology, state, world, log } = context;
     this.books = books;
     this.#options = options;
     this.#attestations = new Attestations({
@@ -69,7 +69,7 @@ export class Settlement implements Settling {
       stored: parts.versions.stored,
       store: state.chunks,
       fetcher: parts.chunks.fetcher,
-      peers: roster.allPeers,
+      peers: () => topology().peers(),
       now: world.now,
       log,
     });
@@ -116,8 +116,8 @@ export class Settlement implements Settling {
 
   /** Does what is due. @returns whether a vote is under way, so that it should be called again soon */
   async step(chain: ChainCharter): Promise<boolean> {
-    const { overlay, roster, world } = this.#options.context;
-    if (overlay.charter?.joint !== undefined && !roster.isSeat()) return false;
+    const { overlay, topology, world } = this.#options.context;
+    if (overlay.charter?.joint !== undefined && !topology().isRelay()) return false;
     const now = world.now();
     const current = periodAt(chain, now);
     const ballot = this.#ballotOf(chain, current - 1);
@@ -230,11 +230,11 @@ export class Settlement implements Settling {
   /** Does not wait for the answers, so that a slow neighbour delays nothing. */
   #ask(ballot: Ballot, chain: ChainCharter, turn: number): void {
     const { context, voters } = this.#options;
-    const { overlay, roster, state, world, log } = context;
+    const { overlay, topology, state, world, log } = context;
     const { period, board } = ballot;
     this.#askedAt = world.now();
-    const peers = roster
-      .allPeers()
+    const peers = topology()
+      .peers()
       .filter((peer) => voters.of(peer) !== undefined && !this.#asking.has(peer))
       .map((peer) => ({ peer, rank: world.random() }))
       .sort((a, b) => a.rank - b.rank);

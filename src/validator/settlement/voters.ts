@@ -2,7 +2,7 @@ import { dropOldest } from '../../base/index.ts';
 import { type Address, addressOfKey } from '../../chain/index.ts';
 import { MAX_CHARTER_KEYS, type Member } from '../../membership/index.ts';
 import { isRater } from '../../overlay/index.ts';
-import type { Roster } from '../roster.ts';
+import type { Topology } from '../topology.ts';
 
 /** A validator that can have a deposit. */
 export interface Voter extends Member {
@@ -12,15 +12,15 @@ export interface Voter extends Member {
 
 /** The validators of one owner, or the seats of a joint network, with the addresses of their keys. */
 export class Voters {
-  readonly #roster: Pick<Roster, 'voters'>;
+  readonly #current: Topology['voters'];
   /** By stake key; undefined for one that is no point of the curve. */
   readonly #addresses = new Map<string, Address | undefined>();
   #members: readonly Member[] = [];
   #byPeer = new Map<string, Voter>();
   #byKey = new Map<Address, Voter>();
 
-  constructor(roster: Pick<Roster, 'voters'>) {
-    this.#roster = roster;
+  constructor(current: Topology['voters']) {
+    this.#current = current;
   }
 
   all(): readonly Voter[] {
@@ -40,7 +40,7 @@ export class Voters {
   };
 
   #follow(): void {
-    const members = this.#roster.voters();
+    const members = this.#current();
     if (members === this.#members) return;
     this.#members = members;
     const voters = members.flatMap((member) => {

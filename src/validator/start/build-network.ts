@@ -1,7 +1,6 @@
 import { ChallengeResponder } from '../../chunks/index.ts';
 import { decodeSignedCharter } from '../../membership/index.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
-import type { Chunks } from '../replicas/build-chunks.ts';
 import type { Service } from '../service.ts';
 import { answerMembers } from './answer-members.ts';
 import { followFile } from './charter-file.ts';
@@ -9,25 +8,23 @@ import type { ValidatorContext } from './context.ts';
 import { PORT_FIX, step } from './start-error.ts';
 
 /** Runs the overlay: follows the charter, keeps the reports of members, and answers their requests. */
-export function buildNetwork(context: ValidatorContext, chunks: Chunks, tasks: Tasks): Service {
-  const { options, overlay, roster, neighbours, otherOwners, votingAges, state, metrics, world, log } = context;
+export function buildNetwork(context: ValidatorContext, tasks: Tasks): Service {
+  const { options, overlay, roster, neighbours, topology, state, metrics, world, log } = context;
   answerMembers(overlay, {
     store: state.chunks,
     responder: new ChallengeResponder(state.chunks, overlay.peerId),
     task: (uid) => tasks.get(uid),
-    isValidator: (peer) => roster.isValidator(peer) || roster.ownerOf(peer) !== undefined,
-    mayGet: (peer, cid) => !roster.isOutsider(peer) || chunks.sharedBlocks.isSharedManifest(cid),
+    isValidator: (peer) => roster.isValidator(peer) || topology().ownerOf(peer) !== undefined,
+    mayGet: (peer, cid) => topology().mayRead(peer, { kind: 'block', cid }),
     sleep: world.sleep,
   });
   overlay.onInteraction((peer, event) => state.reputation.interaction(peer, event));
   overlay.onCharter(({ seq }) => {
     neighbours.keepOnly(new Set(roster.ids()));
-    otherOwners.follow();
     metrics.charterSeq.set(seq);
   });
   overlay.subscribe('reports', (report, from) => {
-    (roster.isOutsider(from) ? otherOwners : neighbours).onReport(from, report);
-    votingAges.onReport(from, report);
+    if (!roster.isOutsider(from)) neighbours.onReport(from, report);
   });
   const mounted = {
     everyMilliseconds: 2_000,

@@ -2,12 +2,12 @@ import path from 'node:path';
 import type { Logger } from 'pino';
 import type { BackendName } from '../../learning/index.ts';
 import { createOverlay, jointAddress, type Overlay } from '../../overlay/index.ts';
-import { OtherOwners } from '../joint/other-owners.ts';
-import { VotingAges } from '../joint/voting-ages.ts';
+import type { ModelLimits } from '../model-limits.ts';
 import { Neighbours } from '../neighbours.ts';
 import { Problems } from '../problems.ts';
 import { createValidatorMetrics, type ValidatorMetrics } from '../report/metrics.ts';
 import { Roster } from '../roster.ts';
+import type { Topology } from '../topology.ts';
 import { VotingSets } from '../versions/voting-sets.ts';
 import type { World } from '../world.ts';
 import { backendOf } from './backend-choice.ts';
@@ -31,8 +31,10 @@ export interface ValidatorContext {
   readonly votingSets: VotingSets;
   /** The last report of each other validator of the own owner. */
   readonly neighbours: Neighbours;
-  readonly otherOwners: OtherOwners;
-  readonly votingAges: VotingAges;
+  /** That of the active charter. */
+  readonly topology: () => Topology;
+  /** Undefined for a model that an owner has written. */
+  readonly limitsOf: (uid: string) => ModelLimits | undefined;
   readonly metrics: ValidatorMetrics;
   readonly problems: Problems;
 }
@@ -41,6 +43,7 @@ export interface ValidatorContext {
 export async function openContext(
   options: ValidatorOptions,
   world: World,
+  links: Pick<ValidatorContext, 'topology' | 'limitsOf'>,
   opened: AsyncDisposableStack,
 ): Promise<ValidatorContext> {
   const { log } = options;
@@ -66,7 +69,7 @@ export async function openContext(
   const roster = new Roster(overlay, world.now);
   const votingSets = await VotingSets.open({
     overlay,
-    validators: roster.voters,
+    validators: () => links.topology().voters(),
     isOutsider: roster.isOutsider,
     folder: path.join(options.stateDir, 'voting-sets'),
     mounted: path.dirname(options.charter),
@@ -77,6 +80,7 @@ export async function openContext(
   });
   opened.defer(() => votingSets.idle());
   return {
+    ...links,
     options,
     world,
     log,
@@ -86,12 +90,6 @@ export async function openContext(
     roster,
     votingSets,
     neighbours: new Neighbours(world.monotonic),
-    otherOwners: new OtherOwners({ overlay, roster, monotonic: world.monotonic }),
-    votingAges: new VotingAges({
-      charter: () => overlay.charter,
-      seats: () => (roster.isSeat() ? roster.seats() : []),
-      monotonic: world.monotonic,
-    }),
     metrics,
     problems: new Problems(),
   };

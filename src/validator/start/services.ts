@@ -3,13 +3,16 @@ import { buildAudits } from '../audit/build-audits.ts';
 import { buildEvidence } from '../evidence/build-evidence.ts';
 import { buildGateway, buildHttp } from '../http/build-servers.ts';
 import { buildServing, type Serving } from '../http/build-serving.ts';
-import { answerResults } from '../jobs/answer-results.ts';
+import { buildJobs } from '../jobs/build-jobs.ts';
+import { jobLimitsOf } from '../jobs/job-limits.ts';
+import { buildJoint, type Joint } from '../joint/build-joint.ts';
 import { buildSeatReports } from '../joint/seat-reports.ts';
 import { buildLearning, curvesService, type Learning } from '../learn/build-learning.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import { buildPipelines } from '../pipeline/build-pipelines.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import { basesService, buildBases } from '../pretrained/build-bases.ts';
+import { buildPrivacy } from '../privacy/build-privacy.ts';
 import { buildReceipts, type Receipts } from '../receipts/build-receipts.ts';
 import { buildAnnouncer, buildChunks } from '../replicas/build-chunks.ts';
 import { buildReporting, type Reporting } from '../report/build-report.ts';
@@ -17,13 +20,16 @@ import { reputationService } from '../report/reputation-file.ts';
 import type { Service } from '../service.ts';
 import { followChain } from '../settlement/follow-chain.ts';
 import type { SettlementLink } from '../settlement/link.ts';
+import { oneOwner, type Topology } from '../topology.ts';
 import { buildUsers } from '../users/build-users.ts';
 import { buildVersions, versionsService } from '../versions/build-versions.ts';
 import { buildVoting } from '../versions/build-voting.ts';
 import type { Versions } from '../versions/versions.ts';
 import { watchVolume } from '../volume/watch-volume.ts';
+import type { World } from '../world.ts';
 import { buildNetwork } from './build-network.ts';
-import type { ValidatorContext } from './context.ts';
+import { openContext, type ValidatorContext } from './context.ts';
+import type { ValidatorOptions } from './options.ts';
 
 /** What a process does besides fetching, storing and serving certified versions. */
 export interface Role {
@@ -35,8 +41,7 @@ export interface Role {
 export const VALIDATOR: Role = { trains: true, votes: true };
 
 /** Builds the services of a role, and starts none. What has to be closed even so is left in `opened`. @throws StartError */
-export async function buildServices(context: ValidatorContext, role: Role, opened: AsyncDisposableStack) {
-  const { overlay, state } = context;
+export async function buildServices(options: ValidatorOptions, world: World, role: Role, opened: AsyncDisposableStack) {
   // Services depend on each other: what is built later is passed as a function.
   const services = (): readonly Service[] => Object.values(list).filter((service) => service !== undefined);
   const tasks: Tasks = { get: (uid) => learning?.tasks.get(uid), list: () => learning?.tasks.list() ?? [] };
@@ -45,16 +50,22 @@ export async function buildServices(context: ValidatorContext, role: Role, opene
     receipts.onCertified();
     onNews();
   };
+  const topology = (): Topology => (context.overlay.charter?.joint === undefined ? alone : joint.topology);
+  const limitsOf = (uid: string) => jobLimitsOf(context.overlay.charter, uid);
   const settling: SettlementLink = {};
 
+  const context: ValidatorContext = await openContext(options, world, { topology, limitsOf }, opened);
+  const { state, roster, neighbours } = context;
+  const alone = oneOwner(roster, neighbours);
   const voting = role.votes ? buildVoting(context, () => versions, opened) : undefined;
   const chunks = buildChunks(
     context,
     { versions: () => versions, bases: () => bases, services, onHeld: onNews },
     opened,
   );
+  const joint: Joint = buildJoint(context, chunks.holdings, (uid, age) => versions.advanceSeat(uid, age));
   const bases: Bases = buildBases(context, chunks, onNews, opened);
-  const versions: Versions = buildVersions(context, chunks, { voting, task: tasks.get, onCertified });
+  const versions: Versions = buildVersions(context, chunks, { voting, task: tasks.get, services, onCertified });
   const { stored } = versions;
   const pipelines = buildPipelines(context, bases, tasks, onNews);
   const evidence = await buildEvidence(context, tasks, onNews);
@@ -62,15 +73,7 @@ export async function buildServices(context: ValidatorContext, role: Role, opene
   const audits = await buildAudits(context, { tasks, stored, accusations, settling });
   const users = await buildUsers(context, tasks);
   const learning: Learning | undefined = role.trains
-    ? buildLearning(context, {
-        versions: () => versions,
-        userRows: users.rows,
-        bases,
-        pipelines,
-        chunks,
-        startRun: audits.startRun,
-        settling,
-      })
+    ? buildLearning(context, { versions, bases, services })
     : undefined;
   const serving: Serving = buildServing(context, {
     stored,
@@ -79,7 +82,7 @@ export async function buildServices(context: ValidatorContext, role: Role, opene
     pipelineOf: pipelines.of,
     receipts: () => receipts,
   });
-  const seat = buildSeatReports(context, { isDone: (uid) => learning?.isDone(uid) === true, evidence, onNews });
+  const seat = buildSeatReports(context, joint, { isDone: (uid) => learning?.isDone(uid) === true, evidence, onNews });
   const reporting: Reporting = buildReporting(context, {
     chunks,
     versions,
@@ -90,17 +93,10 @@ export async function buildServices(context: ValidatorContext, role: Role, opene
     publish: seat.publish,
   });
   const receipts: Receipts = await buildReceipts(context, { chunks, stored, tasks, serving, accusations });
-  answerResults({
-    overlay,
-    results: chunks.results,
-    store: state.chunks,
-    certificates: state.certificates,
-    isShared: (cid, version) => overlay.charter?.joint === undefined || chunks.sharedBlocks.isSharedChunk(cid, version),
-  });
 
   // They stop from the bottom up: first what trains and votes, then what saves its state, then the servers, then the network.
   const list = {
-    network: buildNetwork(context, chunks, tasks),
+    network: buildNetwork(context, tasks),
     volume: watchVolume(context),
     chunks,
     announcer: buildAnnouncer(context, chunks, { tasks: tasks.list, versions, bases, wanted: users.wanted }),
@@ -118,10 +114,12 @@ export async function buildServices(context: ValidatorContext, role: Role, opene
     voting,
     versions: versionsService(context, versions),
     learning,
+    jobs: buildJobs(context, { tasks, versions, chunks, settling, isShared: joint.isShared }),
+    privacy: buildPrivacy(context, tasks, versions),
     users,
     audits,
     settlement:
       learning && voting && followChain(context, { learning, voting, versions, chunks, accusations, settling, onNews }),
   };
-  return list;
+  return { context, services: list };
 }

@@ -1,5 +1,4 @@
 import { realWorld } from '../world.ts';
-import { openContext } from './context.ts';
 import type { ValidatorOptions } from './options.ts';
 import { runServices } from './run-services.ts';
 import { buildServices, type Role, VALIDATOR } from './services.ts';
@@ -32,8 +31,7 @@ export async function startValidator(options: ValidatorOptions, role: Role = VAL
     }
   };
   try {
-    const context = await openContext(options, { ...realWorld, ...options.world }, opened);
-    const services = await buildServices(context, role, opened);
+    const { context, services } = await buildServices(options, { ...realWorld, ...options.world }, role, opened);
     await runServices(services, { sleep: context.world.sleep, log }, opened);
     const { peerId, addresses } = context.overlay;
     const url = services.http.url();

@@ -6,6 +6,7 @@ import type { Tasks } from '../learn/model-tasks.ts';
 import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import { step, VOLUME_FIX } from '../start/start-error.ts';
+import { userRowsHooks } from './feed-user-rows.ts';
 import { UserRequests } from './user-requests.ts';
 import { UserRows } from './user-rows.ts';
 
@@ -29,7 +30,6 @@ export const userMetrics = (registry: Registry) => ({
 });
 
 export interface Users extends Service {
-  readonly rows: UserRows;
   /** uids of the models that users may send to here. */
   readonly wanted: () => readonly string[];
 }
@@ -68,7 +68,7 @@ export async function buildUsers(context: ValidatorContext, tasks: Tasks): Promi
     log: log.child({ room: 'users' }),
   });
   return {
-    rows,
+    learnerHooks: userRowsHooks({ rows, log }),
     wanted: () => requests.wanted(),
     loops: [{ what: 'delete expired rows of users', everyMs: 1_000, run: () => requests.sweep() }],
     refreshMetrics() {

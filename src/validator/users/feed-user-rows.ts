@@ -1,46 +1,39 @@
 import type { Logger } from 'pino';
 import { BadInputError } from '../../data/index.ts';
-import { type Learner, LearnerStoppedError, type LentRows, TrainingDivergedError } from '../../learning/index.ts';
+import { type Learner, LearnerStoppedError, TrainingDivergedError } from '../../learning/index.ts';
+import type { TrainingModel } from '../../membership/index.ts';
+import type { LearnerHooks } from '../learn/task-options.ts';
+import type { UserRows } from './user-rows.ts';
 
-/** Rows that users have sent for a model. */
-export interface UserRowsSource {
-  readonly rows: (uid: string) => LentRows | undefined;
-  /** The model cannot be trained on them: they are deleted. */
-  readonly discard: (uid: string) => Promise<unknown>;
+export interface FeedOptions {
+  readonly rows: Pick<UserRows, 'of' | 'dropInvalid'>;
+  readonly log: Logger;
 }
 
-/** Passes user rows to a learner, and deletes them if they are invalid. */
-export class UserRowsFeeder {
-  readonly #uid: string;
-  readonly #source: UserRowsSource | undefined;
-  readonly #log: Logger;
-
-  constructor(uid: string, source: UserRowsSource | undefined, log: Logger) {
-    this.#uid = uid;
-    this.#source = source;
-    this.#log = log;
-  }
-
-  get hasRows(): boolean {
-    return this.#source?.rows(this.#uid) !== undefined;
-  }
-
-  /** Gives the learner the rows as they are now. @throws what the learner throws for another reason than the rows */
-  async feed(learner: Learner): Promise<void> {
-    try {
-      await learner.lend(this.#source?.rows(this.#uid));
-    } catch (error) {
-      if (error instanceof LearnerStoppedError) return; // the next learner gets them
-      this.#log.warn({ err: error }, 'rows of users do not fit the model and are deleted');
-      await this.#source?.discard(this.#uid);
-      if (!(error instanceof BadInputError)) throw error;
-    }
-  }
-
-  /** Training that diverges while users' rows are in it may do so because of them: the retry does not use them. */
-  async deleteIfDiverged(error: unknown): Promise<void> {
-    if (!(error instanceof TrainingDivergedError) || !this.hasRows) return;
-    this.#log.warn({ err: error }, 'training diverged with rows of users, which are deleted');
-    await this.#source?.discard(this.#uid);
+/** Gives a learner the rows as they are now, and deletes them if they are invalid. @throws what it throws for another reason than the rows */
+export async function feedUserRows(
+  { uid, name }: TrainingModel,
+  learner: Learner,
+  { rows, log }: FeedOptions,
+): Promise<void> {
+  try {
+    await learner.lend(rows.of(uid));
+  } catch (error) {
+    if (error instanceof LearnerStoppedError) return; // the next learner gets them
+    log.warn({ model: name, err: error }, 'rows of users do not fit the model and are deleted');
+    await rows.dropInvalid(uid);
+    if (!(error instanceof BadInputError)) throw error;
   }
 }
+
+/** Each new learner gets the rows. Training that diverges may do so because of them, so the retry does not use them. */
+export const userRowsHooks = ({ rows, log }: FeedOptions): LearnerHooks => ({
+  async loaded(model, learner) {
+    if (rows.of(model.uid) !== undefined) await feedUserRows(model, learner, { rows, log });
+  },
+  async failed({ uid, name }, error) {
+    if (!(error instanceof TrainingDivergedError) || rows.of(uid) === undefined) return;
+    log.warn({ model: name, err: error }, 'training diverged with rows of users, which are deleted');
+    await rows.dropInvalid(uid);
+  },
+});

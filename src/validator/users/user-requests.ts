@@ -14,6 +14,7 @@ import {
   userQuestion,
 } from '../../user/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
+import { feedUserRows } from './feed-user-rows.ts';
 import { RateLimit, RateLimits } from './rate-limit.ts';
 import type { UserRows } from './user-rows.ts';
 
@@ -31,7 +32,7 @@ export interface UserRequestsOptions {
   readonly overlay: Pick<Overlay, 'handle' | 'charter'>;
   readonly opener: Opener;
   readonly rows: UserRows;
-  readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'progress' | 'reloadUserRows'> | undefined;
+  readonly task: (uid: string) => Pick<ModelTask, 'model' | 'learner' | 'progress' | 'withLearner'> | undefined;
   /** Called after each request with the name of the Model, the kind of the request, and `ok` or the code of the refusal. */
   readonly onAnswered: (model: string, question: UserQuestion['k'], outcome: string) => void;
   /** Unix milliseconds. */
@@ -47,7 +48,7 @@ interface RequestContext {
   readonly terms: ModelUsers;
   readonly learner: Learner;
   readonly input: ModelInput;
-  readonly task: Pick<ModelTask, 'progress' | 'learner' | 'reloadUserRows'>;
+  readonly task: Pick<ModelTask, 'progress' | 'learner'>;
 }
 
 /** Answers the requests of users. Everything that a user sends is checked. */
@@ -76,8 +77,13 @@ export class UserRequests {
 
   /** Deletes expired rows, and trains without them from then on. */
   async sweep(): Promise<void> {
-    const { rows, overlay, task } = this.#options;
-    for (const uid of await rows.sweep(overlay.charter)) await task(uid)?.reloadUserRows();
+    const { rows, overlay } = this.#options;
+    for (const uid of await rows.sweep(overlay.charter)) await this.#reload(uid);
+  }
+
+  async #reload(uid: string): Promise<void> {
+    const task = this.#options.task(uid);
+    await task?.withLearner((learner) => feedUserRows(task.model, learner, this.#options));
   }
 
   async #answer(request: Uint8Array, from: string): Promise<Uint8Array> {
@@ -133,7 +139,7 @@ export class UserRequests {
           setUserRows: (all) => learner.lend(all),
         });
         // The learner may have been replaced meanwhile.
-        if (task.learner !== learner) await task.reloadUserRows();
+        if (task.learner !== learner) await this.#reload(model.uid);
         this.#options.log.info({ user: member.peerId, model: model.name, ...taken }, 'received rows from a user');
         return userAnswer.data.encode(taken);
       }
@@ -210,9 +216,8 @@ export class UserRequests {
   }
 
   async #forget(uid: string, member: Member): Promise<Uint8Array> {
-    const { rows, task } = this.#options;
-    const forgotten = await rows.forget(uid, member.peerId);
-    if (forgotten > 0) await task(uid)?.reloadUserRows();
+    const forgotten = await this.#options.rows.forget(uid, member.peerId);
+    if (forgotten > 0) await this.#reload(uid);
     return userAnswer.forget.encode({ v: 1, rows: forgotten });
   }
 }

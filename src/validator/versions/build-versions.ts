@@ -1,4 +1,3 @@
-import { MANIFEST_FORMAT } from '../../chunks/index.ts';
 import { wireName } from '../../membership/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
@@ -11,16 +10,17 @@ import type { VotingKey } from './versions-options.ts';
 export interface VersionsLinks {
   readonly voting: VotingKey | undefined;
   readonly task: (uid: string) => ModelTask | undefined;
+  readonly services: () => readonly Service[];
   readonly onCertified: () => void;
 }
 
 export function buildVersions(
   context: ValidatorContext,
   { holdings, fetcher }: Chunks,
-  { voting, task, onCertified }: VersionsLinks,
+  { voting, task, services, onCertified }: VersionsLinks,
 ): Versions {
-  const { options, state, overlay, roster, neighbours, votingSets, metrics, problems, world, log } = context;
-  const { allPeers: peers } = roster;
+  const { options, state, overlay, roster, topology, neighbours, votingSets, metrics, problems, world, log } = context;
+  const peers = () => topology().peers();
   const stored = new StoredVersions({
     charter: () => overlay.charter,
     certificates: state.certificates,
@@ -31,7 +31,7 @@ export function buildVersions(
     isFleetComplete: () => roster.others().every(({ peerId }) => neighbours.report(peerId) !== undefined),
   });
   overlay.onCharter(() => stored.prune());
-  const versions: Versions = new Versions({
+  return new Versions({
     overlay,
     get network() {
       return overlay.charter === undefined ? options.network : wireName(overlay.charter);
@@ -46,14 +46,13 @@ export function buildVersions(
     embeddings: state.embeddings,
     colleagues: (uid) =>
       roster.others().map(({ peerId }) => neighbours.report(peerId)?.models.find((one) => one.uid === uid)),
-    // All owners must propose the same format, and validators that read only the first do not train joint models.
-    manifestFormat: () => (overlay.charter?.joint === undefined ? neighbours.manifestFormat() : MANIFEST_FORMAT),
+    manifestFormat: () => topology().manifestFormat(),
     times: state.times,
     evidence: state.evidence,
     reputation: state.reputation,
     task,
-    validators: roster.voters,
-    roster,
+    checks: () => services().flatMap((service) => service.checkWeights ?? []),
+    topology,
     peers,
     onCertified,
     problems,
@@ -61,8 +60,6 @@ export function buildVersions(
     metrics,
     log,
   });
-  context.votingAges.onAge((uid, age) => versions.advanceSeat(uid, age));
-  return versions;
 }
 
 export const versionsService = ({ overlay }: ValidatorContext, versions: Versions): Service => ({

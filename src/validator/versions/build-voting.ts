@@ -1,7 +1,6 @@
 import path from 'node:path';
 import { everyAgeOf } from '../../api/index.ts';
 import type { SignerClient } from '../../trust/index.ts';
-import { witnessesOf } from '../joint/witnesses.ts';
 import { MeteredSigner } from '../report/metered-signer.ts';
 import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
@@ -19,13 +18,13 @@ export interface Voting extends Service, VotingKey {
 
 /** Connects to the signer, which holds the stake key. */
 export function buildVoting(
-  { options, overlay, roster, metrics, problems, world, log }: ValidatorContext,
+  { options, overlay, roster, topology, metrics, problems, world, log }: ValidatorContext,
   versions: () => Pick<Versions, 'latest'>,
   opened: AsyncDisposableStack,
 ): Voting {
   const signer = new MeteredSigner({ socket: options.signer }, (outcome) => metrics.signatures.inc({ outcome }));
   opened.defer(() => signer.close());
-  const witnesses = witnessesOf(overlay.peerId, roster);
+  const witnesses = { self: overlay.peerId, validators: () => topology().witnesses() };
   const stakeKey = () => roster.validators().find(({ peerId }) => peerId === overlay.peerId)?.stakeKey ?? '';
   const model = (uid: string) => overlay.charter?.models.find((one) => one.uid === uid);
   const everyAge = (uid: string) => {
@@ -55,7 +54,7 @@ export function buildVoting(
     log,
   });
   overlay.subscribe('reports', (report, from) => {
-    const said = witnesses.testimony(from, report);
+    const said = topology().testimony(from, report);
     if (said === undefined) return;
     floor.onReport(said.witness, said.report);
     clocks.onReport(said.witness, said.report);

@@ -7,7 +7,6 @@ import { ModelError } from '../../data/index.ts';
 import { type Learner, maxLossOf, type Snapshot } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { Proposal, Verdict } from '../../trust/index.ts';
-import { isInflated } from '../audit/usual-norms.ts';
 import { hasSameBase, heldOutOf } from '../learn/training-run.ts';
 import { canDescribe, type VersionContext } from './propose-version.ts';
 
@@ -32,7 +31,11 @@ export interface VoterContext extends VersionContext {
 
 type Judged = Pick<Learner, 'score' | 'validate' | 'snapshot'>;
 
+/** A further condition for proposed weights. @returns why they are rejected, if they are */
+export type WeightsCheck = (spec: CharterModel['spec'], proposed: Snapshot, own: Judged) => Promise<string | undefined>;
+
 export interface JudgeOptions {
+  readonly checks?: readonly WeightsCheck[];
   readonly model: (uid: string) => CharterModel | undefined;
   readonly learner: (uid: string) => Judged | undefined;
   /** Undefined while the model is being loaded. */
@@ -75,7 +78,7 @@ export async function judge(proposal: Proposal, options: JudgeOptions): Promise<
     const objection =
       checkClaims(manifest, model.spec) ??
       checkManifest(manifest, context) ??
-      (await checkWeights(opened, learner, context, model.spec));
+      (await checkWeights(opened, learner, context, model.spec, options.checks));
     if (objection === undefined) return 'accept';
     const { why, ...numbers } = objection;
     const { age, proposer } = proposal;
@@ -140,10 +143,13 @@ async function checkWeights(
   learner: Judged,
   { incumbent }: VoterContext,
   spec: CharterModel['spec'],
+  checks: readonly WeightsCheck[] = [],
 ): Promise<Objection | undefined> {
   const proposed = await snapshot();
-  if (spec.learning.audit !== undefined && isInflated(proposed, await learner.snapshot()))
-    return { why: 'its norm is far above that of the local model' };
+  for (const check of checks) {
+    const why = await check(spec, proposed, learner);
+    if (why !== undefined) return { why };
+  }
   const nearLocal = (theirs: number, ours: number): Objection | undefined =>
     theirs <= maxLossOf(spec, ours)
       ? undefined

@@ -78,6 +78,7 @@ export class Proposals {
       model: () => model,
       learner: (uid) => task(uid)?.learner,
       context: (uid) => this.#context(uid),
+      checks: this.#options.checks(),
       open: async () => {
         let opened: OpenedVersion | undefined;
         const limit = AbortSignal.any([this.#links.signal, AbortSignal.timeout(JUDGE_MS)]);

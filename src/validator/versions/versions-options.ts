@@ -1,22 +1,16 @@
 import type { Logger } from 'pino';
 import type { ChunkFetcher, ChunkStore, Holdings } from '../../chunks/index.ts';
 import type { Overlay } from '../../overlay/index.ts';
-import type {
-  Certificate,
-  CertifyingMember,
-  EvidenceStore,
-  ReputationBook,
-  Vote,
-  VotingRule,
-} from '../../trust/index.ts';
+import type { Certificate, EvidenceStore, ReputationBook, Vote, VotingRule } from '../../trust/index.ts';
 import type { EmbeddingStore } from '../learn/embeddings/embedding-store.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Problems } from '../problems.ts';
 import type { ValidatorMetrics } from '../report/metrics.ts';
-import type { Roster } from '../roster.ts';
+import type { Topology } from '../topology.ts';
 import type { World } from '../world.ts';
 import type { CertificateStore } from './certificates.ts';
 import type { CertifiedTimes } from './certified-times.ts';
+import type { WeightsCheck } from './judge-version.ts';
 import type { OwnBestOptions } from './own-best.ts';
 import type { StoredVersions } from './stored-versions.ts';
 
@@ -53,9 +47,8 @@ export interface VersionsOptions extends Pick<OwnBestOptions, 'colleagues'> {
   /** Penalises the authors of invalid vote messages. */
   readonly reputation: Pick<ReputationBook, 'interaction'>;
   readonly task: (uid: string) => ModelTask | undefined;
-  /** Those that propose and vote. */
-  readonly validators: () => readonly CertifyingMember[];
-  readonly roster: Pick<Roster, 'validators' | 'partners' | 'isSeat' | 'isOutsider'>;
+  readonly checks: () => readonly WeightsCheck[];
+  readonly topology: () => Topology;
   readonly peers: () => readonly string[];
   readonly onCertified: (certificate: Certificate) => void;
   readonly problems: Problems;

@@ -36,7 +36,7 @@ export class Versions {
       lossOfBest: (uid) => ownBest.lossOfBest(uid),
       signal: this.#stop.signal,
     });
-    const { overlay, key, validators, roster, certificates, world, log } = options;
+    const { overlay, key, topology, certificates, world, log } = options;
     this.#certifier = new Certifier({
       get network() {
         return options.network;
@@ -46,14 +46,14 @@ export class Versions {
         overlay.charter !== undefined &&
         isVersionName(overlay.charter, network) &&
         age <= (this.#model(model)?.certified?.age ?? 0),
-      isRelay: () => roster.isSeat(),
+      isRelay: () => topology().isRelay(),
       self: {
         peerId: overlay.peerId,
         get stakeKey() {
           return key?.stakeKey() ?? '';
         },
       },
-      members: validators,
+      members: () => topology().voters(),
       charterSeq: () => overlay.charter?.seq ?? 0,
       rules: (uid) => {
         const spec = this.#model(uid)?.spec;
@@ -98,8 +98,8 @@ export class Versions {
       { maxRequestBytes: 1024, timeoutMs: 5_000, isJoint: true },
       async (request, from) => {
         const certificate = this.#certifier.latest(decodeLatest(request).model);
-        const mayGet = !roster.isOutsider(from) || certificate?.network === overlay.charter?.joint?.id;
-        return encodeLatestReply(certificate && mayGet ? encodeCertificate(certificate) : undefined);
+        const mayGet = certificate && topology().mayRead(from, { kind: 'certificate', network: certificate.network });
+        return encodeLatestReply(mayGet ? encodeCertificate(certificate) : undefined);
       },
     );
     overlay.onCharter(({ models }) => this.#proposals.protected.keepOnly(new Set(models.map(({ uid }) => uid))));
@@ -164,7 +164,7 @@ export class Versions {
 
   /** The newest certified version above `age`, see catch-up.ts. */
   catchUp(model: CharterModel, age: number, signal: AbortSignal): Promise<Snapshot | undefined> {
-    const { overlay, roster, peers, world, log } = this.#options;
+    const { overlay, topology, peers, world, log } = this.#options;
     return catchUp(
       model,
       age,
@@ -172,7 +172,7 @@ export class Versions {
         overlay,
         latest: (uid) => this.latest(uid),
         onNewer: (certificate) => void this.#certifier.accept(certificate),
-        validators: () => [...roster.validators(), ...roster.partners()],
+        validators: () => topology().trainers(),
         votingSet: (uid, height) => this.votingSet(uid, height),
         peers,
         open: async (certificate, until) => (await this.#proposals.open(certificate, [], until)).snapshot(),

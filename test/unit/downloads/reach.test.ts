@@ -8,7 +8,8 @@ import { type Dialer, type Environment, type Reach, systemDialer } from '../../.
 import { fileFetcher } from '../../../src/downloads/file-fetcher.ts';
 import { hubFetcher } from '../../../src/downloads/index.ts';
 import type { Charter } from '../../../src/membership/index.ts';
-import { reachOf } from '../../../src/validator/downloads/reach.ts';
+import { jobLimitsOf } from '../../../src/validator/jobs/job-limits.ts';
+import { reachOf } from '../../../src/validator/model-limits.ts';
 
 const PUBLIC = '203.0.114.1';
 const PRIVATE = '10.2.0.1';
@@ -165,5 +166,6 @@ it.each([
   ['a model that has just left the charter', { models: [] }, 'public'],
   ['a job', { chain: { hosts: ['a.test'], work: [{ model: 'm' }] } }, ['a.test']],
 ])('knows the reach of %s', (_what, charter, reach) => {
-  expect(reachOf({ models: [{ uid: 'm' }], ...charter } as unknown as Charter, 'm')).toEqual(reach);
+  const whole = { models: [{ uid: 'm' }], ...charter } as unknown as Charter;
+  expect(reachOf(whole, 'm', jobLimitsOf(whole, 'm'))).toEqual(reach);
 });

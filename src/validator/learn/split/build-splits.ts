@@ -12,7 +12,7 @@ const MANIFEST_MS = 2000;
 
 /** Gives each model one keeper, for as long as it is in the charter. */
 export function buildSplits(
-  { state, overlay, roster, neighbours, otherOwners, world, log }: ValidatorContext,
+  { state, overlay, topology, world, log }: ValidatorContext,
   stored: () => StoredVersions,
 ): (model: TrainingModel) => SplitKeeper {
   const keepers = new Map<string, SplitKeeper>();
@@ -33,17 +33,20 @@ export function buildSplits(
   };
   // Validators without a seat do not hear other owners, and follow the seats of their own.
   const isHeard = (peer: string): boolean =>
-    peer === overlay.peerId || roster.isValidator(peer) || roster.partners().some(({ peerId }) => peerId === peer);
+    peer === overlay.peerId ||
+    topology()
+      .trainers()
+      .some(({ peerId }) => peerId === peer);
   const create = ({ uid, name }: TrainingModel): SplitKeeper =>
     new SplitKeeper({
       file: historyFile(world.disk, path.join(state.checkpoints(uid), 'held-out')),
       certified: () => certified(uid),
-      knowSplits: () => neighbours.knowSplits() && otherOwners.knowSplits(),
+      knowSplits: () => topology().knowSplits(),
       voters: (own) =>
-        cappedWeights(roster.voters())
+        cappedWeights(topology().voters())
           .filter(({ peerId }) => isHeard(peerId) && !state.reputation.isConvicted(peerId))
           .map(({ peerId, weight }) => {
-            const report = neighbours.report(peerId) ?? otherOwners.report(peerId);
+            const report = topology().report(peerId);
             return { weight, split: report?.models.find((model) => model.uid === uid)?.split ?? own };
           }),
       log: log.child({ model: name }),

@@ -1,13 +1,19 @@
 import { expect, it } from 'vitest';
 import type { Member } from '../../../../src/membership/index.ts';
 import { AuditRoles } from '../../../../src/validator/audit/audit-roles.ts';
+import { SeatRoster } from '../../../../src/validator/joint/seat-roster.ts';
 import { Roster } from '../../../../src/validator/roster.ts';
 import { member, peer } from '../fixtures.ts';
 import { CHARTER } from './fixtures.ts';
 
 function rolesOf(self: string, members: readonly Member[], more: object = {}) {
   const state = { now: 0, peerId: self, charter: { ...CHARTER, members, ...more }, peers: () => [] };
-  const roles = new AuditRoles({ self, roster: new Roster(state, () => 0), monotonic: () => state.now });
+  const roles = new AuditRoles({
+    self,
+    roster: new Roster(state, () => 0),
+    seats: new SeatRoster(state).partners,
+    monotonic: () => state.now,
+  });
   roles.follow();
   return { state, roles };
 }

@@ -4,15 +4,18 @@ import { exchangeAgreements } from '../../../../src/joint/index.ts';
 import type { Charter, Member } from '../../../../src/membership/index.ts';
 import { decodeReport, type ModelReport, type RequestHandler } from '../../../../src/overlay/index.ts';
 import { jointReportOf } from '../../../../src/validator/joint/joint-report.ts';
+import { jointTopology } from '../../../../src/validator/joint/joint-topology.ts';
 import { OtherOwners } from '../../../../src/validator/joint/other-owners.ts';
 import { SeatMailbox } from '../../../../src/validator/joint/seat-mailbox.ts';
+import { SeatRoster } from '../../../../src/validator/joint/seat-roster.ts';
 import { SharedBlocks } from '../../../../src/validator/joint/shared-blocks.ts';
 import { VotingAges } from '../../../../src/validator/joint/voting-ages.ts';
-import { witnessesOf } from '../../../../src/validator/joint/witnesses.ts';
 import { stopsEarly } from '../../../../src/validator/learn/early-stopping.ts';
+import { Neighbours } from '../../../../src/validator/neighbours.ts';
 import { encodeFitting } from '../../../../src/validator/report/report-size.ts';
 import { Roster } from '../../../../src/validator/roster.ts';
 import { type AnswerMembersOptions, answerMembers } from '../../../../src/validator/start/answer-members.ts';
+import { oneOwner, type Resource } from '../../../../src/validator/topology.ts';
 import { VoteFloor } from '../../../../src/validator/versions/vote-floor.ts';
 import { member, peer, report, silent, version } from '../fixtures.ts';
 import { digits } from '../flock.ts';
@@ -44,20 +47,37 @@ function seat(changes: Partial<Charter> = {}) {
     ...changes,
   };
   const overlay = { peerId: peer(0), charter, peers: () => [1, 3, 6].map(peer), foreignSeats: () => [] };
-  return { charter, overlay, roster: new Roster(overlay, () => 0) };
+  return { charter, overlay, roster: new SeatRoster(overlay) };
+}
+
+function topologies(changes: Partial<Charter> = {}, sharedBlocks = {} as SharedBlocks) {
+  const { overlay, roster: seating } = seat(changes);
+  const [roster, neighbours] = [new Roster(overlay, () => 0), new Neighbours(() => 0)];
+  const otherOwners = new OtherOwners({ overlay, roster: seating, monotonic: () => 0 });
+  const topology = jointTopology({ overlay, roster, neighbours, seating, otherOwners, sharedBlocks });
+  return { roster, otherOwners, topology, single: oneOwner(roster, neighbours) };
 }
 
 const ofModel = (more: Partial<ModelReport>) =>
   report({ models: [{ uid, age: 0, loss: null, accuracy: null, divergence: null, ...more }] });
 
-describe('the roster of a seat', () => {
-  it('has other owners only where it names them', () => {
-    const { roster } = seat({ joint: { ...joint, blocked: ['c'] } });
+describe('the topology of a seat', () => {
+  it('lets a blocked owner vote but not train, and keeps other owners out of the roster', () => {
+    const { roster, topology } = topologies({ joint: { ...joint, blocked: ['c'] } });
     expect(roster.ids()).toEqual([peer(0), peer(1)]);
     expect(roster.peers()).toEqual([peer(1)]);
-    expect(roster.allPeers()).toEqual([peer(1), peer(3)]);
-    expect(roster.voters().map(({ peerId }) => peerId)).toEqual([0, 3, 4, 5, 6, 7].map(peer));
+    expect(topology.peers()).toEqual([peer(1), peer(3)]);
+    expect(topology.trainers().map(({ peerId }) => peerId)).toEqual([0, 1, 3, 4, 5, 7].map(peer));
+    expect(topology.voters().map(({ peerId }) => peerId)).toEqual([0, 3, 4, 5, 6, 7].map(peer));
     expect([1, 2, 3, 8].map(peer).map(roster.isOutsider)).toEqual([false, false, true, true]);
+  });
+
+  it('awaits its models until every owner that reports is done', () => {
+    const { topology, otherOwners } = topologies();
+    otherOwners.onReport(peer(3), ofModel({ isDone: true }));
+    expect(topology.isAwaited(uid)).toBe(false);
+    otherOwners.onReport(peer(6), ofModel({}));
+    expect(topology.isAwaited(uid)).toBe(true);
   });
 });
 
@@ -107,10 +127,10 @@ describe('ages in a joint network', () => {
   });
 
   it('raise the vote floor only if two owners have voted that far', () => {
-    const witnesses = witnessesOf(peer(0), seat().roster);
-    const floor = new VoteFloor({ ...witnesses, certified: () => 0, everyAge: () => 200 });
+    const { witnesses: validators, testimony } = topologies().topology;
+    const floor = new VoteFloor({ self: peer(0), validators, certified: () => 0, everyAge: () => 200 });
     const hear = (n: number, votingAge: number) => {
-      const said = witnesses.testimony(peer(n), ofModel({ age: 1e9, votingAge }))!;
+      const said = testimony(peer(n), ofModel({ age: 1e9, votingAge }))!;
       floor.onReport(said.witness, said.report);
     };
     for (const n of [3, 4, 5]) hear(n, 9000);
@@ -213,10 +233,26 @@ describe('blocks for other owners', () => {
     embeddings: () => [String(embedded)],
   });
 
-  it('are chunks of joint versions, but no private ones that such a version lists', () => {
-    const asked = [shared!, embedded!, alone.manifest.chunks[0]!];
-    expect(asked.map((cid) => blocks.isSharedChunk(cid, together.manifest))).toEqual([true, false, false]);
-    expect(blocks.isSharedChunk(shared!, alone.manifest)).toBe(false);
+  it.each<[string, Resource, boolean]>([
+    ['a chunk of a joint version', { kind: 'chunk', cid: shared!, version: together.manifest }, true],
+    ['embeddings that it lists', { kind: 'chunk', cid: embedded!, version: together.manifest }, false],
+    [
+      'a private chunk that it lists',
+      { kind: 'chunk', cid: alone.manifest.chunks[0]!, version: together.manifest },
+      false,
+    ],
+    ['a chunk of a private version', { kind: 'chunk', cid: shared!, version: alone.manifest }, false],
+    ['a joint manifest', { kind: 'block', cid: together.cid }, true],
+    ['a private manifest', { kind: 'block', cid: alone.cid }, false],
+    ['a chunk without its version', { kind: 'block', cid: shared! }, false],
+    ['a joint certificate', { kind: 'certificate', network: joint.id }, true],
+    ['a private certificate', { kind: 'certificate', network: 'test/default' }, false],
+  ])('are decided by the topology: %s', (_, resource, isShared) => {
+    const { topology, single } = topologies({}, blocks);
+    // Our validator, our operator, a foreign seat, and one that has left.
+    const readers = [1, 2, 3, 8].map(peer);
+    expect(readers.map((one) => topology.mayRead(one, resource))).toEqual([true, true, isShared, isShared]);
+    expect(readers.map((one) => single.mayRead(one, resource))).toEqual([true, true, false, false]);
   });
 
   it('are manifests of joint versions; other blocks look missing', async () => {

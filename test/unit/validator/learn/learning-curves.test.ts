@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CURVE_POINTS, type CurvePoint, LearningCurve } from '../../../../src/validator/learn/learning-curve.ts';
 import { LearningCurves } from '../../../../src/validator/learn/learning-curves.ts';
-import type { ModelProgress } from '../../../../src/validator/learn/model-task.ts';
+import type { ModelProgress } from '../../../../src/validator/learn/task-progress.ts';
 import { folder } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 

@@ -13,10 +13,12 @@ import {
 } from '../../../../src/learning/index.ts';
 import type { ModelReport } from '../../../../src/overlay/index.ts';
 import { DataWatch, POLL_MS } from '../../../../src/validator/learn/data-watch.ts';
-import { ModelTask, type ModelTaskOptions } from '../../../../src/validator/learn/model-task.ts';
+import { ModelTask } from '../../../../src/validator/learn/model-task.ts';
+import type { ModelTaskOptions } from '../../../../src/validator/learn/task-options.ts';
 import { Problems } from '../../../../src/validator/problems.ts';
 import { createValidatorMetrics } from '../../../../src/validator/report/metrics.ts';
-import { folder, gate, keptLog, Sleeps } from '../fixtures.ts';
+import { userRowsHooks } from '../../../../src/validator/users/feed-user-rows.ts';
+import { folder, gate, keptLog, Sleeps, silent } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 
 const part: PartitionSlot = { index: 0, of: 2 };
@@ -296,7 +298,12 @@ describe('a model that cannot be trained', () => {
     const further = gate();
     const rows = { features: new Float32Array(1), labels: new Int32Array(1) };
     const { task: diverging } = task({
-      users: { rows: () => (deleted === 0 ? rows : undefined), discard: async () => deleted++ },
+      hooks: [
+        userRowsHooks({
+          rows: { of: () => (deleted === 0 ? rows : undefined), dropInvalid: async () => deleted++ },
+          log: silent,
+        }),
+      ],
       createLearner: (init) => {
         attempts += 1;
         const learner = fakeLearner(init, 4, []);

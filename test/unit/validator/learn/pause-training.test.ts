@@ -46,7 +46,7 @@ function resting(learning: object = { target, stopAtTarget: true }) {
   const look = (change: Partial<typeof world> = {}) => {
     Object.assign(world, change);
     pause.look();
-    return pause.isPaused(model.uid);
+    return pause.state(model.uid) === 'paused';
   };
   return { look, every: model.spec.versions.everyAge };
 }

@@ -9,6 +9,7 @@ import {
 import { MalformedError } from '../../../../src/codec/index.ts';
 import { ModelError } from '../../../../src/data/index.ts';
 import type { Proposal } from '../../../../src/trust/index.ts';
+import { checkNorm } from '../../../../src/validator/audit/usual-norms.ts';
 import { type JudgeOptions, judge, type VoterContext } from '../../../../src/validator/versions/judge-version.ts';
 import { WARD_DATA } from '../../learning/wards.ts';
 import { keptLog, peer, version } from '../fixtures.ts';
@@ -68,6 +69,7 @@ describe('a proposal', () => {
     const verdictOn = (norm: number, model = digits({ learning: { audit: {} } })) =>
       judged(ours, {
         model: () => model,
+        checks: [checkNorm],
         open: async () => ({ manifest: built.manifest, snapshot: async () => weights(norm) }),
       }).verdict;
     expect([await verdictOn(2.9), await verdictOn(3.1)]).toEqual(['accept', 'reject']);

@@ -1,0 +1,45 @@
+import type { CID } from 'multiformats/cid';
+import type { Holdings, Manifest } from '../../chunks/index.ts';
+import type { ValidatorContext } from '../start/context.ts';
+import type { Topology } from '../topology.ts';
+import { jointTopology } from './joint-topology.ts';
+import { OtherOwners } from './other-owners.ts';
+import { SeatRoster } from './seat-roster.ts';
+import { SharedBlocks } from './shared-blocks.ts';
+import { VotingAges } from './voting-ages.ts';
+
+/** What a validator knows of other owners. */
+export interface Joint {
+  readonly topology: Topology;
+  readonly seating: SeatRoster;
+  readonly otherOwners: OtherOwners;
+  readonly votingAges: VotingAges;
+  /** Whether a chunk of a version may leave the owner's fleet, even if other owners have made that version. */
+  readonly isShared: (chunk: CID, version: Manifest) => boolean;
+}
+
+/** @param onVotingAge see VotingAges */
+export function buildJoint(
+  { overlay, roster, neighbours, state, world: { monotonic } }: ValidatorContext,
+  holdings: Holdings,
+  onVotingAge: (uid: string, age: number) => void,
+): Joint {
+  const charter = () => overlay.charter;
+  const seating = new SeatRoster(overlay);
+  const otherOwners = new OtherOwners({ overlay, roster: seating, monotonic });
+  const sharedBlocks = new SharedBlocks({ charter, holdings, embeddings: () => state.embeddings.inUse() });
+  const votingAges = new VotingAges({ charter, seats: () => (seating.isSeat() ? seating.seats() : []), monotonic });
+  votingAges.onAge(onVotingAge);
+  overlay.onCharter(() => otherOwners.follow());
+  overlay.subscribe('reports', (report, from) => {
+    if (roster.isOutsider(from)) otherOwners.onReport(from, report);
+    votingAges.onReport(from, report);
+  });
+  return {
+    topology: jointTopology({ overlay, roster, neighbours, seating, otherOwners, sharedBlocks }),
+    seating,
+    otherOwners,
+    votingAges,
+    isShared: (cid, version) => charter()?.joint === undefined || sharedBlocks.isSharedChunk(cid, version),
+  };
+}

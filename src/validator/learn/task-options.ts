@@ -1,0 +1,44 @@
+import type { Manifest } from '../../chunks/index.ts';
+import type { OnDataProgress } from '../../data/index.ts';
+import type { CheckpointStore, Learner, LearnerInit, Snapshot } from '../../learning/index.ts';
+import type { TrainingModel } from '../../membership/index.ts';
+import type { Problems } from '../problems.ts';
+import type { DataWatch } from './data-watch.ts';
+import type { NeighbourOptions } from './exchange-model.ts';
+import type { OwnFiles } from './own/own-files.ts';
+import type { SplitKeeper } from './split/split-keeper.ts';
+import type { LoadedData, StartLearnerOptions } from './start-learner.ts';
+import type { ModelProgress } from './task-progress.ts';
+
+/** How a feature takes part in the life of each learner. */
+export interface LearnerHooks {
+  /** Calls `next` with what the feature adds. @param stopped aborted when the task stops */
+  create?(init: LearnerInit, next: (init: LearnerInit) => Learner, stopped: AbortSignal): Learner;
+  /** Called before the first update. An error is reported, and training begins all the same. */
+  loaded?(model: TrainingModel, learner: Learner): Promise<void>;
+  /** Training has ended with an error. Called before the next learner is created. */
+  failed?(model: TrainingModel, error: unknown): Promise<void>;
+}
+
+/** What a model task needs; shared by all tasks of a validator. */
+export interface ModelTaskOptions
+  extends Omit<StartLearnerOptions, 'resume' | 'onUnusable' | 'onProgress'>,
+    NeighbourOptions {
+  /** Where checkpoints of the model are kept; asked for once. */
+  readonly checkpoints: (model: TrainingModel) => Pick<CheckpointStore, 'save' | 'load'>;
+  readonly loadData: (model: TrainingModel, signal: AbortSignal, onProgress: OnDataProgress) => Promise<LoadedData>;
+  /** Notices changes of the data; absent: they are read only at the start. */
+  readonly watchData?: (model: TrainingModel) => DataWatch;
+  /** The same for the validator's own data. */
+  readonly ownFiles?: (model: TrainingModel) => OwnFiles | undefined;
+  /** Remembers the held-out rows; absent: rows are split by position. */
+  readonly split?: (model: TrainingModel) => SplitKeeper;
+  /** The newest certified version that neighbours know, if its age is above `age`. */
+  readonly catchUp: (model: TrainingModel, age: number, signal: AbortSignal) => Promise<Snapshot | undefined>;
+  /** The manifest of the newest certified version that is stored here. */
+  readonly newestManifest?: (uid: string, signal: AbortSignal) => Promise<Manifest | undefined>;
+  /** The age has grown; called after every update. */
+  readonly aged: (task: { readonly model: TrainingModel; readonly progress: ModelProgress }) => void;
+  readonly hooks?: readonly LearnerHooks[];
+  readonly problems: Problems;
+}

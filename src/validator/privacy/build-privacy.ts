@@ -1,0 +1,32 @@
+import { randomBytes } from 'node:crypto';
+import type { CharterModel } from '../../membership/index.ts';
+import type { ModelReport } from '../../overlay/index.ts';
+import type { Tasks } from '../learn/model-tasks.ts';
+import type { Service } from '../service.ts';
+import type { ValidatorContext } from '../start/context.ts';
+import type { Versions } from '../versions/versions.ts';
+import { privacyGate } from './privacy-gate.ts';
+import { StepLeases } from './step-leases.ts';
+
+/** Trains models with `learning.privacy` on the steps that the operator leases, and reports how many are left. */
+export function buildPrivacy(
+  { overlay, neighbours, topology }: ValidatorContext,
+  tasks: Tasks,
+  versions: Pick<Versions, 'advance'>,
+): Service {
+  // Not from `world`: two processes with one holder would take the same steps.
+  const leases = new StepLeases(() => randomBytes(16).toString('hex'));
+  overlay.onCharter(({ models }) => leases.follow(models));
+  const gate = privacyGate({
+    model: (uid) => tasks.get(uid)?.model,
+    lease: (uid) => leases.of(uid),
+    reports: (uid) => neighbours.reportsOf(uid),
+    isAwaited: (uid) => topology().isAwaited(uid),
+    certifyAt: (uid, height) => versions.advance(uid, height),
+  });
+  const leaseOf = ({ uid }: CharterModel): Pick<ModelReport, 'privacy'> => {
+    const task = tasks.get(uid);
+    return task?.learner && task.model.spec.learning.privacy ? { privacy: leases.of(uid).report } : {};
+  };
+  return { gate, modelReport: leaseOf, modelStatus: leaseOf };
+}

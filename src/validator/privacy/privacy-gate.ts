@@ -1,0 +1,80 @@
+import { everyAgeOf } from '../../api/index.ts';
+import type { TrainingModel } from '../../membership/index.ts';
+import type { LeaseReport, ModelReport } from '../../overlay/index.ts';
+import type { Exchanging, TrainingGate, TrainingState } from '../learn/training-gate.ts';
+import type { StepLease } from './step-leases.ts';
+
+/** Rounds without a step and without news in which a validator still exchanges models, so that all get the last steps of the others. */
+const SETTLING_ROUNDS = 20;
+
+export interface PrivacyGateOptions {
+  /** The model of the running task. It is another object after a change of the spec. */
+  readonly model: (uid: string) => TrainingModel | undefined;
+  readonly lease: (uid: string) => StepLease;
+  /** What the other validators report of a model. */
+  readonly reports: (uid: string) => readonly Pick<ModelReport, 'age' | 'privacy'>[];
+  /** See Topology. The models of other owners must be passed on, even if the own budget is spent. */
+  readonly isAwaited: (uid: string) => boolean;
+  /** Has the last weights certified at this height, which no update will reach. */
+  readonly certifyAt: (uid: string, height: number) => void;
+}
+
+/**
+ * Gives each update of a model with `learning.privacy` its leased steps. Without any, the model is merged and sent until the fleet has
+ * settled, and is then blocked. The budget does not depend on that state: a learner takes only the steps that it is given.
+ */
+export function privacyGate({
+  model: modelOf,
+  lease,
+  reports,
+  isAwaited,
+  certifyAt,
+}: PrivacyGateOptions): TrainingGate {
+  const runs = new WeakMap<TrainingModel, { age: number; quietRounds: number }>();
+  /** Models for which no validator has steps left. */
+  const spent = new WeakSet<TrainingModel>();
+  return {
+    meter(model, learner): Exchanging {
+      const { privacy, localSteps } = model.spec.learning;
+      if (privacy === undefined) return learner;
+      const run = { age: 0, quietRounds: 0 };
+      runs.set(model, run);
+      const observed = <T extends { readonly age: number }>(result: T): T => {
+        if (result.age > run.age) [run.age, run.quietRounds] = [result.age, 0];
+        return result;
+      };
+      return {
+        message: (way) => learner.message(way),
+        merge: (bytes, sender) => learner.merge(bytes, sender).then(observed),
+        async update() {
+          const own = lease(model.uid);
+          const result = await learner.update(own.take(localSteps));
+          own.giveBack(result.unused ?? 0);
+          run.quietRounds++;
+          return observed(result);
+        },
+      };
+    },
+    state(uid): TrainingState {
+      const model = modelOf(uid);
+      const budget = model?.spec.learning.privacy;
+      if (model === undefined || budget === undefined) return 'train';
+      const { age = 0, quietRounds = 0 } = runs.get(model) ?? {};
+      const { report } = lease(uid);
+      if (report.left > 0 || quietRounds < SETTLING_ROUNDS) return 'train';
+      const others = reports(uid);
+      const isSpent = ({ left, seen }: LeaseReport): boolean => left === 0 && seen >= budget.steps;
+      if (isSpent(report) && others.every(({ privacy }) => privacy === undefined || isSpent(privacy))) {
+        spent.add(model);
+        const everyAge = everyAgeOf(model.spec);
+        certifyAt(uid, Math.ceil(age / everyAge) * everyAge);
+      }
+      // A validator that is new, or has lost its volume, may find no certified version to start from.
+      return others.every((other) => other.age >= age) && !isAwaited(uid) ? 'blocked' : 'train';
+    },
+    isDone(uid) {
+      const model = modelOf(uid);
+      return model !== undefined && spent.has(model);
+    },
+  };
+}
