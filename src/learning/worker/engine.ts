@@ -30,19 +30,20 @@ import type {
   Updated,
   ValidatedSnapshot,
 } from '../types.ts';
+import { auditedSteps } from './audited-steps.ts';
 import { Baseline } from './baseline.ts';
 import { BestWeights } from './best-weights.ts';
 import { type EngineRows, engineRowsOf } from './engine-rows.ts';
 import { Evaluator } from './evaluator.ts';
-import { LocalTraining } from './local-training.ts';
 import { fullOversight } from './oversight.ts';
 import { ownMisfitsOf } from './own-misfits.ts';
 import { predictionsOf } from './predictions.ts';
 import { prepare } from './prepare.ts';
 import { type AuditsFactory, prepareAudits } from './prepare-audits.ts';
 import { closeTables, type EngineOptions, type Prepared } from './prepared.ts';
-import { dpSgdOf } from './private-training.ts';
+import { privateSteps } from './private-steps.ts';
 import { pinsPulled, pulledOf } from './restore.ts';
+import { plainSteps, type StepPolicy } from './step-policy.ts';
 import type { TrainingRows } from './training-rows.ts';
 
 export type { EngineOptions };
@@ -67,7 +68,7 @@ export class Engine {
   readonly #trainingRows: TrainingRows;
   /** Present with `learning.baseline`. */
   readonly #baseline: Baseline | undefined;
-  readonly #training: LocalTraining;
+  readonly #steps: StepPolicy;
   /** Present if `audit` has terms. */
   readonly #audits: Audits | undefined;
   readonly #participant: Participant;
@@ -101,7 +102,6 @@ export class Engine {
     this.#reference = sampleOf(reference.subarray(0, oversight.referenceRows));
     // Validators of one model draw different mini-batches.
     this.#trainingRows = trainingRows(`${options.partition.index}/${options.resume?.age ?? 0}`);
-    const dpSgd = dpSgdOf(spec, compiled, { ...tables, ...(own && { own }) }, scaling);
 
     const start = new Float32Array(compiled.layout.size);
     compiled.read(start);
@@ -110,8 +110,10 @@ export class Engine {
     const audits = typeof auditing === 'function' ? auditing(train, scaling) : undefined;
     this.#audits = audits;
     this.audit = typeof auditing === 'object' ? { unaudited: auditing } : audits && { terms: audits.terms };
-    const { firstClaimedAge } = oversight;
-    this.#training = new LocalTraining({ model, compiled, rows: this.#trainingRows, dpSgd, audits, firstClaimedAge });
+    const context = { model, compiled, rows: this.#trainingRows };
+    this.#steps =
+      privateSteps(context, { ...tables, ...(own && { own }) }, scaling) ??
+      (audits ? auditedSteps(context, audits, oversight.firstClaimedAge) : plainSteps(context));
     this.#baseline =
       prepared.copy &&
       new Baseline({
@@ -130,7 +132,7 @@ export class Engine {
         sampleOf,
         evaluator,
         random: seeded(seedOf(`${uid}/${options.partition.index}/judging`)),
-        train: (weights, age) => this.#training.train(weights, age),
+        train: this.#steps.train,
         validators: () => this.#trainingRows.partition.of,
       }),
     });
@@ -185,14 +187,11 @@ export class Engine {
   /** See Learner.update. @throws TrainingDivergedError; weights and age are then as before the call */
   update(leased = 0): Updated {
     this.#evaluation = undefined;
-    const unused = this.#training.lease(leased);
-    const updated = this.#participant.update();
+    const updated = this.#steps.update(() => this.#participant.update(), leased);
     this.#baseline?.follow(updated.age);
-    const isPrivate = unused !== undefined;
     // Without steps, the age at which the next validation is due may never come.
-    this.#validation?.observe(this.#participant.average, updated.age, isPrivate && leased === 0);
-    if (this.#training.isUnclaimed) return { ...updated, isUnclaimed: true };
-    return isPrivate ? { ...updated, loss: Number.NaN, unused } : updated;
+    this.#validation?.observe(this.#participant.average, updated.age, updated.unused !== undefined && leased === 0);
+    return updated;
   }
 
   message(way?: Way): Uint8Array | undefined {

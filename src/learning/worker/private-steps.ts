@@ -1,18 +1,14 @@
 import { DataError, Sample, type Scaling, type Tables } from '../../data/index.ts';
 import { DpSgd } from '../privacy/dp-sgd.ts';
-import type { Compiled } from '../runtime/compiled-model.ts';
-import type { LearnableModelSpec } from '../spec.ts';
+import { type StepContext, type StepPolicy, takeSteps } from './step-policy.ts';
 
 /**
- * DP-SGD on the validator's own rows; undefined without `learning.privacy`.
+ * DP-SGD on the validator's own rows, for as many steps as are leased; undefined without `learning.privacy`.
  * @throws DataError if one private row could change how others are encoded; RangeError if the spec was not validated
  */
-export function dpSgdOf(
-  { learning: { privacy, batchSize } }: LearnableModelSpec,
-  { clipping: trainer, layout }: Compiled,
-  { shared, own }: Tables,
-  scaling: Scaling,
-): DpSgd | undefined {
+export function privateSteps(context: StepContext, { shared, own }: Tables, scaling: Scaling): StepPolicy | undefined {
+  const { privacy, batchSize } = context.model.spec.learning;
+  const { clipping: trainer, layout } = context.compiled;
   if (privacy === undefined) return undefined;
   if (trainer === undefined || own === undefined) throw new RangeError('This model cannot use learning.privacy.');
   const isFitted = own.schema?.columns.some(
@@ -26,5 +22,17 @@ export function dpSgdOf(
     );
   }
   const all = Int32Array.from({ length: own.rows }, (_, row) => row);
-  return new DpSgd({ privacy, trainer, size: layout.size, batchSize, rows: new Sample(own, all, scaling) });
+  const dpSgd = new DpSgd({ privacy, trainer, size: layout.size, batchSize, rows: new Sample(own, all, scaling) });
+  const step = (age: number): number => {
+    dpSgd.step(age);
+    return 0;
+  };
+  let steps = 0;
+  return {
+    train: (weights, age) => takeSteps(context, steps, step)(weights, age),
+    update(run, leased) {
+      steps = Math.min(leased, dpSgd.maxSteps);
+      return { ...run(), loss: Number.NaN, unused: leased - steps };
+    },
+  };
 }
