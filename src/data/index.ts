@@ -9,12 +9,10 @@ export { type RawExampleSets, readExamples, readRawExamples } from './examples/r
 export type { RawExamples } from './examples/types.ts';
 export { originsOf } from './features.ts';
 export type { DataBytes, DataFile } from './files/data-file.ts';
-export type { FetchLike } from './files/download.ts';
 export { dataFingerprint } from './files/file-mark.ts';
 export { type DataLimits, DEFAULT_DATA_LIMITS } from './files/limits.ts';
 export type { DataProgress, OnDataProgress } from './files/progress.ts';
 export { redactedUrl } from './files/shown-address.ts';
-export { inside, loadData, loadLocalData, loadWhole, type Place, type SourceContext } from './files/source.ts';
 export { StallTimer } from './files/stall-timer.ts';
 export { sha256OfData } from './full-digest.ts';
 export { decodePhoto } from './images/photo.ts';
@@ -29,6 +27,8 @@ export { allRows, keyOfText, keysOf } from './row-keys.ts';
 export { Batches, type Examples, Sample } from './sample.ts';
 export type { SourceColumn, TableSchema } from './schema.ts';
 export { tableSchema } from './schema-shape.ts';
+export { inside, loadData, loadLocalData, loadWhole, type Place, type SourceContext } from './sources/load.ts';
+export type { FetchLike } from './sources/url.ts';
 export {
   applyScaling,
   checkTestRows,

@@ -1,8 +1,8 @@
 import { realpath, stat } from 'node:fs/promises';
 import type { ModelData } from '../../api/index.ts';
 import { DataError } from '../errors.ts';
+import { placesOf, type SourceContext } from '../sources/load.ts';
 import { folderDigest } from './data-digest.ts';
-import { placesOf, type SourceContext } from './source.ts';
 
 /**
  * A fingerprint of a model's mounted files that does not need their content: real paths, sizes and modification times. Undefined if

@@ -1,9 +1,9 @@
 import { DataError } from '../errors.ts';
-import { diskSource, memorySource, unpacked } from './byte-source.ts';
-import type { DataBytes } from './data-file.ts';
-import { DEFAULT_DATA_LIMITS } from './limits.ts';
-import { redactedUrl } from './shown-address.ts';
-import { type StoredBytes, type StoreOptions, storeBytes } from './store-bytes.ts';
+import { diskSource, memorySource, unpacked } from '../files/byte-source.ts';
+import type { DataBytes } from '../files/data-file.ts';
+import { DEFAULT_DATA_LIMITS } from '../files/limits.ts';
+import { redactedUrl } from '../files/shown-address.ts';
+import { type StoredBytes, type StoreOptions, storeBytes } from '../files/store-bytes.ts';
 
 /** The part of `fetch` that a download needs. */
 export type FetchLike = (

@@ -10,8 +10,8 @@ import type { ModelData } from '../../../../src/api/index.ts';
 import { DataError } from '../../../../src/data/errors.ts';
 import { diskSource } from '../../../../src/data/files/byte-source.ts';
 import type { DataFile } from '../../../../src/data/files/data-file.ts';
-import type { FetchLike } from '../../../../src/data/files/download.ts';
-import { loadData, type SourceContext } from '../../../../src/data/files/source.ts';
+import { loadData, type SourceContext } from '../../../../src/data/sources/load.ts';
+import type { FetchLike } from '../../../../src/data/sources/url.ts';
 import { DIGITS, digitsSpec } from '../../learning/fleet.ts';
 
 const dataDir = fileURLToPath(new URL('../../../../data', import.meta.url));

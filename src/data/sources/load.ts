@@ -4,15 +4,15 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { ModelData } from '../../api/index.ts';
 import { DataError } from '../errors.ts';
+import { folderDigest, sampledDigest } from '../files/data-digest.ts';
+import type { DataBytes, DataFile } from '../files/data-file.ts';
+import { DEFAULT_DATA_LIMITS } from '../files/limits.ts';
+import type { OnDataProgress } from '../files/progress.ts';
+import { redactedUrl } from '../files/shown-address.ts';
+import { StallTimer } from '../files/stall-timer.ts';
+import { type StoreOptions, storeBytes, tooLarge } from '../files/store-bytes.ts';
 import { fileNameOf } from '../tables.ts';
-import { folderDigest, sampledDigest } from './data-digest.ts';
-import type { DataBytes, DataFile } from './data-file.ts';
-import { download, type FetchLike } from './download.ts';
-import { DEFAULT_DATA_LIMITS } from './limits.ts';
-import type { OnDataProgress } from './progress.ts';
-import { redactedUrl } from './shown-address.ts';
-import { StallTimer } from './stall-timer.ts';
-import { type StoreOptions, storeBytes, tooLarge } from './store-bytes.ts';
+import { download, type FetchLike } from './url.ts';
 
 export interface SourceContext {
   /** Directory of the datasets that are part of the release. */
