@@ -9,7 +9,6 @@ export { type RawExampleSets, readExamples, readRawExamples } from './examples/r
 export type { RawExamples } from './examples/types.ts';
 export { originsOf } from './features.ts';
 export type { DataBytes, DataFile } from './files/data-file.ts';
-export { dataFingerprint } from './files/file-mark.ts';
 export { type DataLimits, DEFAULT_DATA_LIMITS } from './files/limits.ts';
 export type { DataProgress, OnDataProgress } from './files/progress.ts';
 export { redactedUrl } from './files/shown-address.ts';
@@ -27,8 +26,11 @@ export { allRows, keyOfText, keysOf } from './row-keys.ts';
 export { Batches, type Examples, Sample } from './sample.ts';
 export type { SourceColumn, TableSchema } from './schema.ts';
 export { tableSchema } from './schema-shape.ts';
-export { inside, loadData, loadLocalData, loadWhole, type Place, type SourceContext } from './sources/load.ts';
-export type { FetchLike } from './sources/url.ts';
+export { dataFingerprint, loadData, loadLocalData, loadWhole } from './sources/load.ts';
+export { localSource, mounted } from './sources/local.ts';
+export type { DataSource, FetchLike, SourceContext } from './sources/source.ts';
+export { dataSourceOf, fileNameOf } from './sources/sources.ts';
+export { urlSource } from './sources/url.ts';
 export {
   applyScaling,
   checkTestRows,
@@ -50,7 +52,6 @@ export { suggestSchema } from './suggest-schema.ts';
 export {
   asOwn,
   type DataSpec,
-  fileNameOf,
   noOwnData,
   OWN_DATA,
   ownSpec,

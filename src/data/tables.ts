@@ -11,7 +11,6 @@ import { type ByteSource, diskSource, memorySource, watchedSource } from './file
 import type { DataBytes, DataFile } from './files/data-file.ts';
 import { formatOf, isTable, type TableFormat, tableFormatOf } from './files/file-format.ts';
 import { DEFAULT_DATA_LIMITS } from './files/limits.ts';
-import { redactedUrl } from './files/shown-address.ts';
 import type { ImageSource } from './images/image-files.ts';
 import { readImages } from './images/images.ts';
 import { readOwnCells } from './own/read-own-cells.ts';
@@ -19,6 +18,7 @@ import { joinParts } from './parts/join-parts.ts';
 import { type TableParts, tablePartsIn } from './parts/table-parts.ts';
 import type { TableSchema, TimeUnits } from './schema.ts';
 import { BUILTIN_DATASETS } from './sources/builtin.ts';
+import { fileNameOf } from './sources/sources.ts';
 import type { InputScaling } from './split.ts';
 import type { CellTable } from './text/cell-table.ts';
 import { type CsvOptions, readCells } from './text/csv.ts';
@@ -45,14 +45,6 @@ export type DataSpec = Omit<ModelData, 'source'> & Partial<Pick<ModelData, 'sour
 
 /** Maximum value of a byte, the default divisor for bytes. */
 const BYTE_SCALE = 255;
-
-/** Name of the file that `spec.data.source` points to, for messages. */
-export function fileNameOf(source: DataSpec['source'] = {}): string {
-  if (source.builtin !== undefined) return BUILTIN_DATASETS[source.builtin].file;
-  if (source.url !== undefined) return new URL(source.url).pathname.split('/').at(-1) || redactedUrl(source.url);
-  if (source.configMap !== undefined) return source.configMap.key;
-  return source.claim?.path ?? 'the data file';
-}
 
 /** The data files of a learner. */
 export interface DataInit {

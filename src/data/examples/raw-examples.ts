@@ -2,11 +2,11 @@ import { hasOwnProbe } from '../../api/index.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { DataFile } from '../files/data-file.ts';
+import { fileNameOf } from '../sources/sources.ts';
 import {
   asDeclared,
   asOwn,
   type DataInit,
-  fileNameOf,
   noOwnData,
   OWN_DATA,
   ownSpec,

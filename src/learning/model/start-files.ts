@@ -4,12 +4,13 @@ import { z } from 'zod';
 import { type ArchitectureSource, FILE_PATH } from '../../api/index.ts';
 import {
   DataError,
-  inside,
+  type DataSource,
   loadWhole,
+  localSource,
   ModelError,
-  type Place,
-  redactedUrl,
+  mounted,
   type SourceContext,
+  urlSource,
 } from '../../data/index.ts';
 import type { PulledModel, StartModel } from '../types.ts';
 import { MAX_WEIGHTS } from './layer-sizes.ts';
@@ -35,8 +36,9 @@ export type StartContext = Pick<SourceContext, 'fetch' | 'signal' | 'deadlineMil
  * @throws DataError: DataUnreachable, DataTooLarge or DataDigestMismatch; ModelError if the named file is invalid
  */
 export async function loadStart(from: ArchitectureSource, context: StartContext): Promise<StartModel | PulledModel> {
+  const source = sourceOf(from, context);
   const read = (file: string | undefined, maxBytes: number): Promise<Uint8Array> =>
-    loadWhole(placeOf(from, file, context), maxBytes, context);
+    loadWhole(file === undefined ? source : source.sibling(file), maxBytes, context);
   const name = path.posix.basename(from.claim?.path ?? URL.parse(from.url ?? '')?.pathname ?? '');
   checkFormat(name);
   const named = await read(undefined, MAX_JSON_BYTES);
@@ -94,24 +96,12 @@ function checkDigest({ sha256 }: ArchitectureSource, found: string, subject: str
   );
 }
 
-/** @param file a file in the folder of model.json; undefined: model.json itself */
-function placeOf({ url, claim }: ArchitectureSource, file: string | undefined, context: StartContext): Place {
-  if (url !== undefined) {
-    const at = file === undefined ? url : new URL(file, url).href;
-    return {
-      file: redactedUrl(at),
-      at: { url: at },
-      fix: 'Fix the network connection to it, or create a new Model with another architecture.from.url.',
-    };
-  }
-  const named = claim?.path ?? 'model.json';
-  const within = file === undefined ? named : path.posix.join(path.posix.dirname(named), file);
-  if (context.claim === undefined) {
-    throw new DataError(
-      'DataUnreachable',
-      'The claim of architecture.from is not mounted in this pod. Restart the pod.',
+function sourceOf({ url, claim }: ArchitectureSource, context: StartContext): DataSource {
+  if (url !== undefined)
+    return urlSource(
+      url,
+      'Fix the network connection to it, or create a new Model with another architecture.from.url.',
     );
-  }
-  const fix = `Put the file into claim ${claim?.claimName}.`;
-  return { file: within, at: { path: inside(context.claim, within), within: context.claim }, fix };
+  const volume = () => mounted(context.claim, 'claim of architecture.from');
+  return localSource(claim?.path ?? 'model.json', volume, `Put the file into claim ${claim?.claimName}.`);
 }

@@ -1,5 +1,6 @@
 import type { BaseVersion } from '../../api/index.ts';
 import type { BufferMap, Holding, Holdings } from '../../chunks/index.ts';
+import { dataSourceOf } from '../../data/index.ts';
 import type { ModelInput } from '../../learning/index.ts';
 import type { Charter, CharterModel, Member } from '../../membership/index.ts';
 import type { CertifiedReport } from '../../overlay/index.ts';
@@ -257,12 +258,7 @@ const searchText = (model: CharterModel, task: string): string =>
 
 /** What the model does. @param classes undefined until they are counted in the data */
 function taskOf({ spec }: CharterModel, classes: number | undefined): string {
-  const { source = {} } = spec.data ?? {};
-  // Of a URL the last part of its path only: user name, password and query may be secret.
-  const file = URL.parse(source.url ?? '')
-    ?.pathname.split('/')
-    .at(-1);
-  const of = source.builtin ?? source.configMap?.name ?? source.claim?.path ?? file;
+  const of = dataSourceOf(spec.data?.source)?.describe().dataset;
   const { task = 'classification' } = spec;
   const into = task === 'classification' && classes !== undefined ? ` into ${classes} classes` : '';
   return `${task}${of === undefined || of === '' ? '' : ` of ${of}`}${into}`;

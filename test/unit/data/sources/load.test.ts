@@ -10,8 +10,9 @@ import type { ModelData } from '../../../../src/api/index.ts';
 import { DataError } from '../../../../src/data/errors.ts';
 import { diskSource } from '../../../../src/data/files/byte-source.ts';
 import type { DataFile } from '../../../../src/data/files/data-file.ts';
-import { loadData, type SourceContext } from '../../../../src/data/sources/load.ts';
-import type { FetchLike } from '../../../../src/data/sources/url.ts';
+import { loadData } from '../../../../src/data/sources/load.ts';
+import type { FetchLike, SourceContext } from '../../../../src/data/sources/source.ts';
+import { dataSourceOf } from '../../../../src/data/sources/sources.ts';
 import { DIGITS, digitsSpec } from '../../learning/fleet.ts';
 
 const dataDir = fileURLToPath(new URL('../../../../data', import.meta.url));
@@ -234,6 +235,16 @@ describe('loadData', () => {
     expect([bytesOf(file.records).toString(), bytesOf(file.labels).toString()]).toEqual(['rows', place]);
     const wrong = { ...spec, labels: { file: 'labels.gz', sha256: '0'.repeat(64) } };
     expect((await problemOf(wrong, { mounts, fetch })).message).toContain('data.labels.sha256 is 000');
+  });
+
+  it.each([
+    [{ builtin: 'digits' as const }, 'digits.csv.gz', 'digits'],
+    [{ url: 'https://me:secret@example.test/a/train.csv?token=secret' }, 'train.csv', 'train.csv'],
+    [{ url: 'https://me:secret@example.test/?token=secret' }, 'https://example.test/', ''],
+    [{ configMap: { name: 'table', key: 'rows' } }, 'rows', 'table'],
+    [{ claim: { claimName: 'table', path: 'mnist/rows' } }, 'mnist/rows', 'mnist/rows'],
+  ])('describes %j without secrets', (source, file, dataset) => {
+    expect(dataSourceOf(source)?.describe()).toEqual({ file, dataset });
   });
 
   it('loads a file that arrives slowly', async () => {

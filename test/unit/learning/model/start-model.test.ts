@@ -7,7 +7,7 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { TrainingSpec } from '../../../../src/api/index.ts';
 import { DataError, ModelError } from '../../../../src/data/errors.ts';
-import type { FetchLike } from '../../../../src/data/sources/url.ts';
+import type { FetchLike } from '../../../../src/data/sources/source.ts';
 import { describeModel } from '../../../../src/learning/model/description.ts';
 import { layersModelOf } from '../../../../src/learning/model/layers-model.ts';
 import { loadStart } from '../../../../src/learning/model/start-files.ts';
