@@ -1,18 +1,24 @@
 /**
  * Inference: computes predictions, embeddings and completions in worker threads. It knows nothing of HTTP or versions.
- * `layers/` runs models that are built from layers, `pretrained/` transformers, and `stages/` this validator's part of a pipeline.
+ * `layers/` runs models that are built from layers. For pretrained ones, `engines/` implements the Engine of types.ts, `pretrained/` is
+ * the worker, `runners/` computes in it, and `scheduler/` decides in which order. `stages/` has this validator's part of a pipeline.
  */
 
+export { localEngine } from './engines/local.ts';
+export { pipelineEngine } from './engines/pipeline.ts';
 export { BaseUnusableError, InferenceUnavailableError, OverloadedError } from './errors.ts';
 export { ModelCache, type ModelCacheOptions, type Predictor } from './layers/model-cache.ts';
-export { PretrainedCache, type PretrainedCacheOptions, type PretrainedPredictor } from './pretrained/cache.ts';
+export { PretrainedCache } from './pretrained/cache.ts';
+export type { StageAnswer, StageUse } from './stages/protocol.ts';
+export { StageThread, type StageThreadOptions } from './stages/stage-thread.ts';
 export type {
   BaseInfo,
   BaseUse,
   CompletionPiece,
   CompletionRequest,
+  Engine,
+  PretrainedPredictor,
   RawInput,
+  Repeatable,
   TrainedWeights,
-} from './pretrained/protocol.ts';
-export type { StageAnswer, StageUse } from './stages/protocol.ts';
-export { StageThread, type StageThreadOptions } from './stages/stage-thread.ts';
+} from './types.ts';

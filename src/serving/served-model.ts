@@ -6,10 +6,10 @@ import type { CharterModel } from '../membership/index.ts';
 import type { ProblemReport } from '../overlay/index.ts';
 import { LoadedVersions } from './loaded-versions.ts';
 import type { ModelWeights } from './model-weights.ts';
-import { PretrainedWeights } from './pretrained/pretrained-weights.ts';
+import { PretrainedWeights, useOf } from './pretrained/pretrained-weights.ts';
 import type { PretrainedOptions } from './pretrained/types.ts';
 import type { Sign } from './receipts/answer-twice.ts';
-import { exactLayers, exactPretrained } from './receipts/exact-caches.ts';
+import { exactLayers } from './receipts/exact-layers.ts';
 import { TwinWeights } from './receipts/twin-weights.ts';
 import { TrainingWeights } from './training-weights.ts';
 import type { Call, Servable, Training, VersionId, VersionStore } from './types.ts';
@@ -90,13 +90,15 @@ export class ServedModel {
    */
   constructor(model: CharterModel, options: ServedModelOptions, base: BaseModel | undefined, isSigning: boolean) {
     const { name, uid } = model;
+    const { cache, pretrained, clock } = options;
     const log = options.log.child({ model: name });
     this.#options = options;
-    this.#learnerSeenAt = options.clock.monotonic();
-    const weightsIn = (layers: ServedModelOptions['cache'], pretrained: PretrainedOptions['cache']): ModelWeights =>
-      base === undefined
-        ? new TrainingWeights(name, layers, log)
-        : new PretrainedWeights(model, base, pretrained, options.clock, log);
+    this.#learnerSeenAt = clock.monotonic();
+    const weightsOf = (copy?: number): ModelWeights => {
+      if (base === undefined) return new TrainingWeights(name, isSigning ? exactLayers(cache) : cache, log);
+      const use = { ...useOf(model, base), isExact: isSigning, copy };
+      return new PretrainedWeights(model, use, pretrained.engineOf(model), clock, log);
+    };
     const onMismatch = (): void => {
       log.error(
         {},
@@ -104,12 +106,7 @@ export class ServedModel {
       );
       this.unload();
     };
-    this.#weights = isSigning
-      ? new TwinWeights(
-          (copy) => weightsIn(exactLayers(options.cache), exactPretrained(options.pretrained.cache, copy)),
-          onMismatch,
-        )
-      : weightsIn(options.cache, options.pretrained.cache);
+    this.#weights = isSigning ? new TwinWeights(weightsOf, onMismatch) : weightsOf();
     this.#versions = new LoadedVersions({
       ...options,
       name,

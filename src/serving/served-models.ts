@@ -1,3 +1,4 @@
+import type { BaseModel } from '../learning/index.ts';
 import type { CharterModel } from '../membership/index.ts';
 import type { ProblemReport } from '../overlay/index.ts';
 import { isReceiptVerb, signsAlways } from './receipts/signable.ts';
@@ -72,10 +73,10 @@ export class ServedModels {
     return [...this.#plain.values(), ...this.#signing.values()];
   }
 
-  /** A text says why the base of the model is not here. */
+  /** A text says why the base of the model cannot answer here. */
   #served(model: CharterModel, isSigning: boolean): ServedModel | string {
     const all = isSigning ? this.#signing : this.#plain;
-    const base = isPretrained(model) ? this.#options.pretrained.base(model.uid) : undefined;
+    const base = isPretrained(model) ? this.#base(model, isSigning) : undefined;
     const known = all.get(model.uid);
     if (typeof base !== 'string' && known?.fits(model, base) === true) return known;
     remove(all, model.uid);
@@ -83,6 +84,13 @@ export class ServedModels {
     const served = new ServedModel(model, this.#options, base, isSigning);
     all.set(model.uid, served);
     return served;
+  }
+
+  #base(model: CharterModel, isSigning: boolean): BaseModel | string {
+    const { base, engineOf } = this.#options.pretrained;
+    return isSigning && !engineOf(model).hasExactArithmetic
+      ? `The engine of model "${model.name}" has no exact arithmetic, and gives no receipts. Ask without a receipt.`
+      : base(model.uid);
   }
 }
 

@@ -3,7 +3,7 @@ import type { Tokenization } from '../base/index.ts';
 import type { Manifest } from '../chunks/index.ts';
 import type { NamedTensor } from '../codec/index.ts';
 import type { Instance } from '../data/index.ts';
-import type { BaseInfo, PretrainedPredictor, TrainedWeights } from '../inference/index.ts';
+import type { BaseInfo, PretrainedPredictor, Repeatable, TrainedWeights } from '../inference/index.ts';
 import type { Learner, ModelDescription } from '../learning/index.ts';
 import type { CharterModel } from '../membership/index.ts';
 import type { Verb } from './verbs.ts';
@@ -108,7 +108,7 @@ export interface Call {
 }
 
 /** The HTTP response to a call. */
-export interface Answer {
+export interface Answer extends Repeatable {
   readonly status: number;
   /** JSON. */
   readonly body: string;

@@ -23,7 +23,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
   client: ['pod', 'cluster', 'predict', 'chat', 'embed', 'search', 'pull', 'user', 'evidence', 'results'],
   pretrained: ['checkpoint', 'hub', 'encoder', 'decoder', 'lora', 'stages'],
   learning: ['task', 'model', 'export', 'runtime', 'privacy', 'head', 'exchange', 'audit', 'worker'],
-  inference: ['layers', 'pretrained', 'stages'],
+  inference: ['layers', 'scheduler', 'runners', 'pretrained', 'engines', 'stages'],
 };
 /** Modules that may import fewer modules than their layer allows, besides `base`. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {
@@ -95,6 +95,12 @@ describe('the architecture', () => {
       left = left.filter(({ from, to }) => importers.has(to) && imported.has(from));
     }
     expect(left.map(text)).toEqual([]);
+  });
+
+  it('keeps tensors and I/O out of the schedulers, which import nothing', () => {
+    const schedulers = sources.filter((file) => file.startsWith('src/inference/scheduler/'));
+    expect(schedulers).not.toEqual([]);
+    expect(schedulers.filter((file) => /^import\b/m.test(read(file)))).toEqual([]);
   });
 
   it('reads and writes CBOR in one module', () => {

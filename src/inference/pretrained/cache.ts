@@ -1,49 +1,20 @@
 import { headOf } from '../../learning/index.ts';
-import type { Pipeline } from '../../pipeline/index.ts';
 import type { WorkerHandle } from '../../threads/index.ts';
 import { InferenceUnavailableError, OverloadedError } from '../errors.ts';
-import { PipelinePasses } from './pipeline-passes.ts';
-import type {
-  BaseInfo,
-  BaseUse,
-  CompletionPiece,
-  CompletionRequest,
-  Encoded,
-  Exactness,
-  PretrainedWorkerOptions,
-  RawInput,
-  Result,
-  TrainedWeights,
-  Work,
-} from './protocol.ts';
+import type { BaseUse, CompletionPiece, PretrainedPredictor, Through, TrainedWeights, Work } from '../types.ts';
+import type { PretrainedWorkerOptions, Result } from './protocol.ts';
 import { PretrainedThread, type PretrainedThreadOptions, startPretrainedWorker } from './thread.ts';
 
 /** Limits for what is being computed or waits, over all models. */
 const MAX_OPEN = { inputs: 8192, completions: 32 } as const;
 
-/**
- * A base with the head and adapter of a version, if any. The base is loaded when a call needs it.
- * Calls throw BadInputError, OverloadedError, BaseUnusableError and InferenceUnavailableError.
- */
-export interface PretrainedPredictor {
-  /** Loads the base. */
-  load(options?: Exactness): Promise<BaseInfo>;
-  /** Embeddings, or predictions if there is a head or a classifier. */
-  encode(inputs: readonly RawInput[], signal?: AbortSignal, options?: Exactness): Promise<Encoded>;
-  /** Resolves with the last piece. `onPiece` gets those before it, also those without text. */
-  generate(
-    request: CompletionRequest,
-    onPiece: (piece: CompletionPiece) => void,
-    signal?: AbortSignal,
-    options?: Exactness,
-  ): Promise<CompletionPiece>;
-  /** Frees the memory once the calls that were made before are answered. */
-  unload(): void;
+/** Computes the layers for one job, outside of the worker. */
+export interface Passes {
+  readonly run: Through;
+  end(): void;
 }
 
 export interface PretrainedCacheOptions extends PretrainedWorkerOptions, PretrainedThreadOptions {
-  /** The pipeline of a Model, by its uid. */
-  readonly pipelineOf?: (uid: string) => Pipeline;
   readonly startWorker?: (options: PretrainedWorkerOptions) => WorkerHandle;
 }
 
@@ -62,8 +33,8 @@ export class PretrainedCache {
     this.#options = options;
   }
 
-  /** @throws ModelError if the head does not fit the description */
-  predictor(use: BaseUse, trained?: TrainedWeights): PretrainedPredictor {
+  /** See Engine.predictor. @param passesOfJob needed with `use.pipeline` */
+  predictor(use: BaseUse, trained?: TrainedWeights, passesOfJob?: () => Passes): PretrainedPredictor {
     if (trained !== undefined && use.output === 'embeddings') headOf(trained.description, trained.tensors);
     const weights = this.#nextId++;
     let isUnloaded = false;
@@ -81,22 +52,19 @@ export class PretrainedCache {
     const run = async <T>(work: Work, signal?: AbortSignal, onPiece?: (piece: Result) => void): Promise<T> => {
       const thread = this.#running();
       hold(thread);
-      const pipeline = use.pipeline === undefined ? undefined : this.#options.pipelineOf?.(use.pipeline);
-      const passes = pipeline && new PipelinePasses(pipeline, trained?.tensors);
+      const passes = passesOfJob?.();
       const result = thread.run(weights, work, signal, onPiece, passes?.run).finally(() => passes?.end());
       // A request may have chosen these weights just before they were replaced.
       if (isUnloaded) unload();
       return (await result) as T;
     };
     return {
-      load: ({ isExact } = {}) => run({ kind: 'load', isExact }),
-      encode: (inputs, signal, { isExact, tokenization } = {}) =>
-        this.#admitted('inputs', inputs.length, () => run({ kind: 'encode', inputs, isExact, tokenization }, signal)),
-      generate: (request, onPiece, signal, { isExact, tokenization } = {}) =>
+      load: () => run({ kind: 'load' }),
+      encode: (inputs, { signal, tokenization }) =>
+        this.#admitted('inputs', inputs.length, () => run({ kind: 'encode', inputs, tokenization }, signal)),
+      generate: (request, onPiece, { signal, tokenization }) =>
         this.#admitted('completions', 1, () =>
-          run({ kind: 'generate', request, isExact, tokenization }, signal, (piece) =>
-            onPiece(piece as CompletionPiece),
-          ),
+          run({ kind: 'generate', request, tokenization }, signal, (piece) => onPiece(piece as CompletionPiece)),
         ),
       unload,
     };

@@ -1,18 +1,18 @@
-/** The worker for pretrained models: runs a PretrainedEngine. thread.ts starts it; nothing imports it. */
+/** The worker for pretrained models: runs PretrainedJobs. thread.ts starts it; nothing imports it. */
 
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { workerData } from 'node:worker_threads';
 import type { LearnerLog } from '../../learning/index.ts';
 import { notify, serve } from '../../threads/index.ts';
-import { PretrainedEngine } from './engine.ts';
 import { inferenceExecutors } from './executors.ts';
+import { PretrainedJobs } from './jobs.ts';
 import type { Command, Notice, PretrainedWorkerOptions } from './protocol.ts';
 
 const { backend, memoryLimit } = workerData as PretrainedWorkerOptions;
 const send = notify<Notice>;
 const log: LearnerLog = (...entry) => send({ kind: 'log', entry });
-const engine = new PretrainedEngine({
+const jobs = new PretrainedJobs({
   executor: inferenceExecutors(backend, log),
   memoryLimit: memoryLimit ?? Math.min(process.constrainedMemory() || totalmem(), totalmem()),
   usedBytes,
@@ -21,7 +21,7 @@ const engine = new PretrainedEngine({
 });
 // In a worker, `exit` ends only the thread.
 serve((command: Command) =>
-  command.kind === 'close' ? engine.close().then(() => process.exit()) : engine.handle(command),
+  command.kind === 'close' ? jobs.close().then(() => process.exit()) : jobs.handle(command),
 );
 
 /** Without mapped files. They have the weights of onnxruntime, which a training thread shares, and would be counted twice. */

@@ -1,7 +1,7 @@
 import type { LayerRange } from '../../api/index.ts';
 import type { BackendName, LearnerLog } from '../../learning/index.ts';
 import type { StageCall, StageResult } from '../../pipeline/index.ts';
-import type { BaseUse } from '../pretrained/protocol.ts';
+import type { BaseUse } from '../types.ts';
 
 /** `workerData` of the worker for stages. */
 export interface StageWorkerOptions {

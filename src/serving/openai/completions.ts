@@ -56,7 +56,7 @@ export async function completionAnswer(answering: Answering, verb: 'completions'
     counted = piece;
     unsent.add(piece);
   };
-  const ended = predictor.generate(request, onPiece, call.signal).then(onPiece);
+  const ended = predictor.generate(request, onPiece, call).then(onPiece);
   const isChat = verb === 'chat';
   const head = {
     // Every byte of a signed answer follows from the request.
@@ -70,7 +70,8 @@ export async function completionAnswer(answering: Answering, verb: 'completions'
     await ended;
     const all = await unsent.take();
     const fields = isChat ? { message: { role: 'assistant', content: all.text, refusal: null } } : { text: all.text };
-    return { ...answer, body: JSON.stringify({ ...head, choices: choicesOf(fields, all), usage: usageOf(all) }) };
+    const body = JSON.stringify({ ...head, choices: choicesOf(fields, all), usage: usageOf(all) });
+    return { ...answer, body, tokenization: all.tokenization };
   }
   ended.catch((error: unknown) => unsent.fail(error));
   // A request that is refused gets its status code, since the stream begins only after the first step.

@@ -11,8 +11,8 @@ export async function embeddingsAnswer({ name, call, version, info, predictor, u
   if (dimensions !== info.dimensions) {
     throw new ParameterError('dimensions', `Model "${name}" gives ${info.dimensions} dimensions. Remove "dimensions".`);
   }
-  const encoded = await predictor.encode(info.modality === 'image' ? input.map(imageIn) : input, call.signal);
-  const { width, tokens } = encoded;
+  const encoded = await predictor.encode(info.modality === 'image' ? input.map(imageIn) : input, call);
+  const { width, tokens, tokenization } = encoded;
   usage.tokens(name, tokens, 0);
   const data = input.map((_, index) => {
     const row = Float32Array.from(encoded.values.subarray(index * width, (index + 1) * width));
@@ -23,7 +23,7 @@ export async function embeddingsAnswer({ name, call, version, info, predictor, u
     };
   });
   const body = { object: 'list', data, model: name, usage: { prompt_tokens: tokens, total_tokens: tokens } };
-  return { status: 200, body: JSON.stringify(body), served: labelOf(version) };
+  return { status: 200, body: JSON.stringify(body), served: labelOf(version), tokenization };
 }
 
 function imageIn(url: string, index: number): Uint8Array {

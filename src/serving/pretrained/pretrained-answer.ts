@@ -62,10 +62,10 @@ async function predictAnswer(answering: Answering): Promise<Answer> {
   if (batch.length > most)
     throw new BadInputError(`${batch.length} instances are too many for model ${name}: send at most ${most}.`);
   const inputs = batch.map((instance, index) => rawInputOf(instance, index, { modality: info.modality, text }));
-  const { values, width, tokens } = await predictor.encode(inputs, call.signal);
+  const { values, width, tokens, tokenization } = await predictor.encode(inputs, call);
   usage.tokens(name, tokens, 0);
   const predictions = inputs.map((_, row) => [...values.subarray(row * width, (row + 1) * width)]);
-  return versionedAnswer(version, { [resultField]: predictions, classes: classesOf(answering) });
+  return { ...versionedAnswer(version, { [resultField]: predictions, classes: classesOf(answering) }), tokenization };
 }
 
 function metadataAnswer(answering: Answering, specTask: CharterModel['spec']['task']): Answer {

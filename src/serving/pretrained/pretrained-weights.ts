@@ -1,6 +1,6 @@
 import { servingPolicyOf } from '../../api/index.ts';
 import { type Clock, deepEqual, errorMessage, type Log } from '../../base/index.ts';
-import type { BaseUse, TrainedWeights } from '../../inference/index.ts';
+import type { BaseUse, Engine, TrainedWeights } from '../../inference/index.ts';
 import { type BaseModel, describeModel } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { ProblemReport } from '../../overlay/index.ts';
@@ -9,7 +9,6 @@ import type { LoadedVersion, StoredWeights } from '../loaded-versions.ts';
 import type { ModelWeights } from '../model-weights.ts';
 import type { Call, LastWeights, Opened, PretrainedServable, Training, VersionName } from '../types.ts';
 import { BaseCheck } from './base-check.ts';
-import type { PretrainedOptions } from './types.ts';
 
 type Learner = NonNullable<Training['learner']>;
 
@@ -27,7 +26,7 @@ const answersAlone = ({ spec }: CharterModel): boolean => spec.data === undefine
 export class PretrainedWeights implements ModelWeights {
   readonly #check: BaseCheck;
   readonly #use: BaseUse;
-  readonly #cache: PretrainedOptions['cache'];
+  readonly #engine: Engine;
   readonly #log: Log;
   /** The last one that was found to fit. */
   #model: CharterModel;
@@ -36,12 +35,12 @@ export class PretrainedWeights implements ModelWeights {
   #last: (Opened & { readonly weights: LastWeights }) | undefined;
   #copying: { readonly learner: Learner; readonly done: Promise<Opened> } | undefined;
 
-  constructor(model: CharterModel, base: BaseModel, cache: PretrainedOptions['cache'], clock: Clock, log: Log) {
-    this.#use = useOf(model, base);
-    this.#cache = cache;
+  constructor(model: CharterModel, use: BaseUse, engine: Engine, clock: Clock, log: Log) {
+    this.#use = use;
+    this.#engine = engine;
     this.#log = log;
     this.#model = model;
-    this.#check = new BaseCheck(() => cache.predictor(this.#use), clock, log);
+    this.#check = new BaseCheck(() => engine.predictor(use), clock, log);
   }
 
   get problem(): ProblemReport | undefined {
@@ -56,7 +55,8 @@ export class PretrainedWeights implements ModelWeights {
     if (base === undefined || !deepEqual(base, this.#use.base)) return false;
     // The object is the same until the charter changes.
     if (model === this.#model) return true;
-    if (!deepEqual(useOf(model, base), this.#use) || answersAlone(model) !== answersAlone(this.#model)) return false;
+    if (!deepEqual(useOf(model, base), useOf(this.#model, base))) return false;
+    if (answersAlone(model) !== answersAlone(this.#model)) return false;
     this.#model = model;
     return true;
   }
@@ -132,7 +132,7 @@ export class PretrainedWeights implements ModelWeights {
     if (!answersAlone(this.#model)) return undefined;
     const version = { cid: this.#use.base.cid, age: 0, updates: 0 };
     return this.#servable(version, () => {
-      this.#alone ??= { version, predictor: this.#cache.predictor({ ...this.#use, lora: undefined }) };
+      this.#alone ??= { version, predictor: this.#engine.predictor({ ...this.#use, lora: undefined }) };
       return this.#alone;
     });
   }
@@ -175,7 +175,7 @@ export class PretrainedWeights implements ModelWeights {
     const { description } = trained;
     // A version has the adapter of the spec that it was trained with.
     const use = { ...this.#use, lora: description.architecture.pretrained?.lora };
-    return { version, description, predictor: this.#cache.predictor(use, trained) };
+    return { version, description, predictor: this.#engine.predictor(use, trained) };
   }
 
   #servable(version: VersionName, get: () => Opened | Promise<Opened>): PretrainedServable {

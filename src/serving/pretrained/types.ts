@@ -1,6 +1,7 @@
 import type { Clock, Random } from '../../base/index.ts';
-import type { BaseInfo, PretrainedCache } from '../../inference/index.ts';
+import type { BaseInfo, Engine } from '../../inference/index.ts';
 import type { BaseModel } from '../../learning/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
 import type { Call, Opened } from '../types.ts';
 
 /** Counts for metrics, by the name of the model. */
@@ -13,7 +14,7 @@ export interface Usage {
 export interface PretrainedOptions {
   /** The base of a model, or a sentence that says why it is not on this validator. */
   readonly base: (uid: string) => BaseModel | string;
-  readonly cache: Pick<PretrainedCache, 'predictor'>;
+  readonly engineOf: (model: CharterModel) => Engine;
   readonly usage: Usage;
   readonly random: Random;
 }

@@ -1,12 +1,12 @@
 import { arithmeticOf, bodyDigest, type Receipt, type ReceiptVerb, type SignedReceipt } from '../../audit/index.ts';
-import type { Clock, Tokenization } from '../../base/index.ts';
-import { InferenceUnavailableError, type PretrainedPredictor } from '../../inference/index.ts';
+import type { Clock } from '../../base/index.ts';
+import { InferenceUnavailableError } from '../../inference/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import { labelOf, predictAnswer } from '../answers.ts';
 import { modelNameIn } from '../openai/requests.ts';
 import { pretrainedAnswer } from '../pretrained/pretrained-answer.ts';
 import type { Usage } from '../pretrained/types.ts';
-import type { Answer, Call, PretrainedServable, SingleServable, TwinServable } from '../types.ts';
+import type { Answer, Call, SingleServable, TwinServable } from '../types.ts';
 
 /** Adds the network and the validator's keys, and signs. Undefined while it is not in the charter. */
 export type Sign = (
@@ -34,35 +34,10 @@ export async function repeatableAnswer(
     tokens: (_name, input, output) => usage.tokens(name, input, output),
     firstToken: (_name, seconds) => usage.firstToken(name, seconds),
   };
-  let oldest: Tokenization = 1;
-  const watched = withTokenization(servable, call.tokenization, (used) => {
-    if (used > oldest) oldest = used;
-  });
   const options = { usage: counted, random: () => 0, clock };
-  const answer = await pretrainedAnswer(watched, model, { ...call, needsReceipt: true }, options);
-  return { ...answer, arithmetic: arithmeticOf(oldest) };
-}
-
-/** @param onResult gets the oldest tokenization that gives a result */
-function withTokenization(
-  servable: PretrainedServable,
-  tokenization: Tokenization | undefined,
-  onResult: (oldest: Tokenization) => void,
-): PretrainedServable {
-  const noted = <T extends Pick<Call, 'tokenization'>>(result: T): T => {
-    onResult(result.tokenization ?? 1);
-    return result;
-  };
-  const view = (predictor: PretrainedPredictor): PretrainedPredictor => ({
-    ...predictor,
-    encode: (inputs, signal) => predictor.encode(inputs, signal, { tokenization }).then(noted),
-    generate: (request, onPiece, signal) => predictor.generate(request, onPiece, signal, { tokenization }).then(noted),
-  });
-  return {
-    version: servable.version,
-    onUnusable: () => servable.onUnusable(),
-    open: () => servable.open().then((opened) => ({ ...opened, predictor: view(opened.predictor) })),
-  };
+  const signed = { ...call, needsReceipt: true };
+  const { tokenization = 1, ...answer } = await pretrainedAnswer(servable, model, signed, options);
+  return { ...answer, arithmetic: arithmeticOf(tokenization) };
 }
 
 /**

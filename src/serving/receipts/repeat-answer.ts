@@ -3,11 +3,11 @@ import type { Clock, Log, Tokenization } from '../../base/index.ts';
 import { type Manifest, updatesOf } from '../../chunks/index.ts';
 import type { NamedTensor } from '../../codec/index.ts';
 import { BadInputError } from '../../data/index.ts';
-import { type BaseUse, ModelCache, PretrainedCache } from '../../inference/index.ts';
+import { type BaseUse, ModelCache, PretrainedCache, type TrainedWeights } from '../../inference/index.ts';
 import { type BaseModel, descriptionOf } from '../../learning/index.ts';
 import type { SingleServable } from '../types.ts';
 import { repeatableAnswer } from './answer-twice.ts';
-import { exactLayers, exactPretrained } from './exact-caches.ts';
+import { exactLayers } from './exact-layers.ts';
 import { checkRepeatable } from './signable.ts';
 import { UNDESCRIBED } from './twin-weights.ts';
 
@@ -38,7 +38,7 @@ export class Repeater implements AsyncDisposable {
     this.#asked = asked;
     this.#clock = clock;
     this.#layers = new ModelCache({ backend: 'wasm', clock, log });
-    this.#pretrained = new PretrainedCache({ backend: 'wasm', clock, log, onBatch: () => undefined });
+    this.#pretrained = new PretrainedCache({ backend: 'wasm', clock, log });
   }
 
   /** Replaces the weights, and shares no memory with the earlier ones. @throws BadInputError, and what the predictor throws */
@@ -95,12 +95,8 @@ export class Repeater implements AsyncDisposable {
     );
   }
 
-  async #opened(
-    version: SingleServable['version'],
-    use: BaseUse,
-    trained?: Parameters<PretrainedCache['predictor']>[1],
-  ): Promise<Loaded> {
-    const predictor = exactPretrained(this.#pretrained, this.#loads++).predictor(use, trained);
+  async #opened(version: SingleServable['version'], use: BaseUse, trained?: TrainedWeights): Promise<Loaded> {
+    const predictor = this.#pretrained.predictor({ ...use, isExact: true, copy: this.#loads++ }, trained);
     const opened = { version, description: trained?.description, predictor, info: await predictor.load() };
     return { servable: { version, open: async () => opened, onUnusable: () => undefined }, unload: predictor.unload };
   }

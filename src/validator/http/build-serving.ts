@@ -1,7 +1,8 @@
 import { CID } from 'multiformats/cid';
 import { systemClock as clock } from '../../base/index.ts';
-import { PretrainedCache, type PretrainedCacheOptions } from '../../inference/index.ts';
+import { type Engine, PretrainedCache } from '../../inference/index.ts';
 import type { BaseModel } from '../../learning/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
 import {
   answerForwarded,
   Drain,
@@ -40,15 +41,16 @@ export interface SignedAnswers extends Pick<ForwarderOptions, 'signerOf'> {
   readonly retired: (uid: string) => readonly CertifiedVersion[];
 }
 
-export interface ServingLinks extends Required<Pick<PretrainedCacheOptions, 'pipelineOf'>> {
+export interface ServingLinks {
   readonly stored: Pick<StoredVersions, 'list' | 'served' | 'read'>;
   readonly tasks: Tasks;
   readonly bases: BaseSource;
+  readonly engineOf: (model: CharterModel, cache: PretrainedCache) => Engine;
   readonly receipts: () => SignedAnswers;
 }
 
 export function buildServing(context: ValidatorContext, links: ServingLinks): Serving {
-  const { tasks, bases, pipelineOf, receipts } = links;
+  const { tasks, bases, engineOf, receipts } = links;
   const { backend, overlay, roster, topology, neighbours, state, metrics, world, log } = context;
   const models = () => overlay.charter?.models ?? [];
   const stored = storeOf(links);
@@ -57,7 +59,6 @@ export function buildServing(context: ValidatorContext, links: ServingLinks): Se
     backend,
     clock,
     log,
-    pipelineOf,
     onBatch: (inputs) => metrics.batchInputs.observe(inputs),
   });
   const peers = () => roster.peers().filter((peer) => !state.reputation.isConvicted(peer));
@@ -86,7 +87,7 @@ export function buildServing(context: ValidatorContext, links: ServingLinks): Se
     cache,
     pretrained: {
       base: (uid) => baseOf(baseState({ uid })),
-      cache: pretrained,
+      engineOf: (model) => engineOf(model, pretrained),
       usage: {
         tokens: (model, input, output) => {
           metrics.tokens.inc({ model, kind: 'input' }, input);

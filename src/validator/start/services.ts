@@ -1,4 +1,6 @@
 /** The services of a validator. No other file of the core imports a feature. */
+
+import { localEngine, pipelineEngine } from '../../inference/index.ts';
 import { buildAudits } from '../audit/build-audits.ts';
 import { buildEvidence } from '../evidence/build-evidence.ts';
 import { buildGateway, buildHttp } from '../http/build-servers.ts';
@@ -79,7 +81,8 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     stored,
     tasks,
     bases,
-    pipelineOf: pipelines.of,
+    engineOf: ({ uid, spec }, cache) =>
+      spec.pipeline === undefined ? localEngine(cache) : pipelineEngine(cache, () => pipelines.of(uid)),
     receipts: () => receipts,
   });
   const seat = buildSeatReports(context, joint, { isDone: (uid) => learning?.isDone(uid) === true, evidence, onNews });

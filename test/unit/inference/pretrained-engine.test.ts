@@ -1,9 +1,10 @@
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Executor, loadOnnxRuntime } from '../../../src/graph/index.ts';
-import { PretrainedEngine } from '../../../src/inference/pretrained/engine.ts';
-import { GenerationQueue } from '../../../src/inference/pretrained/generation-queue.ts';
-import type { BaseUse, Notice, Work } from '../../../src/inference/pretrained/protocol.ts';
+import { PretrainedJobs } from '../../../src/inference/pretrained/jobs.ts';
+import type { Notice } from '../../../src/inference/pretrained/protocol.ts';
+import { GenerationQueue } from '../../../src/inference/runners/generation-queue.ts';
+import type { BaseUse, Work } from '../../../src/inference/types.ts';
 import { loadDecoder, openCheckpoint, openDecoder } from '../../../src/pretrained/index.ts';
 import { scratchFolder } from '../graph/executors.ts';
 import { tinyFolder } from '../pretrained/recorded-encoders.ts';
@@ -37,7 +38,7 @@ function engineOf(memoryLimit = 1024 * MIB, usedBytes = () => 0) {
       return real.load(...given);
     },
   };
-  const engine = new PretrainedEngine({
+  const engine = new PretrainedJobs({
     executor: async () => executor,
     memoryLimit,
     usedBytes,
@@ -114,13 +115,15 @@ describe('the engine for pretrained models', () => {
     const queue = new GenerationQueue(() => 30 * session.cacheBytesPerToken);
     const order: string[] = [];
     const add = (name: string, maxTokens: number) =>
-      queue.add({
-        decoder: { kind: 'decoder', model, session },
-        adapter: undefined,
-        request: requestOf(maxTokens),
-        signal: new AbortController().signal,
-        onPiece: () => order.push(name),
-      });
+      queue.add(
+        { kind: 'decoder', model, session },
+        {
+          adapter: undefined,
+          request: requestOf(maxTokens),
+          signal: new AbortController().signal,
+          onPiece: () => order.push(name),
+        },
+      );
     await expect(add('large', 14)).rejects.toThrow('this validator has memory for 30');
     const ends = [add('first', 3), add('second', 3)];
     while (queue.hasWork) queue.step();

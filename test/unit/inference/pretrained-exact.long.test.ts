@@ -2,10 +2,11 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Executor } from '../../../src/graph/index.ts';
-import { PretrainedEngine } from '../../../src/inference/pretrained/engine.ts';
 import { inferenceExecutors } from '../../../src/inference/pretrained/executors.ts';
-import { GenerationQueue } from '../../../src/inference/pretrained/generation-queue.ts';
-import type { BaseUse, Encoded, Notice, Work } from '../../../src/inference/pretrained/protocol.ts';
+import { PretrainedJobs } from '../../../src/inference/pretrained/jobs.ts';
+import type { Notice } from '../../../src/inference/pretrained/protocol.ts';
+import { GenerationQueue } from '../../../src/inference/runners/generation-queue.ts';
+import type { BaseUse, Encoded, Work } from '../../../src/inference/types.ts';
 import { claimSource, loadDecoder, openCheckpoint, openDecoder, openEncoder } from '../../../src/pretrained/index.ts';
 import { scratchFolder } from '../graph/executors.ts';
 import { wasm } from '../learning/fleet.ts';
@@ -20,12 +21,13 @@ const useOf = (cid: string, output: BaseUse['output'] = 'embeddings'): BaseUse =
   output,
 });
 const TEXTS = Array.from({ length: 20 }, (_, row) => `${row % 2 ? 'dog' : 'red'} ${'cat '.repeat(row >> 1)}`);
-const encode = (inputs: string[], isExact = true): Work => ({ kind: 'encode', inputs, isExact });
+type Job = Work & { isExact: boolean };
+const encode = (inputs: string[], isExact = true): Job => ({ kind: 'encode', inputs, isExact });
 
 /** An engine on this thread, whose models are said to have 100 MiB. */
 function engineOf(memoryLimit = 2048 * MIB, executorOf = executors) {
   const ends: ((notice: Notice) => void)[] = [];
-  const engine = new PretrainedEngine({
+  const engine = new PretrainedJobs({
     executor: async (isExact): Promise<Executor> => ({ ...(await executorOf(isExact)), weightBytes: () => 100 * MIB }),
     memoryLimit,
     usedBytes: () => 0,
@@ -35,14 +37,14 @@ function engineOf(memoryLimit = 2048 * MIB, executorOf = executors) {
     },
   });
   onTestFinished(() => engine.close());
-  const run = (use: BaseUse, work: Work) =>
+  const run = (use: BaseUse, { isExact, ...work }: Job) =>
     new Promise<unknown>((resolve, reject) => {
       const job = ends.length;
       ends.push((end) => (end.kind === 'result' ? resolve(end.result) : reject(end.kind === 'failed' && end.error)));
-      engine.handle({ kind: 'hold', weights: job, use });
+      engine.handle({ kind: 'hold', weights: job, use: { ...use, isExact } });
       engine.handle({ kind: 'start', job, weights: job, work });
     });
-  return { run, values: async (use: BaseUse, work: Work) => [...((await run(use, work)) as Encoded).values] };
+  return { engine, run, values: async (use: BaseUse, work: Job) => [...((await run(use, work)) as Encoded).values] };
 }
 
 describe('exact answers of pretrained models', () => {
@@ -105,13 +107,15 @@ describe('exact answers of pretrained models', () => {
       memoryLimit: 512 * MIB,
     });
     onTestFinished(() => session.dispose());
-    const adding = new GenerationQueue(() => 30 * session.cacheBytesPerToken).add({
-      decoder: { kind: 'decoder', model, session },
-      adapter: undefined,
-      request: { prompt: { text: 'The' }, sampling: { temperature: 0, seed: 0 } },
-      signal: new AbortController().signal,
-      onPiece: () => undefined,
-    });
+    const adding = new GenerationQueue(() => 30 * session.cacheBytesPerToken).add(
+      { kind: 'decoder', model, session },
+      {
+        adapter: undefined,
+        request: { prompt: { text: 'The' }, sampling: { temperature: 0, seed: 0 } },
+        signal: new AbortController().signal,
+        onPiece: () => undefined,
+      },
+    );
     await expect(adding).rejects.toThrow('this validator has memory for 30');
   });
 

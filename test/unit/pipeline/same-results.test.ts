@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { elementsOf } from '../../../src/graph/index.ts';
-import { encodeThrough } from '../../../src/inference/pretrained/pipeline-jobs.ts';
+import { encodeThrough } from '../../../src/inference/runners/pipeline-runner.ts';
 import type { EncoderBatch, TrainingPass, TrainingResult } from '../../../src/pipeline/index.ts';
 import { sequenceReader } from '../../../src/pretrained/decoder/load-decoder.ts';
 import {

@@ -1,6 +1,6 @@
 /** Training and signed answers that depend on tokens. record-tokens.ts runs them in a release, and the tests in this checkout. */
 import { TrainingSpec } from '../../../src/api/index.ts';
-import type { PretrainedCache } from '../../../src/inference/index.ts';
+import { localEngine, type PretrainedCache } from '../../../src/inference/index.ts';
 import { Engine, type EngineOptions } from '../../../src/learning/worker/engine.ts';
 import { wasm } from '../learning/fleet.ts';
 import { tickets } from '../learning/head/tickets.ts';
@@ -80,7 +80,7 @@ export const REQUESTS = {
 /** A validator that signs the answers of a tiny base. */
 export function signerOf(family: 'llama' | 'bert', cache: PretrainedCache, scratch: string, number = 0) {
   const base = { cid: cidOf(family.length), folder: modelFolder(family), cache: scratch };
-  const stand = new SigningStand(number, { base: () => base, cache });
+  const stand = new SigningStand(number, { base: () => base, engineOf: () => localEngine(cache) });
   const task = family === 'llama' ? 'generation' : 'embedding';
   return Object.assign(stand, {
     base,

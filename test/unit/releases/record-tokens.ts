@@ -1,4 +1,4 @@
-/** Prints recorded/0.3.0/tokens.json. Copy it and observe-tokens.ts into a checkout of that release, and run it there. */
+/** Prints recorded/0.3.0/tokens.json. Copy it and observe-tokens.ts, as of the commit of that file, into a checkout of that release, and run it there. */
 import { tmpdir } from 'node:os';
 import { receiptHeaderOf } from '../../../src/audit/index.ts';
 import { silent, systemClock } from '../../../src/base/index.ts';

@@ -2,7 +2,7 @@ import { onTestFinished } from 'vitest';
 import { type Clock, silent, systemClock } from '../../../src/base/index.ts';
 import { type Manifest, manifestCid } from '../../../src/chunks/manifest.ts';
 import { BadInputError } from '../../../src/data/index.ts';
-import type { ModelCache, PretrainedPredictor } from '../../../src/inference/index.ts';
+import type { Engine, ModelCache } from '../../../src/inference/index.ts';
 import type { BaseModel, ModelDescription, ModelInput } from '../../../src/learning/index.ts';
 import type { CharterModel } from '../../../src/membership/index.ts';
 import {
@@ -50,7 +50,7 @@ export class Stand {
   columns: number | undefined;
   /** For a pretrained model. */
   base: BaseModel | string = 'There is no base.';
-  predictor?: () => PretrainedPredictor;
+  engine?: Engine;
   /** Ages of the loaded weights. */
   readonly loaded = new Set<number>();
   readonly server: ModelServer;
@@ -72,7 +72,7 @@ export class Stand {
       cache: { load: async (weights) => this.#load(weights) },
       pretrained: {
         base: () => this.base,
-        cache: { predictor: () => this.predictor!() },
+        engineOf: () => this.engine!,
         usage: { tokens: () => undefined, firstToken: () => undefined },
         random: Math.random,
       },

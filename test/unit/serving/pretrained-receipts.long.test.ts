@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { bodyDigest, verifyReceipt } from '../../../src/audit/index.ts';
 import { silent, systemClock } from '../../../src/base/index.ts';
-import { PretrainedCache } from '../../../src/inference/index.ts';
+import { localEngine, PretrainedCache } from '../../../src/inference/index.ts';
 import { describeModel } from '../../../src/learning/index.ts';
 import { type Call, Repeater } from '../../../src/serving/index.ts';
 import { testRequest } from '../../../src/validator/receipts/test-request.ts';
@@ -22,7 +22,7 @@ afterAll(() => cache.close());
 let bases = 0;
 function standOf(name: string, spec: object = {}, folder = tinyFolder(name)) {
   const base = { cid: cidOf(++bases), folder, cache: join(scratch, String(bases)) };
-  const stand = new SigningStand(0, { base: () => base, cache });
+  const stand = new SigningStand(0, { base: () => base, engineOf: () => localEngine(cache) });
   stand.model = tinyModel(name, { ...spec, serving: { version: 'best', receipts: 'always' } });
   stand.versions = [];
   onTestFinished(() => stand.server.close());

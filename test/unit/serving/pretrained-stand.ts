@@ -5,7 +5,7 @@ import { onTestFinished } from 'vitest';
 import { ModelSpec } from '../../../src/api/index.ts';
 import { silent, systemClock } from '../../../src/base/index.ts';
 import type { Manifest } from '../../../src/chunks/index.ts';
-import type { PretrainedCache, TrainedWeights } from '../../../src/inference/index.ts';
+import { localEngine, type PretrainedCache, type TrainedWeights } from '../../../src/inference/index.ts';
 import type { CharterModel } from '../../../src/membership/index.ts';
 import { Drain, ModelServer, serveOpenAi, servePredictions, type Training } from '../../../src/serving/index.ts';
 import { createServer } from '../../../src/validator/http/json-server.ts';
@@ -69,7 +69,7 @@ export class PretrainedStand {
             folder: tinyFolder(model.name),
             cache: join(scratch, model.name),
           },
-        cache,
+        engineOf: () => localEngine(cache),
         usage: {
           tokens: (_model, _input, output) => {
             this.outputTokens += output;

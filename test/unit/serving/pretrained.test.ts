@@ -1,6 +1,9 @@
-import { describe, expect, it } from 'vitest';
+import OpenAI from 'openai';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { ModelSpec } from '../../../src/api/index.ts';
 import { InferenceUnavailableError, OverloadedError, type PretrainedPredictor } from '../../../src/inference/index.ts';
+import { serveOpenAi } from '../../../src/serving/index.ts';
+import { createServer } from '../../../src/validator/http/json-server.ts';
 import { ManualClock, settled } from '../chunks/manual-clock.ts';
 import { Stand } from './fixtures.ts';
 
@@ -19,7 +22,7 @@ function setUp(more: Partial<PretrainedPredictor> = {}) {
   };
   setSpec();
   stand.base = base;
-  stand.predictor = () => {
+  const create = () => {
     const predictor: PretrainedPredictor = {
       load: async () => ({ modality: 'text', contextLength: 8 }),
       encode: () => Promise.reject(new Error('it is a decoder')),
@@ -30,8 +33,52 @@ function setUp(more: Partial<PretrainedPredictor> = {}) {
     held.add(predictor);
     return predictor;
   };
+  stand.engine = { hasExactArithmetic: false, predictor: create };
   return { clock, stand, held, setSpec };
 }
+
+describe('any engine', () => {
+  it("chats with OpenAI's client over HTTP, and streams a piece before the next one exists", async () => {
+    const received = Promise.withResolvers<void>();
+    const { stand } = setUp({
+      async generate({ prompt, sampling }, onPiece) {
+        onPiece({
+          text: 'messages' in prompt ? prompt.messages[0]!.content : '',
+          promptTokens: 3,
+          completionTokens: 1,
+        });
+        await received.promise;
+        return { text: ` ${sampling.seed}`, promptTokens: 3, completionTokens: 2, finishReason: 'length' };
+      },
+    });
+    const http = createServer();
+    serveOpenAi(http, stand.routes);
+    onTestFinished(() => http.close());
+    const baseURL = `${await http.listen({ host: '127.0.0.1', port: 0 })}/v1`;
+    const { completions } = new OpenAI({ baseURL, apiKey: 'unused', maxRetries: 0 }).chat;
+    const request = { model: 'digits', messages: [{ role: 'user' as const, content: 'Hello' }], seed: 7 };
+
+    const texts = [];
+    for await (const { choices } of await completions.create({ ...request, stream: true })) {
+      texts.push(choices[0]!.delta.content);
+      if (texts.includes('Hello')) received.resolve();
+    }
+    expect(texts).toEqual(['', 'Hello', ' 7', undefined]);
+    expect(await completions.create(request)).toMatchObject({
+      choices: [{ message: { content: 'Hello 7' }, finish_reason: 'length' }],
+      usage: { total_tokens: 5 },
+    });
+  });
+
+  it('leaves answers with receipts to neighbours if it has no exact arithmetic', async () => {
+    const { stand, held } = setUp();
+    const signed = { ...call, body: '{"model": "digits", "prompt": "Once", "seed": 1}', needsReceipt: true };
+    expect(await stand.ask(signed)).toEqual({ status: 503, error: expect.stringContaining('no exact arithmetic') });
+    stand.neighbour = () => ({ status: 200, body: '{"from": "neighbour"}' });
+    expect((await stand.ask(signed)).from).toBe('neighbour');
+    expect(held.size).toBe(0);
+  });
+});
 
 describe('a pretrained model', () => {
   it('is loaded again only if its base or the use of it changes', async () => {
@@ -86,7 +133,7 @@ describe('a pretrained model', () => {
     let given: AbortSignal | undefined;
     const left = new AbortController();
     const { stand } = setUp({
-      generate: async (_request, _onPiece, signal) => {
+      generate: async (_request, _onPiece, { signal }) => {
         given = signal;
         left.abort();
         throw new InferenceUnavailableError('The request was cancelled.');

@@ -86,7 +86,7 @@ export class SigningStand {
       cache: { load: async (weights) => this.#load(weights) },
       pretrained: {
         base: () => 'There is no base.',
-        cache: { predictor: () => undefined as never },
+        engineOf: () => undefined as never,
         usage: { tokens: () => undefined, firstToken: () => undefined },
         random: Math.random,
         ...pretrained,

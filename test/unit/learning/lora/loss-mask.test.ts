@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import { DEFAULT_DATA_LIMITS, readConversations } from '../../../../src/data/index.ts';
-import { tokensOf } from '../../../../src/inference/pretrained/generation-queue.ts';
+import { tokensOf } from '../../../../src/inference/runners/tokens.ts';
 import { tokenize } from '../../../../src/learning/worker/lora/sequences.ts';
 import type { DecoderModel, TokenSequence } from '../../../../src/pretrained/index.ts';
 import { completionCallIn } from '../../../../src/serving/openai/requests.ts';

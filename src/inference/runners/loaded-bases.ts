@@ -2,20 +2,16 @@ import type { Executor } from '../../graph/index.ts';
 import { loadOptionsOf } from '../../learning/compute.ts';
 import {
   type Decoder,
-  type DecoderModel,
   type Encoder,
-  type EncoderModel,
   type LoadModelOptions,
   loadDecoder,
   loadEncoder,
   memoryFor,
-  openCheckpoint,
-  openDecoder,
-  openEncoder,
   PretrainedError,
 } from '../../pretrained/index.ts';
 import { OverloadedError } from '../errors.ts';
-import { type BaseInfo, type BaseUse, keyOf } from './protocol.ts';
+import type { BaseUse } from '../types.ts';
+import { type OpenDecoder, type OpenEncoder, openBase } from './runner.ts';
 
 const MIB = 2 ** 20;
 /** Limits for the key-value caches of all generations together. The lower one is part of what `memoryFor` allows for. */
@@ -24,22 +20,12 @@ const MAX_CACHE_BYTES = 1024 * MIB;
 /** An answer is signed only if this many copies have given it. */
 const SIGNING_COPIES = 2;
 
-export interface LoadedEncoder {
-  readonly kind: 'encoder';
-  readonly model: EncoderModel;
-  readonly session: Encoder;
-}
+export type LoadedEncoder = OpenEncoder & { readonly session: Encoder };
+export type LoadedDecoder = OpenDecoder & { readonly session: Decoder };
+type Loaded = LoadedEncoder | LoadedDecoder;
 
-export interface LoadedDecoder {
-  readonly kind: 'decoder';
-  readonly model: DecoderModel;
-  readonly session: Decoder;
-}
-
-export type Loaded = LoadedEncoder | LoadedDecoder;
-
-/** A model without its weights, which are in the stages of a pipeline. */
-export type Driven = Omit<LoadedEncoder, 'session'> | Omit<LoadedDecoder, 'session'>;
+const keyOf = ({ base, output, quantize, lora, copy = 0 }: BaseUse): string =>
+  JSON.stringify([base.cid, output, quantize, lora?.rank, lora?.alpha, lora?.targetModules, copy]);
 
 /** Exact arithmetic has an executor of its own, and so its own copies of a base. */
 type Arithmetic = 'ordinary' | 'exact';
@@ -85,8 +71,8 @@ export class LoadedBases {
   }
 
   /** Runs `job` with a base, which is loaded if necessary, and kept meanwhile. @throws PretrainedError, OverloadedError */
-  async using<T>(use: BaseUse, isExact: boolean, job: (loaded: Loaded) => Promise<T>): Promise<T> {
-    const arithmetic = isExact ? 'exact' : 'ordinary';
+  async using<T>(use: BaseUse, job: (loaded: Loaded) => Promise<T>): Promise<T> {
+    const arithmetic = use.isExact === true ? 'exact' : 'ordinary';
     const key = `${arithmetic} ${keyOf(use)}`;
     const entry = this.#entries.get(key) ?? this.#begin(use, arithmetic);
     this.#entries.delete(key);
@@ -101,7 +87,8 @@ export class LoadedBases {
   }
 
   /** Unloads the other bases, unless a job uses them. */
-  keepOnly(keys: ReadonlySet<string>): void {
+  keepOnly(uses: readonly BaseUse[]): void {
+    const keys = new Set(uses.map(keyOf));
     for (const [key, entry] of this.#entries) if (!keys.has(entry.base)) this.#unload(key, entry);
     for (const base of this.#ordinaryBytes.keys()) if (!keys.has(base)) this.#ordinaryBytes.delete(base);
   }
@@ -190,20 +177,10 @@ const noRoomForExact = (needed: number, limit: number): PretrainedError =>
       `Set resources.requests.memory and resources.limits.memory of the validators to at least ${Math.ceil(needed / MIB / 64) * 64}Mi.`,
   );
 
-async function load({ base, output, lora }: BaseUse, options: LoadModelOptions): Promise<Loaded> {
-  const checkpoint = await openCheckpoint(base.folder);
-  const adapted = { ...options, ...(lora && { lora }) };
-  if (output === 'text') {
-    const model = await openDecoder(checkpoint, { isExact: options.executor.isExact });
-    return { kind: 'decoder', model, session: await loadDecoder(model, adapted) };
-  }
-  const model = await openEncoder(checkpoint);
-  return { kind: 'encoder', model, session: await loadEncoder(model, { ...adapted, output }) };
-}
-
-export function infoOf({ kind, model }: Driven): BaseInfo {
-  if (kind === 'decoder')
-    return { modality: 'text', contextLength: model.contextLength, ...(model.isChatDated && { isChatDated: true }) };
-  const { modality, dimensions, maxTokens, classifier } = model;
-  return { modality, dimensions, contextLength: maxTokens, labels: classifier?.labels };
+async function load(use: BaseUse, options: LoadModelOptions): Promise<Loaded> {
+  const base = await openBase(use);
+  const adapted = { ...options, ...(use.lora && { lora: use.lora }) };
+  if (base.kind === 'decoder') return { ...base, session: await loadDecoder(base.model, adapted) };
+  const output = use.output === 'logits' ? 'logits' : 'embeddings';
+  return { ...base, session: await loadEncoder(base.model, { ...adapted, output }) };
 }

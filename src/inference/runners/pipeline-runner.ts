@@ -1,0 +1,79 @@
+import { MAX_BATCH_TOKENS } from '../../pipeline/index.ts';
+import { batchesOf, type DecoderModel, type EncoderModel, generationSteps } from '../../pretrained/index.ts';
+import type { CompletionPiece, RawInput, Through } from '../types.ts';
+import { type EncoderOutput, type GenerationJob, type OpenBase, openBase, type Runner } from './runner.ts';
+import { type EncoderInput, encoderInputOf, promptOf } from './tokens.ts';
+
+/** Inputs that are prepared at once, and batches of them that are in the pipeline at once. */
+const WINDOW_INPUTS = 128;
+const OPEN_BATCHES = 4;
+/** Small batches keep all stages busy. */
+const BATCH_TOKENS = MAX_BATCH_TOKENS / 2;
+
+/** Tokenizes and samples on this thread, and gets the outputs of the layers from the stages. It loads no weights. */
+export function pipelineRunner(): Runner {
+  const byCid = new Map<string, Promise<OpenBase>>();
+  return {
+    async using(use, work, through) {
+      const { cid } = use.base;
+      const opening = byCid.get(cid) ?? openBase(use);
+      byCid.set(cid, opening);
+      opening.catch(() => byCid.delete(cid));
+      const base = await opening;
+      return base.kind === 'encoder'
+        ? work({ ...base, encode: ({ inputs, width }) => encodeThrough(base.model, inputs, width, through) })
+        : work({ ...base, generate: (job) => generateThrough(base.model, job, through) });
+    },
+    keepOnly(uses) {
+      for (const cid of byCid.keys()) if (!uses.some(({ base }) => base.cid === cid)) byCid.delete(cid);
+    },
+  };
+}
+
+async function generateThrough(model: DecoderModel, job: GenerationJob, through: Through): Promise<CompletionPiece> {
+  const { prompt, maxTokens: most } = promptOf(job, model);
+  const tokens: number[] = [];
+  const steps = generationSteps(model, prompt, { ...job.request.sampling, maxTokens: most }, tokens);
+  const sizes = { maxTokens: prompt.length + most, widths: { hidden: model.hiddenSize, output: model.vocabulary } };
+  for (;;) {
+    const step =
+      steps.finished() ??
+      steps.accept(await through({ kind: 'read', tokens: Int32Array.from(steps.unread()), ...sizes }));
+    const piece = { ...step, promptTokens: prompt.length, completionTokens: tokens.length };
+    if (step.finishReason !== undefined) return piece;
+    job.onPiece(piece);
+  }
+}
+
+/** @param width of an output @throws BadInputError, and the errors of `through` */
+export async function encodeThrough(
+  model: EncoderModel,
+  inputs: readonly RawInput[],
+  width: number,
+  through: Through,
+): Promise<EncoderOutput> {
+  const values = new Float32Array(inputs.length * width);
+  let total = 0;
+  for (let first = 0; first < inputs.length; first += WINDOW_INPUTS) {
+    const items: EncoderInput[] = [];
+    for (const [at, raw] of inputs.slice(first, first + WINDOW_INPUTS).entries())
+      items.push(await encoderInputOf(model, raw, first + at));
+    for (const { tokens } of items) total += tokens;
+    const waiting = batchesOf(items, (tokens) => tokens / BATCH_TOKENS).values();
+    const lane = async (): Promise<void> => {
+      for (const batch of waiting) {
+        const all = batch.flatMap(({ input }) => [...input]);
+        const rows = await through({
+          kind: 'encode',
+          input: model.modality === 'text' ? Int32Array.from(all) : Float32Array.from(all),
+          lengths: Int32Array.from(batch, ({ tokens }) => tokens),
+          widths: { hidden: model.dimensions, output: width },
+        });
+        for (const [row, { index }] of batch.entries())
+          values.set(rows.subarray(row * width, (row + 1) * width), index * width);
+      }
+    };
+    await Promise.all(Array.from({ length: OPEN_BATCHES }, lane));
+  }
+  return { values, width, tokens: total };
+}

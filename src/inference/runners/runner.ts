@@ -1,0 +1,54 @@
+import type { NamedTensor } from '../../learning/index.ts';
+import {
+  type DecoderModel,
+  type EncoderModel,
+  openCheckpoint,
+  openDecoder,
+  openEncoder,
+} from '../../pretrained/index.ts';
+import type { BaseUse, CallOptions, CompletionPiece, CompletionRequest, Encoded, RawInput, Through } from '../types.ts';
+
+/** The part of an engine that runs in the worker for pretrained models. */
+export interface Runner {
+  /** Runs `work` with a base, which is opened if necessary. @throws PretrainedError, OverloadedError */
+  using<T>(use: BaseUse, work: (base: RunningBase) => Promise<T>, through: Through): Promise<T>;
+  /** Frees the other bases, unless a job uses them. */
+  keepOnly(uses: readonly BaseUse[]): void;
+}
+
+export type OpenEncoder = { readonly kind: 'encoder'; readonly model: EncoderModel };
+export type OpenDecoder = { readonly kind: 'decoder'; readonly model: DecoderModel };
+/** The settings and the tokenizer of a base, without its weights. */
+export type OpenBase = OpenEncoder | OpenDecoder;
+
+/** Its calls throw BadInputError, or the reason of the job's signal. */
+export type RunningBase =
+  | (OpenEncoder & { encode(job: EncoderJob): Promise<EncoderOutput> })
+  | (OpenDecoder & { generate(job: GenerationJob): Promise<CompletionPiece> });
+
+interface Job extends CallOptions {
+  readonly adapter: readonly NamedTensor[] | undefined;
+  readonly signal: AbortSignal;
+}
+
+export interface EncoderJob extends Job {
+  /** Numbers that the encoder gives for each input. */
+  readonly width: number;
+  readonly inputs: readonly RawInput[];
+}
+
+export type EncoderOutput = Encoded & { readonly values: Float32Array };
+
+export interface GenerationJob extends Job {
+  readonly request: CompletionRequest;
+  /** Called after each step but the last, also if it has no new text. */
+  readonly onPiece: (piece: CompletionPiece) => void;
+}
+
+/** @throws PretrainedError */
+export async function openBase({ base, output, isExact }: BaseUse): Promise<OpenBase> {
+  const checkpoint = await openCheckpoint(base.folder);
+  return output === 'text'
+    ? { kind: 'decoder', model: await openDecoder(checkpoint, { isExact }) }
+    : { kind: 'encoder', model: await openEncoder(checkpoint) };
+}

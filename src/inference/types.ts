@@ -1,0 +1,131 @@
+import type { Lora } from '../api/index.ts';
+import type { Tokenization } from '../base/index.ts';
+import type { BaseModel, ModelDescription, NamedTensor } from '../learning/index.ts';
+import type { EncoderBatch, Widths } from '../pipeline/index.ts';
+
+/** A way to compute pretrained models. Serving knows nothing else of them. */
+export interface Engine {
+  /** Whether it takes `BaseUse.isExact`. Only then can its answers get receipts. */
+  readonly hasExactArithmetic: boolean;
+  /** @throws ModelError if the head does not fit the description */
+  predictor(use: BaseUse, trained?: TrainedWeights): PretrainedPredictor;
+}
+
+/**
+ * A base with the head and adapter of a version, if any. The base is loaded when a call needs it.
+ * Calls throw BadInputError, OverloadedError, BaseUnusableError and InferenceUnavailableError.
+ */
+export interface PretrainedPredictor {
+  /** Loads the base. */
+  load(): Promise<BaseInfo>;
+  /** Embeddings, or predictions if there is a head or a classifier. */
+  encode(inputs: readonly RawInput[], options: CallOptions): Promise<Encoded>;
+  /** Resolves with the last piece. `onPiece` gets those before it, also those without text. */
+  generate(
+    request: CompletionRequest,
+    onPiece: (piece: CompletionPiece) => void,
+    options: CallOptions,
+  ): Promise<CompletionPiece>;
+  /** Frees the memory once the calls that were made before are answered. */
+  unload(): void;
+}
+
+export interface CallOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** To repeat an answer of an earlier release. Default: the current one. */
+  readonly tokenization?: Tokenization | undefined;
+}
+
+/** A base, and how it is loaded. Models for which all of this is equal share it. */
+export interface BaseUse {
+  readonly base: BaseModel;
+  /** `logits` are those of the checkpoint's own classifier, and `text` needs a decoder. */
+  readonly output: 'embeddings' | 'logits' | 'text';
+  readonly quantize?: 'int8' | undefined;
+  readonly lora?: Lora | undefined;
+  /**
+   * Computes with exact arithmetic, on wasm. Results then have the same bits on every machine, whatever else is being computed. It
+   * needs a copy of the base of its own. If that does not fit, or the base is quantized, calls throw BaseUnusableError.
+   */
+  readonly isExact?: boolean | undefined;
+  /** Uses with different numbers share no memory, so that a flipped bit changes only one of them. Default: 0. */
+  readonly copy?: number | undefined;
+  /** The uid of a Model whose layers are in a pipeline. No weights are loaded for it. */
+  readonly pipeline?: string | undefined;
+}
+
+/** The head and the adapter of a version. */
+export interface TrainedWeights {
+  readonly description: ModelDescription;
+  readonly tensors: readonly NamedTensor[];
+}
+
+/** What clients need to know about a base. */
+export interface BaseInfo {
+  readonly modality: 'text' | 'image';
+  /** Of the embeddings; absent for a decoder. */
+  readonly dimensions?: number | undefined;
+  /** In tokens. */
+  readonly contextLength: number;
+  /** The outputs of the checkpoint's own classifier. */
+  readonly labels?: readonly string[] | undefined;
+  /** Whether the chat template writes today's date into prompts. */
+  readonly isChatDated?: boolean | undefined;
+}
+
+/** A text, or the bytes of an image file. */
+export type RawInput = string | Uint8Array;
+
+export interface Repeatable {
+  /** In the last result of exact work: the oldest tokenization that gives the same result. */
+  readonly tokenization?: Tokenization | undefined;
+}
+
+/** Embeddings or predictions: `width` numbers for each input. */
+export interface Encoded extends Repeatable {
+  readonly values: Float32Array | Float64Array;
+  readonly width: number;
+  /** Tokens or image patches that were read. */
+  readonly tokens: number;
+}
+
+export interface CompletionRequest {
+  readonly prompt:
+    | { readonly text: string }
+    | { readonly tokens: readonly number[] }
+    | { readonly messages: readonly { readonly role: string; readonly content: string }[] };
+  /** As `Sampling` of the decoder. */
+  readonly sampling: {
+    readonly maxTokens?: number | undefined;
+    readonly temperature: number;
+    readonly topP?: number | undefined;
+    readonly topK?: number | undefined;
+    readonly frequencyPenalty?: number | undefined;
+    readonly presencePenalty?: number | undefined;
+    readonly seed: number;
+    readonly stop?: readonly string[] | undefined;
+  };
+}
+
+/** New text of a completion, and the tokens so far. The last piece has `finishReason`. */
+export interface CompletionPiece extends Repeatable {
+  readonly text: string;
+  readonly promptTokens: number;
+  readonly completionTokens: number;
+  readonly finishReason?: 'stop' | 'length' | undefined;
+}
+
+export type Work = Pick<CallOptions, 'tokenization'> &
+  (
+    | { readonly kind: 'load' }
+    | { readonly kind: 'encode'; readonly inputs: readonly RawInput[] }
+    | { readonly kind: 'generate'; readonly request: CompletionRequest }
+  );
+
+/** What a job asks of the stages of a pipeline. */
+export type Pass =
+  | { readonly kind: 'read'; readonly tokens: Int32Array; readonly maxTokens: number; readonly widths: Widths }
+  | ({ readonly kind: 'encode' } & EncoderBatch);
+
+/** Sends a pass through the stages. */
+export type Through = (pass: Pass) => Promise<Float32Array>;

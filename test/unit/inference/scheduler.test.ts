@@ -1,0 +1,65 @@
+import { describe, expect, it } from 'vitest';
+import { EncoderScheduler } from '../../../src/inference/scheduler/encoder-scheduler.ts';
+import { GenerationScheduler } from '../../../src/inference/scheduler/generation-scheduler.ts';
+import { timeShare } from '../../../src/inference/scheduler/time-share.ts';
+
+describe('generations', () => {
+  function setUp(sizes: number[]) {
+    const scheduler = new GenerationScheduler();
+    const requests = sizes.map((bytes) => ({ bytes }));
+    for (const request of requests) scheduler.add(request);
+    const turns = (length: number) => Array.from({ length }, () => requests.indexOf(scheduler.schedule(100)!));
+    return { turns, end: (at: number) => scheduler.remove(requests[at]!) };
+  }
+
+  it('take turns, at most eight at a time', () => {
+    expect(setUp(Array(9).fill(1)).turns(9)).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 0]);
+  });
+
+  it('wait for memory in the order of arrival', () => {
+    const { turns, end } = setUp([60, 60, 10]);
+    expect(turns(2)).toEqual([0, 0]);
+    end(0);
+    expect(turns(3)).toEqual([1, 2, 1]);
+  });
+});
+
+it('shares a batch among the requests for one adapter, and lets others go before their rest', () => {
+  const scheduler = new EncoderScheduler();
+  scheduler.add({ encoder: 0, adapter: 0, inputs: ['a', 'aaa', 'aa'] });
+  scheduler.add({ encoder: 0, adapter: 1, inputs: ['b'] });
+  scheduler.add({ encoder: 0, adapter: 0, inputs: ['c'] });
+  const step = () => {
+    const batch: unknown[] = [];
+    const size = () => ({ inputs: batch.length, tokens: 700 * batch.length });
+    const served = Array.from(scheduler.schedule(size), ([request, index]) => {
+      batch.push(request.inputs[index]);
+      return request;
+    });
+    for (const request of new Set(served)) scheduler.update(request);
+    return batch;
+  };
+  expect([step(), step(), step()]).toEqual([['aaa', 'c', 'aa'], ['b'], ['a']]);
+  expect(scheduler.requests).toEqual([]);
+});
+
+it('gives two queues equal time, and not equal numbers of steps', async () => {
+  let time = 0;
+  const steps: number[] = [];
+  const queue = (duration: number) => ({
+    get hasWork() {
+      return time < 12;
+    },
+    step() {
+      time += duration;
+      steps.push(duration);
+    },
+  });
+  await timeShare(
+    queue(3),
+    queue(1),
+    () => time,
+    async () => undefined,
+  )();
+  expect(steps).toEqual([3, 1, 1, 1, 3, 1, 1, 1]);
+});
