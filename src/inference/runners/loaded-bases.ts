@@ -24,15 +24,13 @@ export type LoadedEncoder = OpenEncoder & { readonly session: Encoder };
 export type LoadedDecoder = OpenDecoder & { readonly session: Decoder };
 type Loaded = LoadedEncoder | LoadedDecoder;
 
-const keyOf = ({ base, output, quantize, lora, copy = 0 }: BaseUse): string =>
-  JSON.stringify([base.cid, output, quantize, lora?.rank, lora?.alpha, lora?.targetModules, copy]);
+const keyOf = ({ base, output, quantize, lora, isExact = false, copy = 0 }: BaseUse): string =>
+  JSON.stringify([base.cid, output, quantize, lora?.rank, lora?.alpha, lora?.targetModules, isExact, copy]);
 
 /** Exact arithmetic has an executor of its own, and so its own copies of a base. */
 type Arithmetic = 'ordinary' | 'exact';
 
 interface Entry {
-  /** See `keyOf`. */
-  readonly base: string;
   readonly arithmetic: Arithmetic;
   readonly loading: Promise<Loaded>;
   loaded?: Loaded;
@@ -73,7 +71,7 @@ export class LoadedBases {
   /** Runs `job` with a base, which is loaded if necessary, and kept meanwhile. @throws PretrainedError, OverloadedError */
   async using<T>(use: BaseUse, job: (loaded: Loaded) => Promise<T>): Promise<T> {
     const arithmetic = use.isExact === true ? 'exact' : 'ordinary';
-    const key = `${arithmetic} ${keyOf(use)}`;
+    const key = keyOf(use);
     const entry = this.#entries.get(key) ?? this.#begin(use, arithmetic);
     this.#entries.delete(key);
     this.#entries.set(key, entry);
@@ -89,8 +87,9 @@ export class LoadedBases {
   /** Unloads the other bases, unless a job uses them. */
   keepOnly(uses: readonly BaseUse[]): void {
     const keys = new Set(uses.map(keyOf));
-    for (const [key, entry] of this.#entries) if (!keys.has(entry.base)) this.#unload(key, entry);
-    for (const base of this.#ordinaryBytes.keys()) if (!keys.has(base)) this.#ordinaryBytes.delete(base);
+    for (const [key, entry] of this.#entries) if (!keys.has(key)) this.#unload(key, entry);
+    const ordinary = new Set(uses.map((use) => keyOf({ ...use, isExact: false })));
+    for (const key of this.#ordinaryBytes.keys()) if (!ordinary.has(key)) this.#ordinaryBytes.delete(key);
   }
 
   #begin(use: BaseUse, arithmetic: Arithmetic): Entry {
@@ -102,7 +101,7 @@ export class LoadedBases {
         weightBytes: (graph, options) => executor.weightBytes(graph, options),
         // It is called only for a model that fits into the limit alone. So one that never fits unloads no other.
         load: async (graph, options) => {
-          this.#makeRoom(entry, executor.weightBytes(graph, options), use.copy);
+          this.#makeRoom(entry, executor.weightBytes(graph, options), use);
           return executor.load(graph, { ...options, isUnshared: arithmetic === 'exact' });
         },
       };
@@ -110,7 +109,7 @@ export class LoadedBases {
       entry.loaded = await load(use, { ...loadOptionsOf(counting, use.base, use.quantize), memoryLimit });
       return entry.loaded;
     });
-    const entry: Entry = { base: keyOf(use), arithmetic, loading, weightBytes: 0, users: 0 };
+    const entry: Entry = { arithmetic, loading, weightBytes: 0, users: 0 };
     // The jobs that wait for it get the error.
     this.#lastLoad = loading.catch(() => {
       entry.weightBytes = 0;
@@ -118,7 +117,8 @@ export class LoadedBases {
     return entry;
   }
 
-  #makeRoom(own: Entry, bytes: number, copy = 0): void {
+  #makeRoom(own: Entry, bytes: number, use: BaseUse): void {
+    const { copy = 0 } = use;
     const { memoryLimit, usedBytes } = this.#options;
     const { arithmetic } = own;
     // WebAssembly never returns memory, so one request for a receipt could otherwise end all ordinary answers.
@@ -135,7 +135,7 @@ export class LoadedBases {
     for (const [key, entry] of this.#entries) if (!fits()) this.#unload(key, entry);
     if (fits()) {
       this.#mostWeightBytes[arithmetic] += growth();
-      if (arithmetic === 'ordinary') this.#ordinaryBytes.set(own.base, bytes);
+      if (arithmetic === 'ordinary') this.#ordinaryBytes.set(keyOf(use), bytes);
       return;
     }
     if ([...this.#entries.values()].some(({ loaded }) => loaded !== undefined)) {

@@ -155,6 +155,19 @@ describe('exact answers of pretrained models', () => {
     });
   });
 
+  it('come from a new copy once theirs was dropped, also while ordinary answers use the base', async () => {
+    const loads: boolean[] = [];
+    const { engine, run } = engineOf(undefined, (isExact) => {
+      loads.push(isExact);
+      return executors(isExact);
+    });
+    await run(useOf('bert'), encode(['cat']));
+    await run(useOf('bert'), encode(['cat'], false));
+    await engine.handle({ kind: 'drop', weights: 0 });
+    await run(useOf('bert'), encode(['cat']));
+    expect(loads).toEqual([true, false, true]);
+  });
+
   it('keep their memory after they are unloaded, as WebAssembly does', async () => {
     const { run } = engineOf(400 * MIB);
     await run(useOf('bert'), encode(['cat']));
