@@ -3,7 +3,7 @@ import { startValidator } from '../../../../src/validator/index.ts';
 import { realWorld } from '../../../../src/validator/world.ts';
 import { digits, eventually, Flock } from '../flock.ts';
 
-const model = digits({ versions: { everyAge: 50, minimumVoters: 1, keep: 16 } });
+const model = digits({ versions: { everyAge: 50, minimumVoters: 1, keep: 100 } });
 
 const withoutSigner =
   (trains: boolean): typeof startValidator =>
@@ -13,13 +13,14 @@ const withoutSigner =
 test('a validator without a trainer fetches a certified version, and serves it alone', async () => {
   await using flock = await Flock.make();
   const [voter, server] = [await flock.hatch('voter'), await flock.hatch('server')];
+  await flock.charter([voter.member], [model]);
+  await flock.start(voter);
+  const first = await eventually('a version', 60, async () => (await flock.status('voter')).models[0]?.certified);
+  const certified = { version: first.cid, age: first.age };
   const placement = { model: model.uid, index: 0, of: 1, holders: [voter.member.peerId, server.member.peerId] };
-  await flock.charter([voter.member, { ...server.member, weight: 0 }], [model], [placement]);
+  await flock.charter([voter.member, server.member], [{ ...model, certified }], [placement]);
   const createLearner = vi.fn(realWorld.createLearner);
-  const [{ running }] = await Promise.all([
-    flock.start(server, { createLearner }, withoutSigner(false)),
-    flock.start(voter),
-  ]);
+  const { running } = await flock.start(server, { createLearner }, withoutSigner(false));
   const wholeVersion = async (): Promise<{ readonly age: number } | undefined> =>
     (await flock.status('server')).held.find(({ have, chunks }: Record<string, number>) => have === chunks);
   const { age } = await eventually('a whole version on the server', 60, wholeVersion);
