@@ -32,12 +32,12 @@ export interface ChunksLinks {
   readonly bases: () => Bases;
   readonly services: () => readonly Service[];
   /** This validator holds more than it last reported. */
-  readonly onHeld: () => void;
+  readonly onNews: () => void;
 }
 
 export function buildChunks(
   { state, overlay, roster, topology, neighbours, problems, world, log }: ValidatorContext,
-  { versions, bases, services, onHeld }: ChunksLinks,
+  { versions, bases, services, onNews }: ChunksLinks,
   opened: AsyncDisposableStack,
 ): Chunks {
   const { chunks: store, reputation } = state;
@@ -59,7 +59,7 @@ export function buildChunks(
     onMisbehaviour: (peer, why, detail) => log.warn({ peer, why, detail }, 'a peer sent wrong bytes and is avoided'),
   });
   opened.defer(() => swarm.stop());
-  opened.defer(holdings.listen(reportChunks(swarm, onHeld)));
+  opened.defer(holdings.listen(reportChunks(swarm, onNews)));
   const fetcher = new ChunkFetcher({
     store,
     holdings,
@@ -67,7 +67,7 @@ export function buildChunks(
     network: overlay,
     random,
     stallMs: STALL_MS,
-    onFetched: onHeld,
+    onFetched: onNews,
   });
   const shared = {
     self: overlay.peerId,

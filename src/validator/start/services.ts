@@ -60,42 +60,28 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
   const { state, roster, neighbours } = context;
   const alone = oneOwner(roster, neighbours);
   const voting = role.votes ? buildVoting(context, () => versions, opened) : undefined;
-  const chunks = buildChunks(
-    context,
-    { versions: () => versions, bases: () => bases, services, onHeld: onNews },
-    opened,
-  );
+  const chunks = buildChunks(context, { versions: () => versions, bases: () => bases, services, onNews }, opened);
   const joint: Joint = buildJoint(context, chunks.holdings, (uid, age) => versions.advanceSeat(uid, age));
   const bases: Bases = buildBases(context, chunks, onNews, opened);
   const versions: Versions = buildVersions(context, chunks, { voting, task: tasks.get, services, onCertified });
-  const { stored } = versions;
+  const core = { services, tasks, chunks, bases, versions, stored: versions.stored, onNews };
+  const learning: Learning | undefined = role.trains ? buildLearning(context, core) : undefined;
+
   const pipelines = buildPipelines(context, bases, tasks, onNews);
   const evidence = await buildEvidence(context, tasks, onNews);
   const { accusations } = evidence;
-  const audits = await buildAudits(context, { tasks, stored, accusations, settling });
+  const audits = await buildAudits(context, { ...core, accusations, settling });
   const users = await buildUsers(context, tasks);
-  const learning: Learning | undefined = role.trains
-    ? buildLearning(context, { versions, bases, services })
-    : undefined;
   const serving: Serving = buildServing(context, {
-    stored,
-    tasks,
-    bases,
+    ...core,
     engineOf: ({ uid, spec }, cache) =>
       spec.pipeline === undefined ? localEngine(cache) : pipelineEngine(cache, () => pipelines.of(uid)),
     receipts: () => receipts,
   });
   const seat = buildSeatReports(context, joint, { isDone: (uid) => learning?.isDone(uid) === true, evidence, onNews });
-  const reporting: Reporting = buildReporting(context, {
-    chunks,
-    versions,
-    tasks,
-    bases,
-    serving,
-    services,
-    publish: seat.publish,
-  });
-  const receipts: Receipts = await buildReceipts(context, { chunks, stored, tasks, serving, accusations });
+  const reporting: Reporting = buildReporting(context, { ...core, serving, publish: seat.publish });
+  // After `reporting`, since the versions that it loads are news.
+  const receipts: Receipts = await buildReceipts(context, { ...core, serving, accusations });
 
   // They stop from the bottom up: first what trains and votes, then what saves its state, then the servers, then the network.
   const list = {
@@ -108,7 +94,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     evidence,
     pipelines,
     serving,
-    http: buildHttp(context, { chunks, tasks, curves: learning?.curves, versions, reporting, serving, services }),
+    http: buildHttp(context, { ...core, curves: learning?.curves, reporting, serving }),
     gateway: buildGateway(context, chunks),
     reputation: reputationService(state.reputation, state.reputationFile, context.problems),
     curves: learning && curvesService(context, learning.curves),
@@ -117,12 +103,11 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     voting,
     versions: versionsService(context, versions),
     learning,
-    jobs: buildJobs(context, { tasks, versions, chunks, settling, isShared: joint.isShared }),
+    jobs: buildJobs(context, { ...core, settling, isShared: joint.isShared }),
     privacy: buildPrivacy(context, tasks, versions),
     users,
     audits,
-    settlement:
-      learning && voting && followChain(context, { learning, voting, versions, chunks, accusations, settling, onNews }),
+    settlement: learning && voting && followChain(context, { ...core, learning, voting, accusations, settling }),
   };
   return { context, services: list };
 }
