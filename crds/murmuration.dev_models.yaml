@@ -1460,7 +1460,7 @@ spec:
                 - rule: "!((has(self.architecture) && has(self.architecture.pretrained)) && !has(self.data)) || !(has(self.serving) && has(self.serving.version)) || self.serving.version == 'best' || self.serving.version == 'latest'"
                   message: "serving.version cannot name a version without data, since there is only the pretrained model: remove it."
                   fieldPath: .serving.version
-                - rule: "!(has(self.data) && !((has(self.data) && has(self.data.source) && has(self.data.source.builtin)) || (has(self.data) && has(self.data.source) && has(self.data.source.url)) || (has(self.data) && has(self.data.source) && has(self.data.source.configMap)) || (has(self.data) && has(self.data.source) && has(self.data.source.claim)))) || !(has(self.data) && has(self.data.partition)) || self.data.partition != 'own' || (has(self.data) && has(self.data.schema)) || (has(self.task) && self.task == 'generation')"
+                - rule: "!(has(self.data) && !(has(self.data.source) && (has(self.data.source.builtin) || has(self.data.source.url) || has(self.data.source.configMap) || has(self.data.source.claim)))) || !(has(self.data) && has(self.data.partition)) || self.data.partition != 'own' || (has(self.data) && has(self.data.schema)) || (has(self.task) && self.task == 'generation')"
                   message: "data.schema is required without data.source, so that all validators encode their rows alike: murmur data FILE --schema suggests one."
                   fieldPath: .data.schema
                 - rule: "!(has(self.data) && has(self.data.schema)) || (!has(self.task) || self.task == 'classification') == has(self.data.schema.classes)"
@@ -1508,9 +1508,6 @@ spec:
                 - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.data) && has(self.data.users))"
                   message: "data.users cannot be used with learning.privacy, since users train without noise: remove it."
                   fieldPath: .data.users
-                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora))"
-                  message: "architecture.pretrained.lora cannot be used with learning.privacy: remove it, to train a head on the frozen model."
-                  fieldPath: .architecture.pretrained.lora
                 - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.architecture) && ((has(self.architecture.layers) && self.architecture.layers.exists(l, l.class_name == 'BatchNormalization')) || (has(self.architecture.keras) && self.architecture.keras.contains('\"BatchNormalization\"'))))"
                   message: "BatchNormalization cannot be used with learning.privacy, since it mixes the rows of a batch: use LayerNormalization."
                   fieldPath: .architecture
@@ -1526,28 +1523,31 @@ spec:
                 - rule: "!(has(self.serving) && has(self.serving.receipts) && self.serving.receipts == 'always') || !has(self.serving.version) || self.serving.version != 'latest'"
                   message: "serving.receipts always cannot be used with serving.version latest, since only certified versions give receipts: set serving.version to best."
                   fieldPath: .serving.receipts
-                - rule: "!(has(self.serving) && has(self.serving.receipts) && self.serving.receipts == 'always') || !(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.quantize))"
-                  message: "serving.receipts always cannot be used with architecture.pretrained.quantize, which has no exact arithmetic: remove one of them."
-                  fieldPath: .serving.receipts
                 - rule: "!has(self.pipeline) || (has(self.architecture) && has(self.architecture.pretrained))"
                   message: "pipeline needs a transformer: set architecture.pretrained, or remove pipeline."
                   fieldPath: .pipeline
                 - rule: "!has(self.pipeline) || !has(self.data) || (has(self.task) && self.task == 'generation')"
                   message: "pipeline trains only task: generation. Remove data to serve an encoder as it is, or remove pipeline."
                   fieldPath: .pipeline
-                - rule: "!has(self.pipeline) || !(has(self.learning) && has(self.learning.privacy))"
+                - rule: "!((has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora)) && (has(self.learning) && has(self.learning.privacy)))"
+                  message: "architecture.pretrained.lora cannot be used with learning.privacy: remove it, to train a head on the frozen model."
+                  fieldPath: .architecture.pretrained.lora
+                - rule: "!((has(self.learning) && has(self.learning.privacy)) && (has(self.pipeline)))"
                   message: "learning.privacy cannot be used with pipeline, whose stages see the activations of single rows: remove one of them."
                   fieldPath: .learning.privacy
-                - rule: "!has(self.pipeline) || !(has(self.learning) && has(self.learning.audit))"
+                - rule: "!((has(self.learning) && has(self.learning.audit)) && (has(self.pipeline)))"
                   message: "learning.audit cannot be used with pipeline, since no validator can repeat a step alone: remove one of them."
                   fieldPath: .learning.audit
-                - rule: "!has(self.pipeline) || !(has(self.serving) && has(self.serving.receipts)) || self.serving.receipts != 'always'"
+                - rule: "!((has(self.serving) && has(self.serving.receipts)) && self.serving.receipts == 'always' && (has(self.pipeline)))"
                   message: "serving.receipts cannot be always with pipeline, since no validator computes a whole answer: remove one of them."
+                  fieldPath: .serving.receipts
+                - rule: "!((has(self.serving) && has(self.serving.receipts)) && self.serving.receipts == 'always' && (has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.quantize)))"
+                  message: "serving.receipts always cannot be used with architecture.pretrained.quantize, which has no exact arithmetic: remove one of them."
                   fieldPath: .serving.receipts
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network
-                - rule: "(has(self.architecture) && has(self.architecture.pretrained)) && (has(oldSelf.architecture) && has(oldSelf.architecture.pretrained)) ? (has(self.architecture.pretrained.hub) == has(oldSelf.architecture.pretrained.hub) && (!has(self.architecture.pretrained.hub) || self.architecture.pretrained.hub == oldSelf.architecture.pretrained.hub) && has(self.architecture.pretrained.claim) == has(oldSelf.architecture.pretrained.claim) && (!has(self.architecture.pretrained.claim) || self.architecture.pretrained.claim == oldSelf.architecture.pretrained.claim) && has(self.architecture.pretrained.revision) == has(oldSelf.architecture.pretrained.revision) && (!has(self.architecture.pretrained.revision) || self.architecture.pretrained.revision == oldSelf.architecture.pretrained.revision) && has(self.architecture.pretrained.quantize) == has(oldSelf.architecture.pretrained.quantize) && (!has(self.architecture.pretrained.quantize) || self.architecture.pretrained.quantize == oldSelf.architecture.pretrained.quantize) && has(self.architecture.pretrained.lora) == has(oldSelf.architecture.pretrained.lora) && (!has(self.architecture.pretrained.lora) || self.architecture.pretrained.lora == oldSelf.architecture.pretrained.lora) && has(self.architecture.from) == has(oldSelf.architecture.from) && (!has(self.architecture.from) || self.architecture.from == oldSelf.architecture.from)) : (has(self.architecture) == has(oldSelf.architecture) && (!has(self.architecture) || self.architecture == oldSelf.architecture))"
+                - rule: "(has(self.architecture) && has(self.architecture.pretrained)) && (has(oldSelf.architecture) && has(oldSelf.architecture.pretrained)) ? (has(self.architecture.from) == has(oldSelf.architecture.from) && (!has(self.architecture.from) || self.architecture.from == oldSelf.architecture.from) && has(self.architecture.pretrained.hub) == has(oldSelf.architecture.pretrained.hub) && (!has(self.architecture.pretrained.hub) || self.architecture.pretrained.hub == oldSelf.architecture.pretrained.hub) && has(self.architecture.pretrained.revision) == has(oldSelf.architecture.pretrained.revision) && (!has(self.architecture.pretrained.revision) || self.architecture.pretrained.revision == oldSelf.architecture.pretrained.revision) && has(self.architecture.pretrained.quantize) == has(oldSelf.architecture.pretrained.quantize) && (!has(self.architecture.pretrained.quantize) || self.architecture.pretrained.quantize == oldSelf.architecture.pretrained.quantize) && has(self.architecture.pretrained.claim) == has(oldSelf.architecture.pretrained.claim) && (!has(self.architecture.pretrained.claim) || self.architecture.pretrained.claim == oldSelf.architecture.pretrained.claim) && has(self.architecture.pretrained.lora) == has(oldSelf.architecture.pretrained.lora) && (!has(self.architecture.pretrained.lora) || self.architecture.pretrained.lora == oldSelf.architecture.pretrained.lora)) : (has(self.architecture) == has(oldSelf.architecture) && (!has(self.architecture) || self.architecture == oldSelf.architecture))"
                   message: "architecture cannot be changed once set. Weights fit one architecture only: create a new Model for another one."
                   fieldPath: .architecture
                 - rule: "!(has(self.architecture) && has(self.architecture.pretrained)) || !(has(oldSelf.architecture) && has(oldSelf.architecture.pretrained)) || has(self.data) == has(oldSelf.data)"

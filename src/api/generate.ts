@@ -5,7 +5,9 @@ import { pathToFileURL } from 'node:url';
 import { stringify } from 'yaml';
 import { customResourceDefinition } from './crd.ts';
 import { KINDS, type KindName } from './kinds.ts';
+import { fieldsWhere } from './model/fields.ts';
 import { GROUP } from './names.ts';
+import { featuresPage } from './reference/features.ts';
 import { referencePages } from './reference/page.ts';
 
 const HEADER = '# Generated from src/api by `npm run crds`. Change the schema there, not here.\n';
@@ -39,7 +41,16 @@ export function generatedFiles(): ReadonlyMap<string, string> {
   }
   const [, operator = ''] = readFileSync(INSTALL_FILE, 'utf8').split(OPERATOR);
   files.set(INSTALL_FILE, withOperator(operator));
+  files.set(join('charts', 'murmuration', 'templates', '_model-secrets.tpl'), modelSecrets());
+  files.set(join('docs', 'reference', 'features.md'), featuresPage());
   return new Map([...files, ...referencePages(readFileSync(join('src', 'api', 'conditions.ts'), 'utf8'))]);
+}
+
+/** For the admission policy: each field of a Model that names a Secret, with the fields that decide where it goes. */
+function modelSecrets(): string {
+  const secrets = fieldsWhere(({ access }) => access === 'secret');
+  const destinations = Object.fromEntries(secrets.map(({ path, parent, sentTo = [parent] }) => [path, sentTo]));
+  return `{{- define "murmuration.modelSecrets" }}\n${HEADER}${yaml(destinations)}{{- end }}\n`;
 }
 
 const yaml = (value: unknown): string =>

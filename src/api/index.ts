@@ -18,9 +18,12 @@ export {
   DEFAULT_TEST_ROWS,
   hasOwnProbe,
   type ModelData,
+  OwnReading,
   probeOf,
 } from './model/data.ts';
 export { chosen } from './model/explicit.ts';
+export { conflictsOf } from './model/features.ts';
+export { fieldsWhere, type Release } from './model/fields.ts';
 export * from './model/held-out.ts';
 export { DEFAULT_PATIENCE, type Learning, type Target } from './model/learning.ts';
 export { everyAgeOf, type LoraSettings, loraSettingsOf } from './model/lora-defaults.ts';
@@ -43,6 +46,7 @@ export {
 export { BATCH_NORMALIZATION_REFUSED, BUDGET_FIELDS, type Privacy } from './model/privacy.ts';
 export type { DataSchema } from './model/schema.ts';
 export { type ServingPolicy, servingPolicyOf } from './model/serving.ts';
+export * from './model/spec-fields.ts';
 export { mainMetricOf, parseMetrics, trainingMetricsOf } from './model/status-metrics.ts';
 export { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type TargetState } from './model/target.ts';
 export type { ModelUsers } from './model/users.ts';
@@ -51,7 +55,6 @@ export { specWarnings } from './model/warnings.ts';
 export * from './model-shard.ts';
 export * from './names.ts';
 export * from './network.ts';
-export { OwnReading } from './own-reading.ts';
 export {
   CHARTER_FILE,
   CONFIRMATION_FILE,
@@ -64,6 +67,7 @@ export {
   SIGNER_VARIABLES,
   STAKE_KEY_VARIABLE,
 } from './pod-layout.ts';
+export { fieldAt, withValue } from './rules.ts';
 export * from './stake-key-reservation.ts';
 export * from './user-entry.ts';
 export * from './validator-fleet.ts';

@@ -110,3 +110,24 @@ export function immutable(path: string, instead: string): Transition {
 /** The value at a path of field names, or undefined. */
 export const pick = (value: unknown, steps: readonly string[]): unknown =>
   steps.reduce<unknown>((at, step) => (isRecord(at) ? at[step] : undefined), value);
+
+/** The value of a field such as `learning.batchSize`; undefined if it is absent. */
+export const fieldAt = (spec: unknown, path: string): unknown => pick(spec, path.split('.'));
+
+/** CEL expression for whether a field and its parents are set. @param path such as `data.source.builtin` */
+export const has = (path: string, of = 'self'): string =>
+  `(${path
+    .split('.')
+    .map((_, at, steps) => `has(${of}.${steps.slice(0, at + 1).join('.')})`)
+    .join(' && ')})`;
+
+type Json = Readonly<Record<string, unknown>>;
+
+/** A copy with one field set, or removed if the value is undefined. */
+export function withValue(json: Json, path: string, value: unknown): Json {
+  const [step = '', ...rest] = path.split('.');
+  const { [step]: inner, ...others } = json;
+  if (rest.length === 0) return value === undefined ? others : { ...others, [step]: value };
+  if (!isRecord(inner) && value === undefined) return json;
+  return { ...others, [step]: withValue(isRecord(inner) ? inner : {}, rest.join('.'), value) };
+}

@@ -4,8 +4,8 @@ import { stakeOnChain } from './chain.ts';
 import { ready, statusBase } from './conditions.ts';
 import { annotations, filePath, label, labels, localRef, object, objectName, plainName } from './metadata.ts';
 import { WorkStatus } from './model/audit.ts';
+import { OwnReading } from './model/data.ts';
 import { DEFAULT_NETWORK, NAME_MAX } from './names.ts';
-import { OwnReading } from './own-reading.ts';
 import { amounts, size } from './quantity.ts';
 import { atMostOne, exactlyOne, immutable, integer, pick, type Transition, text, withRules } from './rules.ts';
 

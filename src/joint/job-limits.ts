@@ -1,4 +1,4 @@
-import { DEFAULT_HUB, everyAgeOf, loraSettingsOf, type ModelSpec } from '../api/index.ts';
+import { DEFAULT_HUB, everyAgeOf, loraSettingsOf, type ModelSpec, urlsOf } from '../api/index.ts';
 import { isOnHosts } from '../base/index.ts';
 import { leastWeights } from './model-size.ts';
 
@@ -44,15 +44,6 @@ function rangeProblems(spec: ModelSpec): readonly string[] {
   });
 }
 
-/** The addresses that validators would download from, by field. */
-function addressesOf({ data, architecture }: ModelSpec): readonly (readonly [string, string])[] {
-  return Object.entries({
-    'data.source.url': data?.source.url,
-    'architecture.from.url': architecture.from?.url,
-    'architecture.pretrained.hub': architecture.pretrained && DEFAULT_HUB,
-  }).flatMap(([field, address]) => (address === undefined ? [] : [[field, address] as const]));
-}
-
 function addressProblem(field: string, address: string, policy: SpecPolicy | undefined): string | false {
   const url = URL.parse(address);
   if (url === null) return `${field} is not a valid address: correct it.`;
@@ -82,6 +73,7 @@ export function jobProblems(spec: ModelSpec, policy: SpecPolicy | undefined): re
       weights > policy.maxWeights &&
       `architecture has at least ${weights} weights, but the network accepts at most ${policy.maxWeights}.`,
     ...rangeProblems(spec),
-    ...addressesOf(spec).map(([field, address]) => addressProblem(field, address, policy)),
+    ...urlsOf(spec).map(([field, address]) => addressProblem(field, address, policy)),
+    architecture.pretrained !== undefined && addressProblem('architecture.pretrained.hub', DEFAULT_HUB, policy),
   ].filter((problem) => problem !== false);
 }

@@ -1,5 +1,15 @@
-import { completeSpec, hasValidationRows, ModelSpec, modelTransitions, servingPolicyOf } from '../api/index.ts';
-import { isRecord } from '../base/index.ts';
+import {
+  completeSpec,
+  conflictsOf,
+  fieldAt,
+  fieldsWhere,
+  hasValidationRows,
+  ModelSpec,
+  modelTransitions,
+  servingPolicyOf,
+  unknownFields,
+  withValue,
+} from '../api/index.ts';
 import { roundTrip } from '../codec/index.ts';
 import type { AgreedModel, Agreement } from './agreement.ts';
 import { printable } from './file.ts';
@@ -7,49 +17,12 @@ import { leastWeights, MAX_AGREED_WEIGHTS } from './model-size.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
-/** Fields of a Model that each owner sets for itself. */
-export const LOCAL_FIELDS = [
-  'network',
-  'serving',
-  'shards.count',
-  'shards.replicas',
-  'versions.keep',
-  'learning.baseline',
-] as const;
-/** Fields that an agreement leaves out: the local ones, and the quorum, which follows from the weights of the owners. */
-const UNAGREED_FIELDS = [...LOCAL_FIELDS, 'versions.quorum'];
-
-/** Fields with which another owner could read objects of our cluster or let strangers in, and what to do instead. */
-const FORBIDDEN_FIELDS = {
-  'data.source.configMap': 'use data.source.url, or remove data.source and set data.schema',
-  'data.source.claim': 'use data.source.url, or remove data.source and set data.schema',
-  'data.users': 'remove it',
-  pipeline: 'remove it, since other owners would see the activations of your rows',
-  'architecture.from.claim': 'use architecture.from.url',
-  'architecture.pretrained.claim': 'use architecture.pretrained.hub',
-  'architecture.pretrained.tokenSecretRef': 'use a repository that needs no token',
-} as const;
-
-const valueAt = (json: unknown, path: string): unknown =>
-  path.split('.').reduce((at, step) => (isRecord(at) ? at[step] : undefined), json);
-
-/** A copy with one field set, or removed if the value is undefined. */
-function withValue(json: Json, path: string, value: unknown): Json {
-  const [step = '', ...rest] = path.split('.');
-  const { [step]: inner, ...others } = json;
-  if (rest.length === 0) return value === undefined ? others : { ...others, [step]: value };
-  if (!isRecord(inner) && value === undefined) return json;
-  return { ...others, [step]: withValue(isRecord(inner) ? inner : {}, rest.join('.'), value) };
-}
-
-/** Paths of the fields that parsing has dropped. */
-function unknownFields(given: unknown, parsed: unknown, path: string): readonly string[] {
-  if (typeof given !== 'object' || given === null || typeof parsed !== 'object' || parsed === null) return [];
-  return Object.entries(given).flatMap(([key, value]) => {
-    if (value === undefined) return [];
-    return Object.hasOwn(parsed, key) ? unknownFields(value, (parsed as Json)[key], `${path}${key}.`) : `${path}${key}`;
-  });
-}
+const LOCAL_FIELDS = fieldsWhere(({ sharing }) => sharing === 'local').map(({ path }) => path);
+const UNAGREED_FIELDS = [
+  ...LOCAL_FIELDS,
+  ...fieldsWhere(({ sharing }) => sharing === 'derived').map(({ path }) => path),
+];
+const FORBIDDEN_FIELDS = fieldsWhere(({ sharing }) => sharing === 'forbidden');
 
 /** The message for a spec that no charter can have. */
 export const UNENCODABLE =
@@ -72,14 +45,16 @@ export function modelProblems(spec: unknown, place: keyof typeof PLACES = 'agree
 
 function problemsOf(given: unknown, spec: ModelSpec, place: keyof typeof PLACES): readonly string[] {
   const { within, partOf } = PLACES[place];
-  const isSet = (path: string): boolean => valueAt(given, path) !== undefined;
+  const isSet = (path: string): boolean => fieldAt(given, path) !== undefined;
   const { hub, revision = '' } = spec.architecture.pretrained ?? {};
   const weights = leastWeights(spec.architecture);
   return [
-    ...unknownFields(given, spec, '').map((path) => `${path} is unknown to this release: remove it, or upgrade.`),
-    ...Object.entries(FORBIDDEN_FIELDS)
-      .filter(([path]) => isSet(path))
-      .map(([path, fix]) => `${path} cannot be used in ${within}: ${place === 'job' ? fix.split(', or ')[0] : fix}.`),
+    ...unknownFields(given).map((path) => `${path} is unknown to this release: remove it, or upgrade.`),
+    ...FORBIDDEN_FIELDS.filter(({ path }) => isSet(path)).map(
+      ({ path, instead = 'remove it' }) =>
+        `${path} cannot be used in ${within}: ${place === 'job' ? instead.split(', or ')[0] : instead}.`,
+    ),
+    ...conflictsOf(place, spec).map(({ says }) => says),
     ...UNAGREED_FIELDS.filter(isSet).map((path) => `${path} is not part of ${partOf}: remove it.`),
     roundTrip(spec) === undefined && UNENCODABLE,
     spec.learning.strategy !== 'gossip' && `learning.strategy must be gossip in ${within}.`,
@@ -112,7 +87,7 @@ export function agreedSpecOf(given: unknown): { readonly spec: AgreedModel['spec
   const full: Json = JSON.parse(JSON.stringify(completeSpec(ModelSpec.parse(given), { written: given })));
   return {
     spec: UNAGREED_FIELDS.reduce((spec, path) => withValue(spec, path, undefined), full),
-    removed: UNAGREED_FIELDS.filter((path) => valueAt(given, path) !== undefined),
+    removed: UNAGREED_FIELDS.filter((path) => fieldAt(given, path) !== undefined),
   };
 }
 
@@ -127,7 +102,7 @@ export const withoutLocalFields = (spec: Json): Json =>
  */
 export function withLocalFields(agreedSpec: Json, localSpec: object | undefined): ModelSpec {
   const spec = LOCAL_FIELDS.reduce((before, path) => {
-    const after = withValue(before, path, valueAt(localSpec, path));
+    const after = withValue(before, path, fieldAt(localSpec, path));
     return ModelSpec.safeParse(after).success ? after : before;
   }, withoutLocalFields(agreedSpec));
   const merged = ModelSpec.parse(spec);

@@ -24,7 +24,7 @@ export { headFiles, peftFiles } from './export/peft.ts';
 export type { EmbeddingKeeper, EmbeddingPart, EmbeddingPlan, EmbeddingWork } from './head/embedding-keeper.ts';
 export { headOf } from './head/predict-with-head.ts';
 export { convertWeights, needsConversion } from './model/convert-weights.ts';
-export { describeModel, descriptionOf, type ModelDescription, withoutAccess } from './model/description.ts';
+export { describeModel, descriptionOf, type ModelDescription } from './model/description.ts';
 export { GRAPH_INPUT, type Graph, type GraphLayer, graphOf } from './model/graph.ts';
 export { type LayersModelParts, layersModelOf } from './model/layers-model.ts';
 export { MANIFEST_FILE, pulledField, weightFilesOf } from './model/pulled-files.ts';

@@ -1,6 +1,6 @@
 import { CID } from 'multiformats/cid';
 import { z } from 'zod';
-import { BaseVersion, hasExplicitFields, LayerRange, ModelSpec, PretrainedPin } from '../api/index.ts';
+import { BaseVersion, isAfter, LayerRange, PretrainedPin, readSpec, requiredAfter, setFieldsOf } from '../api/index.ts';
 import { SETTLEMENT_MODEL } from './chain-charter.ts';
 import {
   type CharterModel,
@@ -91,6 +91,7 @@ export const modelsSchema = z
       name: nameText,
       generation: count,
       spec: z.record(z.string(), z.unknown()),
+      requires: z.array(z.string()).readonly().exactOptional(),
       pin: PretrainedPin.exactOptional(),
       base: BaseVersion.exactOptional(),
       probeSeed: count,
@@ -138,23 +139,21 @@ export const placementsSchema = z
   .max(8192);
 
 /**
- * Prepares models for encoding: fields of a spec that are undefined are removed, as in JSON. Releases up to 0.2.0 ignore
- * `architecture.pretrained`, `data.schema`, `learning.privacy`, `learning.audit` and `serving.receipts`, and would train another model
- * or not sign. So such a spec is put into the field `v2`, where they cannot read it.
- * So are all specs of a network with several owners or a chain, whose votes they would sign under another name.
- * Release 0.3.0 would drop `explicit`, and use other settings and test rows than the rest. Such a spec is put into `v3`.
+ * Prepares models for encoding, so that no validator trains a spec of which it drops a field that matters. See ADR 52.
+ * Releases up to 0.3.0 drop what they do not know, so the spec is hidden from them: 0.2.0 does not look into `v2`, nor 0.3.0 into `v3`.
+ * Later releases check `requires`.
+ * @param isRenamed the network has several owners or a chain, whose votes release 0.2.0 would sign under another name
  */
 export function encodedModels(models: readonly CharterModel[], isRenamed = false): z.input<typeof modelsSchema> {
   return models.map((m) => {
-    const spec = JSON.parse(JSON.stringify(m.spec)) as Record<string, unknown>;
-    if (hasExplicitFields(m.spec)) return { ...m, spec: { v3: spec } };
-    return { ...m, spec: isRenamed || hasNewFields(m.spec) ? { v2: spec } : spec };
+    const spec = JSON.parse(JSON.stringify(m.spec)) as Record<string, unknown>; // CBOR has no undefined.
+    const requires = requiredAfter('0.3.0', spec);
+    if (requires.length > 0) return { ...m, spec: { v3: spec }, requires };
+    const isHidden = isRenamed || requiredAfter('0.2.0', spec).length > 0;
+    const hasIgnorable = setFieldsOf(spec).some(({ field }) => field && isAfter(field.since, '0.3.0'));
+    return { ...m, spec: isHidden ? { v2: spec } : spec, ...(hasIgnorable && { requires }) };
   });
 }
-
-const hasNewFields = ({ architecture, data, learning, serving }: ModelSpec): boolean =>
-  (architecture.pretrained ?? data?.schema ?? learning.privacy ?? learning.audit) !== undefined ||
-  serving?.receipts === 'always';
 
 /**
  * Separates models whose spec this version can read from the others, which a newer operator wrote. Those must not make the whole charter
@@ -166,10 +165,10 @@ export function readableModels(entries: z.output<typeof modelsSchema>): {
 } {
   const models: CharterModel[] = [];
   const unreadable: UnreadableModel[] = [];
-  for (const { spec, ...entry } of entries) {
-    const parsed = ModelSpec.safeParse(spec.v3 ?? spec.v2 ?? spec);
-    if (parsed.success) models.push({ ...entry, spec: parsed.data });
-    else unreadable.push({ uid: entry.uid, name: entry.name, message: z.prettifyError(parsed.error).slice(0, 300) });
+  for (const { spec: envelope, requires, ...entry } of entries) {
+    const { spec, problem } = readSpec(envelope.v3 ?? envelope.v2 ?? envelope, requires);
+    if (spec === undefined) unreadable.push({ ...entry, message: problem });
+    else models.push({ ...entry, spec });
   }
   return { models, unreadable };
 }

@@ -129,9 +129,8 @@ export interface Placement {
 }
 
 /** A model whose spec this version cannot read, because a newer operator wrote it. */
-export interface UnreadableModel {
-  readonly uid: string;
-  readonly name: string;
+export interface UnreadableModel extends Omit<CharterModel, 'spec'> {
+  /** Names the field. */
   readonly message: string;
 }
 

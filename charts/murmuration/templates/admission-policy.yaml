@@ -4,13 +4,14 @@
 {{- $annotations := include "murmuration.annotations" (dict "root" $) }}
 {{- /* Each field that names a Secret, with the fields that decide where it goes. */}}
 {{- $references := dict
-  "architecture.pretrained.tokenSecretRef" (list "architecture.pretrained.endpoint" "architecture.pretrained.hub")
-  "serving.apiKeySecretRef" list
   "chain.rpcSecretRef" list
   "chain.gasAccount.secretRef" (list "chain.rpc" "chain.rpcSecretRef" "chain.chainId" "chain.contracts")
   "identity.secretRef" list
   "stake.keySecretRef" list
 }}
+{{- range $field, $destinations := include "murmuration.modelSecrets" $ | fromYaml }}
+{{- $_ := set $references $field $destinations }}
+{{- end }}
 # The operator mounts the Secrets that a spec names, so the author must be allowed to read them. Only changes are checked.
 apiVersion: {{ $apiVersion }}
 kind: ValidatingAdmissionPolicy

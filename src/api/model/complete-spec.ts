@@ -1,6 +1,6 @@
 /** Turns a Model's spec as it was written into the complete spec of charters, agreements and jobs. Pure. See ADR 42. */
 import { isRecord } from '../../base/index.ts';
-import { pick } from '../rules.ts';
+import { fieldAt } from '../rules.ts';
 import { hasOwnProbe } from './data.ts';
 import { chosen, GENERAL_DEFAULTS } from './explicit.ts';
 import { WITNESS_DEFAULTS } from './learning.ts';
@@ -13,9 +13,6 @@ export type Defaulted = Readonly<Record<string, string>>;
 
 const RATE = 'learning.optimizer.learningRate';
 
-/** The value of a field such as `learning.batchSize`; undefined if it is absent. */
-export const fieldAt = (spec: unknown, path: string): unknown => pick(spec, path.split('.'));
-
 /** Whether a program has filled in all defaults, as in an agreement, or in a Model or backup of release 0.3.0. */
 export const isComplete = (written: unknown): boolean =>
   Object.keys(WITNESS_DEFAULTS).every((name) => fieldAt(written, `learning.${name}`) !== undefined);
@@ -23,10 +20,6 @@ export const isComplete = (written: unknown): boolean =>
 /** Whether some defaults of this model are not the general ones. */
 export const hasOwnDefaults = ({ architecture, data }: ModelSpec): boolean =>
   data !== undefined && (architecture.pretrained !== undefined || hasOwnProbe(data));
-
-/** Whether a complete spec has a choice that release 0.3.0 would take for a default. */
-export const hasExplicitFields = ({ learning, versions, data }: ModelSpec): boolean =>
-  [learning, learning.optimizer, versions, data?.split].some((parent) => parent?.explicit !== undefined);
 
 /** Adds the defaults that the API server leaves out. */
 export function withDefaults(spec: ModelSpec): ModelSpec {

@@ -4,14 +4,22 @@ import { decimal } from '../quantity.ts';
 import { atMostOne, integer, setCount, text, withRules } from '../rules.ts';
 import { UNSTORED_DEFAULT } from '../structural.ts';
 import { chosen, explicit, GENERAL_DEFAULTS } from './explicit.ts';
+import { fieldsWhere } from './fields.ts';
 import { dataSchema } from './schema.ts';
 import { users } from './users.ts';
 
 /** Data sets that are part of the release. */
 export const BUILTIN_DATA = ['digits', 'spambase'] as const;
 
-export const SOURCES = ['builtin', 'url', 'configMap', 'claim'] as const;
-const HAS_SOURCE = `(has(self.source) && (${SOURCES.map((field) => `has(self.source.${field})`).join(' || ')}))`;
+const SOURCES = fieldsWhere(({ parent }) => parent === 'data.source').map(({ path }) =>
+  path.replace('data.source.', ''),
+);
+const ONE_SOURCE = `data.source must set exactly one of ${SOURCES.slice(0, -1).join(', ')} and ${SOURCES.at(-1)}.`;
+
+/** CEL expression for whether there are shared data. @param of the expression for `data` */
+export const hasSource = (of: string): string =>
+  `(has(${of}.source) && (${SOURCES.map((field) => `has(${of}.source.${field})`).join(' || ')}))`;
+const HAS_SOURCE = hasSource('self');
 
 /** Where the rows for validation, testing and judging models come from: the shared file, or each validator's own data. */
 export const probeOf = ({ source }: { readonly source?: object | undefined }): 'source' | 'own' =>
@@ -45,7 +53,7 @@ const source = withRules(
       .optional()
       .describe('A file or folder in a PersistentVolumeClaim that all validators can mount.'),
   }),
-  [atMostOne(SOURCES, 'data.source must set exactly one of builtin, url, configMap and claim.')],
+  [atMostOne(SOURCES, ONE_SOURCE)],
 );
 
 /** Number of test rows if the spec does not set it. */
@@ -61,10 +69,11 @@ export const DATA_FORMATS = ['auto', 'csv', 'npz', 'idx', 'images', 'parquet', '
 /** Ways to handle rows with missing cells. */
 export const MISSING_CELLS = ['refuse', 'drop', 'fill'] as const;
 
-const columnNames = z.array(z.string().min(1).max(253)).min(1).max(1000);
+const columnName = z.string().min(1).max(253);
+const columnNames = z.array(columnName).min(1).max(1000);
 
 /** The format of a table. Fields that are not set are detected from the first lines. */
-export const dialect = z.object({
+const dialect = z.object({
   separator: z
     .enum(['comma', 'semicolon', 'tab', 'pipe', 'blanks'])
     .optional()
@@ -126,17 +135,14 @@ export const data = withRules(
       .describe(
         'A separate file with the labels, for format idx, or for a table without a label column. For images: a table with their file names and labels.',
       ),
-    label: z
-      .string()
-      .min(1)
-      .max(253)
+    label: columnName
       .optional()
       .describe(
         'Label column of a table: its name, "first", "last", or its number in quotes, from "1" on. Default: a column named label, ' +
           'class, target or y if its values fit, else the last one. For npz: name of the array of labels.',
       ),
     text: z
-      .array(z.string().min(1).max(253))
+      .array(columnName)
       .min(1)
       .max(16)
       .optional()
@@ -224,7 +230,7 @@ export const data = withRules(
   [
     {
       cel: `${HAS_SOURCE} || (has(self.partition) && self.partition == 'own')`,
-      says: 'data.source must set exactly one of builtin, url, configMap and claim. Without shared data, set data.partition: own and data.schema.',
+      says: `${ONE_SOURCE} Without shared data, set data.partition: own and data.schema.`,
       at: '.source',
       holds: (self) => probeOf(self) === 'source' || self.partition === 'own',
     },
@@ -274,3 +280,16 @@ export const data = withRules(
 );
 export type ModelData = z.output<typeof data>;
 export type DataSource = ModelData['source'];
+
+/** How a validator's own table is written. It has no defaults, since they would replace running pods. */
+export const OwnReading = z.object({
+  label: columnName
+    .optional()
+    .describe(
+      'Label column of this file, for all Models: its name, "first", "last", or its number in quotes. Default: that of the Model.',
+    ),
+  dialect: dialect
+    .optional()
+    .describe('How this file is written. Each field that is set replaces the one in data.dialect of the Model.'),
+});
+export type OwnReading = z.output<typeof OwnReading>;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { decimal } from '../quantity.ts';
-import { atMostOne, integer, type Rule, withRules } from '../rules.ts';
+import { atMostOne, fieldAt, integer, type Rule, withRules } from '../rules.ts';
 import { UNSTORED_DEFAULT } from '../structural.ts';
 import { audit } from './audit.ts';
 import { classWeights } from './class-weights.ts';
@@ -60,12 +60,10 @@ const onlyWith = (field: string, strategies: readonly StrategyName[], instead: s
     cel: `!(${has}) || ${isGossip}(${choice})`,
     says: `learning.${field} can only be used with strategy: ${strategies.join(' or ')}: ${instead}`,
     at: `.${set === '' ? of : set}`,
-    holds: (self) => strategies.includes(self.strategy) || at(self, field) === undefined,
+    holds: (self) => strategies.includes(self.strategy) || fieldAt(self, field) === undefined,
   };
 };
 type Set = Readonly<Record<string, unknown>> & { readonly strategy: StrategyName };
-const at = (self: Set, path: string): unknown =>
-  path.split('.').reduce<unknown>((value, step) => (value as Record<string, unknown> | undefined)?.[step], self);
 
 const fraction = (field: string, example: string) =>
   withRules(decimal(field, example), [

@@ -8,6 +8,7 @@ import { architecture } from './architecture.ts';
 import { auditRules } from './audit.ts';
 import { data, type ModelData } from './data.ts';
 import { explicit, GENERAL_DEFAULTS } from './explicit.ts';
+import { featureRules } from './features.ts';
 import { learning } from './learning.ts';
 import { METRIC_NAMES, type MetricName, TASK_NAMES } from './metrics.ts';
 import { pipeline, pipelineRules } from './pipeline.ts';
@@ -105,6 +106,7 @@ export const ModelSpec = withRules(
     ...auditRules,
     ...receiptRules,
     ...pipelineRules,
+    ...featureRules,
   ],
   modelTransitions,
 );

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { type Rule, withRules } from '../rules.ts';
-import { type Circumstance, has, IS_PRETRAINED, isTask, type PretrainedFields, refuse } from './pretrained-rules.ts';
+import { IS_PRETRAINED, isTask, type PretrainedFields } from './pretrained-rules.ts';
 
 export const MAX_STAGES = 64;
 
@@ -26,14 +26,7 @@ export const pipeline = z.object({
 
 interface PipelineFields extends PretrainedFields {
   readonly pipeline?: z.output<typeof pipeline> | undefined;
-  readonly serving?: { readonly receipts?: string | undefined; readonly version?: string | undefined } | undefined;
 }
-
-const WITH_PIPELINE: Circumstance = {
-  cel: 'has(self.pipeline)',
-  applies: (spec: PipelineFields) => spec.pipeline !== undefined,
-  words: 'with pipeline',
-};
 
 export const pipelineRules: readonly Rule<PipelineFields>[] = [
   {
@@ -47,18 +40,6 @@ export const pipelineRules: readonly Rule<PipelineFields>[] = [
     says: 'pipeline trains only task: generation. Remove data to serve an encoder as it is, or remove pipeline.',
     at: '.pipeline',
     holds: (spec) => spec.pipeline === undefined || spec.data === undefined || spec.task === 'generation',
-  },
-  ...refuse(
-    ['learning.privacy'],
-    WITH_PIPELINE,
-    ', whose stages see the activations of single rows: remove one of them.',
-  ),
-  ...refuse(['learning.audit'], WITH_PIPELINE, ', since no validator can repeat a step alone: remove one of them.'),
-  {
-    cel: `!has(self.pipeline) || !${has('serving.receipts')} || self.serving.receipts != 'always'`,
-    says: 'serving.receipts cannot be always with pipeline, since no validator computes a whole answer: remove one of them.',
-    at: '.serving.receipts',
-    holds: (spec) => spec.pipeline === undefined || spec.serving?.receipts !== 'always',
   },
 ];
 

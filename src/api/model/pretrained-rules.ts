@@ -1,6 +1,7 @@
-import { immutable, pick, type Rule, type Transition } from '../rules.ts';
+import { has, immutable, pick, type Rule, type Transition } from '../rules.ts';
 import type { Architecture } from './architecture.ts';
 import type { ModelData } from './data.ts';
+import { fieldsWhere } from './fields.ts';
 import type { Learning } from './learning.ts';
 import type { TaskName } from './metrics.ts';
 
@@ -16,13 +17,6 @@ export interface PretrainedFields {
 export const IS_PRETRAINED = '(has(self.architecture) && has(self.architecture.pretrained))';
 const HAS_LORA = `(${IS_PRETRAINED} && has(self.architecture.pretrained.lora))`;
 export const isTask = (task: TaskName): string => `(has(self.task) && self.task == '${task}')`;
-
-/** CEL expression for whether a field and its parents are set. @param path such as `data.source.builtin` */
-export const has = (path: string, of = 'self'): string =>
-  `(${path
-    .split('.')
-    .map((_, at, steps) => `has(${of}.${steps.slice(0, at + 1).join('.')})`)
-    .join(' && ')})`;
 
 /** A kind of Model, in CEL, in TypeScript and in words. */
 export interface Circumstance {
@@ -150,10 +144,11 @@ const wholeArchitecture = immutable(
   'architecture',
   'Weights fit one architecture only: create a new Model for another one.',
 );
-/** `from`, and all fields of `pretrained` but `endpoint` and `tokenSecretRef`, which only say how to get the files. */
-const FIXED = [...['hub', 'claim', 'revision', 'quantize', 'lora'].map((field) => `pretrained.${field}`), 'from'].map(
-  (field) => immutable(`architecture.${field}`, ''),
-);
+/** The other fields of `pretrained` only say how to get the files. */
+const FIXED = fieldsWhere(
+  ({ path, parent, views }) =>
+    path === 'architecture.from' || (parent === 'architecture.pretrained' && views.includes('training')),
+).map(({ path }) => immutable(path, ''));
 
 /** Rules about changes of the architecture, and of whether a pretrained model is trained. */
 export const architectureTransitions: readonly Transition[] = [

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { decimal, positiveDecimal } from '../quantity.ts';
 import { integer, pick, type Rule, type Transition, withRules } from '../rules.ts';
-import { type ModelData, probeOf, SOURCES } from './data.ts';
+import { hasSource, type ModelData, probeOf } from './data.ts';
 
 /** A decimal number from `min` to `max`. Texts that are no numbers get only the message of `decimal`. */
 const between = (field: string, example: string, min: string, max: string) =>
@@ -47,7 +47,6 @@ interface PrivacyFields {
   readonly architecture: {
     readonly layers?: readonly { readonly class_name: string }[] | undefined;
     readonly keras?: string | undefined;
-    readonly pretrained?: { readonly lora?: object | undefined } | undefined;
   };
   readonly data?: ModelData | undefined;
   readonly learning: {
@@ -83,7 +82,7 @@ export const privacyRules: readonly Rule<PrivacyFields>[] = [
   ),
   refuse(
     '.data.source',
-    `has(self.data) && !(has(self.data.source) && (${SOURCES.map((field) => `has(self.data.source.${field})`).join(' || ')}))`,
+    `has(self.data) && !${hasSource('self.data')}`,
     ({ data }) => data !== undefined && probeOf(data) === 'own',
     'data.probe: own cannot be used with learning.privacy, since merges, votes and metrics would reveal those rows: set ' +
       'data.source to public rows.',
@@ -99,12 +98,6 @@ export const privacyRules: readonly Rule<PrivacyFields>[] = [
     'has(self.data) && has(self.data.users)',
     ({ data }) => data?.users !== undefined,
     'data.users cannot be used with learning.privacy, since users train without noise: remove it.',
-  ),
-  refuse(
-    '.architecture.pretrained.lora',
-    'has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora)',
-    ({ architecture }) => architecture.pretrained?.lora !== undefined,
-    'architecture.pretrained.lora cannot be used with learning.privacy: remove it, to train a head on the frozen model.',
   ),
   refuse(
     '.architecture',

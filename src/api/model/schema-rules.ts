@@ -1,9 +1,9 @@
-import type { Rule } from '../rules.ts';
-import { probeOf } from './data.ts';
-import { type Circumstance, has, IS_PRETRAINED, isTask, type PretrainedFields, refuse } from './pretrained-rules.ts';
+import { has, type Rule } from '../rules.ts';
+import { hasSource, probeOf } from './data.ts';
+import { type Circumstance, IS_PRETRAINED, isTask, type PretrainedFields, refuse } from './pretrained-rules.ts';
 
 const HAS_SCHEMA = has('data.schema');
-const IS_OWN_PROBE = `(has(self.data) && !(${['builtin', 'url', 'configMap', 'claim'].map((field) => has(`data.source.${field}`)).join(' || ')}))`;
+const IS_OWN_PROBE = `(has(self.data) && !${hasSource('self.data')})`;
 const IS_CLASSIFICATION = `(!has(self.task) || self.task == 'classification')`;
 
 const WITH_SCHEMA: Circumstance = {

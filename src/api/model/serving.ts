@@ -1,8 +1,6 @@
 import { z } from 'zod';
 import { objectName } from '../metadata.ts';
 import { type Rule, text } from '../rules.ts';
-import type { Architecture } from './architecture.ts';
-import { has } from './pretrained-rules.ts';
 
 /** Which version of a model answers, and who may ask. */
 export const serving = z.object({
@@ -37,21 +35,12 @@ export const serving = z.object({
 const ALWAYS = "(has(self.serving) && has(self.serving.receipts) && self.serving.receipts == 'always')";
 
 /** Rules of a Model's spec about receipts. */
-export const receiptRules: readonly Rule<{
-  readonly architecture: Architecture;
-  readonly serving?: z.output<typeof serving> | undefined;
-}>[] = [
+export const receiptRules: readonly Rule<{ readonly serving?: z.output<typeof serving> | undefined }>[] = [
   {
     cel: `!${ALWAYS} || !has(self.serving.version) || self.serving.version != 'latest'`,
     says: 'serving.receipts always cannot be used with serving.version latest, since only certified versions give receipts: set serving.version to best.',
     at: '.serving.receipts',
     holds: (self) => self.serving?.receipts !== 'always' || self.serving.version !== 'latest',
-  },
-  {
-    cel: `!${ALWAYS} || !${has('architecture.pretrained.quantize')}`,
-    says: 'serving.receipts always cannot be used with architecture.pretrained.quantize, which has no exact arithmetic: remove one of them.',
-    at: '.serving.receipts',
-    holds: (self) => self.serving?.receipts !== 'always' || self.architecture.pretrained?.quantize === undefined,
   },
 ];
 

@@ -1,6 +1,7 @@
 /** Settings that are valid, but do not do what they seem to. Earlier releases accept them, so they cannot be refused. Pure. */
 import { deepEqual } from '../../base/index.ts';
-import { completeSpec, fieldAt, isComplete, type SpecOrigin } from './complete-spec.ts';
+import { fieldAt } from '../rules.ts';
+import { completeSpec, isComplete, type SpecOrigin } from './complete-spec.ts';
 import { chosen, GENERAL_DEFAULTS } from './explicit.ts';
 import { WITNESS_DEFAULTS } from './learning.ts';
 import { isTraining, ModelSpec } from './model.ts';

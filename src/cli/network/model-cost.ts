@@ -1,5 +1,5 @@
 /** What a model of an agreement costs each validator, and what it makes them download. */
-import { DEFAULT_HUB, ModelSpec, type Pretrained } from '../../api/index.ts';
+import { DEFAULT_HUB, ModelSpec, type Pretrained, urlsOf } from '../../api/index.ts';
 import { systemClock } from '../../base/index.ts';
 import { reasonOf } from '../../client/errors.ts';
 import { ModelError } from '../../data/index.ts';
@@ -38,9 +38,9 @@ export async function costOf(model: AgreedModel, measureBase: MeasureBase): Prom
   const problems = modelProblems(model.spec);
   if (problems.length > 0) return { problems, downloads: [], size: 'it is refused' };
   const spec = ModelSpec.parse(model.spec);
-  const { pretrained, from } = spec.architecture;
+  const { pretrained } = spec.architecture;
   const hub = pretrained && `${pretrained.endpoint ?? DEFAULT_HUB}/${pretrained.hub} at commit ${pretrained.revision}`;
-  const downloads = [hub, from?.url, spec.data?.source.url].filter((url) => url !== undefined);
+  const downloads = [hub, ...urlsOf(spec).map(([, url]) => url)].filter((url) => url !== undefined);
   if (pretrained !== undefined) return { problems, downloads, size: await measureBase(pretrained) };
   try {
     const weights = weightsOf(spec);

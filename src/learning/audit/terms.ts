@@ -1,9 +1,8 @@
-import { createHash } from 'node:crypto';
+import { viewOf } from '../../api/index.ts';
 import type { AuditTerms } from '../../audit/index.ts';
 import { ARITHMETIC } from '../../base/index.ts';
-import { encode } from '../../codec/index.ts';
 import type { Dataset } from '../../data/index.ts';
-import { withoutAccess } from '../model/description.ts';
+import { sha256OfJson } from '../model/spec-digest.ts';
 import type { LearnableModelSpec } from '../spec.ts';
 import type { Task } from '../task/task.ts';
 import type { ModelInit } from '../types.ts';
@@ -37,25 +36,14 @@ export const OTHER_TERMS: Readonly<Record<keyof AuditTerms, string>> = {
  * So fields are left out only if they say where files come from.
  */
 export function termsOf({ model, effective, dataSha256, base, table, task, rows, selfTest }: TermsOptions): AuditTerms {
-  const specs = [model.spec, effective].map((spec) => {
-    const { source, ...data } = spec.data;
-    const { from, ...architecture } = withoutAccess(spec.architecture);
-    // Each owner of a joint network chooses the baseline, which is another copy of the model.
-    return { task: spec.task, architecture, data, learning: { ...spec.learning, baseline: undefined } };
-  });
+  const specs = [model.spec, effective].map((spec) => viewOf(spec, 'audit'));
   const { shape, classes } = table;
   const classWeights = Array.from({ length: classes }, (_, label) => task.weight(label));
   return {
     arithmetic: ARITHMETIC,
-    spec: digestOf({ uid: model.uid, specs }),
+    spec: sha256OfJson({ uid: model.uid, specs }),
     data: dataSha256,
-    rows: digestOf({ rows, shape, classes, classWeights, targets: task.output.scaling, selfTest }),
+    rows: sha256OfJson({ rows, shape, classes, classWeights, targets: task.output.scaling, selfTest }),
     ...(base !== undefined && { base }),
   };
 }
-
-/** SHA-256 of the DAG-CBOR of a JSON value, which does not depend on the order of fields. */
-const digestOf = (value: unknown): string =>
-  createHash('sha256')
-    .update(encode(JSON.parse(JSON.stringify(value))))
-    .digest('hex');

@@ -1,5 +1,13 @@
 import { z } from 'zod';
-import { type Architecture, type ModelData, type ModelSpec, ModelSpec as Spec, TASK_NAMES } from '../../api/index.ts';
+import {
+  fieldAt,
+  type ModelData,
+  type ModelSpec,
+  ModelSpec as Spec,
+  TASK_NAMES,
+  unknownFields,
+  viewOf,
+} from '../../api/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { tableSchema } from '../../data/index.ts';
 import type { ModelInput } from '../types.ts';
@@ -22,20 +30,13 @@ const descriptionSchema: z.ZodType<ModelDescription> = z.object({
   text: z.array(z.string().max(253)).min(1).max(16).exactOptional(),
 });
 
-/** An architecture without the fields that only say how to reach the hub. They can change while the model stays the same. */
-export function withoutAccess(architecture: Architecture): Architecture {
-  if (architecture.pretrained === undefined) return architecture;
-  const { endpoint, tokenSecretRef, ...pretrained } = architecture.pretrained;
-  return { ...architecture, pretrained };
-}
-
 /** Describes the model that a learner trains. The result is plain JSON, and equal on all validators with the same spec and data. */
 export function describeModel(
   spec: Pick<ModelSpec, 'task' | 'architecture'> & { readonly data?: Pick<ModelData, 'classes' | 'text'> | undefined },
   { architecture, layers, classes, columns, shape, scaling, schema, targetScaling }: ModelInput,
 ): ModelDescription {
   // A restored head is described like any other.
-  const { from, ...head } = withoutAccess(spec.architecture);
+  const { from, ...head } = viewOf(spec, 'training').architecture ?? {};
   const stated = head.pretrained === undefined ? spec.architecture : head;
   const description = {
     task: spec.task ?? 'classification',
@@ -57,6 +58,9 @@ export function descriptionOf(manifest: {
   readonly description?: unknown;
 }): ModelDescription | undefined {
   if (manifest.description === undefined) return undefined;
+  const [unknown] = unknownFields({ architecture: fieldAt(manifest.description, 'architecture') });
+  if (unknown !== undefined)
+    throw new MalformedError('the description of a model', `${unknown.slice(0, 200)} needs a newer release`);
   const parsed = descriptionSchema.safeParse(manifest.description);
   if (parsed.success) return parsed.data;
   throw new MalformedError('the description of a model', z.prettifyError(parsed.error).slice(0, 200));

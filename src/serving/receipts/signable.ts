@@ -1,4 +1,4 @@
-import { servingPolicyOf } from '../../api/index.ts';
+import { conflictsOf, servingPolicyOf } from '../../api/index.ts';
 import { RECEIPT_VERBS, type ReceiptVerb } from '../../audit/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
@@ -23,17 +23,10 @@ export const inTrainingMessage = (name: string): string =>
 /** Refuses a call for a receipt that the spec rules out. @throws BadInputError */
 export function checkSignable(model: CharterModel, call: Call): void {
   const { name, spec } = model;
-  if (spec.pipeline !== undefined)
-    throw new BadInputError(
-      `Model "${name}" has a pipeline, in which no validator computes a whole answer. It gives no receipts.`,
-    );
+  const [conflict] = conflictsOf('receipts', spec);
+  if (conflict !== undefined) throw new BadInputError(`Model "${name}" ${conflict.onRequest}`);
   if (servesTraining(model) && (call.version ?? call.cid) === undefined)
     throw new BadInputError(inTrainingMessage(name));
-  if (spec.architecture.pretrained?.quantize !== undefined) {
-    throw new BadInputError(
-      `Model "${name}" is quantized, which has no exact arithmetic and gives no receipts. Create a Model without architecture.pretrained.quantize.`,
-    );
-  }
   if (spec.architecture.pretrained !== undefined) checkRepeatable(call);
 }
 

@@ -1,4 +1,4 @@
-import { ModelSpec } from '../../api/index.ts';
+import { ModelSpec, urlsOf, viewOf, withValue } from '../../api/index.ts';
 import type { FalseClaim } from '../../audit/index.ts';
 import { redactedUrl } from '../../data/index.ts';
 
@@ -10,22 +10,7 @@ import { redactedUrl } from '../../data/index.ts';
 export function publicModel({ name, spec, probeSeed }: FalseClaim['model'], commit?: string): FalseClaim['model'] {
   const parsed = ModelSpec.safeParse(spec).data;
   if (parsed?.data === undefined) return { name, spec: {}, probeSeed };
-  const { network, task, architecture, data, learning, versions } = parsed;
-  const { from, pretrained } = architecture;
-  const shown = {
-    network,
-    task,
-    architecture: {
-      ...architecture,
-      from: from && withPublicUrl(from),
-      pretrained: pretrained && { ...pretrained, endpoint: undefined, tokenSecretRef: undefined },
-    },
-    data: { ...data, source: withPublicUrl(data.source) },
-    learning,
-    versions,
-  };
+  let shown: FalseClaim['model']['spec'] = viewOf(parsed, 'evidence');
+  for (const [path, url] of urlsOf(shown)) shown = withValue(shown, path, redactedUrl(url));
   return { name, spec: shown, probeSeed, ...(commit !== undefined && { commit }) };
 }
-
-const withPublicUrl = <T extends { readonly url?: string | undefined }>(source: T): T =>
-  source.url === undefined ? source : { ...source, url: redactedUrl(source.url) };

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { CID } from 'multiformats/cid';
-import { HeldOutHistory, hasOwnProbe, type TrainingSpec } from '../../api/index.ts';
+import { HeldOutHistory, hasOwnProbe, type TrainingSpec, viewOf } from '../../api/index.ts';
 import { deepEqual } from '../../base/index.ts';
 import type { Provenance } from '../../chunks/index.ts';
 import { describeModel, type ModelInput, sha256OfJson, specSha256Of } from '../../learning/index.ts';
@@ -30,9 +30,9 @@ export function trainingRunOf(spec: TrainingSpec, input: ModelInput, dataSha256:
 }
 
 /** The digest of what defines the validation loss, if rows are split by position. */
-export function validationSha256Of({ data, learning: { classWeights } }: TrainingSpec): string {
-  const { source, sha256, users, partition, probe, ...reading } = data;
-  return sha256OfJson({ reading, classWeights });
+export function validationSha256Of(spec: TrainingSpec): string {
+  const { data: reading, learning, ...others } = viewOf(spec, 'validation');
+  return sha256OfJson({ reading, ...learning, ...others });
 }
 
 /** Adds the held-out rows. Unless they are those of release 0.3.0, they change the digest, so that no release compares losses on different rows. */

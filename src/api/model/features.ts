@@ -1,0 +1,117 @@
+/** Which features of a Model combine. Rules of the CRD, checks at run time and docs/reference/features.md follow from this file. */
+import { fieldAt, has, type Rule } from '../rules.ts';
+
+interface Feature {
+  readonly title: string;
+  /** The field that switches it on. Absent if it depends on where the spec is used. */
+  readonly path?: string;
+  /** Default: any. */
+  readonly value?: string;
+}
+
+const features = {
+  privacy: { title: 'privacy', path: 'learning.privacy' },
+  audits: { title: 'audits', path: 'learning.audit' },
+  lora: { title: 'LoRA', path: 'architecture.pretrained.lora' },
+  pipeline: { title: 'pipeline', path: 'pipeline' },
+  quantization: { title: 'quantization', path: 'architecture.pretrained.quantize' },
+  compression: { title: 'compression', path: 'learning.compression' },
+  receipts: { title: 'receipts', path: 'serving.receipts', value: 'always' },
+  agreement: { title: 'joint network' },
+  job: { title: 'job' },
+};
+export type FeatureName = keyof typeof features;
+export const FEATURES: Readonly<Record<FeatureName, Feature>> = features;
+
+interface Pair {
+  /** An error is attached to the field of the first. */
+  readonly of: readonly [FeatureName, FeatureName];
+  /** limited: the spec is accepted, but a part of one feature is not available. */
+  readonly is: 'refused' | 'limited';
+  readonly says: string;
+  /** The answer to a client that asks for the first feature. It follows the name of the Model. */
+  readonly onRequest?: string;
+}
+
+const GOSSIP_ONLY = 'The strategy must be gossip, so topK and rank cannot be used.';
+const LOCAL = 'Each owner sets serving.receipts in its own Model.';
+
+/** All other pairs are supported. A condition on a third field is a rule beside that field. */
+export const PAIRS: readonly Pair[] = [
+  {
+    of: ['lora', 'privacy'],
+    is: 'refused',
+    says: 'architecture.pretrained.lora cannot be used with learning.privacy: remove it, to train a head on the frozen model.',
+  },
+  {
+    of: ['privacy', 'pipeline'],
+    is: 'refused',
+    says: 'learning.privacy cannot be used with pipeline, whose stages see the activations of single rows: remove one of them.',
+  },
+  {
+    of: ['audits', 'pipeline'],
+    is: 'refused',
+    says: 'learning.audit cannot be used with pipeline, since no validator can repeat a step alone: remove one of them.',
+  },
+  {
+    of: ['receipts', 'pipeline'],
+    is: 'refused',
+    says: 'serving.receipts cannot be always with pipeline, since no validator computes a whole answer: remove one of them.',
+    onRequest: 'has a pipeline, in which no validator computes a whole answer. It gives no receipts.',
+  },
+  {
+    of: ['receipts', 'quantization'],
+    is: 'refused',
+    says: 'serving.receipts always cannot be used with architecture.pretrained.quantize, which has no exact arithmetic: remove one of them.',
+    onRequest:
+      'is quantized, which has no exact arithmetic and gives no receipts. Create a Model without architecture.pretrained.quantize.',
+  },
+  {
+    of: ['pipeline', 'agreement'],
+    is: 'refused',
+    says: 'pipeline cannot be used in a joint network: remove it, since other owners would see the activations of your rows.',
+  },
+  {
+    of: ['pipeline', 'job'],
+    is: 'refused',
+    says: 'pipeline cannot be used in a job: remove it, since other owners would see the activations of your rows.',
+  },
+  {
+    of: ['privacy', 'job'],
+    is: 'refused',
+    says: 'learning.privacy cannot be used in a job, which has no private rows: remove it.',
+  },
+  { of: ['audits', 'privacy'], is: 'limited', says: 'Nothing is audited, since no other validator has the rows.' },
+  { of: ['audits', 'quantization'], is: 'limited', says: 'LoRA is audited, but a head is not.' },
+  { of: ['quantization', 'job'], is: 'limited', says: 'A head is not audited, so the job must pay by gain.' },
+  { of: ['lora', 'quantization'], is: 'limited', says: 'Only serving is quantized. Training uses float32.' },
+  { of: ['lora', 'pipeline'], is: 'limited', says: 'The task must be generation.' },
+  { of: ['compression', 'privacy'], is: 'limited', says: GOSSIP_ONLY },
+  { of: ['compression', 'agreement'], is: 'limited', says: GOSSIP_ONLY },
+  { of: ['compression', 'job'], is: 'limited', says: GOSSIP_ONLY },
+  { of: ['receipts', 'agreement'], is: 'limited', says: LOCAL },
+  { of: ['receipts', 'job'], is: 'limited', says: LOCAL },
+];
+
+const REFUSED = PAIRS.filter(({ is }) => is === 'refused');
+
+function isUsed(name: FeatureName, spec: object): boolean {
+  const { path, value } = FEATURES[name];
+  const given = path === undefined ? undefined : fieldAt(spec, path);
+  return given !== undefined && (value === undefined || given === value);
+}
+
+/** Why a feature cannot be used with those of a spec. */
+export const conflictsOf = (feature: FeatureName, spec: object): readonly Pair[] =>
+  REFUSED.filter(({ of }) => of.includes(feature) && of.some((other) => other !== feature && isUsed(other, spec)));
+
+/** The refusals that follow from the spec alone. */
+export const featureRules: readonly Rule<object>[] = REFUSED.flatMap(({ of, says }) => {
+  const tests = of.map((name) => {
+    const { path, value } = FEATURES[name];
+    return path && (value === undefined ? has(path) : `${has(path)} && self.${path} == '${value}'`);
+  });
+  if (tests.includes(undefined)) return [];
+  const holds = (spec: object): boolean => !of.every((name) => isUsed(name, spec));
+  return { cel: `!(${tests.join(' && ')})`, says, at: `.${FEATURES[of[0]].path}`, holds };
+});
