@@ -15,7 +15,7 @@ export function addEvidence(program: Command, io: Io): void {
   withExamples(withOutput(withCluster(list)), [
     ['murmur evidence list', 'as a table'],
     ['murmur evidence list -o json', 'as JSON (docs/reference/cli.md describes the fields)'],
-  ]).action(async (flags) => (await import('../commands/evidence.ts')).evidenceList(flags, io));
+  ]).action(async (flags) => (await import('../commands/evidence/list.ts')).evidenceList(flags, io));
   const get = evidence
     .command('get')
     .description('Print one piece of evidence as JSON, with all that was signed.')
@@ -25,7 +25,9 @@ export function addEvidence(program: Command, io: Io): void {
   withExamples(withCluster(get), [
     ['murmur evidence get flock-2 --out proof.json', 'the evidence against a validator'],
     ['murmur evidence get 3f1c... | murmur evidence verify -', 'get and verify it'],
-  ]).action(async (which, flags) => (await import('../commands/evidence.ts')).evidenceGet({ ...flags, which }, io));
+  ]).action(async (which, flags) =>
+    (await import('../commands/evidence/list.ts')).evidenceGet({ ...flags, which }, io),
+  );
   const verify = evidence
     .command('verify')
     .description('Verify evidence in a file. Exit code 0: it is valid; 1: it proves nothing; 2: other input is needed.')
@@ -45,7 +47,7 @@ export function addEvidence(program: Command, io: Io): void {
     ['murmur evidence verify proof.json -o json', 'the same as JSON'],
     ['murmur evidence verify proof.json --data train.csv', 'repeat the update of a false claim with these data'],
   ]).action(async (file, flags) =>
-    (await import('../commands/evidence-verify.ts')).evidenceVerify({ ...flags, file }, io),
+    (await import('../commands/evidence/verify.ts')).evidenceVerify({ ...flags, file }, io),
   );
   const submit = evidence
     .command('submit')
@@ -56,6 +58,6 @@ export function addEvidence(program: Command, io: Io): void {
     ['murmur evidence submit proof.json', 'a double vote or a false claim'],
     ['murmur evidence submit proof.json --yes', 'a forged answer, which reveals its request'],
   ]).action(async (file, flags) =>
-    (await import('../commands/evidence-submit.ts')).evidenceSubmit({ ...flags, file }, io),
+    (await import('../commands/evidence/submit.ts')).evidenceSubmit({ ...flags, file }, io),
   );
 }

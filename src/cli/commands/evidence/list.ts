@@ -1,14 +1,14 @@
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { modelUid } from '../../api/index.ts';
-import { runningIn } from '../../client/cluster/choose.ts';
-import { type Connection, withConnection } from '../../client/cluster/connection.ts';
-import { type Listed, listFleets } from '../../client/cluster/list.ts';
-import { failed, fileReason, usageError } from '../../client/errors.ts';
-import { askEvidence, type Collected } from '../../client/evidence/ask-evidence.ts';
-import { type AnyEvidence, evidenceJson } from '../../client/evidence/read-evidence.ts';
-import { fetchAccusation } from '../../client/evidence/transfer.ts';
-import { apiKeyOf } from '../../client/predict/api-key.ts';
+import { modelUid } from '../../../api/index.ts';
+import { runningIn } from '../../../client/cluster/choose.ts';
+import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
+import { type Listed, listFleets } from '../../../client/cluster/list.ts';
+import { failed, fileReason, usageError } from '../../../client/errors.ts';
+import { askEvidence, type Collected } from '../../../client/evidence/ask-evidence.ts';
+import { type AnyEvidence, evidenceJson } from '../../../client/evidence/read-evidence.ts';
+import { fetchAccusation } from '../../../client/evidence/transfer.ts';
+import { apiKeyOf } from '../../../client/predict/api-key.ts';
 import {
   type ConvictionLine,
   convictionLines,
@@ -17,10 +17,10 @@ import {
   evidenceLine,
   evidenceTable,
   type Names,
-} from '../evidence/describe-evidence.ts';
-import type { ClusterFlags, OutputFlags } from '../flags.ts';
-import type { Io } from '../io.ts';
-import { jsonText, printJson } from '../render/json.ts';
+} from '../../evidence/describe-evidence.ts';
+import type { ClusterFlags, OutputFlags } from '../../flags.ts';
+import type { Io } from '../../io.ts';
+import { jsonText, printJson } from '../../render/json.ts';
 
 /** Maximum number of validators to ask in each network. They gossip evidence to each other. */
 const MAX_ASKED = 32;
