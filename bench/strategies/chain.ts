@@ -63,7 +63,7 @@ export class SimulatedChain {
 
   take(id: number, key: Address): void {
     this.jobs = this.jobs.map((job) =>
-      job.id === id ? { ...job, bonds: [...job.bonds, { key, state: 'Held' }] } : job,
+      job.id === id ? { ...job, bonds: [...job.bonds, { key, payer: key, state: 'Held' }] } : job,
     );
   }
 
@@ -86,9 +86,9 @@ export class SimulatedChain {
     if (totalOf(report.pays) > earned) throw new Error(`The contract would refuse the pay of job ${job.id}.`);
     const pays = report.pays.length === 0 ? job.pays : report.pays.map((pay) => ({ ...pay, collected: 0n }));
     const isOver = this.period + 1 >= job.end || earned === job.budget;
-    const bonds = job.bonds.map(({ key, state }): ChainJob['bonds'][number] => {
-      if (state === 'Lost' || report.abandoned.includes(key)) return { key, state: 'Lost' };
-      return { key, state: isOver ? 'Returned' : 'Held' };
+    const bonds = job.bonds.map(({ key, payer, state }): ChainJob['bonds'][number] => {
+      if (state === 'Lost' || report.abandoned.includes(key)) return { key, payer, state: 'Lost' };
+      return { key, payer, state: isOver ? 'Returned' : 'Held' };
     });
     const closedAt = isOver ? (this.period + 1) * CALENDAR.periodSeconds : 0;
     return { ...job, price, earned, pays, assigned: totalOf(pays), bonds, isOver, closedAt };

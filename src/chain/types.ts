@@ -158,7 +158,12 @@ export interface ChainJob {
   /** Whether it can be closed, or was. */
   readonly isOver: boolean;
   readonly pays: readonly (Pay & { readonly collected: bigint })[];
-  readonly bonds: readonly { readonly key: Address; readonly state: 'Held' | 'Returned' | 'Lost' }[];
+  /** A bond returns to its payer, also if the key has another gas account by then. */
+  readonly bonds: readonly {
+    readonly key: Address;
+    readonly payer: Address;
+    readonly state: 'Held' | 'Returned' | 'Lost';
+  }[];
   readonly result?: JobResult;
   readonly storage?: JobStorage;
 }

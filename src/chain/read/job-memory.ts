@@ -1,10 +1,11 @@
 import type { Address, ChainJob, Hex, Pay } from '../types.ts';
+import type { BondRecord } from './records.ts';
 
 /** What is remembered about one job between finalized views. With 100 keys, most of a view would be these values. */
 export class JobMemory {
   submitted: Pick<ChainJob, 'peerId' | 'spec'> | undefined;
   payList: { readonly root: Hex; readonly pays: readonly Pay[] } | undefined;
-  readonly bonds = new Map<Address, 'None' | ChainJob['bonds'][number]['state']>();
+  readonly bonds = new Map<Address, BondRecord>();
   readonly collected = new Map<Address, bigint>();
   /** The keys that had a holding when so many places were vacant. */
   holders: { readonly vacant: number; readonly keys: readonly Address[] } | undefined;

@@ -92,8 +92,10 @@ async function readCollected(context: JobContext, { id, job }: JobHead, memory: 
 
 async function readBonds({ reader, depositors }: JobContext, id: number, memory: JobMemory) {
   const all = depositors.toSorted().map(async (key): Promise<ChainJob['bonds']> => {
-    const state = await remembered(memory.bonds, key, () => reader.read('jobs', 'bondOf', [id, key], record.bondState));
-    return state === 'None' ? [] : [{ key, state }];
+    const { payer, state } = await remembered(memory.bonds, key, () =>
+      reader.read('jobs', 'bondOf', [id, key], record.bond),
+    );
+    return state === 'None' ? [] : [{ key, payer, state }];
   });
   return (await Promise.all(all)).flat();
 }

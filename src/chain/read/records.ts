@@ -50,9 +50,10 @@ export const job = z.object({
 });
 export type JobRecord = z.infer<typeof job>;
 
-export const bondState = z
+export const bond = z
   .tuple([address, oneOf(['None', 'Held', 'Returned', 'Lost']), amount])
-  .transform(([, state]) => state);
+  .transform(([payer, state]) => ({ payer, state }));
+export type BondRecord = z.infer<typeof bond>;
 export const pays = z.array(z.object({ key: address, amount })).max(20_000);
 export const result = z.object({ version: hash, pieceRoot: hash, pieces: number, height: clamped });
 export const attestation = result.extend({ job: clamped, model: hash, parent: hash, spec: hash, data: hash });

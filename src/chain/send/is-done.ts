@@ -10,7 +10,7 @@ import type { Address } from '../types.ts';
 export async function isDone(reader: Reader, setup: Setup, from: Address, call: Call): Promise<boolean> {
   const depositOf = (key: Address) => reader.read('stakes', 'depositOf', [key], record.deposit);
   const jobOf = (id: number) => reader.read('jobs', 'jobOf', [id], record.job);
-  const bondOf = (id: number, key: Address) => reader.read('jobs', 'bondOf', [id, key], record.bondState);
+  const bondOf = (id: number, key: Address) => reader.read('jobs', 'bondOf', [id, key], record.bond);
   const holdingOf = (id: number, key: Address) => reader.read('storage', 'holdingOf', [id, key], record.holding);
   switch (call.do) {
     case 'giveNotice':
@@ -37,9 +37,9 @@ export async function isDone(reader: Reader, setup: Setup, from: Address, call: 
     case 'payOutTo':
       return (await reader.read(call.contract, 'owed', [from], record.amount)) === 0n;
     case 'take':
-      return (await bondOf(call.job, call.key)) !== 'None';
+      return (await bondOf(call.job, call.key)).state !== 'None';
     case 'returnBond':
-      return (await bondOf(call.job, call.key)) !== 'Held';
+      return (await bondOf(call.job, call.key)).state !== 'Held';
     case 'close':
       return (await jobOf(call.job)).closedAt !== 0;
     case 'cancel': {

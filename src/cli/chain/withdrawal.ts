@@ -14,6 +14,8 @@ export interface Withdrawal {
   readonly pay: bigint;
   /** Bonds and fees that go to gas accounts. */
   readonly returned: bigint;
+  /** The same by recipient. A gas account that was replaced is named, since nothing else shows it. */
+  readonly returnedTo: readonly { readonly to: string; readonly amount: bigint }[];
   /** What the owner gets in all. */
   readonly total: bigint;
 }
@@ -48,6 +50,9 @@ export function withdrawalOf(
   const owed = credits.filter(({ account }) => account === owner);
   const returned = credits.filter(({ account }) => account !== owner && !refused.includes(account));
   const returns = returned.map(({ contract, account }): Call => ({ do: 'payOut', contract, account }));
+  const recipients = Map.groupBy(returned, ({ account }) =>
+    own.some(({ operator }) => operator === account) ? 'the gas account' : `the former gas account ${account}`,
+  );
   const payers = new Set<Holder>(owed.map(({ contract }) => contract));
   if (withdrawn.length > 0) payers.add('stakes');
   if (uncollected.length > 0) payers.add('jobs');
@@ -67,6 +72,7 @@ export function withdrawalOf(
     waiting: underNotice.filter(({ freeAt }) => freeAt > time),
     pay,
     returned: sum(returned.map(({ amount }) => amount)),
+    returnedTo: [...recipients].map(([to, all]) => ({ to, amount: sum(all.map(({ amount }) => amount)) })),
     total: pay + sum(withdrawn.map(({ amount, laterPenalty }) => amount - laterPenalty)),
   };
 }
@@ -88,13 +94,14 @@ interface FreeBond {
 }
 
 /** An operator takes bonds back only from the deployment that it uses. */
-function freeBonds({ jobs, block }: ChainView, { key, owner, operator }: Held): FreeBond[] {
+function freeBonds({ jobs, block }: ChainView, { key, owner }: Held): FreeBond[] {
   return jobs.flatMap(({ id: job, closedAt, bond, bonds, storage }) => {
     const free: FreeBond[] = [];
-    if (closedAt !== 0 && bonds.some((one) => one.key === key && one.state === 'Held'))
+    const held = bonds.find((one) => one.key === key && one.state === 'Held');
+    if (closedAt !== 0 && held !== undefined)
       free.push({
         call: { do: 'returnBond', job, key },
-        credits: [{ contract: 'jobs', account: operator, amount: bond }],
+        credits: [{ contract: 'jobs', account: held.payer, amount: bond }],
       });
     const holding = storage?.holdings.find((one) => one.key === key);
     if (storage && holding?.state === 'Open' && holding.until <= block.time && holding.openChallenges === 0) {

@@ -36,7 +36,7 @@ function randomJob(id: number, keys: readonly Address[], random: Random): ChainJ
     ...job,
     ...{ earned, assigned: earned, closedAt: pick([0, aView().block.time], random) },
     pays: keys.map((key) => ({ key, amount: earned / BigInt(keys.length), collected: 0n })),
-    bonds: upTo(keys.length, random, (at) => ({ key: keys[at]!, state: 'Held' })),
+    bonds: upTo(keys.length, random, (at) => ({ key: keys[at]!, payer: keys[at]!, state: 'Held' })),
     ...(earned > 0n && {
       result: { version: DIGEST, pieceRoot: DIGEST, pieces: 2 ** 32 - 1, height: Number.MAX_SAFE_INTEGER },
     }),

@@ -46,5 +46,5 @@ it(`follows ${KEYS} keys with pay in ${JOBS} jobs with at most 25 requests for a
   await sender.sendAndWait({ do: 'take', job: 9, key });
   const view = await measured('next view');
   expect(proxy.requests.length).toBeLessThanOrEqual(25);
-  expect([view.jobs[6]?.pays[1]?.collected, view.jobs[8]?.bonds]).toEqual([1n, [{ key, state: 'Held' }]]);
+  expect([view.jobs[6]?.pays[1]?.collected, view.jobs[8]?.bonds]).toMatchObject([1n, [{ key, state: 'Held' }]]);
 });

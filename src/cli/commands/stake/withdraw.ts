@@ -64,7 +64,7 @@ export async function stakeWithdraw(names: readonly string[], flags: WithdrawFla
       total > 0n
         ? `Paid ${tokens(total, view.token)} to ${wallet.address}.`
         : `Nothing is due to ${wallet.address} now.`,
-      ...(returned > 0n ? [`Returned ${tokens(returned, view.token)} to the gas account.`] : []),
+      ...withdrawal.returnedTo.map(({ to, amount }) => `Returned ${tokens(amount, view.token)} to ${to}.`),
       ...openBonds(view, former),
       ...waiting.map(
         ({ key, freeAt }) => `The deposit of ${nameOf(key)} is free at ${freeAt}. Run this command again then.`,
@@ -88,7 +88,7 @@ async function refusedAccounts(chain: Chain, view: ChainView, owner: Address): P
 }
 
 function reviewOf(withdrawal: Withdrawal, view: ChainView, nameOf: (key: Address) => string): Review {
-  const { noticed, withdrawn, pay, returned } = withdrawal;
+  const { noticed, withdrawn, pay, returnedTo } = withdrawal;
   const { token, keys, periodSeconds } = view;
   const stays = keys.some(({ key, deposit }) => deposit?.state === 'Active' && !noticed.some((one) => one.key === key));
   return {
@@ -100,7 +100,7 @@ function reviewOf(withdrawal: Withdrawal, view: ChainView, nameOf: (key: Address
         return ['deposit', `${tokens(amount - laterPenalty, token)} of ${nameOf(key)}${burned}`] as const;
       }),
       ...(pay > 0n ? [['owed', tokens(pay, token)] as const] : []),
-      ...(returned > 0n ? [['bonds', `${tokens(returned, token)}, to the gas account`] as const] : []),
+      ...returnedTo.map(({ to, amount }) => ['bonds', `${tokens(amount, token)}, to ${to}`] as const),
     ],
     warnings:
       noticed.length === 0

@@ -10,8 +10,9 @@ import { anAddress } from '../../chain/views.ts';
 import { a } from '../../joint/owners.ts';
 import { murmurIn, writeWallet } from './stage.ts';
 
-it('pays out a deposit although the token refuses the gas account', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'murmur-refused-account-'));
+/** A key has left, and its gas account has posted a bond for a job that is over. */
+async function leftWithBond({ isReplaced = false } = {}) {
+  const folder = await mkdtemp(join(tmpdir(), 'murmur-gas-account-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   const anvil = await startAnvil();
   onTestFinished(anvil.stop);
@@ -24,17 +25,31 @@ it('pays out a deposit although the token refuses the gas account', async () => 
   await market.skipPeriods(1);
   await (await market.account()).sender.sendAndWait(submitCall());
   await gas.sender.sendAndWait({ do: 'take', job: 1, key });
+  if (isReplaced) await owner.sender.sendAndWait({ do: 'setOperator', key, operator: anAddress(0x9a5) });
   await owner.sender.sendAndWait({ do: 'giveNotice', key });
   await market.skipPeriods(107);
-  const data = concat([toFunctionSelector('setBlocked(address,bool)'), pad(gas.address), pad('0x01')]);
-  await anvil.request('anvil_impersonateAccount', gas.address);
-  await anvil.request('eth_sendTransactionSync', { from: gas.address, to: token, data });
 
   await writeFile(join(folder, 'market.json'), JSON.stringify(market.deployment));
   await writeWallet(folder, 'owner.json', owner.secret);
-  const withdraw = () =>
-    murmurIn(folder, { MURMURATION_RPC: market.rpc }, 'stake withdraw --chain market.json --wallet owner.json -o json');
-  const balance = async () => (await market.chain.balances(owner.address)).token;
+  const withdraw = (flags = ' -o json') =>
+    murmurIn(folder, { MURMURATION_RPC: market.rpc }, `stake withdraw --chain market.json --wallet owner.json${flags}`);
+  const balance = async (account = owner.address) => (await market.chain.balances(account)).token;
+  return { anvil, token, gas, withdraw, balance };
+}
+
+it('returns a bond to the gas account that has posted it, although that was replaced', async () => {
+  const { gas, withdraw, balance } = await leftWithBond({ isReplaced: true });
+  const before = await balance(gas.address);
+  const { out, err } = await withdraw('');
+  expect((await balance(gas.address)) - before, out + err).toBe(TOKEN);
+  expect(out).toContain(`Returned ${TOKEN} tokens to the former gas account ${gas.address}.`);
+});
+
+it('pays out a deposit although the token refuses the gas account', async () => {
+  const { anvil, token, gas, withdraw, balance } = await leftWithBond();
+  const data = concat([toFunctionSelector('setBlocked(address,bool)'), pad(gas.address), pad('0x01')]);
+  await anvil.request('anvil_impersonateAccount', gas.address);
+  await anvil.request('eth_sendTransactionSync', { from: gas.address, to: token, data });
   const before = await balance();
   // The refusal shows only once the bond is credited.
   const first = await withdraw();

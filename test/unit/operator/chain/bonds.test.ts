@@ -32,13 +32,13 @@ describe('the record of bonds', () => {
   it('has a job from the call that posts a bond until that is returned', () => {
     const posted = withView(withCalls(NO_BONDS, [{ do: 'take', job: 1, key }]), withJob({}), ours, now);
     expect(posted.jobs).toEqual([1]);
-    expect(withView(posted, withJob({ closedAt: 1, bonds: [{ key, state: 'Returned' }] }), ours, now)).toEqual(
-      NO_BONDS,
-    );
+    expect(
+      withView(posted, withJob({ closedAt: 1, bonds: [{ key, payer: key, state: 'Returned' }] }), ours, now),
+    ).toEqual(NO_BONDS);
   });
 
   it('has each of our losses once, also after a restart', () => {
-    const view = withJob({ bonds: [key, foreign].map((it) => ({ key: it, state: 'Lost' })) });
+    const view = withJob({ bonds: [key, foreign].map((it) => ({ key: it, payer: it, state: 'Lost' })) });
     const saved = JSON.stringify(withView(readBonds('damaged'), view, ours, 5));
     expect(withView(readBonds(saved), view, ours, 6).losses).toEqual([{ job: 1, key, of: 'training', seenAt: 5 }]);
   });

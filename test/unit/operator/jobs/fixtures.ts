@@ -13,7 +13,7 @@ export const job = (id: number, price: number, more: Partial<ChainJob> = {}): Ch
 
 /** Bonds of this many of the four keys. */
 export const bonded = (keys: number): Pick<ChainJob, 'bonds'> => ({
-  bonds: KEYS.slice(0, keys).map((key) => ({ key, state: 'Held' })),
+  bonds: KEYS.slice(0, keys).map((key) => ({ key, payer: key, state: 'Held' })),
 });
 
 export const viewOf = (jobs: readonly ChainJob[], more: Partial<ChainView> = {}): ChainView =>
