@@ -1,3 +1,5 @@
+import { type ParseArgsConfig, parseArgs } from 'node:util';
+
 /** The figures of each part of a bench, by the name of the part. */
 export type PartFigures<Name extends string, Part extends string = string> = Readonly<Record<Part, readonly Name[]>>;
 
@@ -44,6 +46,13 @@ export class Parts<Part extends string, R extends { readonly name: string }> {
     }
     this.#progress(`${part} took ${((performance.now() - started) / 1000).toFixed(0)} s`);
   }
+}
+
+/** Parses the command line. With --help, it prints `help` and exits. */
+export function commandLine<const T extends ParseArgsConfig>(help: string, config: T): ReturnType<typeof parseArgs<T>> {
+  if (!process.argv.includes('--help')) return parseArgs(config);
+  console.log(help);
+  process.exit(0);
 }
 
 /** Parses a positive whole number. Exits if it is invalid. */

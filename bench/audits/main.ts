@@ -1,7 +1,6 @@
-import { parseArgs } from 'node:util';
 import { table } from '../figures.ts';
 import { Folders } from '../learning/processes/folders.ts';
-import { Parts, refuse, wholeNumber } from '../parts.ts';
+import { commandLine, Parts, refuse, wholeNumber } from '../parts.ts';
 import { complaintAbout, OUTCOME_COLUMNS, runCheats } from './cheats.ts';
 import { costTable, measureCost } from './cost.ts';
 import { measureOdds, oddsTable } from './odds.ts';
@@ -28,20 +27,15 @@ const HELP = `Measures what audits cost, and whether cheating pays. Exits with 1
   --runs N         simulated runs for each figure of odds (default 400)
   --help           show this help`;
 
-const { values } = parseArgs({
+const { values } = commandLine(HELP, {
   options: {
     only: { type: 'string' },
     updates: { type: 'string', default: '600' },
     cheats: { type: 'string' },
     seconds: { type: 'string', default: '45' },
     runs: { type: 'string', default: '400' },
-    help: { type: 'boolean', default: false },
   },
 });
-if (values.help) {
-  console.log(HELP);
-  process.exit(0);
-}
 const updates = wholeNumber('updates', values.updates);
 const seconds = wholeNumber('seconds', values.seconds);
 const runs = wholeNumber('runs', values.runs);

@@ -1,13 +1,12 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
 import { grid } from '../figures.ts';
 import { mean } from '../learning/mean.ts';
 import { type Point, secondsToReach } from '../learning/processes/curve.ts';
 import { FLOWER } from '../learning/processes/flower.ts';
 import { installPython } from '../learning/processes/install-python.ts';
-import { refuse, wholeNumber } from '../parts.ts';
+import { commandLine, refuse, wholeNumber } from '../parts.ts';
 import { trainAlone, trainWithFlower } from './references.ts';
 import { BY_LABEL, type Division, divide, OWNERS } from './rows.ts';
 import { DELAY_MS, openSites } from './sites.ts';
@@ -31,7 +30,7 @@ NAT, and there are ${DELAY_MS} ms between them. Compares with one machine, each 
   --no-flower      leave out Flower
   --help           show this help`;
 
-const { values } = parseArgs({
+const { values } = commandLine(HELP, {
   allowNegative: true,
   options: {
     only: { type: 'string' },
@@ -40,13 +39,8 @@ const { values } = parseArgs({
     updates: { type: 'string', default: '3000' },
     minutes: { type: 'string', default: '10' },
     flower: { type: 'boolean', default: true },
-    help: { type: 'boolean', default: false },
   },
 });
-if (values.help) {
-  console.log(HELP);
-  process.exit(0);
-}
 const divisions = (Object.keys(BY_LABEL) as Division[]).filter((one) => one === (values.only ?? one));
 if (divisions.length === 0) refuse(`--only ${values.only}: give random or skewed.`);
 const firstSeed = wholeNumber('seed', values.seed);

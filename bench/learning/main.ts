@@ -1,6 +1,5 @@
-import { parseArgs } from 'node:util';
 import { writeFigures } from '../figures.ts';
-import { listed, type PartFigures, Parts, wholeNumber } from '../parts.ts';
+import { commandLine, listed, type PartFigures, Parts, wholeNumber } from '../parts.ts';
 import { defaults } from './defaults.ts';
 import { faults } from './faults.ts';
 import { type FigureName, type Row, table } from './figures.ts';
@@ -68,7 +67,7 @@ Examples:
   npm run bench:learning -- --only table --data wine.data --fields '{label: first, classes: 3, split: {testRows: 36}}'
   npm run bench:learning -- --only processes --runs digits/mlp/iid --updates 20 --nodes 2 --flower none`;
 
-const { values } = parseArgs({
+const { values } = commandLine(HELP, {
   options: {
     json: { type: 'string' },
     only: { type: 'string' },
@@ -78,13 +77,8 @@ const { values } = parseArgs({
     label: { type: 'string' },
     fields: { type: 'string' },
     ...PROCESS_FLAGS,
-    help: { type: 'boolean', default: false },
   },
 });
-if (values.help) {
-  console.log(HELP);
-  process.exit(0);
-}
 
 const log = (line: string): void => console.error(line);
 const selected = values.only?.split(',').map((name) => (name === 'hardships' ? 'faults' : name));

@@ -1,8 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { parseArgs } from 'node:util';
-import { listed, Parts, refuse } from '../parts.ts';
+import { commandLine, listed, Parts, refuse } from '../parts.ts';
 import { BANKING77_RUNS, banking77 } from './banking77.ts';
 import { Context } from './context.ts';
 import { DOWNLOAD_RUNS, download } from './download.ts';
@@ -37,7 +36,7 @@ ${listed(RUNS)}
   --share N            scaling: the share of a core for each participant (default 0.4)`;
 
 const text = { type: 'string' } as const;
-const { values } = parseArgs({
+const { values } = commandLine(HELP, {
   options: {
     only: text,
     runs: text,
@@ -50,13 +49,8 @@ const { values } = parseArgs({
     seconds: { ...text, default: '45' },
     minutes: { ...text, default: '10' },
     share: { ...text, default: '0.4' },
-    help: { type: 'boolean' },
   },
 });
-if (values.help) {
-  console.log(HELP);
-  process.exit(0);
-}
 
 const positive = (flag: 'seconds' | 'minutes' | 'share'): number =>
   Number(values[flag]) > 0 ? Number(values[flag]) : refuse(`--${flag} ${values[flag]}: give a number above 0.`);

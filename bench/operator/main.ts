@@ -1,8 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
 import { writeFigures } from '../figures.ts';
-import { listed, type PartFigures, Parts, wholeNumber } from '../parts.ts';
+import { commandLine, listed, type PartFigures, Parts, wholeNumber } from '../parts.ts';
 import { converge } from './converge.ts';
 import { failover } from './failover.ts';
 import { type FigureName, type Row, table } from './figures.ts';
@@ -44,19 +43,14 @@ Examples:
   npm run bench:operator -- --only failover --rounds 5
   npm run bench:operator -- --nodes 50 --rounds 1      a small test run`;
 
-const { values } = parseArgs({
+const { values } = commandLine(HELP, {
   options: {
     json: { type: 'string' },
     only: { type: 'string' },
     nodes: { type: 'string' },
     rounds: { type: 'string', default: '3' },
-    help: { type: 'boolean', default: false },
   },
 });
-if (values.help) {
-  console.log(HELP);
-  process.exit(0);
-}
 
 const root = join(import.meta.dirname, '..', '..');
 const most = wholeNumber('nodes', values.nodes ?? '1000000');

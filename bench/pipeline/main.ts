@@ -1,12 +1,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { parseArgs } from 'node:util';
 import { hubFetcher } from '../../src/downloads/index.ts';
 import { downloadFiles } from '../../src/pretrained/index.ts';
 import { sourceOf } from '../../src/validator/pretrained/sources.ts';
 import { judged, measured, table } from '../figures.ts';
-import { listed, Parts, refuse, wholeNumber } from '../parts.ts';
+import { commandLine, listed, Parts, refuse, wholeNumber } from '../parts.ts';
 import { Answers, KILLED_AFTER } from './answers.ts';
 import { GOALS, type Result, type Setting } from './setting.ts';
 import { gradients, training } from './training.ts';
@@ -34,20 +33,15 @@ ${listed(PARTS)}
   --steps N       training: steps of 12 rows (default 3)`;
 
 const text = { type: 'string' } as const;
-const { values } = parseArgs({
+const { values } = commandLine(HELP, {
   options: {
     only: text,
     model: text,
     tokens: { ...text, default: '32' },
     share: { ...text, default: '0.5' },
     steps: { ...text, default: '3' },
-    help: { type: 'boolean' },
   },
 });
-if (values.help) {
-  console.log(HELP);
-  process.exit(0);
-}
 const [tokens, steps] = [wholeNumber('tokens', values.tokens), wholeNumber('steps', values.steps)];
 if (tokens <= KILLED_AFTER) refuse(`--tokens ${tokens}: give more than ${KILLED_AFTER}.`);
 const share =

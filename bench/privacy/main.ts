@@ -1,11 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
 import { stepSizeOf } from '../../src/api/index.ts';
 import { budgetOf } from '../../src/learning/privacy/budget.ts';
 import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
 import { grid } from '../figures.ts';
-import { wholeNumber } from '../parts.ts';
+import { commandLine, wholeNumber } from '../parts.ts';
 import { partsOf, withWrongLabels } from './rows.ts';
 import { accuracyOf, attackAuc, engineOf, specOf, train } from './train.ts';
 
@@ -18,19 +17,14 @@ const HELP = `Measures accuracy with learning.privacy beside Opacus, and members
   --no-reference   leave out Opacus
   --help           show this help`;
 
-const { values } = parseArgs({
+const { values } = commandLine(HELP, {
   allowNegative: true,
   options: {
     runs: { type: 'string', default: '3' },
     python: { type: 'string' },
     reference: { type: 'boolean', default: true },
-    help: { type: 'boolean', default: false },
   },
 });
-if (values.help) {
-  console.log(HELP);
-  process.exit(0);
-}
 
 const STEPS = 1000;
 /** A small table that is trained on for long, where a model memorizes most. */

@@ -1,11 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { parseArgs } from 'node:util';
 import { readTable, tableSpecOf } from '../../src/data/index.ts';
 import type { Evaluation } from '../../src/learning/index.ts';
 import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
 import { grid } from '../figures.ts';
-import { wholeNumber } from '../parts.ts';
+import { commandLine, wholeNumber } from '../parts.ts';
 import { runFleet, specOf, type Table } from './fleet.ts';
 import { installScikitLearn, referenceScore } from './reference.ts';
 
@@ -23,7 +22,7 @@ const HELP = `Measures the version that a fleet with default settings serves, be
   --no-reference   leave out scikit-learn, which needs python3
   --help           show this help`;
 
-const { values, positionals } = parseArgs({
+const { values, positionals } = commandLine(HELP, {
   allowPositionals: true,
   allowNegative: true,
   options: {
@@ -34,13 +33,8 @@ const { values, positionals } = parseArgs({
     runs: { type: 'string', default: '5' },
     exchanges: { type: 'string', default: '3000' },
     reference: { type: 'boolean', default: true },
-    help: { type: 'boolean', default: false },
   },
 });
-if (values.help) {
-  console.log(HELP);
-  process.exit(0);
-}
 const [file = join(import.meta.dirname, '../../data/spambase.csv.gz')] = positionals;
 const table: Table = {
   name: basename(file),

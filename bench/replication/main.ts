@@ -1,6 +1,5 @@
-import { parseArgs } from 'node:util';
 import { round, row, writeFigures } from '../figures.ts';
-import { listed, Parts, wholeNumber } from '../parts.ts';
+import { commandLine, listed, Parts, wholeNumber } from '../parts.ts';
 import { Watch } from './count-copies.ts';
 import { DISTURBANCES } from './disturbances.ts';
 import { PARTS, type PartName, type Row, table } from './figures.ts';
@@ -29,19 +28,14 @@ Examples:
   npm run bench:replication -- --json figures.json
   KEEP=1 npm run bench:replication -- --only volume,shrink --mib 8`;
 
-const { values } = parseArgs({
+const { values } = commandLine(HELP, {
   options: {
     json: { type: 'string' },
     only: { type: 'string' },
     mib: { type: 'string', default: '64' },
     validators: { type: 'string', default: '6' },
-    help: { type: 'boolean', default: false },
   },
 });
-if (values.help) {
-  console.log(HELP);
-  process.exit(0);
-}
 
 const progress = (line: string): void => console.error(line);
 const parts = new Parts<PartName, Row>(PARTS, values.only, progress);

@@ -1,8 +1,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import { parseArgs } from 'node:util';
 import { judged, measured, quantile, type Row, row, table, writeFigures } from '../figures.ts';
-import { wholeNumber } from '../parts.ts';
+import { commandLine, wholeNumber } from '../parts.ts';
 import { IMAGE_ENV, IMAGE_FLAGS } from '../process.ts';
 import { type Measurement, sendLoad } from './load.ts';
 
@@ -20,7 +19,7 @@ const HELP = `Measures the predictions of a validator that is training, compared
 
 All requests go to 127.0.0.1.`;
 
-const { values } = parseArgs({
+const { values } = commandLine(HELP, {
   options: {
     json: { type: 'string' },
     seconds: { type: 'string', default: '10' },
@@ -28,13 +27,8 @@ const { values } = parseArgs({
     rows: { type: 'string', default: '1' },
     wait: { type: 'string' },
     receipts: { type: 'boolean', default: false },
-    help: { type: 'boolean', default: false },
   },
 });
-if (values.help) {
-  console.log(HELP);
-  process.exit(0);
-}
 const load = {
   seconds: wholeNumber('seconds', values.seconds),
   connections: wholeNumber('connections', values.connections),

@@ -1,6 +1,5 @@
-import { parseArgs } from 'node:util';
 import { writeFigures } from '../figures.ts';
-import { listed, type PartFigures, Parts, wholeNumber } from '../parts.ts';
+import { commandLine, listed, type PartFigures, Parts, wholeNumber } from '../parts.ts';
 import { EXACT_FIGURES, exact } from './exact.ts';
 import { type FigureName, type Row, table } from './figures.ts';
 import { largeSteps } from './large-steps.ts';
@@ -38,19 +37,14 @@ Examples:
   npm run bench:step -- --json figures.json
   npm run bench:step -- --only memory --units 1000    a small test run`;
 
-const { values } = parseArgs({
+const { values } = commandLine(HELP, {
   options: {
     json: { type: 'string' },
     only: { type: 'string' },
     rounds: { type: 'string', default: '7' },
     units: { type: 'string', default: '4000' },
-    help: { type: 'boolean', default: false },
   },
 });
-if (values.help) {
-  console.log(HELP);
-  process.exit(0);
-}
 const [rounds, units] = [wholeNumber('rounds', values.rounds), wholeNumber('units', values.units)];
 const parts = new Parts<keyof typeof PARTS, Row>(PARTS, values.only, (line) => console.error(line));
 await parts.run('steps', () => steps(rounds));

@@ -1,7 +1,6 @@
 import { tmpdir } from 'node:os';
-import { parseArgs } from 'node:util';
 import { writeFigures } from '../figures.ts';
-import { listed, type PartFigures, Parts, wholeNumber } from '../parts.ts';
+import { commandLine, listed, type PartFigures, Parts, wholeNumber } from '../parts.ts';
 import { type FigureName, type Row, table } from './figures.ts';
 import { opening, reading, type Settings, writing } from './measures.ts';
 
@@ -31,7 +30,7 @@ Examples:
   npm run bench:store -- --only writing --blocks 4096      more than the limit for unsynced blocks
   npm run bench:store -- --rounds 1 --blocks 64 --files 1000   a small test run`;
 
-const { values } = parseArgs({
+const { values } = commandLine(HELP, {
   options: {
     json: { type: 'string' },
     only: { type: 'string' },
@@ -39,13 +38,8 @@ const { values } = parseArgs({
     blocks: { type: 'string', default: '512' },
     files: { type: 'string', default: '65536' },
     dir: { type: 'string', default: tmpdir() },
-    help: { type: 'boolean', default: false },
   },
 });
-if (values.help) {
-  console.log(HELP);
-  process.exit(0);
-}
 const settings: Settings = {
   rounds: wholeNumber('rounds', values.rounds),
   blocks: wholeNumber('blocks', values.blocks),

@@ -1,10 +1,9 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
 import { hasHistory } from '../../test/unit/releases/sources.ts';
 import { grid } from '../figures.ts';
-import { refuse, wholeNumber } from '../parts.ts';
+import { commandLine, refuse, wholeNumber } from '../parts.ts';
 import { type Code, CURRENT, releasedCode } from './code.ts';
 import { meetsGoal, type Outcome, outcomesIn } from './outcome.ts';
 import { STRATEGIES } from './strategies.ts';
@@ -20,20 +19,15 @@ const HELP = `Simulates owners and buyers who try to profit from a market. docs/
   --released      run the code of release 0.3.0
   --help          show this help`;
 
-const { values } = parseArgs({
+const { values } = commandLine(HELP, {
   options: {
     owners: { type: 'string', default: '4,7,20' },
     seed: { type: 'string', default: '1001' },
     seeds: { type: 'string', default: '10' },
     only: { type: 'string', default: '' },
     released: { type: 'boolean', default: false },
-    help: { type: 'boolean', default: false },
   },
 });
-if (values.help) {
-  console.log(HELP);
-  process.exit(0);
-}
 const sizes = values.owners.split(',').map((text) => wholeNumber('owners', text));
 const seeds = Array.from(
   { length: wholeNumber('seeds', values.seeds) },

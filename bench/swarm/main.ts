@@ -1,7 +1,6 @@
 import { tmpdir } from 'node:os';
-import { parseArgs } from 'node:util';
 import { writeFigures } from '../figures.ts';
-import { listed, type PartFigures, Parts, refuse, wholeNumber } from '../parts.ts';
+import { commandLine, listed, type PartFigures, Parts, refuse, wholeNumber } from '../parts.ts';
 import { LIBTORRENT_SETTINGS, type LibtorrentSetting } from './engines.ts';
 import { type FigureName, type Row, table } from './figures.ts';
 import { Race } from './run-scenarios.ts';
@@ -61,7 +60,7 @@ const PAIR_MIB = 256;
 /** Uplink of the serving peer. Mbit/s */
 const SERVER_MBIT = 40;
 
-const { values } = parseArgs({
+const { values } = commandLine(HELP, {
   options: {
     json: { type: 'string' },
     only: { type: 'string' },
@@ -73,13 +72,8 @@ const { values } = parseArgs({
     'chunk-kib': { type: 'string', default: '128' },
     'delay-ms': { type: 'string', default: '50' },
     folder: { type: 'string', default: tmpdir() },
-    help: { type: 'boolean', default: false },
   },
 });
-if (values.help) {
-  console.log(HELP);
-  process.exit(0);
-}
 
 const progress = (line: string): void => console.error(line);
 const parts = new Parts<keyof typeof PARTS, Row>(PARTS, values.only, progress);

@@ -1,6 +1,5 @@
-import { parseArgs } from 'node:util';
 import { grid } from '../figures.ts';
-import { refuse } from '../parts.ts';
+import { commandLine, refuse } from '../parts.ts';
 import { killedOperator, oldVolume, sharedKey, twoOperators, wrongTime } from './keys.ts';
 import { lostMachine, partition } from './machines.ts';
 import { Records } from './records.ts';
@@ -48,20 +47,15 @@ ${Object.entries(SCENARIOS)
   .map(([name, what]) => `  ${name.padEnd(10)} ${what}`)
   .join('\n')}`;
 
-const { values } = parseArgs({
+const { values } = commandLine(HELP, {
   options: {
     only: { type: 'string' },
     before: { type: 'string', default: '0c13d63' },
     deposits: { type: 'boolean', default: false },
     embedded: { type: 'boolean', default: false },
     rounds: { type: 'string', default: '1' },
-    help: { type: 'boolean', default: false },
   },
 });
-if (values.help) {
-  console.log(HELP);
-  process.exit(0);
-}
 const names = (values.only?.split(',') ?? Object.keys(SCENARIOS)) as readonly Name[];
 const unknown = names.find((name) => !(name in SCENARIOS));
 if (unknown !== undefined) refuse(`There is no scenario "${unknown}". See --help.`);

@@ -1,7 +1,6 @@
-import { parseArgs } from 'node:util';
 import { encodeCertificate } from '../../src/trust/index.ts';
 import { median, type Row, row, writeFigures } from '../figures.ts';
-import { wholeNumber } from '../parts.ts';
+import { commandLine, wholeNumber } from '../parts.ts';
 import { type Height, VotingFleet } from './fleet.ts';
 import { livenessRows } from './liveness.ts';
 
@@ -15,19 +14,14 @@ const HELP = `Measures how long it takes a simulated network to certify versions
   --heights N      number of heights for each figure about factors (default 200)
   --help           show this help`;
 
-const { values } = parseArgs({
+const { values } = commandLine(HELP, {
   options: {
     json: { type: 'string' },
     validators: { type: 'string', default: '1000' },
     versions: { type: 'string', default: '3' },
     heights: { type: 'string', default: '200' },
-    help: { type: 'boolean', default: false },
   },
 });
-if (values.help) {
-  console.log(HELP);
-  process.exit(0);
-}
 const validators = wholeNumber('validators', values.validators);
 const versions = wholeNumber('versions', values.versions);
 const heightsForFactors = wholeNumber('heights', values.heights);

@@ -2,6 +2,7 @@
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as wait } from 'node:timers/promises';
 import { decodeText } from '../base/index.ts';
+import { failed, usageError } from '../client/errors.ts';
 import type { InputIo } from '../client/io.ts';
 import { type LinePrompt, linePrompt } from './chat/line-prompt.ts';
 import { hiddenPrompt } from './keys/hidden-prompt.ts';
@@ -48,4 +49,16 @@ export function processIo(source: SignalSource = process): Io {
     wait: (milliseconds, signal) => wait(milliseconds, undefined, { signal }),
     signal: stopSignal(source).signal,
   };
+}
+
+/** Asks on the terminal. @throws CommandError with `refusal` unless the answer is yes */
+export async function confirm(question: string, refusal: string, io: Io): Promise<void> {
+  const prompt = io.openPrompt?.();
+  if (prompt === undefined) throw usageError('There is no terminal to ask on.', 'If you agree, add --yes.');
+  try {
+    io.err.write(`${question}\n`);
+    if (!/^y(es)?$/i.test((await prompt.ask())?.line.trim() ?? '')) throw failed(refusal);
+  } finally {
+    prompt.close();
+  }
 }

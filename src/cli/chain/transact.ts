@@ -1,9 +1,10 @@
 /** Shows what transactions will do, asks, and sends them. */
 import type { Call, Deployment, Receipt } from '../../chain/index.ts';
-import { failed, timedOut, usageError } from '../../client/errors.ts';
+import { failed, timedOut } from '../../client/errors.ts';
 import { duration } from '../../client/numbers.ts';
 import { printable } from '../../joint/index.ts';
 import type { Io } from '../io.ts';
+import { confirm } from '../io.ts';
 import { ether, type Token, tokens } from './amounts.ts';
 import type { ConnectedChain } from './connect.ts';
 import type { Wallet, WalletFlags } from './wallet.ts';
@@ -41,15 +42,7 @@ export function rowLines(rows: Rows): string[] {
 export async function agree({ title, rows, warnings = [] }: Review, yes: boolean | undefined, io: Io): Promise<void> {
   const lines = [printable(title), ...rowLines(rows), ...warnings.map((line) => printable(`! ${line}`))];
   io.err.write(`${lines.join('\n')}\n\n`);
-  if (yes === true) return;
-  const prompt = io.openPrompt?.();
-  if (prompt === undefined) throw usageError('There is no terminal to ask on.', 'If you agree, add --yes.');
-  try {
-    io.err.write('Type yes to go on.\n');
-    if (!/^y(es)?$/i.test((await prompt.ask())?.line.trim() ?? '')) throw failed('Nothing was done.');
-  } finally {
-    prompt.close();
-  }
+  if (yes !== true) await confirm('Type yes to go on.', 'Nothing was done.', io);
 }
 
 /** Shows a plan with chain, contract, account and gas, asks, and sends it. @throws CommandError, ChainError */

@@ -13,6 +13,7 @@ import {
   type SignedAgreement,
 } from '../../joint/index.ts';
 import type { Io } from '../io.ts';
+import { confirm } from '../io.ts';
 import {
   authorityOf,
   changeSpec,
@@ -73,7 +74,8 @@ export async function approve(options: ApprovalOptions, io: Io): Promise<readonl
     if (isJoining && pending.missing.length === 1) await checkNoOtherModels(connection, network.name, agreement);
     const earlier = chain.map((one) => one.agreement);
     io.err.write(`${reviewLines({ agreement, earlier, authority, costs }).join('\n')}\n\n`);
-    if (flags.yes !== true) await confirm(io);
+    if (flags.yes !== true)
+      await confirm('A signature cannot be taken back. Type yes to sign.', 'Nothing was signed.', io);
   }
   const agreements = encodeAgreements([...chain, ...[entryOf(list, digest) ?? []].flat()]);
   const without = (approved: readonly string[] = []) => approved.filter((one) => one !== digest);
@@ -110,17 +112,6 @@ function checkOurCard(
     'The agreement has another name, other seats or other addresses for you than your card.',
     `Have it proposed again with the card that this writes: murmur network init ${network.name} --owner ${network.object.spec.owner}`,
   );
-}
-
-async function confirm(io: Io): Promise<void> {
-  const prompt = io.openPrompt?.();
-  if (prompt === undefined) throw usageError('There is no terminal to ask on.', 'If you agree, add --yes.');
-  try {
-    io.err.write('A signature cannot be taken back. Type yes to sign.\n');
-    if (!/^y(es)?$/i.test((await prompt.ask())?.line.trim() ?? '')) throw failed('Nothing was signed.');
-  } finally {
-    prompt.close();
-  }
 }
 
 /** The one of some pending agreements that is meant. @param start the beginning of its digest. @throws CommandError */
