@@ -1,4 +1,4 @@
-import type { ChainFollowers } from './chain/followers.ts';
+import type { Source } from '../kube/index.ts';
 import type { Leaving } from './fleet/electorate.ts';
 import type { OperatorMetrics } from './metrics.ts';
 import type { ApiKeys } from './model/api-keys.ts';
@@ -16,9 +16,10 @@ import type { ReleasedKeys } from './reservation/released-keys.ts';
 /** What the controllers are given. There is one of each in an operator. */
 export interface Dependencies {
   readonly authority: AuthorityKeeper;
+  /** Gives namespace and name of each network after the authority key has changed. */
+  readonly authorityChanges: Source;
   readonly reports: ValidatorReports;
   readonly overlays: Overlays;
-  readonly chains: ChainFollowers;
   readonly chartered: CharteredPeers;
   readonly metrics: OperatorMetrics;
   readonly settings: PodSettings;

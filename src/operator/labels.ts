@@ -7,9 +7,6 @@ const MANAGED_BY = 'murmuration';
 /** Label on everything that the operator creates. For kinds that others use too, it caches only objects with this label. */
 export const managed = { 'app.kubernetes.io/managed-by': MANAGED_BY } as const;
 
-/** Labels of the ConfigMaps with the agreements of joint networks. */
-export const agreementsLabels = { ...managed, 'app.kubernetes.io/component': 'agreements' } as const;
-
 /** Whether the operator created an object with these labels. */
 export const isManaged = (labels: Readonly<Record<string, string>>): boolean =>
   labels['app.kubernetes.io/managed-by'] === MANAGED_BY;

@@ -1,6 +1,6 @@
 import type { KubeConfig } from '@kubernetes/client-node';
 import type { Random } from '../../src/base/index.ts';
-import type { OperatorOptions } from '../../src/operator/operator.ts';
+import type { OperatorOptions } from '../../src/operator/index.ts';
 import type { Access } from '../apiserver/control-plane.ts';
 import { connect } from '../apiserver/harness.ts';
 import { type Stage, setStage } from '../apiserver/operator/stage.ts';

@@ -4,10 +4,10 @@ import { counts, isScaledToZero, outdatedLearners } from '../model/world.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 
-/** Whether the work of all validators is audited. Undefined without `learning.audit`. */
-export function auditedCondition(found: Findings): DesiredCondition | undefined {
+/** Whether the work of all validators is audited. Undefined without `learning.audit`. @param hasTallies our validators report audits */
+export function auditedCondition(found: Findings, hasTallies: boolean): DesiredCondition | undefined {
   const { model, learners, reports, isWaiting } = found;
-  const hasAudits = found.hasAudits || reports.some(({ report }) => (report.credit?.audited ?? 0) > 0);
+  const hasAudits = hasTallies || reports.some(({ report }) => (report.credit?.audited ?? 0) > 0);
   const { network, learning } = model.spec;
   if (learning.audit === undefined) return undefined;
   const bySpec = unauditedBySpec(model.spec);

@@ -10,6 +10,7 @@ import {
 } from '../../membership/index.ts';
 import type { Terms } from '../joint/terms.ts';
 import type { ValidatorNode } from '../kinds.ts';
+import type { CharterPart } from '../network/part.ts';
 import { admittedKeys, keyAddress } from './keys.ts';
 import type { ChainUse } from './use.ts';
 
@@ -26,7 +27,18 @@ export interface ChainCharterWorld {
   readonly work?: readonly CharterJob[] | undefined;
 }
 
-/** The part of the next charter that is about the chain. A new block alone does not change it. */
+/** Adds the facts of the chain to a charter. With one owner, deposits also give the weights. */
+export function chainPart(world: ChainCharterWorld): CharterPart {
+  const chain = chainCharterOf(world);
+  if (chain === undefined) return {};
+  return {
+    validators: (all) => (world.terms === undefined ? withDeposits(all, chain, world.use.isAbandoned) : all),
+    content: (content) => ({ ...content, chain }),
+    shownByNodes: [chain.network, chain.stakes, chain.withdrawal],
+  };
+}
+
+/** `Charter.chain`. A new block alone does not change it. */
 export function chainCharterOf(world: ChainCharterWorld): ChainCharter | undefined {
   const { live, recorded, policy } = world.use;
   const facts = live === undefined ? recorded : factsOf(live);

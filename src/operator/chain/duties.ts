@@ -2,13 +2,13 @@ import type { ChainSpec } from '../../api/index.ts';
 import type { Address, Call } from '../../chain/index.ts';
 import { keyText, type ObjectKey, type Stores } from '../../kube/index.ts';
 import { fetchStatements } from '../../settlement/index.ts';
-import type { Dependencies } from '../dependencies.ts';
 import { jobCalls, reportedWork } from '../jobs/calls.ts';
 import { readJobs, type UsedChain } from '../jobs/read-jobs.ts';
 import type { Terms } from '../joint/terms.ts';
 import { lookup } from '../watch/watched.ts';
 import { planCalls } from './calls.ts';
 import type { Duties, Round } from './follower.ts';
+import type { ChainDependencies } from './followers.ts';
 import { admittedKeys, ourKeys } from './keys.ts';
 import { readChainUse } from './read-use.ts';
 import { type Reporting, reporting } from './reporting.ts';
@@ -28,7 +28,7 @@ export interface CallContext extends Round, UsedChain {
 }
 
 /** Connects the follower of a Network to the caches and the reports. */
-export function dutiesOf(stores: Stores, deps: Dependencies, key: ObjectKey): Duties {
+export function dutiesOf(stores: Stores, deps: ChainDependencies, key: ObjectKey): Duties {
   const { namespace, name } = key;
   const network = keyText(key);
   const nodes = () => lookup.nodesOf(stores, namespace, name);
@@ -51,7 +51,7 @@ export function dutiesOf(stores: Stores, deps: Dependencies, key: ObjectKey): Du
     ...planCalls({
       ...context,
       slashing: context.spec.slashing,
-      evidence: deps.reports.doubleVotes(network),
+      evidence: deps.reports.of(network)?.doubleVotes ?? [],
       statements: await statements.refresh(context),
       owners: placeOf(context.terms),
     }),

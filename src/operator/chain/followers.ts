@@ -1,13 +1,13 @@
 import { once } from 'node:events';
 import { deepEqual } from '../../base/index.ts';
-import { type ChainView, deploymentOf } from '../../chain/index.ts';
-import { type Existing, keyOf, keyText, type ObjectKey } from '../../kube/index.ts';
+import { deploymentOf } from '../../chain/index.ts';
+import { type Existing, keyOf, keyText, type ObjectKey, Wakeups } from '../../kube/index.ts';
+import type { Dependencies } from '../dependencies.ts';
 import type { Network } from '../kinds.ts';
 import { ChainFollower, type Duties, type Followed, type FollowerTools } from './follower.ts';
 
-export interface FollowersOptions extends FollowerTools {
-  /** Called with the key of a Network. `isNews` is false if only the block, the balance or a problem has changed. */
-  readonly onChange: (key: ObjectKey, isNews: boolean) => void;
+export interface ChainDependencies extends Dependencies {
+  readonly chains: ChainFollowers;
 }
 
 interface Running {
@@ -19,12 +19,16 @@ interface Running {
 
 /** The followers of all Networks that name a chain. They run only while this operator leads. */
 export class ChainFollowers {
-  readonly #options: FollowersOptions;
+  /** Gives the key of a Network whenever its follower has seen a change. */
+  readonly changes = new Wakeups();
+  /** The same, unless only the block, the balance or a problem has changed. */
+  readonly news = new Wakeups();
+  readonly #options: FollowerTools;
   /** By `namespace/network`. */
   readonly #running = new Map<string, Running>();
   #term: AbortSignal | undefined;
 
-  constructor(options: FollowersOptions) {
+  constructor(options: FollowerTools) {
     this.#options = options;
   }
 
@@ -46,7 +50,7 @@ export class ChainFollowers {
     if (known) this.#end(key);
     else this.stop(key);
     if (spec === undefined || this.#term === undefined || this.#term.aborted) return;
-    const { onChange, log } = this.#options;
+    const { log } = this.#options;
     const stop = new AbortController();
     const follower = new ChainFollower({
       ...{ ...this.#options, network, spec, duties: duties() },
@@ -54,7 +58,8 @@ export class ChainFollowers {
       known: known ? last?.follower.state : undefined,
       signal: AbortSignal.any([stop.signal, this.#term]),
       onChange: (before, next) => {
-        if (!deepEqual(before, next)) onChange(key, !deepEqual(factsOf(before), factsOf(next)));
+        if (!deepEqual(before, next)) this.changes.wake(key);
+        if (!deepEqual(factsOf(before), factsOf(next))) this.news.wake(key);
       },
     });
     // Two senders must not use one journal at the same time.
@@ -84,17 +89,13 @@ export class ChainFollowers {
     if (last === undefined) return;
     last.stop.abort();
     this.#running.delete(keyText(key));
-    this.#options.onChange(key, true);
+    this.changes.wake(key);
+    this.news.wake(key);
   }
 
   /** @param network `namespace/network` */
   stateOf(network: string): Followed | undefined {
     return this.#running.get(network)?.follower.state;
-  }
-
-  /** The last view, even of a deployment that the network refuses: see `readChainUse`. @param network `namespace/network` */
-  viewOf(network: string): ChainView | undefined {
-    return this.stateOf(network)?.view;
   }
 }
 

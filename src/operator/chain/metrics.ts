@@ -1,10 +1,9 @@
-import type { ChainStatus, DepositStatus } from '../../api/index.ts';
-import type { Network } from '../kinds.ts';
-import { type Gauges, SeriesSets, set } from '../metrics/gauges.ts';
+import type { ChainStatus } from '../../api/index.ts';
+import type { Gauges, Show } from '../metrics/gauges.ts';
+import { type NodeSeries, OF_NODE } from '../metrics/node-metrics.ts';
 
 const NETWORK = ['namespace', 'network'] as const;
 const JOB = [...NETWORK, 'job_id'] as const;
-const OF_NODE = [...NETWORK, 'validator'] as const;
 
 /** Metrics of networks with a chain. Amounts are whole tokens. */
 export function chainMetrics(gauges: Gauges) {
@@ -30,13 +29,8 @@ export function chainMetrics(gauges: Gauges) {
   const price = ofJob('murmuration_job_price_tokens', 'Price of an accepted job, for a million units of work.');
   const budget = ofJob('murmuration_job_budget_tokens', 'Budget of an accepted job.');
   const ofOurKeys = ofJob('murmuration_job_earned_tokens', 'What our stake keys have earned with an accepted job.');
-  const series = new SeriesSets();
 
-  /** Replaces the series of a network; removes them if there is no status. */
-  return ({ namespace = '', name }: Pick<Network['metadata'], 'namespace' | 'name'>, chain?: ChainStatus): void => {
-    const of = { namespace, network: name };
-    const show = series.replace(`${namespace}/${name}`);
-    if (chain === undefined) return;
+  return (show: Show, of: Record<(typeof NETWORK)[number], string>, chain: ChainStatus): void => {
     show(block, of, chain.block);
     show(period, of, chain.period);
     show(settled, of, chain.settledPeriod);
@@ -57,11 +51,8 @@ export function chainMetrics(gauges: Gauges) {
   };
 }
 
-/**
- * Metrics of the deposits of validators.
- * @returns a function that replaces the series of one validator
- */
-export function depositMetrics(gauges: Gauges) {
+/** Metrics of the deposits of validators. */
+export function depositMetrics(gauges: Gauges): NodeSeries {
   const amount = gauges.add({
     name: 'murmuration_validator_deposit_tokens',
     help: "What is left of the deposit of the validator's stake key, by state: Active, Leaving, Slashed or Withdrawn.",
@@ -72,10 +63,9 @@ export function depositMetrics(gauges: Gauges) {
     help: "What the validator's stake key has earned with jobs.",
     labels: OF_NODE,
   });
-  const series = new SeriesSets();
-  return (labels: Readonly<Record<(typeof OF_NODE)[number], string>>, deposit?: DepositStatus): void => {
-    const show = series.replace(OF_NODE.map((name) => labels[name]).join('/'));
-    if (deposit !== undefined) show(amount, { ...labels, state: deposit.state }, Number(deposit.amount));
-    set(earned, labels, deposit && Number(deposit.earned));
+  return (show, labels, { stake }) => {
+    if (stake?.deposit === undefined) return;
+    show(amount, { ...labels, state: stake.deposit.state }, Number(stake.deposit.amount));
+    show(earned, labels, Number(stake.deposit.earned));
   };
 }

@@ -1,11 +1,11 @@
 import { type Existing, keyText, type ReconcileContext } from '../../kube/index.ts';
-import type { Dependencies } from '../dependencies.ts';
 import { readJobs } from '../jobs/read-jobs.ts';
 import { jobStatuses } from '../jobs/status.ts';
 import { Model, type Network } from '../kinds.ts';
 import type { Authority } from '../network/authority-keeper.ts';
 import { lookup } from '../watch/watched.ts';
 import { dutiesOf } from './duties.ts';
+import type { ChainDependencies } from './followers.ts';
 import { ourKeys } from './keys.ts';
 import { reportedRules } from './pay-rules.ts';
 import { readChainUse } from './read-use.ts';
@@ -16,7 +16,7 @@ import { isFollowed } from './use.ts';
 /** Starts or stops the follower of a Network, and reads what is known of its chain. */
 export async function observeChain(
   { stores, key }: ReconcileContext,
-  deps: Dependencies,
+  deps: ChainDependencies,
   network: Existing<Network>,
   authority: Authority,
 ): Promise<ChainWorld> {

@@ -1,17 +1,17 @@
 import { modelUid } from '../../api/index.ts';
 import type { Stores } from '../../kube/index.ts';
 import type { Charter } from '../../membership/index.ts';
-import type { Dependencies } from '../dependencies.ts';
 import { readLastCharter, readTerms } from '../joint/read-terms.ts';
 import type { Terms } from '../joint/terms.ts';
 import type { Authority } from '../network/authority-keeper.ts';
 import { lookup } from '../watch/watched.ts';
+import type { ChainDependencies } from './followers.ts';
 import { type ChainUse, chainUseOf } from './use.ts';
 
 /** How a network uses a chain, with its terms and its last charter, from the caches. */
 export async function readChainUse(
   stores: Stores,
-  deps: Pick<Dependencies, 'overlays' | 'reports' | 'chains'>,
+  deps: Pick<ChainDependencies, 'overlays' | 'reports' | 'chains'>,
   authority: Authority,
   namespace: string,
   name: string,

@@ -11,8 +11,7 @@ import { earnedBy } from './earnings.ts';
 import type { Followed } from './follower.ts';
 import type { ChainUse } from './use.ts';
 
-const { BondsSafe, ChainConnected, GasAvailable, StatementsSettled } = NETWORK_CONDITIONS;
-export const CHAIN_CONDITIONS: readonly string[] = [ChainConnected, GasAvailable, StatementsSettled, BondsSafe];
+const { ChainConnected, GasAvailable, StatementsSettled } = NETWORK_CONDITIONS;
 
 const ETHER_DECIMALS = 18;
 /** A balance below 0.002 ether is low. */

@@ -1,9 +1,8 @@
-import { ANNOTATIONS, API_VERSION, type ModelSpec, REASONS } from '../../api/index.ts';
+import { ANNOTATIONS, API_VERSION, type ModelSpec } from '../../api/index.ts';
 import { withLocalFields } from '../../joint/index.ts';
 import { type Existing, keyOf, mergePatchOf } from '../../kube/index.ts';
 import { Model } from '../kinds.ts';
 import { type Action, deletion } from '../reconcile/action.ts';
-import type { Refusal } from '../reconcile/refusal.ts';
 import { type JobModel, jobModelName } from './match.ts';
 
 /** Where the Models of jobs go. */
@@ -25,19 +24,6 @@ export function jobIdOf({ metadata }: Pick<Model, 'metadata'>): number | undefin
 /** Whether a Model is the object of a job's model. */
 export const isModelOf = ({ metadata }: Model, { name, uid }: Pick<JobModel, 'name' | 'uid'>): boolean =>
   metadata.name === name && metadata.annotations?.[ANNOTATIONS.job] === uid;
-
-/**
- * The error for the Model of a job whose network has no chain any more.
- * @param chain what the charter says; undefined until that was read
- */
-export function withoutChain(
-  model: Model,
-  chain: { readonly charter: object | undefined } | undefined,
-): readonly Refusal[] {
-  if (jobIdOf(model) === undefined || chain === undefined || chain.charter !== undefined) return [];
-  const message = `This Model belongs to a job, but network ${model.spec.network} uses no chain. Validators do not train, store or serve it. Delete it.`;
-  return [{ reason: REASONS.NotInAgreement, message }];
-}
 
 /** The spec of a job, with the local fields of its Model. */
 export function jobSpecOf({ spec }: JobModel, { name, quorum }: JobNetwork, local: ModelSpec | undefined): ModelSpec {

@@ -1,6 +1,26 @@
+import { agreedUidOf } from '../../api/index.ts';
 import type { CharterModel, Member } from '../../membership/index.ts';
 import type { Model } from '../kinds.ts';
+import type { CharterPart } from '../network/part.ts';
 import { specOf, standsFor, type Terms } from './terms.ts';
+
+/**
+ * What an agreement decides in a charter. Without terms, agreed Models are left out.
+ * @param operator its peer id on the overlay
+ */
+export function jointPart(terms: Terms | undefined, operator: string): CharterPart {
+  if (terms === undefined) return { models: (models) => models.filter((model) => agreedUidOf(model) === undefined) };
+  return {
+    validators: (ours) => jointValidators(ours, terms, operator),
+    models: (models) => agreedModels(models, terms),
+    content: (content, { recorded }) => ({
+      ...content,
+      models: [...content.models, ...awaitedModels(content.models, terms, recorded)],
+      joint: terms.joint,
+    }),
+    fixedVoting: terms.voting,
+  };
+}
 
 /** Our validators with the weights of their seats, or none, and after them the seats of the other owners. */
 export function jointValidators(
@@ -32,18 +52,20 @@ export function jointValidators(
 }
 
 /** The Models that stand for agreed models, with the agreed fields whatever their objects say. */
-export const agreedModels = (models: readonly Model[], terms: Terms): readonly Model[] =>
+const agreedModels = (models: readonly Model[], terms: Terms): readonly Model[] =>
   terms.models.flatMap((agreed) => {
     const model = models.find((one) => standsFor(one, agreed) && one.metadata.deletionTimestamp === undefined);
     return model === undefined ? [] : [{ ...model, spec: specOf(agreed, model.spec) }];
   });
 
 /** Agreed models whose Model was deleted stay as they were until it is created again, so that validators keep their versions. */
-export const awaitedModels = (
-  present: readonly Model[],
+const awaitedModels = (
+  present: readonly CharterModel[],
   terms: Terms,
   before: readonly CharterModel[],
 ): readonly CharterModel[] =>
   before.filter(
-    (one) => terms.models.some(({ uid }) => uid === one.uid) && !present.some((model) => standsFor(model, one)),
+    (one) =>
+      terms.models.some(({ uid }) => uid === one.uid) &&
+      !present.some(({ uid, name }) => uid === one.uid && name === one.name),
   );

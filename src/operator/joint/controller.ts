@@ -1,4 +1,5 @@
-import { isJointNetwork, LABELS, type NetworkStatus } from '../../api/index.ts';
+import { isJointNetwork, LABELS, NETWORK_CONDITIONS, type NetworkStatus } from '../../api/index.ts';
+import { exchangeAgreements } from '../../joint/index.ts';
 import {
   ConfigMap,
   Controller,
@@ -10,23 +11,27 @@ import {
   type ReconcileContext,
   type ReconcileResult,
   Service,
+  Wakeups,
 } from '../../kube/index.ts';
+import { isSeat } from '../../membership/index.ts';
+import type { ChainDependencies } from '../chain/followers.ts';
 import { observeChain } from '../chain/observe.ts';
-import { CHAIN_CONDITIONS, chainFindings } from '../chain/status.ts';
-import type { Dependencies } from '../dependencies.ts';
+import { chainFindings } from '../chain/status.ts';
 import { Model, Network, ValidatorNode } from '../kinds.ts';
 import type { Action } from '../reconcile/action.ts';
-import { conditionEvents } from '../reconcile/condition-events.ts';
+import { allBut, conditionEvents } from '../reconcile/condition-events.ts';
 import { perform } from '../reconcile/perform.ts';
 import { requeueAfter } from '../reconcile/requeue.ts';
 import { StatusWriter } from '../reconcile/status-writer.ts';
 import { throttled } from '../reconcile/throttle.ts';
 import { keysOf, lookup, relevant, watched } from '../watch/watched.ts';
 import { Mail } from './mail.ts';
+import { jointMetrics } from './metrics.ts';
 import { observe, observeSeats } from './observe.ts';
 import { oneOwnerStatus } from './one-owner.ts';
 import { ownersOf } from './owners.ts';
 import { labelled, planJoint, planSeats } from './plan.ts';
+import { watchedAgreements } from './record.ts';
 import { agreementOf } from './seats.ts';
 import { jointStatus } from './status.ts';
 import { updateRecord } from './update-record.ts';
@@ -35,26 +40,38 @@ const THROTTLE_MS = 250;
 /** Silence sends no message, and foreign objects with the names of children are not watched. */
 const POLL_MS = 5_000;
 
-/** By `namespace/network`. */
-type Mailboxes = Map<string, { readonly uid: string | undefined; readonly mail: Mail }>;
-type Writer = StatusWriter<Network, NetworkStatus>;
+const WITH_EVENTS = allBut(NETWORK_CONDITIONS, 'ModelsCreated', 'QuorumReachable');
+
+interface JointDependencies extends ChainDependencies {
+  readonly writer: StatusWriter<Network, NetworkStatus>;
+  readonly series: ReturnType<typeof jointMetrics>;
+  /** By `namespace/network`. */
+  readonly mailboxes: Map<string, { readonly uid: string | undefined; readonly mail: Mail }>;
+  /** Networks whose seats have reported, or brought mail. */
+  readonly news: Wakeups;
+}
 
 /** Reconciles Networks: their chains, their cards, their records of agreements, the Models of the agreement and the Services of seats. */
-export function jointController(deps: Dependencies): Controller<Network> {
-  const writer: Writer = new StatusWriter(
+export function jointController(deps: ChainDependencies): Controller<Network> {
+  const writer = new StatusWriter<Network, NetworkStatus>(
     ({ card, agreement, pending, connected, owners, endpoints, chain }) => [
       ...[card, agreement, pending, connected, endpoints],
       chain && { ...chain, block: 0, gasAccount: chain.gasAccount?.address },
       owners?.map(({ name, connected: seats, blocked }) => [name, seats, blocked]),
     ],
-    (_, before, next) =>
-      conditionEvents(
-        ['Ready', 'SeatsReady', 'Agreed', 'Settled', 'Connected', ...CHAIN_CONDITIONS],
-        before?.conditions,
-        next.conditions,
-      ),
+    (_, before, next) => conditionEvents(WITH_EVENTS, before?.conditions, next.conditions),
   );
-  const mailboxes: Mailboxes = new Map();
+  const news = new Wakeups();
+  deps.reports.subscribe(({ from, network }, wakeups) => {
+    if (isSeat(from)) wakeups.add(news, network);
+  });
+  const all: JointDependencies = {
+    ...deps,
+    writer,
+    news,
+    series: jointMetrics(deps.metrics.gauges),
+    mailboxes: new Map(),
+  };
   return (
     new Controller(Network, { ...watched.networks, name: 'joint' })
       .watches(ValidatorNode, ({ metadata, spec }) => named(metadata, spec.network), {
@@ -66,26 +83,26 @@ export function jointController(deps: Dependencies): Controller<Network> {
         ...watched.models,
         on: 'spec',
       })
-      .watches(Pod, byLabel, { ...watched.pods, on: ({ metadata }) => metadata.labels })
-      .watches(ConfigMap, byLabel, watched.agreements)
+      .watches(Pod, byLabel, { ...watched.pods, indexes: { exposedSeat }, on: ({ metadata }) => metadata.labels })
+      .watches(ConfigMap, byLabel, watchedAgreements)
       .owns(Service, watched.services)
       .reads(Namespace)
-      .on(deps.reports.joint)
-      .run(throttled(THROTTLE_MS, deps.now, (context) => reconcileJoint(context, deps, writer, mailboxes)))
+      .on(news)
+      .on(deps.chains.changes)
+      .on(deps.authorityChanges)
+      .run(throttled(THROTTLE_MS, deps.now, (context) => reconcileJoint(context, all)))
   );
 }
 
 const named = ({ namespace = '' }: KubeObject['metadata'], name: string | undefined): readonly ObjectKey[] =>
   name === undefined ? [] : [{ namespace, name }];
 const byLabel = ({ metadata }: KubeObject): readonly ObjectKey[] => named(metadata, metadata.labels?.[LABELS.network]);
+const exposedSeat = (pod: Pod): readonly string[] =>
+  pod.metadata.labels?.[LABELS.exposedSeat] === undefined ? [] : byLabel(pod).map(keyText);
 
-async function reconcileJoint(
-  context: ReconcileContext,
-  deps: Dependencies,
-  writer: Writer,
-  mailboxes: Mailboxes,
-): Promise<ReconcileResult> {
+async function reconcileJoint(context: ReconcileContext, deps: JointDependencies): Promise<ReconcileResult> {
   const { stores, key, events } = context;
+  const { writer, series, mailboxes } = deps;
   const network = stores.of(Network).get(key);
   if (
     network === undefined ||
@@ -94,7 +111,7 @@ async function reconcileJoint(
   ) {
     mailboxes.delete(keyText(key));
     deps.chains.stop(key);
-    deps.metrics.forgetJoint(key.namespace, key.name);
+    series.forgetJoint(key.namespace, key.name);
     const exposed = stores.of(Pod).byIndex('exposedSeat', keyText(key));
     await perform(
       context,
@@ -109,7 +126,7 @@ async function reconcileJoint(
     const world = await observeSeats(context, deps, network);
     const status = oneOwnerStatus(world, chain, await perform(context, planSeats(world)));
     const afterMs = await writer.write(context, network, status, deps.now());
-    deps.metrics.observeJoint(network, status, []);
+    series.observeJoint(network, status, []);
     return requeueAfter(afterMs, POLL_MS);
   }
   const seen = await observe(context, deps, network, authority);
@@ -117,7 +134,7 @@ async function reconcileJoint(
     world,
     approvals,
     refused: unrecorded,
-  } = await updateRecord(context, seen, authority, mailOf(context, deps, network, mailboxes));
+  } = await updateRecord(context, seen, authority, mailOf(context, deps, network));
   const onDone = (action: Action): void => {
     if (action.do !== 'patch' || action.kind !== Model) return;
     const note = `Model ${action.key.name} has the spec of the agreement again. Only its local fields can be edited.`;
@@ -128,16 +145,18 @@ async function reconcileJoint(
   const owners = agreement === undefined ? [] : ownersOf(world, agreement);
   const status = jointStatus(world, { approvals, owners, refused, chain });
   const afterMs = await writer.write(context, network, status, deps.now());
-  deps.metrics.observeJoint(network, status, owners);
+  series.observeJoint(network, status, owners);
   return requeueAfter(afterMs, POLL_MS);
 }
 
-function mailOf({ key, log }: ReconcileContext, deps: Dependencies, { metadata }: Network, mailboxes: Mailboxes): Mail {
+function mailOf({ key, log }: ReconcileContext, deps: JointDependencies, { metadata }: Network): Mail {
+  const { mailboxes, overlays, news } = deps;
   const known = mailboxes.get(keyText(key));
   if (known !== undefined && known.uid === metadata.uid) return known.mail;
   const mail = new Mail({
-    exchange: ({ peerId, address }, text) => deps.overlays.exchangeAgreements(keyText(key), peerId, address, text),
-    onMail: () => deps.reports.joint.wake(key),
+    exchange: async ({ peerId, address }, text) =>
+      exchangeAgreements(await overlays.reach(keyText(key), peerId, address), peerId, text),
+    onMail: () => news.wake(key),
     now: deps.now,
     log,
   });

@@ -45,7 +45,7 @@ export function jointMetrics(gauges: Gauges) {
     help: 'Metrics that an owner reports on its own test rows, by metric and training: joint or alone.',
     labels: [...OWNER, 'model', 'metric', 'training'],
   });
-  const setChain = chainMetrics(gauges);
+  const showChain = chainMetrics(gauges);
   const series = new SeriesSets();
 
   return {
@@ -53,7 +53,7 @@ export function jointMetrics(gauges: Gauges) {
     observeJoint({ metadata }: Network, status: NetworkStatus, owners: readonly OwnerState[]): void {
       const of = { namespace: metadata.namespace ?? '', network: metadata.name };
       const show = series.replace(`${of.namespace}/${of.network}`);
-      setChain(metadata, status.chain);
+      if (status.chain !== undefined) showChain(show, of, status.chain);
       unmet.set(of, unmetConditions(status.conditions));
       show(number, of, status.agreement?.number);
       show(pending, of, status.pendingCount);
@@ -78,7 +78,6 @@ export function jointMetrics(gauges: Gauges) {
     forgetJoint(namespace: string, network: string): void {
       series.replace(`${namespace}/${network}`);
       unmet.set({ namespace, network }, []);
-      setChain({ namespace, name: network });
     },
   };
 }

@@ -4,7 +4,7 @@ import type { Dependencies } from '../dependencies.ts';
 import { Model, type Network, ValidatorNode } from '../kinds.ts';
 import type { Authority } from '../network/authority-keeper.ts';
 import { lookup } from '../watch/watched.ts';
-import { readAgreements } from './record.ts';
+import { readAgreements, storedAgreements } from './record.ts';
 import type { JointWorld, SeatsWorld, SeatWorld } from './world.ts';
 
 /** Reads the world of a Network of several owners from the caches and the reports. */
@@ -16,7 +16,7 @@ export async function observe(
 ): Promise<JointWorld> {
   const { stores, key } = context;
   const { namespace, name } = key;
-  const stored = lookup.agreementsOf(stores, namespace, name);
+  const stored = storedAgreements(stores, namespace, name);
   const record = await readAgreements(stored, network, authority);
   return {
     ...(await observeSeats(context, deps, network)),

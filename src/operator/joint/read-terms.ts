@@ -5,7 +5,7 @@ import type { Authority } from '../network/authority-keeper.ts';
 import { type CharterRecord, readRecord } from '../network/charter-record.ts';
 import { networkKey } from '../network/network-key.ts';
 import { lookup, watched } from '../watch/watched.ts';
-import { readAgreements } from './record.ts';
+import { readAgreements, storedAgreements } from './record.ts';
 import { type Terms, termsOf } from './terms.ts';
 
 /** The terms of a network, from the caches; undefined if it has one owner. */
@@ -19,7 +19,7 @@ export async function readTerms(
   const object = lookup.network(stores, namespace, name);
   const models = lookup.modelsOf(stores, namespace, name);
   const [record, { charter: last, sets }] = await Promise.all([
-    readAgreements(lookup.agreementsOf(stores, namespace, name), object, authority),
+    readAgreements(storedAgreements(stores, namespace, name), object, authority),
     readLastCharter(stores, { overlays }, authority, namespace, name),
   ]);
   const spec = object !== undefined && isJointNetwork(object) ? object.spec : undefined;

@@ -9,11 +9,19 @@ import {
   resolveAgreements,
   type SignedAgreement,
 } from '../../joint/index.ts';
-import { type ConfigMap, controllerOf, type Existing, ownerReference } from '../../kube/index.ts';
+import { ConfigMap, controllerOf, type Existing, ownerReference, type Stores } from '../../kube/index.ts';
 import type { Network } from '../kinds.ts';
-import { agreementsLabels, names } from '../labels.ts';
+import { managed, names } from '../labels.ts';
 import type { Authority } from '../network/authority-keeper.ts';
 import type { Succession } from './hand-over.ts';
+
+/** Labels of the ConfigMaps with the agreements of joint networks. */
+export const agreementsLabels = { ...managed, 'app.kubernetes.io/component': 'agreements' } as const;
+
+export const watchedAgreements = { selector: { labels: agreementsLabels } };
+
+export const storedAgreements = (stores: Stores, namespace: string, network: string): Existing<ConfigMap> | undefined =>
+  stores.of(ConfigMap, watchedAgreements.selector).get({ namespace, name: names.agreements(network) });
 
 /**
  * Annotation that says that a joint network belongs to this namespace and network. One authority signs for all namespaces, so without it

@@ -14,6 +14,7 @@ import { type Charter, type JointCharter, jobOf } from '../../membership/index.t
 import { exactVotingSet, type VotingSet } from '../../trust/index.ts';
 import { jobIdOf } from '../jobs/models.ts';
 import type { Model } from '../kinds.ts';
+import type { FixedVoting } from '../network/part.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { multiaddrsOf } from './addresses.ts';
 import { inForce } from './hand-over.ts';
@@ -25,8 +26,8 @@ export interface Terms {
   /** Of all owners, with the addresses that our seats dial. */
   readonly seats: readonly AgreedSeat[];
   readonly models: readonly TermsModel[];
-  /** The voting set of the seats. Only its digest may be known after a restore from a backup. */
-  readonly voting: { readonly digest: string; readonly set: VotingSet | undefined };
+  /** The voting set of the seats. */
+  readonly voting: FixedVoting;
   /** That of the agreement; `unknown` if these terms come from the last charter. */
   readonly chain?: AgreedChain | 'unknown' | undefined;
   /** Stake keys of seats that have served another deployment. */

@@ -1,14 +1,13 @@
 import { FIELD_MANAGER, REASONS } from '../../api/index.ts';
 import { encodeAgreements, mergeAgreements, signAgreement } from '../../joint/index.ts';
 import { AlreadyExists, ConfigMap, difference, keyOf, type ReconcileContext, selects } from '../../kube/index.ts';
-import { agreementsLabels } from '../labels.ts';
 import type { Authority } from '../network/authority-keeper.ts';
 import { dialable } from '../network/plan.ts';
 import { isFresh } from '../network/received-report.ts';
 import { type Refusal, refusalOf } from '../reconcile/refusal.ts';
 import { nextHandOver } from './hand-over.ts';
 import type { Mail } from './mail.ts';
-import { type AgreementRecord, buildAgreements, recordOf } from './record.ts';
+import { type AgreementRecord, agreementsLabels, buildAgreements, recordOf } from './record.ts';
 import { agreementOf, seatedOf } from './seats.ts';
 import { type Approval, approvalsOf, isOurs, whyJoiningWaits } from './signing.ts';
 import type { JointWorld } from './world.ts';

@@ -37,12 +37,15 @@ export function set<L extends string>(to: Gauge<L>, labels: Record<L, string>, v
   else to.set(labels, value);
 }
 
+/** Adds a series to those of an object, unless it has no value. */
+export type Show = <L extends string>(to: Gauge<L>, labels: Record<L, string>, value: number | undefined) => void;
+
 /** Remembers which series belong to each object, for objects whose labels come and go. */
 export class SeriesSets {
   readonly #removers = new Map<string, (() => void)[]>();
 
-  /** Removes the series of an object. @returns a function that adds one, unless it has no value */
-  replace(key: string): <L extends string>(to: Gauge<L>, labels: Record<L, string>, value: number | undefined) => void {
+  /** Removes the series of an object. */
+  replace(key: string): Show {
     for (const remove of this.#removers.get(key) ?? []) remove();
     this.#removers.delete(key);
     const removers: (() => void)[] = [];

@@ -6,20 +6,23 @@ import { reportingVotes } from '../model/reporting-votes.ts';
 import { convergence } from '../model/status.ts';
 import { isCurrent, type ModelWorld, recentReports } from '../model/world.ts';
 import { isFresh, modelReport } from '../network/received-report.ts';
-import { type Gauges, set } from './gauges.ts';
+import { type Gauges, SeriesSets, type Show } from './gauges.ts';
 import { UNMET_HELP, unmetConditions } from './unmet-conditions.ts';
+
+export const OF_MODEL = ['namespace', 'network', 'model'] as const;
+
+/** Shows the series that a feature has for a Model that is trained. */
+export type ModelSeries = (show: Show, labels: Record<(typeof OF_MODEL)[number], string>, model: Model) => void;
 
 /** Metrics of each model. */
 export function modelMetrics(gauges: Gauges) {
-  const ofModel = ['namespace', 'network', 'model'] as const;
-  type Labels = Record<(typeof ofModel)[number], string>;
   const validatorAccuracy = gauges.add({
     name: 'murmuration_validator_accuracy_ratio',
     help: "Accuracy of a validator's model on the held-out rows, 0 to 1.",
-    labels: [...ofModel, 'validator'],
+    labels: [...OF_MODEL, 'validator'],
   });
   const ofAll = (name: string, help: string, formerly?: string) =>
-    gauges.add({ name, help, labels: ofModel, ...(formerly === undefined ? {} : { formerly }) });
+    gauges.add({ name, help, labels: OF_MODEL, ...(formerly === undefined ? {} : { formerly }) });
   const accuracy = ofAll(
     'murmuration_model_accuracy_ratio',
     'Accuracy of a model on the held-out rows, 0 to 1: the lowest of all validators.',
@@ -58,12 +61,12 @@ export function modelMetrics(gauges: Gauges) {
   const testMetric = gauges.add({
     name: 'murmuration_model_test_metric',
     help: 'Metrics of the weights in training on the test rows, by metric: the worst of all validators.',
-    labels: [...ofModel, 'metric'],
+    labels: [...OF_MODEL, 'metric'],
   });
   const servedMetric = gauges.add({
     name: 'murmuration_served_version_test_metric',
     help: 'Metrics of the version that answers requests for predictions on the test rows, by metric.',
-    labels: [...ofModel, 'metric'],
+    labels: [...OF_MODEL, 'metric'],
   });
   const servedUpdates = ofAll(
     'murmuration_served_version_updates',
@@ -77,39 +80,22 @@ export function modelMetrics(gauges: Gauges) {
     'murmuration_model_early_stopped_bool',
     '1 if training is paused by learning.earlyStopping, else 0.',
   );
-  const epsilon = gauges.add({
-    name: 'murmuration_model_privacy_epsilon',
-    help: 'Epsilon of a model with learning.privacy, by state: spent, or budget.',
-    labels: [...ofModel, 'state'],
-  });
-  const budgetSpent = ofAll(
-    'murmuration_model_privacy_budget_spent_bool',
-    '1 if all steps of learning.privacy are spent, else 0. Absent without learning.privacy.',
-  );
-
-  const unmet = gauges.facts({ name: 'murmuration_model_unmet_condition', help: `Models' ${UNMET_HELP}` }, ofModel, [
+  const unmet = gauges.facts({ name: 'murmuration_model_unmet_condition', help: `Models' ${UNMET_HELP}` }, OF_MODEL, [
     'condition',
     'reason',
   ]);
   const stake = gauges.add({
     name: 'murmuration_model_stake',
     help: 'Stake of the validators in the network of a model, by state: total, or reporting (of those that report on the model).',
-    labels: [...ofModel, 'state'],
+    labels: [...OF_MODEL, 'state'],
   });
   const quorum = ofAll(
     'murmuration_model_quorum_bool',
     '1 if enough validators are reporting on the model to certify a version of it, else 0.',
   );
 
-  /** Validators that have a series for accuracy, by model. */
-  const learning = new Map<string, readonly string[]>();
-  const setAccuracies = (labels: Labels, accuracies: ReadonlyMap<string, number>): void => {
-    const model = `${labels.namespace}/${labels.model}`;
-    const all = new Set([...(learning.get(model) ?? []), ...accuracies.keys()]);
-    for (const validator of all) set(validatorAccuracy, { ...labels, validator }, accuracies.get(validator));
-    if (accuracies.size === 0) learning.delete(model);
-    else learning.set(model, [...accuracies.keys()]);
-  };
+  const ofFeatures: ModelSeries[] = [];
+  const series = new SeriesSets();
 
   return {
     /** Called after each reconcile of a Model. */
@@ -121,61 +107,50 @@ export function modelMetrics(gauges: Gauges) {
       unmet.set(labels, unmetConditions(status.conditions));
       // The other metrics are about training and votes, and so are their alerts.
       if (!isTraining(model.spec)) return;
+      const show = series.replace(`${namespace}/${name}`);
       const reports = learners.flatMap(({ node, received }) => {
         const report = isFresh(received, now) ? modelReport(received, uid) : undefined;
         return report === undefined || !isCurrent(model, report) ? [] : [{ node, report }];
       });
       const all = convergence(reports.map(({ report }) => report));
-      set(accuracy, labels, all.accuracy);
-      set(loss, labels, all.loss);
-      set(divergence, labels, all.divergence);
-      set(updates, labels, all.updates);
-      setAccuracies(
-        labels,
-        new Map(reports.flatMap(({ node, report }) => (report.accuracy == null ? [] : [[node, report.accuracy]]))),
-      );
+      show(accuracy, labels, all.accuracy);
+      show(loss, labels, all.loss);
+      show(divergence, labels, all.divergence);
+      show(updates, labels, all.updates);
+      for (const { node, report } of reports)
+        show(validatorAccuracy, { ...labels, validator: node }, report.accuracy ?? undefined);
       const votes = reportingVotes(world, recentReports(world));
       const hasQuorum = votes.voters >= votes.neededVoters && votes.reporting > 0 && votes.isEnough;
       // Shortly after the operator has started, missing reports do not mean anything.
       const isKnown = world.listening || hasQuorum;
-      set(quorum, labels, isKnown ? Number(hasQuorum) : undefined);
-      set(stake, { ...labels, state: 'total' }, votes.total);
-      set(stake, { ...labels, state: 'reporting' }, isKnown ? votes.reporting : undefined);
-      converged.set(labels, isTrue({ status }, 'Converged') ? 1 : 0);
-      set(timeToTarget, labels, status.target?.secondsTaken);
-      set(timeLeft, labels, status.target?.secondsLeft);
+      show(quorum, labels, isKnown ? Number(hasQuorum) : undefined);
+      show(stake, { ...labels, state: 'total' }, votes.total);
+      show(stake, { ...labels, state: 'reporting' }, isKnown ? votes.reporting : undefined);
+      show(converged, labels, isTrue({ status }, 'Converged') ? 1 : 0);
+      show(timeToTarget, labels, status.target?.secondsTaken);
+      show(timeLeft, labels, status.target?.secondsLeft);
       const { version, servedVersion } = status;
       const worst = worstMetrics(reports.map(({ report }) => report));
       for (const metric of METRIC_NAMES) {
         const served = servedVersion?.metrics?.[metric];
-        set(testMetric, { ...labels, metric }, worst[metric]);
-        set(servedMetric, { ...labels, metric }, served === undefined ? undefined : Number(served));
+        show(testMetric, { ...labels, metric }, worst[metric]);
+        show(servedMetric, { ...labels, metric }, served === undefined ? undefined : Number(served));
       }
-      set(servedUpdates, labels, servedVersion?.updates);
+      show(servedUpdates, labels, servedVersion?.updates);
       const improving = findCondition({ status }, 'Improving');
       const isCompared = improving !== undefined && improving.status !== 'Unknown';
-      set(plateau, labels, isCompared ? Number(improving.status === 'False') : undefined);
-      set(earlyStopped, labels, Number(isEarlyStopped(model, improving)));
-      const [budget, spent] = [model.spec.learning.privacy, status.privacy];
-      set(epsilon, { ...labels, state: 'budget' }, budget && Number(budget.epsilon));
-      set(epsilon, { ...labels, state: 'spent' }, spent && Number(spent.spentEpsilon));
-      set(budgetSpent, labels, budget && spent && Number(spent.spentSteps >= budget.steps));
-      set(versionUpdates, labels, version?.age);
-      set(versionTime, labels, version === undefined ? undefined : Date.parse(version.certifiedAt) / 1000);
+      show(plateau, labels, isCompared ? Number(improving.status === 'False') : undefined);
+      show(earlyStopped, labels, Number(isEarlyStopped(model, improving)));
+      show(versionUpdates, labels, version?.age);
+      show(versionTime, labels, version === undefined ? undefined : Date.parse(version.certifiedAt) / 1000);
+      for (const showMore of ofFeatures) showMore(show, labels, { ...model, status });
     },
     /** Removes the series of a deleted model. */
     forgetModel({ metadata, spec }: Model): void {
       const labels = { namespace: metadata.namespace ?? '', network: spec.network, model: metadata.name };
-      const all = [accuracy, loss, divergence, updates, converged, timeToTarget, timeLeft, versionUpdates, versionTime];
-      for (const one of [...all, quorum, servedUpdates, plateau, earlyStopped, budgetSpent]) one.remove(labels);
-      for (const state of ['budget', 'spent']) epsilon.remove({ ...labels, state });
-      for (const metric of METRIC_NAMES)
-        for (const one of [testMetric, servedMetric]) one.remove({ ...labels, metric });
-      for (const state of ['total', 'reporting']) stake.remove({ ...labels, state });
+      series.replace(`${labels.namespace}/${labels.model}`);
       unmet.set(labels, []);
-      setAccuracies(labels, new Map());
     },
-    /** Called when the series of all models were removed. */
-    forgetModels: (): void => learning.clear(),
+    addModelSeries: (more: ModelSeries): void => void ofFeatures.push(more),
   };
 }

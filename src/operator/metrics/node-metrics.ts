@@ -1,11 +1,18 @@
 import { isTrue, type ValidatorNodeStatus } from '../../api/index.ts';
-import { workMetrics } from '../audit/metrics.ts';
-import { depositMetrics } from '../chain/metrics.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { isFresh, type ReceivedReport } from '../network/received-report.ts';
 import { isStopped } from '../node/stopped.ts';
-import { type Gauges, set } from './gauges.ts';
+import { type Gauges, SeriesSets, type Show, set } from './gauges.ts';
 import { UNMET_HELP, unmetConditions } from './unmet-conditions.ts';
+
+export const OF_NODE = ['namespace', 'network', 'validator'] as const;
+
+/** Shows the series that a feature has for a validator. */
+export type NodeSeries = (
+  show: Show,
+  labels: Record<(typeof OF_NODE)[number], string>,
+  status: ValidatorNodeStatus,
+) => void;
 
 /** Parts of a reputation, as label values. */
 const PARTS = ['score', 'storage', 'learning', 'interactions'] as const;
@@ -16,35 +23,34 @@ const numberOf = (text: string | undefined): number | undefined => (text === und
 
 /** Metrics of each validator. */
 export function nodeMetrics(gauges: Gauges) {
-  const ofNode = ['namespace', 'network', 'validator'] as const;
   const reputation = gauges.add({
     name: 'murmuration_validator_reputation_ratio',
     help: 'Reputation of a validator by part (score, storage, learning, interactions), 0 to 1: median of the ratings by others.',
-    labels: [...ofNode, 'part'],
+    labels: [...OF_NODE, 'part'],
   });
   const stake = gauges.add({
     name: 'murmuration_validator_stake',
     help: 'Stake of the validator.',
-    labels: ofNode,
+    labels: OF_NODE,
   });
   const factor = gauges.add({
     name: 'murmuration_validator_voting_factor_ratio',
     help: 'How much the reputation of the validator lets its stake count, 0.25 to 1.',
-    labels: ofNode,
+    labels: OF_NODE,
   });
   const votingWeight = gauges.add({
     name: 'murmuration_validator_voting_weight',
     help: 'Stake of the validator in the voting set, times its factor. A version needs more than half of the sum.',
-    labels: ofNode,
+    labels: OF_NODE,
   });
   const ready = gauges.add({
     name: 'murmuration_validator_ready_bool',
     help: '1 if the validator is Ready, else 0.',
-    labels: ofNode,
+    labels: OF_NODE,
   });
   const unmet = gauges.facts(
     { name: 'murmuration_validator_unmet_condition', help: `Validators' ${UNMET_HELP}` },
-    ofNode,
+    OF_NODE,
     ['condition', 'reason'],
   );
   const info = gauges.facts(
@@ -52,46 +58,46 @@ export function nodeMetrics(gauges: Gauges) {
       name: 'murmuration_validator_info',
       help: 'Always 1. Labels: version (release, from the tag of the image), backend that it trains with, and machine that it runs on.',
     },
-    ofNode,
+    OF_NODE,
     ['version', 'backend', 'machine'],
   );
   const doubleVote = gauges.add({
     name: 'murmuration_validator_double_vote_bool',
     help: "1 if there is evidence that the validator's stake key has voted for two versions of one height, else 0.",
-    labels: ofNode,
+    labels: OF_NODE,
   });
   const convicted = gauges.facts(
     {
       name: 'murmuration_validator_convicted_bool',
       help: 'Present, with the value 1, if the validator is convicted of a FalseClaim or a ForgedAnswer.',
     },
-    ofNode,
+    OF_NODE,
     ['reason'],
   );
   const peers = gauges.add({
     name: 'murmuration_validator_peers',
     formerly: 'murmuration_validator_peers_count',
     help: 'Number of peers that the validator is connected to.',
-    labels: ofNode,
+    labels: OF_NODE,
   });
   const chunks = gauges.add({
     name: 'murmuration_validator_chunks',
     formerly: 'murmuration_validator_chunks_count',
     help: 'Chunks of a validator by state: assigned or held.',
-    labels: [...ofNode, 'state'],
+    labels: [...OF_NODE, 'state'],
   });
   const disk = gauges.add({
     name: 'murmuration_validator_disk_bytes',
     help: "Space for chunks on the validator's volume, by state: used or free.",
-    labels: [...ofNode, 'state'],
+    labels: [...OF_NODE, 'state'],
   });
   const reportedAt = gauges.add({
     name: 'murmuration_validator_report_timestamp_seconds',
     help: 'Unix time of the last report that the operator received from the validator.',
-    labels: ofNode,
+    labels: OF_NODE,
   });
-  const setWork = workMetrics(gauges);
-  const setDeposit = depositMetrics(gauges);
+  const ofFeatures: NodeSeries[] = [];
+  const series = new SeriesSets();
 
   /** Removes the series of a validator that is deleted, or stopped because its fleet is scaled to zero. */
   const forgetNode = (namespace: string, network: string, validator: string): void => {
@@ -99,8 +105,7 @@ export function nodeMetrics(gauges: Gauges) {
     for (const one of [stake, factor, votingWeight, ready, doubleVote, peers, reportedAt]) one.remove(labels);
     for (const one of [unmet, info, convicted]) one.set(labels, []);
     for (const state of CHUNKS) chunks.remove({ ...labels, state });
-    setWork(labels);
-    setDeposit(labels);
+    series.replace(`${namespace}/${validator}`);
     for (const state of DISK) disk.remove({ ...labels, state });
     for (const part of PARTS) reputation.remove({ ...labels, part });
   };
@@ -123,8 +128,8 @@ export function nodeMetrics(gauges: Gauges) {
       info.set(labels, [{ version, backend, machine }]);
       doubleVote.set(labels, status.evidence === undefined ? 0 : 1);
       convicted.set(labels, status.conviction === undefined ? [] : [{ reason: status.conviction.reason }]);
-      setWork(labels, status.work);
-      setDeposit(labels, status.stake?.deposit);
+      const show = series.replace(`${namespace}/${name}`);
+      for (const showMore of ofFeatures) showMore(show, labels, status);
       for (const state of CHUNKS) set(chunks, { ...labels, state }, status.chunks?.[state]);
     },
     /** Called for each validator that has reported, before the metrics are returned. @param now unix ms */
@@ -138,5 +143,6 @@ export function nodeMetrics(gauges: Gauges) {
       for (const part of PARTS) set(reputation, { ...labels, part }, received.reputation?.[part]);
     },
     forgetNode,
+    addNodeSeries: (more: NodeSeries): void => void ofFeatures.push(more),
   };
 }

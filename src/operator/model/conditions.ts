@@ -1,9 +1,7 @@
 import { findCondition, isTraining, meets, metricOf, REASONS } from '../../api/index.ts';
-import { auditedCondition } from '../audit/condition.ts';
 import type { ModelShard } from '../kinds.ts';
 import { STUCK_MS } from '../network/received-report.ts';
 import { DELETION_WARNING } from '../node/deletion-warning.ts';
-import { budgetSpent, waitsForLease } from '../privacy/status.ts';
 import {
   type DesiredCondition,
   falseCondition,
@@ -16,7 +14,9 @@ import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import { differingData } from './data-status.ts';
 import { shardCountOf } from './division.ts';
 import type { Findings } from './findings.ts';
+import { heldOutCondition } from './held-out-status.ts';
 import { EARLY_STOPPED, isEarlyStopped, JOB_PAUSED } from './improving.ts';
+import type { ModelPart } from './part.ts';
 import { notStored, reportedProblem } from './pretrained-condition.ts';
 import { reportingVotes } from './reporting-votes.ts';
 import { servingCondition, WRONG_SERVING } from './serving-condition.ts';
@@ -25,8 +25,12 @@ import { isTrainingStopped, reachedOf } from './target-progress.ts';
 import { isAnswered, stillLoading } from './working-condition.ts';
 import { counts, currentReports, isScaledToZero, type ModelWorld, recentReports } from './world.ts';
 
-/** Every condition of a Model, Ready first. */
-export function modelConditions(found: Findings, refused: readonly Refusal[]): readonly DesiredCondition[] {
+/** Every condition of a Model, Ready first. One that is undefined does not apply, and is removed from the status. */
+export function modelConditions(
+  found: Findings,
+  refused: readonly Refusal[],
+  parts: readonly ModelPart[],
+): readonly DesiredCondition[] {
   const serving = servingCondition(found);
   const replicated = replicatedCondition(found);
   const failure = failureOf(found, refused, serving);
@@ -35,16 +39,17 @@ export function modelConditions(found: Findings, refused: readonly Refusal[]): r
     return [ready, replicated, serving, ...kstatusOf(ready)];
   }
   const ready = failure ?? notStored(found) ?? trainingCondition(found, serving);
-  const optional = [found.improving, auditedCondition(found)].filter((one) => one !== undefined);
   return [
     ready,
-    learningCondition(found),
+    learningCondition(found, parts),
     convergedCondition(found),
     replicated,
     serving,
-    ...optional,
+    found.improving,
+    ...parts.map((part) => part.condition?.(found)),
     ...kstatusOf(ready),
-  ];
+    heldOutCondition(found, found.reports),
+  ].filter((one) => one !== undefined);
 }
 
 const stopped = (type: string, { model }: ModelWorld): DesiredCondition =>
@@ -140,7 +145,7 @@ function trainingCondition(found: Findings, serving: DesiredCondition): DesiredC
   );
 }
 
-function learningCondition(found: Findings): DesiredCondition {
+function learningCondition(found: Findings, parts: readonly ModelPart[]): DesiredCondition {
   const { model, now, reports, goal, isWaiting } = found;
   if (isScaledToZero(found)) return stopped('Learning', found);
   if (reports.length === 0) {
@@ -149,8 +154,8 @@ function learningCondition(found: Findings): DesiredCondition {
       ? unknownCondition('Learning', REASONS.Pending, 'No validator has loaded the current spec yet.')
       : unknownCondition('Learning', REASONS.NoReports, 'No validator is reporting on this model.');
   }
-  const spent = budgetSpent(found, reports);
-  if (spent !== undefined) return spent;
+  const [ended] = parts.flatMap((part) => part.whyEnded?.(found) ?? []);
+  if (ended !== undefined) return ended;
   const growing = reports.filter(({ trainedAt }) => trainedAt !== undefined && now - trainedAt < STUCK_MS).length;
   if (growing > 0)
     return trueCondition(
@@ -166,7 +171,7 @@ function learningCondition(found: Findings): DesiredCondition {
     );
   if (isEarlyStopped(model, found.improving)) return falseCondition('Learning', REASONS.EarlyStopped, EARLY_STOPPED);
   if (reports.every(({ report }) => report.isPaused)) return falseCondition('Learning', REASONS.JobPaused, JOB_PAUSED);
-  const waiting = waitsForLease(reports);
+  const [waiting] = parts.flatMap((part) => part.whyIdle?.(found) ?? []);
   if (waiting !== undefined) return waiting;
   const began = reports.some(({ trainedAt }) => trainedAt !== undefined);
   return began

@@ -1,6 +1,5 @@
-import { isTrue, LABELS, type ModelStatus, modelUid, NODE_CONDITIONS, serviceName } from '../../api/index.ts';
+import { isTrue, type ModelStatus, modelUid, NODE_CONDITIONS, serviceName } from '../../api/index.ts';
 import {
-  ConfigMap,
   Controller,
   type Existing,
   Namespace,
@@ -9,10 +8,8 @@ import {
   Service,
 } from '../../kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
-import { withoutChain } from '../jobs/models.ts';
-import { readTerms } from '../joint/read-terms.ts';
-import { leftWarning, notAgreed } from '../joint/terms.ts';
-import { Model, ModelShard, Network, ValidatorNode } from '../kinds.ts';
+import type { Feature } from '../feature.ts';
+import { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import { networkKey } from '../network/network-key.ts';
 import { isConvicted } from '../network/weights.ts';
 import { factorOf } from '../node/stake-status.ts';
@@ -42,36 +39,24 @@ const REFUSED_RETRY_MS = 10_000;
 
 const isOutOfService = (node: ValidatorNode): boolean => !isTrue(node, NODE_CONDITIONS.PodReady) || isConvicted(node);
 
+const importantFields = (status: ModelStatus): unknown => [
+  status.alone === undefined,
+  status.version?.cid,
+  status.servedVersion?.cid,
+  status.bestVersion?.cid,
+  status.serving,
+  status.faultTolerance,
+  status.shards,
+  status.startedAt,
+  status.target?.reachedAt,
+  status.observedData,
+  { ...status.pretrained, download: status.pretrained?.download?.source },
+];
+
 /** Reconciles Models: their ModelShards, Services and API keys. No other controller writes their status. */
-export function modelController(deps: Dependencies): Controller<Model> {
+export function modelController(deps: Dependencies, features: readonly Feature[]): Controller<Model> {
   const writer = new StatusWriter<Model, ModelStatus>(
-    ({
-      version,
-      faultTolerance,
-      shards,
-      startedAt,
-      target,
-      observedData,
-      servedVersion,
-      bestVersion,
-      serving,
-      pretrained,
-      alone,
-      privacy,
-    }) => [
-      alone === undefined,
-      privacy,
-      version?.cid,
-      servedVersion?.cid,
-      bestVersion?.cid,
-      serving,
-      faultTolerance,
-      shards,
-      startedAt,
-      target?.reachedAt,
-      observedData,
-      { ...pretrained, download: pretrained?.download?.source },
-    ],
+    (status) => [importantFields(status), features.map(({ model }) => model?.importantFields?.(status))],
     (_, before, next) => modelEvents(before, next),
   );
   const curves = new Curves();
@@ -95,24 +80,17 @@ export function modelController(deps: Dependencies): Controller<Model> {
           on: (node) => [node.metadata.deletionTimestamp, node.spec, isStopped(node), isOutOfService(node)],
         },
       )
-      .watches(
-        ConfigMap,
-        ({ metadata }, stores) =>
-          keysOf(lookup.modelsOf(stores, metadata.namespace ?? '', metadata.labels?.[LABELS.network] ?? '')),
-        watched.agreements,
-      )
-      .reads(Network, watched.networks)
-      .reads(ConfigMap, watched.charters)
       .owns(Service, watched.services)
       .reads(Namespace)
       .on(deps.reports.models)
-      .run(throttled(THROTTLE_MS, deps.now, (context) => reconcileModel(context, deps, writer, curves)))
+      .run(throttled(THROTTLE_MS, deps.now, (context) => reconcileModel(context, deps, features, writer, curves)))
   );
 }
 
 async function reconcileModel(
   context: ReconcileContext,
   deps: Dependencies,
+  features: readonly Feature[],
   writer: StatusWriter<Model, ModelStatus>,
   curves: Curves,
 ): Promise<ReconcileResult> {
@@ -128,14 +106,12 @@ async function reconcileModel(
   const seen = { model, shards: shards(), namespaceTerminating, stages };
   const actions = planModel(seen);
   if (actions.length > 0) await checkUnchanged(context, Model, model);
-  const authority = deps.authority.current;
-  const terms = authority && (await readTerms(stores, deps, authority, namespace, model.spec.network));
+  const parts = await Promise.all(features.flatMap((feature) => feature.model?.part(stores, model) ?? []));
   const refused = [
-    ...(authority === undefined ? [] : notAgreed(model, terms)),
-    ...withoutChain(model, deps.chartered.chainOf(`${namespace}/${model.spec.network}`)),
+    ...parts.flatMap((part) => part.refusals ?? []),
     ...(await perform(context, actions)),
     ...takenNames(seen),
-    ...tooLarge(model, models),
+    ...tooLarge(model, models, parts),
     ...tooFewLayers(model),
   ];
   const serving = await reconcileService(context, model, namespaceTerminating);
@@ -162,16 +138,13 @@ async function reconcileModel(
     ...received,
     ...serving,
     apiKey: apiKey?.state,
-    warning: leftWarning(terms),
     curve: target === undefined ? [] : curves.record(run, target, worstValue(received)),
     shards: shards().filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === model.metadata.uid)),
     version: deps.reports.version(overlay, modelUid(model)),
     voters: deps.reports.voters(overlay, modelUid(model)),
-    hasAudits: deps.reports.hasAudits(overlay, modelUid(model)),
-    leasedSteps: deps.reports.leasedSteps(overlay, modelUid(model)),
     listening: deps.reports.isListening(overlay),
   };
-  const status = modelStatus(world, refused);
+  const status = modelStatus(world, refused, parts);
   const afterMs = await writer.write(context, model, status, deps.now());
   // The charter must stop naming a lost version.
   const isLossNew = deps.now() - Date.parse(model.status?.lostVersion?.lostAt ?? '') < NEW_LOSS_MS;

@@ -1,15 +1,13 @@
-import type { ModelStatus } from '../../api/index.ts';
+import { MODEL_CONDITIONS, type ModelStatus } from '../../api/index.ts';
 import type { EventNote } from '../../kube/index.ts';
-import { conditionEvents } from '../reconcile/condition-events.ts';
+import { allBut, conditionEvents } from '../reconcile/condition-events.ts';
 import { decimalSize } from './pretrained-status.ts';
-
-const CONDITIONS = ['Ready', 'Learning', 'Converged', 'Replicated', 'Serving', 'Improving', 'Audited', 'HeldOut'];
 
 /** The events of a change of a Model's status. */
 export function modelEvents(before: ModelStatus | undefined, next: ModelStatus): readonly EventNote[] {
   const warnings = (next.warnings ?? []).filter((note) => !before?.warnings?.includes(note));
   return [
-    ...conditionEvents(CONDITIONS, before?.conditions, next.conditions),
+    ...conditionEvents(allBut(MODEL_CONDITIONS), before?.conditions, next.conditions),
     ...pinned(before, next),
     ...stored(before, next),
     ...(isOnlyBase(next) ? [] : [...certified(before, next), ...served(before, next)]),

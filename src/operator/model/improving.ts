@@ -15,7 +15,10 @@ import type { FindMajority } from './majority.ts';
 import { isTrainingStopped } from './target-progress.ts';
 import type { RecentReport } from './world.ts';
 
-/** Message of condition Learning while `learning.earlyStopping` pauses the training. */
+// Why training rests, as condition Learning of Models and ValidatorNodes says it.
+export const BUDGET_SPENT =
+  'Training has stopped because the budget of learning.privacy is spent. Validators still merge, vote and serve.';
+
 export const JOB_PAUSED =
   'Jobs are trained only while the work is paid. See status.chain.jobs of the Network, and condition Audited of the Model.';
 

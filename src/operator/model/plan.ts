@@ -5,7 +5,7 @@ import { controllerOf, type Existing, type KubeObject, ownerReference } from '..
 import { MAX_CHARTER_MODELS } from '../../membership/index.ts';
 import { type Model, ModelShard } from '../kinds.ts';
 import { isManaged, managed } from '../labels.ts';
-import { charterBytesOf, fittingModels, MAX_MODELS_BYTES } from '../network/model-room.ts';
+import { charterBytesOf, fittingModels, MAX_MODELS_BYTES, type RoomRule } from '../network/model-room.ts';
 import type { Action } from '../reconcile/action.ts';
 import { adoption, deletion } from '../reconcile/action.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
@@ -77,8 +77,8 @@ export function takenNames({ model, shards, stages }: ModelShards): readonly Ref
 }
 
 /** The error for a model that does not fit into the network's charter, so that validators do not get it. */
-export function tooLarge(model: Model, ofNetwork: readonly Model[]): readonly Refusal[] {
-  const fitting = fittingModels(ofNetwork);
+export function tooLarge(model: Model, ofNetwork: readonly Model[], rules?: readonly RoomRule[]): readonly Refusal[] {
+  const fitting = fittingModels(ofNetwork, rules);
   if (fitting.some(({ metadata }) => metadata.uid === model.metadata.uid)) return [];
   const bytes = charterBytesOf(model);
   if (bytes === undefined) return [{ reason: 'SpecInvalid', message: UNENCODABLE }];

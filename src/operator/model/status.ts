@@ -2,6 +2,7 @@ import {
   agreedUidOf,
   isHigherBetter,
   isTraining,
+  MODEL_CONDITIONS,
   type ModelSpec,
   type ModelStatus,
   metricOf,
@@ -11,7 +12,6 @@ import {
 } from '../../api/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import { faultTolerance } from '../../trust/index.ts';
-import { privacyStatus } from '../privacy/status.ts';
 import { updateConditions } from '../reconcile/conditions.ts';
 import { formatMeasurement, mean } from '../reconcile/numbers.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
@@ -19,12 +19,13 @@ import { isReplicated, modelConditions } from './conditions.ts';
 import { dataStatus } from './data-status.ts';
 import { defaultVersionOf, effectiveSpec } from './default-version.ts';
 import { shardCountOf } from './division.ts';
-import { heldOutCondition, heldOutStatus } from './held-out-status.ts';
+import { heldOutStatus } from './held-out-status.ts';
 import { improvingCondition } from './improving.ts';
 import type { Point } from './learning-curve.ts';
 import { majorityAmong } from './majority.ts';
 import { aloneMetrics, formatMetrics, worstMetrics } from './measurements.ts';
 import { dataInUse } from './observed-data.ts';
+import type { ModelPart } from './part.ts';
 import { pretrainedStatus } from './pretrained-status.ts';
 import { servedBase, servedStatus } from './served-version.ts';
 import { predictUrl } from './service.ts';
@@ -36,7 +37,11 @@ import { defaultedStatus, modelWarnings } from './written-spec.ts';
 export type { Learner, ModelWorld } from './world.ts';
 
 /** The status of a Model. Measured values stay until there are new ones, unless they are about other data or about weights that are gone. */
-export function modelStatus(world: ModelWorld, refused: readonly Refusal[] = []): ModelStatus {
+export function modelStatus(
+  world: ModelWorld,
+  refused: readonly Refusal[] = [],
+  parts: readonly ModelPart[] = [],
+): ModelStatus {
   const { model, now, shards, learners, listening } = world;
   const { generation } = model.metadata;
   const { observedData, isChanged, reports } = dataInUse(world);
@@ -61,18 +66,19 @@ export function modelStatus(world: ModelWorld, refused: readonly Refusal[] = [])
     : servedBase(versions.version);
   const improving = improvingCondition(model, policy, majority, isOutdated, reports);
   const found = { ...world, reports, goal, pretrained, versions, isWaiting, policy, served, improving };
-  const heldOut = heldOutCondition(world, reports);
-  const recorded = model.status?.conditions
-    ?.filter(({ type }) => type !== 'Improving' || improving !== undefined)
-    .filter(({ type }) => type !== 'HeldOut' || heldOut !== undefined || !isOutdated)
-    .filter(({ type }) => type !== 'Audited' || model.spec.learning.audit !== undefined);
-  const conditions = updateConditions(recorded, modelConditions(found, refused).concat(heldOut ?? []), generation, now);
+  const desired = modelConditions(found, refused, parts);
+  // Our conditions go once they no longer apply. HeldOut is about the weights, so it outlasts the reports.
+  const recorded = model.status?.conditions?.filter(
+    ({ type }) =>
+      desired.some((one) => one.type === type) || (type === 'HeldOut' ? !isOutdated : !(type in MODEL_CONDITIONS)),
+  );
+  const conditions = updateConditions(recorded, desired, generation, now);
   const address =
     serviceRefusal === undefined
       ? { service: serviceName(model.metadata.name), url: predictUrl(model, pretrained) }
       : {};
   const agreedUid = agreedUidOf(model);
-  const warnings = [...(world.warning === undefined ? [] : [world.warning]), ...modelWarnings(model)].slice(0, 8);
+  const warnings = [...parts.flatMap((part) => part.warning ?? []), ...modelWarnings(model)].slice(0, 8);
   const total = shardCountOf(model, shards);
   const ready = versions.version === undefined ? 0 : shards.filter((shard) => isReplicated(world, shard)).length;
   return {
@@ -82,7 +88,7 @@ export function modelStatus(world: ModelWorld, refused: readonly Refusal[] = [])
     ...(agreedUid === undefined ? {} : { agreedUid }),
     ...versions,
     ...served,
-    ...privacyStatus(world),
+    ...Object.fromEntries(parts.flatMap((part) => Object.entries(part.status ?? {}))),
     serving: { policy: policy.kind, defaultVersion, ...address },
     ...defaultedStatus(model),
     ...(warnings.length === 0 ? {} : { warnings: warnings }),

@@ -37,18 +37,12 @@ export interface ModelWorld {
   /** Who votes on the next version, with the weights that count in its certificate; undefined while that is not known. */
   readonly voters?: readonly RatedVoter[] | undefined;
   readonly listening: boolean;
-  /** Validators report that they have audited updates of this model. */
-  readonly hasAudits?: boolean;
-  /** The spent steps of `learning.privacy` in the charter. */
-  readonly leasedSteps?: number | undefined;
   /** How the value of the worst validator has changed. */
   readonly curve: readonly Point[];
   /** What an unset `serving.version` means. Default: what the Model itself says. */
   readonly defaultVersion?: DefaultVersion;
   /** Absent if the spec names no API key. */
   readonly apiKey?: ApiKeyState | undefined;
-  /** For `status.warnings`, besides those about the spec. */
-  readonly warning?: string | undefined;
   /** Why the Model has no Service. */
   readonly serviceRefusal?: Refusal | undefined;
 }

@@ -1,5 +1,5 @@
 import { deepEqual, FULL_FACTOR } from '../../base/index.ts';
-import type { ChainCharter, Charter } from '../../membership/index.ts';
+import type { Charter } from '../../membership/index.ts';
 import { cappedWeights, type VotingSet, weightIn } from '../../trust/index.ts';
 
 /** How much the vote of a member counts. */
@@ -21,11 +21,12 @@ function votesOf({ members, models }: Charter, sets: ReadonlyMap<string, VotingS
   );
 }
 
-const termsOfDeposits = (chain: ChainCharter | undefined): unknown => [
-  chain?.network,
-  chain?.stakes,
-  chain?.withdrawal,
-];
+interface Recorded {
+  readonly charter: Charter;
+  readonly votes: ReadonlyMap<string, CharteredVote>;
+  /** What else the statuses of all validators show of it. */
+  readonly shown: unknown;
+}
 
 /**
  * Peer ids in the charter of each network, as last recorded in its ConfigMap. A validator gets a pod only once it is among
@@ -33,34 +34,37 @@ const termsOfDeposits = (chain: ChainCharter | undefined): unknown => [
  */
 export class CharteredPeers {
   /** By `namespace/network`. */
-  readonly #peerIds = new Map<string, ReadonlyMap<string, CharteredVote>>();
-  readonly #chains = new Map<string, { readonly charter: ChainCharter | undefined }>();
+  readonly #recorded = new Map<string, Recorded>();
   /** Networks whose charter cannot be recorded, since a foreign ConfigMap has its name. */
   readonly #nameTaken = new Set<string>();
 
-  /** Remembers a recorded charter. @returns peer ids that were not in the last one or had another vote there, or all if its name was taken before or its chain has changed */
-  replace(network: string, charter: Charter, sets: ReadonlyMap<string, VotingSet>): ReadonlySet<string> {
+  /** Remembers a recorded charter. @returns peer ids that were not in the last one or had another vote there, or all if its name was taken before or `shown` has changed */
+  replace(
+    network: string,
+    charter: Charter,
+    sets: ReadonlyMap<string, VotingSet>,
+    shown?: unknown,
+  ): ReadonlySet<string> {
     const wasTaken = this.#nameTaken.delete(network);
-    const isSameChain = deepEqual(termsOfDeposits(this.#chains.get(network)?.charter), termsOfDeposits(charter.chain));
-    const before = wasTaken || !isSameChain ? undefined : this.#peerIds.get(network);
-    this.#chains.set(network, { charter: charter.chain });
+    const last = this.#recorded.get(network);
+    const before = wasTaken || !deepEqual(last?.shown, shown) ? undefined : last?.votes;
     const votes = votesOf(charter, sets);
-    this.#peerIds.set(network, votes);
+    this.#recorded.set(network, { charter, votes, shown });
     return new Set([...votes].flatMap(([peerId, vote]) => (deepEqual(before?.get(peerId), vote) ? [] : peerId)));
   }
 
   /** Undefined for a peer that is not in the charter, and until the charter was read. */
   voteOf(network: string, peerId: string): CharteredVote | undefined {
-    return this.#peerIds.get(network)?.get(peerId);
+    return this.#recorded.get(network)?.votes.get(peerId);
   }
 
-  /** What the charter says of a chain; undefined until it was read. */
-  chainOf(network: string): { readonly charter: ChainCharter | undefined } | undefined {
-    return this.#chains.get(network);
+  /** Undefined until it was read. */
+  charterOf(network: string): Charter | undefined {
+    return this.#recorded.get(network)?.charter;
   }
 
   has(network: string, peerId: string): boolean {
-    return this.#peerIds.get(network)?.has(peerId) ?? false;
+    return this.voteOf(network, peerId) !== undefined;
   }
 
   /** Whether a foreign ConfigMap has the charter's name. */
@@ -77,14 +81,12 @@ export class CharteredPeers {
 
   forget(network: string): void {
     this.#nameTaken.delete(network);
-    this.#peerIds.delete(network);
-    this.#chains.delete(network);
+    this.#recorded.delete(network);
   }
 
   /** For an operator that no longer leads: another one records charters now. */
   forgetAll(): void {
-    this.#peerIds.clear();
-    this.#chains.clear();
+    this.#recorded.clear();
     this.#nameTaken.clear();
   }
 }

@@ -12,13 +12,11 @@ import {
   Secret,
 } from '../../kube/index.ts';
 import { type Charter, localMembers, signCharter, untilRenewal } from '../../membership/index.ts';
-import { chainCharterOf } from '../chain/charter.ts';
-import { readChainUse } from '../chain/read-use.ts';
 import type { Dependencies } from '../dependencies.ts';
-import { readJobs } from '../jobs/read-jobs.ts';
-import { Model, ModelShard, Network, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
+import type { Feature } from '../feature.ts';
+import { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { isOwnKey, keySecretName } from '../node/children/key-secret.ts';
-import { areAllStopped, isStopped } from '../node/stopped.ts';
+import { areAllStopped } from '../node/stopped.ts';
 import { perform } from '../reconcile/perform.ts';
 import { throttled } from '../reconcile/throttle.ts';
 import { lookup, relevant, watched } from '../watch/watched.ts';
@@ -27,8 +25,8 @@ import { buildRecord, type CharterRecord, isCharterRecord, readRecord } from './
 import { untilFactors } from './factors.ts';
 import { labelledNetwork, networkKey, networkOfKey } from './network-key.ts';
 import { DIAL_MS, type PublishedCharter } from './overlays.ts';
+import { fixedVotingOf } from './part.ts';
 import { dialable, type NetworkWorld, planCharter } from './plan.ts';
-import { isFresh, modelReport } from './received-report.ts';
 import { HOUR_MS, untilNextEnd } from './users.ts';
 import { voterStates } from './voter-states.ts';
 
@@ -39,7 +37,7 @@ const NAME_TAKEN_MS = 10_000;
 const THROTTLE_MS = 250;
 
 /** Reconciles networks: writes and publishes their charters, and connects the operator to their validators. */
-export function networkController(deps: Dependencies): Controller<ConfigMap> {
+export function networkController(deps: Dependencies, features: readonly Feature[]): Controller<ConfigMap> {
   return new Controller(ConfigMap, { ...watched.charters, name: 'network', on: 'any' })
     .watches(ValidatorNode, networkOfSpec, { ...watched.nodes, on: relevant.member })
     .watches(Model, networkOfSpec, { ...watched.models, on: relevant.charter })
@@ -53,22 +51,21 @@ export function networkController(deps: Dependencies): Controller<ConfigMap> {
     )
     .watches(Pod, labelledNetwork, { ...watched.pods, on: relevant.address })
     .watches(ConfigMap, labelledNetwork, watched.users)
-    .watches(ConfigMap, labelledNetwork, watched.agreements)
-    .watches(Network, ({ metadata }) => [networkKey(metadata.namespace, metadata.name)], {
-      ...watched.networks,
-      on: 'spec',
-    })
     .reads(Namespace)
     .reads(StakeKeyReservation, watched.reservations)
     .on(deps.reports.networks)
-    .run(throttled(THROTTLE_MS, deps.now, (context) => reconcileNetwork(context, deps)));
+    .run(throttled(THROTTLE_MS, deps.now, (context) => reconcileNetwork(context, deps, features)));
 }
 
 const networkOfSpec = ({ metadata, spec }: ValidatorNode | Model): readonly ObjectKey[] => [
   networkKey(metadata.namespace, spec.network),
 ];
 
-async function reconcileNetwork(context: ReconcileContext, deps: Dependencies): Promise<ReconcileResult> {
+async function reconcileNetwork(
+  context: ReconcileContext,
+  deps: Dependencies,
+  features: readonly Feature[],
+): Promise<ReconcileResult> {
   const { stores, key, client } = context;
   const { namespace } = key;
   const name = networkOfKey(key);
@@ -88,20 +85,15 @@ async function reconcileNetwork(context: ReconcileContext, deps: Dependencies): 
   if (authority === undefined) return {};
   // A charter is needed only once there are validators.
   if (nodes.length === 0 && present === undefined) return {};
-  const [record, used] = await Promise.all([
+  const [record, ...contributed] = await Promise.all([
     readRecord(present, { authority: authority.peerId, network }),
-    readChainUse(stores, deps, authority, namespace, name),
+    ...features.map((feature) => feature.charter?.(stores, { namespace, name }, authority) ?? []),
   ]);
-  const { terms, use } = used;
-  // The follower wakes this controller.
-  if (use.isNameUnknown) return {};
-  const jobs = readJobs(stores, { namespace, name }, used, deps.now());
+  if (!contributed.every((one) => one !== 'wait')) return {};
+  const parts = contributed.flat();
   const world: NetworkWorld = {
     network,
-    terms,
-    chain: chainCharterOf({ use, terms, nodes, work: jobs?.work }),
-    jobs,
-    isChainAbandoned: use.isAbandoned,
+    parts,
     recordedModels: record.charter?.models ?? [],
     nodes: nodes.map((node) => ({
       node,
@@ -118,11 +110,6 @@ async function reconcileNetwork(context: ReconcileContext, deps: Dependencies): 
     recorded: lastCharter(record, deps.overlays.peerCharter(network)),
     voters: voterStates(network, nodes, stores, deps.reports, deps.stoppedSigners),
     scoreOf: (node) => deps.reports.received(network, node)?.reputation?.score,
-    reportsOn: (uid) =>
-      nodes
-        .filter((node) => node.metadata.deletionTimestamp === undefined && !isStopped(node))
-        .map(({ metadata }) => deps.reports.received(network, metadata.name))
-        .map((received) => (isFresh(received, deps.now()) ? modelReport(received, uid) : undefined)),
     recordedSeq: record.seq,
     peerSeq: deps.overlays.peerSeq(network),
   };
@@ -136,16 +123,18 @@ async function reconcileNetwork(context: ReconcileContext, deps: Dependencies): 
     return { requeueAfterMs: NAME_TAKEN_MS };
   }
   const { charter } = current;
-  wakeNewMembers(deps, namespace, network, current);
-  const stakes = terms && new Map(nodes.map(({ spec, status }) => [status?.peerId ?? '', spec.stake.amount]));
+  wakeNewMembers(deps, namespace, world, current);
+  const stakes =
+    fixedVotingOf(parts) && new Map(nodes.map(({ spec, status }) => [status?.peerId ?? '', spec.stake.amount]));
   await deps.overlays.publish(network, { ...current, stakes }, authority);
   deps.metrics.observeNetwork(namespace, name, charter.seq, charter.members.length);
   const shards = world.shards.map(({ metadata }) => metadata.name);
   deps.metrics.observeScaledToZero(namespace, name, areAllStopped(nodes) ? shards : undefined);
   const isConnected = deps.overlays.dial(network, dialable(world));
   // Only now, so that a Model is never deleted while the recorded charter still needs it.
-  for (const { message } of await perform(context, jobs?.actions ?? []))
-    context.log.warn({ network }, `could not write the Model of a job: ${message}`);
+  const actions = parts.flatMap((part) => part.actions ?? []);
+  for (const { message } of await perform(context, actions))
+    context.log.warn({ network }, `could not write an object that the charter needs: ${message}`);
   if (!isConnected || current.isVotingChanging) return { requeueAfterMs: DIAL_MS };
   const now = deps.now();
   const due = [untilRenewal(charter, now), untilFactors(charter, now), untilNextEnd(charter.members, now) ?? HOUR_MS];
@@ -172,10 +161,11 @@ function lastCharter({ charter, sets }: CharterRecord, peerCharter: Charter | un
 function wakeNewMembers(
   deps: Dependencies,
   namespace: string,
-  network: string,
+  { network, parts = [] }: NetworkWorld,
   { charter, sets }: PublishedCharter,
 ): void {
-  const added = deps.chartered.replace(network, charter, sets);
+  const shown = parts.flatMap((part) => part.shownByNodes ?? []);
+  const added = deps.chartered.replace(network, charter, sets, shown);
   for (const { name, peerId, role } of localMembers(charter)) {
     if (role === 'validator' && added.has(peerId)) deps.reports.nodes.wake({ namespace, name });
   }

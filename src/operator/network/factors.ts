@@ -24,8 +24,8 @@ export interface FactorWorld extends Pick<VoterStates, 'reportOf' | 'isListening
   readonly nowSeconds: number;
   /** The combined score of a validator, 0..1; undefined if it is new, or nobody has rated it. */
   readonly scoreOf: (member: Member) => number | undefined;
-  /** The members have the factors of their agreement, and ratings do not count. */
-  readonly isJoint: boolean;
+  /** The members come with their factors, and ratings do not count. */
+  readonly areFixed: boolean;
 }
 
 type Content = Pick<Charter, 'members' | 'models' | 'factorsAt'>;
@@ -68,7 +68,7 @@ export function withFactors<C extends Content>(content: C, world: FactorWorld): 
 }
 
 function nextFactors(members: readonly Member[], present: FactorOf, isDue: boolean, world: FactorWorld): FactorOf {
-  if (world.isJoint) return ({ factor = FULL_FACTOR }) => factor;
+  if (world.areFixed) return ({ factor = FULL_FACTOR }) => factor;
   const rated: FactorOf = (member) => {
     const score = member.weight > 0 ? world.scoreOf(member) : undefined;
     return score === undefined ? present(member) : factorOfScore(score);

@@ -2,10 +2,9 @@ import { PORTS } from '../../api/index.ts';
 import { parseQuantity } from '../../base/index.ts';
 import type { ConfigMap, Pod } from '../../kube/index.ts';
 import type { Member } from '../../membership/index.ts';
-import { jointValidators } from '../joint/charter.ts';
-import type { Terms } from '../joint/terms.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { withdrawn } from '../node/stopped.ts';
+import type { CharterPart } from './part.ts';
 import { MAX_USERS, usersOf } from './users.ts';
 
 /** A validator of a network. */
@@ -18,8 +17,8 @@ export interface NetworkNode {
 
 /** What the members of a charter depend on. */
 export interface MemberWorld {
-  /** Only in a joint network. */
-  readonly terms?: Terms | undefined;
+  /** What features contribute. */
+  readonly parts?: readonly CharterPart[];
   readonly nodes: readonly NetworkNode[];
   /** ConfigMaps by which users join the network. */
   readonly users: readonly ConfigMap[];
@@ -33,7 +32,7 @@ export interface MemberWorld {
 const MAX_MEMBERS = 2000;
 
 /** The operator, the validators and the users of the next charter. */
-export function membersOf({ nodes, users, nowSeconds, operator, terms }: MemberWorld): readonly Member[] {
+export function membersOf({ nodes, users, nowSeconds, operator, parts = [] }: MemberWorld): readonly Member[] {
   const seen = new Set<string>([operator]);
   const validators: Member[] = [];
   const stopped = withdrawn(nodes);
@@ -55,7 +54,7 @@ export function membersOf({ nodes, users, nowSeconds, operator, terms }: MemberW
     addresses: [],
   };
   validators.sort((a, b) => (a.name < b.name ? -1 : 1));
-  const all = terms === undefined ? validators : jointValidators(validators, terms, operator);
+  const all = parts.reduce<readonly Member[]>((some, part) => part.validators?.(some) ?? some, validators);
   for (const { peerId } of all) seen.add(peerId);
   const room = Math.max(0, Math.min(MAX_USERS, MAX_MEMBERS - 1 - all.length));
   return [observer, ...all, ...usersOf(users, seen, nowSeconds, room)];

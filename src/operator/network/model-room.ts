@@ -2,7 +2,6 @@
 import { pinOf } from '../../api/index.ts';
 import { roundTrip } from '../../codec/index.ts';
 import { type CharterModel, MAX_CHARTER_MODELS, MAX_MODEL_LABELS } from '../../membership/index.ts';
-import { jobIdOf } from '../jobs/models.ts';
 import type { Model } from '../kinds.ts';
 
 /** Space for the specs, labels and pins of all models in a charter. The whole charter has to fit into a ConfigMap. */
@@ -19,16 +18,19 @@ export function charterBytesOf(model: Described): number | undefined {
   return measured.get(model);
 }
 
-/** Jobs are last, so that they never push out another model. */
-const madeAt = ({ metadata }: Model): string =>
-  `${jobIdOf({ metadata }) === undefined ? 0 : 1} ${metadata.creationTimestamp ?? ''} ${metadata.name}`;
+export interface RoomRule {
+  /** Whether a Model gets only the room that the others leave. */
+  comesLast?(model: Model): boolean;
+}
 
 /** The models that fit into a charter, oldest first. The others are left out, so that these still work. */
-export function fittingModels(models: readonly Model[]): readonly Model[] {
+export function fittingModels(models: readonly Model[], rules: readonly RoomRule[] = []): readonly Model[] {
+  const rankOf = (model: Model): string =>
+    `${rules.some((rule) => rule.comesLast?.(model)) ? 1 : 0} ${model.metadata.creationTimestamp ?? ''} ${model.metadata.name}`;
   let left = MAX_MODELS_BYTES;
   return models
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-    .toSorted((a, b) => (madeAt(a) < madeAt(b) ? -1 : 1))
+    .toSorted((a, b) => (rankOf(a) < rankOf(b) ? -1 : 1))
     .filter((model) => {
       const bytes = charterBytesOf(model);
       if (bytes === undefined || bytes > left) return false;

@@ -1,5 +1,6 @@
 import { LABELS } from '../../api/index.ts';
 import type { KubeObject, ObjectKey } from '../../kube/index.ts';
+import type { Model, ValidatorNode } from '../kinds.ts';
 import { names } from '../labels.ts';
 
 /**
@@ -19,3 +20,7 @@ export function labelledNetwork({ metadata }: KubeObject): readonly ObjectKey[] 
 
 /** Name of the network with this key. */
 export const networkOfKey = ({ name }: ObjectKey): string => name.replace(/-charter$/, '');
+
+/** `namespace/network` of a ValidatorNode or a Model. */
+export const networkIdOf = ({ metadata, spec }: ValidatorNode | Model): string =>
+  `${metadata.namespace ?? ''}/${spec.network}`;

@@ -1,9 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Credit } from '../../audit/index.ts';
 import { type Charter, localMembers, type Member } from '../../membership/index.ts';
 import { type FullReport, ModelsInTurn, type Report } from '../../overlay/index.ts';
 import { convicted, type Evidence, NEUTRAL, type VotingSet } from '../../trust/index.ts';
-import { AuditTallies } from '../audit/tallies.ts';
 import { statusIntervalMs } from '../reconcile/numbers.ts';
 import { type CertifiedVersion, CertifiedVersions } from './certified-versions.ts';
 import { ConfirmedConvictions, type Conviction } from './confirmed-convictions.ts';
@@ -47,7 +45,7 @@ export interface ReportOutcome {
   readonly convicted: readonly Member[];
 }
 
-/** Stakes by peer id. A joint charter does not have them, since its weights are those of the seats. */
+/** Stakes by peer id. A charter with a fixed voting set has other weights. */
 export type Stakes = ReadonlyMap<string, number>;
 
 /** The validators of a charter, without the seats of other owners, and with their stakes as weights. */
@@ -62,7 +60,7 @@ interface Members {
 function membersOf(charter: Charter, stakes?: Stakes): Members {
   const validators = localMembers(charter)
     .filter(({ role }) => role === 'validator')
-    .map((member) => (charter.joint === undefined ? member : { ...member, weight: stakes?.get(member.peerId) ?? 1 }));
+    .map((member) => (stakes === undefined ? member : { ...member, weight: stakes.get(member.peerId) ?? 1 }));
   return {
     charter,
     validators: new Map(validators.map((member) => [member.peerId, member])),
@@ -76,7 +74,6 @@ function membersOf(charter: Charter, stakes?: Stakes): Members {
  */
 export class NetworkReports {
   readonly versions = new CertifiedVersions();
-  readonly audits = new AuditTallies();
   readonly #reputations: Reputations;
   readonly #evidence = new ProvenEvidence();
   readonly #convictions = new ConfirmedConvictions();
@@ -88,7 +85,6 @@ export class NetworkReports {
   constructor(charter: Charter, stakes?: Stakes) {
     this.#members = membersOf(charter, stakes);
     this.#specs = specsOf(charter);
-    this.audits.adopt(charter, this.#members.validators);
     this.#reputations = new Reputations(this.#members.validators);
   }
 
@@ -105,7 +101,6 @@ export class NetworkReports {
     this.versions.forgetLost(this.charter, charter);
     this.#specs = specsOf(charter, this.#specs);
     this.#members = membersOf(charter, stakes);
-    this.audits.adopt(charter, this.#members.validators);
     this.#reputations.adopt(this.#members.validators);
     this.#evidence.adopt(charter);
     this.#convictions.adopt(this.#members.validators);
@@ -128,7 +123,6 @@ export class NetworkReports {
     const models = before?.models ?? new ModelsInTurn(KEPT_MS);
     const generations = before?.generations ?? new ReportGenerations();
     const report = generations.complete(models.complete(sent, now.monotonic), this.#specs, now.monotonic);
-    this.audits.add(peerId, sent, now.monotonic);
     const guilty = new Set([
       ...this.#evidence.add(report.evidence ?? [], this.charter),
       ...this.#convictions.add(peerId, report.convictions ?? [], this.#members, (one) => this.isConvicted(one)),
@@ -194,6 +188,7 @@ export class NetworkReports {
     return this.#evidence.against(publicKey);
   }
 
+  /** The proofs of all double votes of members, also of the seats of other owners. */
   get doubleVotes(): readonly Evidence[] {
     return this.#evidence.all;
   }
@@ -215,16 +210,8 @@ export class NetworkReports {
     return convicted(rated ?? { storage: NEUTRAL, learning: NEUTRAL, interactions: NEUTRAL });
   }
 
-  /** The work of a validator on a model. Keys with evidence against them neither audit nor earn. @param name of the ValidatorNode */
-  credit(name: string, uid: string, { monotonic }: Moment): Credit | undefined {
-    const trusted = [...this.validators].filter(({ peerId }) => !this.isConvicted(peerId));
-    const auditors = trusted.map(({ peerId, weight }) => {
-      const last = this.#last.get(peerId);
-      const model = last?.isKnownSilent ? undefined : last?.report.models.find((one) => one.uid === uid);
-      return { peerId, weight, isActive: model !== undefined && model.unaudited === undefined };
-    });
-    const credit = this.audits.credit(uid, this.#members.peerIds.get(name) ?? '', auditors, monotonic);
-    return credit && (trusted.some((one) => one.name === name) ? credit : { ...credit, credited: 0 });
+  isSilent(peerId: string): boolean {
+    return this.#last.get(peerId)?.isKnownSilent ?? true;
   }
 
   /** Validators that have become silent since the last call. */

@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from 'pino';
 import { errorMessage } from '../../base/index.ts';
-import { exchangeAgreements } from '../../joint/index.ts';
 import { type Charter, memoryCharterStore, type SignedCharter } from '../../membership/index.ts';
 import { createOverlay as createRealOverlay, type Overlay, type OverlayOptions } from '../../overlay/index.ts';
 import { answerVotingSet, VOTING_SET_LIMITS, VOTING_SET_PROTOCOL, type VotingSet } from '../../trust/index.ts';
@@ -29,7 +28,7 @@ export interface PublishedCharter {
   readonly signed: SignedCharter;
   readonly charter: Charter;
   readonly sets: ReadonlyMap<string, VotingSet>;
-  /** Only in a joint network. */
+  /** Only if the weights in the charter are fixed. */
   readonly stakes?: Stakes | undefined;
 }
 
@@ -131,20 +130,6 @@ export class Overlays {
         .finally(() => joined.dialing.delete(peer));
     }
     return false;
-  }
-
-  /**
-   * Gives our record of agreements to one of our seats, and returns the records of other owners that it has.
-   * @param address of its pod, since the operator is not connected to all validators
-   * @throws Error if the seat cannot be reached
-   */
-  async exchangeAgreements(
-    network: string,
-    seat: string,
-    address: string | undefined,
-    text: string,
-  ): Promise<readonly string[]> {
-    return exchangeAgreements(await this.reach(network, seat, address), seat, text);
   }
 
   /** The overlay of a network, once it is connected to a validator. @throws Error if that cannot be reached */

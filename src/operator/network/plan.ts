@@ -1,8 +1,6 @@
 import { createHash } from 'node:crypto';
-import { agreedUidOf, isTraining, modelUid, PORTS } from '../../api/index.ts';
+import { isTraining, modelUid, PORTS } from '../../api/index.ts';
 import {
-  type ChainCharter,
-  type Charter,
   type CharterModel,
   hasData,
   isOutdated,
@@ -10,26 +8,18 @@ import {
   type Placement,
   type RecordedCharter,
 } from '../../membership/index.ts';
-import { withDeposits } from '../chain/charter.ts';
-import { jobIdOf } from '../jobs/models.ts';
-import type { JobsPlan } from '../jobs/plan.ts';
-import { agreedModels, awaitedModels } from '../joint/charter.ts';
-import type { Terms } from '../joint/terms.ts';
 import type { Model, ModelShard } from '../kinds.ts';
 import { isManaged } from '../labels.ts';
 import { effectiveSpec } from '../model/default-version.ts';
 import { isPodReady } from '../node/pod-state.ts';
 import { withdrawn } from '../node/stopped.ts';
-import { type LeaseWorld, type RecordedLeases, withLeases } from '../privacy/leases.ts';
 import { digestOf } from '../reconcile/digest.ts';
 import { FACTOR_SECONDS, type RecordedFactors, withFactors } from './factors.ts';
 import { certifiedOf, startingAgain } from './lost-versions.ts';
 import { type MemberWorld, membersOf, type NetworkNode } from './members.ts';
 import { fittingModels, labelsOf, pretrainedOf } from './model-room.ts';
+import { type CharterContent, type FixedVoting, fixedVotingOf } from './part.ts';
 import { planVoting, type RecordedVoting, type VoterStates, type VotingPlan } from './voting-sets.ts';
-
-/** The content of a charter, without its number and date. */
-export type CharterContent = Pick<Charter, 'members' | 'models' | 'placements' | 'joint' | 'chain' | 'factorsAt'>;
 
 /** Digest of a charter's content. Certified versions are left out, since most of them need no new charter, see renewal.ts. */
 export const contentDigest = ({ members, models, placements, joint, chain }: CharterContent): string =>
@@ -45,28 +35,20 @@ export const contentDigest = ({ members, models, placements, joint, chain }: Cha
 export interface NetworkWorld extends MemberWorld {
   /** `namespace/network`. */
   readonly network: string;
-  /** Absent in a network without a chain. */
-  readonly chain?: ChainCharter | undefined;
-  /** The Network that named that chain is gone. */
-  readonly isChainAbandoned?: boolean | undefined;
   /** The models of the recorded charter. */
   readonly recordedModels?: readonly CharterModel[];
   readonly models: readonly Model[];
-  /** Absent without a chain. */
-  readonly jobs?: Pick<JobsPlan, 'work' | 'models' | 'awaited'> | undefined;
   /** Digests of the API keys that are known, by uid of the Model. */
   readonly apiKeyDigests?: ReadonlyMap<string, string>;
   readonly shards: readonly ModelShard[];
   /** Digest of the recorded charter's content; undefined if that charter is damaged or has another signature. */
   readonly recordedContent: string | undefined;
   /** The recorded charter; undefined if it cannot be read. */
-  readonly recorded: (RecordedCharter & RecordedVoting & RecordedLeases & RecordedFactors) | undefined;
+  readonly recorded: (RecordedCharter & RecordedVoting & RecordedFactors) | undefined;
   /** What is known of the stake keys that vote. */
   readonly voters: VoterStates;
   /** The combined score of a ValidatorNode, by its name; undefined if nobody has rated it. Absent: factors stay as they are. */
   readonly scoreOf?: (name: string) => number | undefined;
-  /** What the running validators report of a model. Absent: no steps of `learning.privacy` are leased. */
-  readonly reportsOn?: (uid: string) => LeaseWorld['reports'];
   /** Number of the recorded charter, even if the charter itself cannot be read; 0 if there is none. */
   readonly recordedSeq: number;
   /** Highest number of a charter that peers have and that was signed by the operator's key. */
@@ -92,9 +74,8 @@ export type CharterPlan = { readonly isVotingChanging: boolean } & (
  */
 export function planCharter(world: NetworkWorld): CharterPlan {
   const { recorded, nowSeconds } = world;
-  const planned = charterContent(world);
-  const { reportsOn = () => [] } = world;
-  const next = { ...planned, models: withLeases(planned.models, recorded, world.models, reportsOn) };
+  const next = charterContent(world);
+  const fixed = fixedVotingOf(world.parts);
   const again = startingAgain(world.models, next.members, recorded);
   const last = recorded && {
     ...recorded,
@@ -105,10 +86,10 @@ export function planCharter(world: NetworkWorld): CharterPlan {
     recorded: last,
     nowSeconds,
     scoreOf: scoresOf(world),
-    isJoint: world.terms !== undefined,
+    areFixed: fixed !== undefined,
   });
   const { content, sets, isVotingChanging } =
-    world.terms === undefined ? withVoting(rated, { ...world, recorded: last }) : withSeats(rated, world.terms);
+    fixed === undefined ? withVoting(rated, { ...world, recorded: last }) : withFixedVoting(rated, fixed);
   const overtaken = world.peerSeq > world.recordedSeq;
   const isSame = again.size === 0 && world.recordedContent === contentDigest(content);
   const isCurrent = recorded === undefined || !isOutdated(recorded, content.models, nowSeconds);
@@ -124,10 +105,9 @@ function scoresOf({ nodes, nowSeconds, scoreOf }: NetworkWorld): (member: Member
     nowSeconds - Date.parse(created.get(name) ?? '') / 1000 >= FACTOR_SECONDS ? scoreOf?.(name) : undefined;
 }
 
-/** In a joint network the seats of the newest agreement vote on all heights, which are never closed. */
-function withSeats(content: CharterContent, { joint, voting: { digest, set } }: Terms): ReturnType<typeof withVoting> {
+function withFixedVoting(content: CharterContent, { digest, set }: FixedVoting): ReturnType<typeof withVoting> {
   const models = content.models.map((model) => ({ ...model, voting: [{ from: 0, set: digest }] }));
-  return { content: { ...content, models, joint }, sets: new Map(set && [[digest, set]]), isVotingChanging: false };
+  return { content: { ...content, models }, sets: new Map(set && [[digest, set]]), isVotingChanging: false };
 }
 
 /** Adds the voting sets of each model to a charter. */
@@ -156,27 +136,20 @@ function withVoting(
 
 /** The content of the charter. Everything is sorted, so that equal input gives equal bytes. */
 export function charterContent(world: NetworkWorld): CharterContent {
-  const { terms, chain, jobs, recordedModels = [] } = world;
-  const plain = membersOf(world);
-  const members = chain && terms === undefined ? withDeposits(plain, chain, world.isChainAbandoned) : plain;
+  const { parts = [], recordedModels = [], recorded } = world;
+  const members = membersOf(world);
   // Users can have the same names as validators.
   const validators = members.filter(({ role }) => role === 'validator');
   const peers = new Map(validators.map(({ name, peerId }) => [name, peerId]));
-  const wanted =
-    terms === undefined
-      ? world.models.filter((model) => agreedUidOf(model) === undefined && jobIdOf(model) === undefined)
-      : agreedModels(world.models, terms);
-  const models = fittingModels([...wanted, ...(jobs?.models ?? [])]).toSorted(byName);
-  return {
+  const wanted = parts.reduce((models, part) => part.models?.(models) ?? models, world.models);
+  const models = fittingModels(wanted, parts).toSorted(byName);
+  const plain: CharterContent = {
     members,
-    models: [
-      ...models.map((model) => charterModel(model, members, world.apiKeyDigests?.get(model.metadata.uid ?? ''))),
-      ...(terms === undefined ? [] : awaitedModels(models, terms, recordedModels)),
-      ...(jobs?.awaited ?? []),
-    ],
+    models: models.map((model) => charterModel(model, members, world.apiKeyDigests?.get(model.metadata.uid ?? ''))),
     placements: placementsOf({ ...world, models }, peers),
-    ...(chain && { chain }),
   };
+  const earlier = { recorded: recordedModels, newest: recorded?.models ?? [] };
+  return parts.reduce((content, part) => part.content?.(content, earlier) ?? content, plain);
 }
 
 const byName = (a: { metadata: { name: string } }, b: { metadata: { name: string } }): number =>

@@ -1,17 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Credit } from '../../audit/index.ts';
 import type { Clock } from '../../base/index.ts';
 import type { ObjectKey } from '../../kube/index.ts';
 import { Wakeups } from '../../kube/index.ts';
-import { type Charter, factorsOfHeight, isSeat } from '../../membership/index.ts';
+import { type Charter, factorsOfHeight, type Member } from '../../membership/index.ts';
 import type { Report } from '../../overlay/index.ts';
-import {
-  decodeVotesMessage,
-  type Evidence,
-  type RatedVoter,
-  type VotingMember,
-  type VotingSet,
-} from '../../trust/index.ts';
+import { decodeVotesMessage, type RatedVoter, type VotingMember, type VotingSet } from '../../trust/index.ts';
 import { BatchedWakeups } from './batched-wakeups.ts';
 import type { CertifiedVersion } from './certified-versions.ts';
 import type { Conviction } from './confirmed-convictions.ts';
@@ -40,6 +33,16 @@ interface Network {
   shardsWokenAt: number;
 }
 
+/** A report that was just accepted. */
+export interface NewReport {
+  /** Namespace and name of the network. */
+  readonly network: ObjectKey;
+  readonly reports: NetworkReports;
+  readonly from: Member;
+  readonly report: Report;
+  readonly before: Report | undefined;
+}
+
 /**
  * What validators report to the operator over the overlays. New reports enqueue the objects that they concern, each at most
  * every two seconds. Nothing here waits for a peer.
@@ -50,12 +53,11 @@ export class ValidatorReports {
   /** By network: the shards of a network are reconciled together. */
   readonly shards = new Wakeups();
   readonly networks = new Wakeups();
-  /** By the key of the Network object. */
-  readonly joint = new Wakeups();
   readonly #clock: Clock;
   /** By `namespace/network`. */
   readonly #networks = new Map<string, Network>();
   readonly #wakeups = new BatchedWakeups();
+  readonly #listeners: ((news: NewReport, wakeups: BatchedWakeups) => void)[] = [];
   #cancelTimer: (() => void) | undefined;
 
   constructor(clock: Clock) {
@@ -92,6 +94,16 @@ export class ValidatorReports {
     this.#startTimer();
   }
 
+  /** Tells a feature of each report. It can add objects to the next batch of reconciles. */
+  subscribe(listener: (news: NewReport, wakeups: BatchedWakeups) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Undefined unless the operator listens to this network. */
+  of(network: string): NetworkReports | undefined {
+    return this.#networks.get(network)?.reports;
+  }
+
   /** Forgets a network that the operator has left. */
   leave(network: string): void {
     this.#networks.delete(network);
@@ -115,10 +127,10 @@ export class ValidatorReports {
       before?.votes !== report.votes ||
       before?.countsFactors !== report.countsFactors ||
       !isDeepStrictEqual(before?.closed, report.closed);
-    if (isAboutVotes || mayNeedLease(report, before, state.reports.charter))
-      this.#wakeups.add(this.networks, state.key);
-    const { namespace } = state;
-    if (isSeat(received.from)) this.#wakeups.add(this.joint, { namespace, name: networkOfKey(state.key) });
+    if (isAboutVotes) this.#wakeups.add(this.networks, state.key);
+    const { namespace, key, reports } = state;
+    const news = { network: { namespace, name: networkOfKey(key) }, reports, from: received.from, report, before };
+    for (const listener of this.#listeners) listener(news, this.#wakeups);
     if (received.isDue) this.#wakeups.add(this.nodes, { namespace, name: received.from.name });
     for (const { name } of received.convicted) this.#wakeups.add(this.nodes, { namespace, name });
     const uids = new Set(report.models.map(({ uid }) => uid));
@@ -161,24 +173,9 @@ export class ValidatorReports {
     return this.#networks.get(network)?.reports.evidenceAgainst(publicKey);
   }
 
-  /** The proofs of all double votes of members, also of the seats of other owners. */
-  doubleVotes(network: string): readonly Evidence[] {
-    return this.#networks.get(network)?.reports.doubleVotes ?? [];
-  }
-
   /** The false claim or forged answer of a stake key, if enough validators have confirmed it. */
   convictionOf(network: string, publicKey: string): Conviction | undefined {
     return this.#networks.get(network)?.reports.convictionOf(publicKey);
-  }
-
-  /** The work of a validator on a model, if others report it. @param node name of the ValidatorNode */
-  credit(network: string, node: string, uid: string): Credit | undefined {
-    return this.#networks.get(network)?.reports.credit(node, uid, this.#now());
-  }
-
-  /** Whether validators report audits of a model. @param uid of the Model */
-  hasAudits(network: string, uid: string): boolean {
-    return this.#networks.get(network)?.reports.audits.hasAudits(uid, this.#clock.monotonic()) ?? false;
   }
 
   /** The newest certified version of a model, if one was reported. @param uid of the Model */
@@ -201,11 +198,6 @@ export class ValidatorReports {
     const voters = state.sets.get(digest)?.voters;
     const [factors] = factorsOfHeight(state.reports.charter, model, Number.POSITIVE_INFINITY);
     return factors === undefined ? voters : voters?.map((one) => ({ ...one, factor: factors.get(one.stakeKey) }));
-  }
-
-  /** The spent steps of `learning.privacy` in the stored charter. @param uid of the Model */
-  leasedSteps(network: string, uid: string): number | undefined {
-    return this.#networks.get(network)?.reports.charter.models.find((one) => one.uid === uid)?.privacy?.spent;
   }
 
   #now(): Moment {
@@ -245,13 +237,4 @@ export class ValidatorReports {
     state.isSettled = true;
     this.#wakeups.add(this.networks, key);
   }
-}
-
-/** Whether a validator waits for steps of `learning.privacy`, or is using them up. */
-function mayNeedLease({ models }: Report, before: Report | undefined, charter: Charter): boolean {
-  return models.some(({ uid, privacy: lease }) => {
-    const model = lease && charter.models.find((one) => one.uid === uid);
-    if (lease === undefined || (model?.privacy?.spent ?? 0) >= (model?.spec.learning.privacy?.steps ?? 0)) return false;
-    return lease.left === 0 || lease.left !== before?.models.find((one) => one.uid === uid)?.privacy?.left;
-  });
 }

@@ -1,5 +1,4 @@
-import { findCondition, NODE_CONDITIONS, REASONS, type ValidatorNodeStatus } from '../../api/index.ts';
-import { MAX_SEATS } from '../../joint/index.ts';
+import { findCondition, NODE_CONDITIONS, REASONS } from '../../api/index.ts';
 import { clockAhead, isFresh, type ReceivedReport } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
@@ -48,14 +47,6 @@ export function connectedCondition(world: NodeWorld): DesiredCondition {
     REASONS.NoReports,
     ever ? 'The validator has stopped reporting. See the logs of its pod.' : NOT_YET,
   );
-}
-
-/** The connected validators. Reports count those of other owners apart. @param now unix ms */
-export function peersOf(received: ReceivedReport, now: number): Pick<ValidatorNodeStatus, 'peers' | 'foreignPeers'> {
-  if (!isFresh(received, now)) return { peers: 0 };
-  const { peers, owners = [] } = received.report;
-  const foreignPeers = owners.reduce((sum, { connected }) => sum + Math.min(connected, MAX_SEATS), 0);
-  return foreignPeers === 0 ? { peers } : { peers: peers + foreignPeers, foreignPeers };
 }
 
 /** A sentence for users if the validator's clock is wrong, else nothing. */

@@ -14,15 +14,14 @@ import {
   Service,
   type Stores,
 } from '../../kube/index.ts';
-import { workEvents, workStatus } from '../audit/work.ts';
-import { depositEvents } from '../chain/events.ts';
 import type { Dependencies } from '../dependencies.ts';
+import type { Feature, NodeFeature } from '../feature.ts';
 import { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { whyPaused } from '../model/improving.ts';
 import { sourcesOf } from '../model-sources.ts';
 import type { Action } from '../reconcile/action.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
-import { conditionEvents } from '../reconcile/condition-events.ts';
+import { allBut, conditionEvents } from '../reconcile/condition-events.ts';
 import { canonical } from '../reconcile/digest.ts';
 import { perform } from '../reconcile/perform.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
@@ -49,19 +48,24 @@ const RETRY_MS = 10_000;
 /** How often a Secret that a user provides is read again: the operator watches only its own. */
 const USER_SECRET_RESYNC_MS = 60_000;
 
-/** Audited work also changes while a validator is silent, since others report it. */
-const WORK_RESYNC_MS = 60_000;
-
 /** Conditions whose changes are recorded as events. */
-const WITH_EVENTS = ['Ready', 'KeysReady', 'Checkpointed', 'BackendReady', 'OwnDataFit', 'Drained', 'Trusted'] as const;
+const WITH_EVENTS = allBut(NODE_CONDITIONS, 'PodReady', 'Connected', 'ShardsHeld', 'Learning', 'VolumeSized');
+
+interface NodeDependencies extends Dependencies {
+  readonly features: readonly NodeFeature[];
+  readonly writer: StatusWriter<ValidatorNode, ValidatorNodeStatus>;
+}
 
 /** Reconciles ValidatorNodes: keys, reservation, volume, Service and pod. No other controller writes their status. */
-export function nodeController(deps: Dependencies): Controller<ValidatorNode> {
-  const writer = new StatusWriter<ValidatorNode, ValidatorNodeStatus>(importantFields, (_, before, next) => [
-    ...conditionEvents(WITH_EVENTS, before?.conditions, next.conditions),
-    ...workEvents(before, next),
-    ...depositEvents(before, next),
-  ]);
+export function nodeController(deps: Dependencies, allFeatures: readonly Feature[]): Controller<ValidatorNode> {
+  const features = allFeatures.flatMap(({ node }) => node ?? []);
+  const writer = new StatusWriter<ValidatorNode, ValidatorNodeStatus>(
+    (status) => [importantFields(status), features.map((feature) => feature.importantFields?.(status))],
+    (_, before, next) => [
+      ...conditionEvents(WITH_EVENTS, before?.conditions, next.conditions),
+      ...features.flatMap((feature) => feature.events?.(before, next) ?? []),
+    ],
+  );
   return new Controller(ValidatorNode, { ...watched.nodes, concurrency: 32 })
     .owns(Pod, watched.pods)
     .owns(Service, watched.services)
@@ -93,7 +97,7 @@ export function nodeController(deps: Dependencies): Controller<ValidatorNode> {
     )
     .watches(Node, (kubeNode, stores) => keysOf(lookup.podsOn(stores, kubeNode)), watched.kubeNodes)
     .on(deps.reports.nodes)
-    .run((context) => reconcileNode(context, deps, writer));
+    .run((context) => reconcileNode(context, { ...deps, features, writer }));
 }
 
 /**
@@ -123,14 +127,9 @@ const importantFields = (status: ValidatorNodeStatus): unknown => [
   status.models?.flatMap(({ name, loading }) => (loading === undefined ? [] : [name, loading])) ?? [],
   status.evidence?.id,
   status.conviction?.id,
-  status.work?.map(({ model, unaudited }) => [model, unaudited?.reason]),
 ];
 
-async function reconcileNode(
-  context: ReconcileContext,
-  deps: Dependencies,
-  writer: StatusWriter<ValidatorNode, ValidatorNodeStatus>,
-): Promise<ReconcileResult> {
+async function reconcileNode(context: ReconcileContext, deps: NodeDependencies): Promise<ReconcileResult> {
   let refused: readonly Refusal[] = [];
   let last = '';
   for (let round = 0; round < MAX_ROUNDS; round++) {
@@ -139,7 +138,7 @@ async function reconcileNode(
     const actions = planNode(world);
     const plan = canonical(actions.map((action) => ({ ...action, kind: undefined })));
     // The same plan again: its effect is not in the cache yet, or it was refused. The change will enqueue this key.
-    if (actions.length === 0 || plan === last) return finish(context, world, deps, writer, actions.length > 0);
+    if (actions.length === 0 || plan === last) return finish(context, world, deps, actions.length > 0);
     last = plan;
     // There is no await since the observation, so no other reconcile can count this pod as available.
     const deleted = actions.flatMap((action) => (action.do === 'delete' && action.kind === Pod ? [action.uid] : []));
@@ -151,7 +150,7 @@ async function reconcileNode(
         keys: deps.keys,
         onDone: (action) => recordEvent(context, world, action, whyReplaced),
         record: async () => {
-          await writer.write(context, world.node, statusOf(context, world, deps), deps.now());
+          await deps.writer.write(context, world.node, statusOf(context, world, deps), deps.now());
         },
       });
     } finally {
@@ -162,7 +161,7 @@ async function reconcileNode(
       const note = refusal.message;
       context.events.record(world.node, { type: 'Warning', reason: 'Refused', action: 'Apply', note });
       const now = await observeNode(context, deps, refused);
-      return now === undefined ? {} : finish(context, now, deps, writer, true);
+      return now === undefined ? {} : finish(context, now, deps, true);
     }
     for (const action of actions) {
       if (action.do === 'finalizer' && !action.present) return {};
@@ -241,12 +240,11 @@ function recordEvent({ events }: ReconcileContext, { node }: NodeWorld, action: 
 async function finish(
   context: ReconcileContext,
   world: NodeWorld,
-  deps: Dependencies,
-  writer: StatusWriter<ValidatorNode, ValidatorNodeStatus>,
+  deps: NodeDependencies,
   again: boolean,
 ): Promise<ReconcileResult> {
   const status = statusOf(context, world, deps);
-  const afterMs = await writer.write(context, world.node, status, deps.now());
+  const afterMs = await deps.writer.write(context, world.node, status, deps.now());
   deps.metrics.observeNode(world.node, status);
   return requeueAfter(
     afterMs,
@@ -255,7 +253,7 @@ async function finish(
       ? USER_SECRET_RESYNC_MS
       : undefined,
     pollDelayMs(world),
-    status.work === undefined ? undefined : WORK_RESYNC_MS,
+    ...deps.features.map((feature) => feature.requeueAfterMs?.(status)),
   );
 }
 
@@ -271,13 +269,12 @@ const pollDelayMs = (world: NodeWorld): number | undefined => {
   return node.metadata.deletionTimestamp !== undefined || whyUpdateWaits(world) !== undefined ? 5_000 : undefined;
 };
 
-function statusOf({ stores, key }: ReconcileContext, world: NodeWorld, { reports }: Dependencies): ValidatorNodeStatus {
+function statusOf({ stores, key }: ReconcileContext, world: NodeWorld, deps: NodeDependencies): ValidatorNodeStatus {
   const models = lookup.modelsOf(stores, key.namespace, world.node.spec.network);
   const status = nodeStatus(
     world,
     new Map(models.filter(({ spec }) => isTraining(spec)).map((model) => [modelUid(model), model.metadata.name])),
     new Map(models.map((model) => [modelUid(model), isTraining(model.spec) ? whyPaused(model) : 'NoData'])),
   );
-  const network = `${key.namespace}/${world.node.spec.network}`;
-  return { ...status, ...workStatus(world, models, (uid) => reports.credit(network, key.name, uid)) };
+  return deps.features.reduce((next, feature) => feature.status(next, world, models), status);
 }

@@ -44,7 +44,6 @@ export async function observeNode(
   const kubeNodeName = pod?.spec?.nodeName;
   const now = deps.now();
   const findKubeNode = (name: string): Existing<Node> | undefined => lookup.kubeNode(stores, name);
-  const chain = deps.chartered.chainOf(network);
   const reservation =
     publicKey === undefined
       ? undefined
@@ -74,7 +73,6 @@ export async function observeNode(
     setting: deps.settings.of(stores, namespace, node.spec.network),
     isInCharter: node.status?.peerId !== undefined && deps.chartered.has(network, node.status.peerId),
     vote: deps.chartered.voteOf(network, node.status?.peerId ?? ''),
-    chain: chain && { ...chain, followed: deps.chains.stateOf(network) },
     charterTaken: deps.chartered.isNameTaken(network) ? names.charter(node.spec.network) : undefined,
     holding: lookup.heldBy(stores, namespace, name),
     others: lookup.runningCount(stores, namespace, node.spec.network) - (mustStop(node) ? 0 : 1),

@@ -1,6 +1,5 @@
 import type { ValidatorNodeStatus } from '../../api/index.ts';
 import { FULL_FACTOR } from '../../base/index.ts';
-import { stakeOnChain } from '../chain/stake-status.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { mustStop } from './stopped.ts';
 import type { NodeWorld } from './world.ts';
@@ -17,10 +16,6 @@ export function voteStatus({ node, vote }: Pick<NodeWorld, 'node' | 'vote'>): Pi
   const { factor, votingWeight } = node.status?.stake ?? {};
   return factor === undefined || votingWeight === undefined || mustStop(node) ? {} : { factor, votingWeight };
 }
-
-/** Address, consent and deposit of its stake key, in a network with a chain. */
-export const depositStatus = ({ node: { status }, chain, received }: NodeWorld, publicKey: string) =>
-  stakeOnChain({ chain, publicKey, peerId: status?.peerId, before: status?.stake, consent: received?.report.consent });
 
 /** The stake that a validator votes with: in a network with a chain, that of the charter, where deposits may count. */
 export function stakeOf({ spec, status }: Pick<ValidatorNode, 'spec' | 'status'>): number {

@@ -6,9 +6,8 @@ import {
   readyText,
   type ValidatorNodeStatus,
 } from '../../api/index.ts';
-import { EARLY_STOPPED, JOB_PAUSED } from '../model/improving.ts';
+import { BUDGET_SPENT, EARLY_STOPPED, JOB_PAUSED } from '../model/improving.ts';
 import { isFresh, type ReceivedReport, STUCK_MS } from '../network/received-report.ts';
-import { BUDGET_SPENT } from '../privacy/status.ts';
 import {
   type DesiredCondition,
   falseCondition,
@@ -22,7 +21,7 @@ import { knownReason, unchangedCondition } from '../reconcile/reported-condition
 import { countChunks } from './assigned-chunks.ts';
 import { backendCondition } from './backend-state.ts';
 import { isReservedFor } from './children/reservation.ts';
-import { connectedCondition, isReporterGone, peersOf } from './connection-state.ts';
+import { connectedCondition, isReporterGone } from './connection-state.ts';
 import { drainOf } from './drain.ts';
 import { convictionOf, evidenceOf, trustedCondition } from './evidence.ts';
 import { forceDeletedCondition } from './force-deleted-pod.ts';
@@ -33,7 +32,7 @@ import { ownDataConditions } from './own-data-state.ts';
 import { whyUpdateWaits } from './plan.ts';
 import { failedPodCondition } from './pod-failures.ts';
 import { podCondition, validatorImage } from './pod-state.ts';
-import { depositStatus, voteStatus } from './stake-status.ts';
+import { voteStatus } from './stake-status.ts';
 import { mustStop } from './stopped.ts';
 import { takenName } from './taken-names.ts';
 import { isAboutSize, sizeOf, volumeCondition } from './volume-state.ts';
@@ -88,7 +87,6 @@ export function nodeStatus(
             publicKey,
             reserved: world.reservation !== undefined && isReservedFor(world.reservation, node),
             ...voteStatus(world),
-            ...depositStatus(world, publicKey),
             ...gapStatus(world),
           },
         }),
@@ -99,7 +97,7 @@ export function nodeStatus(
     ...(report === undefined
       ? previousMeasurements(before)
       : reportedMeasurements(world, received as ReceivedReport, models)),
-    ...(pod === undefined && mustStop(node) ? { peers: 0, foreignPeers: undefined } : {}),
+    ...(pod === undefined && mustStop(node) ? { peers: 0 } : {}),
     ...(chunks === undefined ? {} : { chunks }),
     ...(evidence === undefined ? {} : { evidence }),
     ...(conviction === undefined ? {} : { conviction }),
@@ -123,9 +121,9 @@ function releaseOf(image: string | undefined): string | undefined {
 
 function previousMeasurements(before: ValidatorNodeStatus | undefined): Partial<ValidatorNodeStatus> {
   if (before === undefined) return {};
-  const { backend, peers, foreignPeers, updates, reputation, volumeUsed } = before;
+  const { backend, peers, updates, reputation, volumeUsed } = before;
   const models = before.models?.map(({ loading: _, ...measured }) => measured);
-  const kept = { backend, peers, foreignPeers, updates, models, reputation, volumeUsed };
+  const kept = { backend, peers, updates, models, reputation, volumeUsed };
   return Object.fromEntries(Object.entries(kept).filter(([, value]) => value !== undefined));
 }
 
@@ -156,7 +154,7 @@ function reportedMeasurements(
   return {
     backend: report.backend,
     ...(volumeBytes === undefined ? {} : { volumeUsed: `${Math.ceil(volumeBytes / 2 ** 20)}Mi` }),
-    ...peersOf(received, now),
+    peers: isFresh(received, now) ? report.peers : 0,
     ...(models.length === 0 ? {} : { models, updates: Math.max(...models.map(({ age }) => age)) }),
     ...(reputation === undefined
       ? {}

@@ -1,5 +1,4 @@
 import type { Existing, Node, PersistentVolumeClaim, Pod, Service } from '../../kube/index.ts';
-import type { NodeChain } from '../chain/stake-status.ts';
 import type { ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import type { CharteredVote } from '../network/chartered-peers.ts';
 import type { Conviction } from '../network/confirmed-convictions.ts';
@@ -42,8 +41,6 @@ export interface NodeWorld {
   readonly authorityProblem: string | undefined;
   /** The recorded charter contains its peer id. No pod is created before that. */
   readonly isInCharter: boolean;
-  /** Undefined until the operator has read the charter. */
-  readonly chain?: NodeChain | undefined;
   /** Its vote in that charter. */
   readonly vote?: CharteredVote | undefined;
   /** Set if a foreign ConfigMap has the charter's name, so that no charter can be recorded. */

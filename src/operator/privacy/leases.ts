@@ -1,16 +1,13 @@
 import type { Privacy } from '../../api/index.ts';
 import { termsOf } from '../../learning/privacy/budget.ts';
-import { type CharterModel, MAX_LEASES, type PrivacyLedger } from '../../membership/index.ts';
+import { MAX_LEASES, type PrivacyLedger } from '../../membership/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import type { Model } from '../kinds.ts';
+import type { CharterPart } from '../network/part.ts';
+import type { NewReport } from '../network/validator-reports.ts';
 
 /** A validator gets its share of the budget in this many leases. More lose fewer steps in a restart, but need more charters. */
 const LEASES_PER_VALIDATOR = 8;
-
-/** What the last charter says of the budgets. */
-export interface RecordedLeases {
-  readonly models: readonly Pick<CharterModel, 'uid' | 'privacy'>[];
-}
 
 /** What is known of the budget of one model. */
 export interface LeaseWorld {
@@ -57,21 +54,31 @@ export function planLeases({ privacy, recorded, spentInStatus, reports }: LeaseW
 }
 
 /** Adds a ledger to each model with `learning.privacy`. @param reportsOn see LeaseWorld.reports */
-export function withLeases(
-  models: readonly CharterModel[],
-  recorded: RecordedLeases | undefined,
+export const leasesPart = (
   objects: readonly Model[],
   reportsOn: (uid: string) => LeaseWorld['reports'],
-): readonly CharterModel[] {
-  return models.map((model) => {
-    const { privacy } = model.spec.learning;
-    if (privacy === undefined) return model;
-    const ledger = planLeases({
-      privacy,
-      recorded: recorded?.models.find(({ uid }) => uid === model.uid)?.privacy,
-      spentInStatus: objects.find(({ metadata }) => metadata.name === model.name)?.status?.privacy?.spentSteps ?? 0,
-      reports: reportsOn(model.uid),
+): CharterPart => ({
+  content(content, { newest }) {
+    const models = content.models.map((model) => {
+      const { privacy } = model.spec.learning;
+      if (privacy === undefined) return model;
+      const ledger = planLeases({
+        privacy,
+        recorded: newest.find(({ uid }) => uid === model.uid)?.privacy,
+        spentInStatus: objects.find(({ metadata }) => metadata.name === model.name)?.status?.privacy?.spentSteps ?? 0,
+        reports: reportsOn(model.uid),
+      });
+      return { ...model, privacy: ledger };
     });
-    return { ...model, privacy: ledger };
+    return { ...content, models };
+  },
+});
+
+/** Whether a validator waits for steps of `learning.privacy`, or is using them up. */
+export function mayNeedLease({ report, before, reports: { charter } }: NewReport): boolean {
+  return report.models.some(({ uid, privacy: lease }) => {
+    const model = lease && charter.models.find((one) => one.uid === uid);
+    if (lease === undefined || (model?.privacy?.spent ?? 0) >= (model?.spec.learning.privacy?.steps ?? 0)) return false;
+    return lease.left === 0 || lease.left !== before?.models.find((one) => one.uid === uid)?.privacy?.left;
   });
 }

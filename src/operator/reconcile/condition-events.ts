@@ -40,6 +40,10 @@ const STARTING: ReadonlySet<string> = new Set<Reason>([
   'OwnerUnreachable',
 ]);
 
+/** The conditions of a kind that have events: all but the quiet ones, and those that only repeat Ready. */
+export const allBut = <T extends string>(types: Readonly<Record<T, string>>, ...quiet: NoInfer<T>[]): string[] =>
+  Object.keys(types).filter((type) => !['Reconciling', 'Stalled', ...quiet].includes(type));
+
 /** An event for each of these conditions whose status or reason changed, if people need to know. Only one for a common cause. */
 export function conditionEvents(
   types: readonly string[],

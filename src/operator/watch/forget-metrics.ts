@@ -20,5 +20,5 @@ export async function forgetMetrics(caches: Caches, metrics: OperatorMetrics, te
   whenGone(ValidatorFleet, (fleet) => metrics.forgetFleet(fleet));
   if (!term.aborted) await once(term, 'abort');
   for (const stop of undo) stop();
-  metrics.forgetAll();
+  metrics.gauges.reset();
 }

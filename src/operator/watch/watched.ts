@@ -15,7 +15,7 @@ import {
   type WatchDeclaration,
 } from '../../kube/index.ts';
 import { Model, ModelShard, Network, type StakeKeyReservation, type ValidatorFleet, ValidatorNode } from '../kinds.ts';
-import { agreementsLabels, managed, names, STAKE_KEY } from '../labels.ts';
+import { managed, STAKE_KEY } from '../labels.ts';
 import { defaultVersionOf } from '../model/default-version.ts';
 import { charterLabels } from '../network/charter-record.ts';
 import { isPodReady } from '../node/pod-state.ts';
@@ -68,8 +68,6 @@ export const watched = {
     trim: trimPod,
     indexes: {
       machine: (pod) => (pod.spec?.nodeName === undefined ? [] : [pod.spec.nodeName]),
-      exposedSeat: ({ metadata: { namespace, labels } }) =>
-        labels?.[LABELS.exposedSeat] === undefined ? [] : [networkIndex(namespace, labels[LABELS.network] ?? '')],
       stakeKey: ({ metadata: { annotations } }) => {
         const publicKey = annotations?.[STAKE_KEY];
         return publicKey === undefined ? [] : [publicKey];
@@ -91,7 +89,6 @@ export const watched = {
   charters: { selector: { labels: charterLabels } } satisfies WatchDeclaration<ConfigMap>,
   /** Optional: the chart can be upgraded without its CRDs. */
   networks: { isOptional: true } satisfies WatchDeclaration<Network>,
-  agreements: { selector: { labels: agreementsLabels } } satisfies WatchDeclaration<ConfigMap>,
   kubeNodes: { trim: trimKubeNode } satisfies WatchDeclaration<Node>,
 };
 
@@ -182,8 +179,6 @@ export const lookup = {
   usersOf: (stores: Stores, namespace: string, network: string) =>
     stores.of(ConfigMap, watched.users.selector).byIndex('network', networkIndex(namespace, network)),
   network: (stores: Stores, namespace: string, name: string) => stores.of(Network).get({ namespace, name }),
-  agreementsOf: (stores: Stores, namespace: string, network: string) =>
-    stores.of(ConfigMap, watched.agreements.selector).get({ namespace, name: names.agreements(network) }),
   shardsOf: (stores: Stores, namespace: string, model: string) =>
     stores.of(ModelShard).byIndex('model', objectIndex(namespace, model)),
   heldBy: (stores: Stores, namespace: string, node: string) =>

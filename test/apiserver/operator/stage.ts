@@ -10,8 +10,8 @@ import {
   Pod,
   type Written,
 } from '../../../src/kube/index.ts';
+import { type OperatorOptions, type RunningOperator, startOperator } from '../../../src/operator/index.ts';
 import { ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
-import { type OperatorOptions, type RunningOperator, startOperator } from '../../../src/operator/operator.ts';
 import { limit } from '../../time-limits.ts';
 import { apiServer, type TestApi } from '../harness.ts';
 import { operatorAccount } from './account.ts';

@@ -1,4 +1,5 @@
 /** The operator's planners from a view to a charter, with the store of the embedded API server. Each step asserts what must hold. */
+
 import assert from 'node:assert/strict';
 import { type Accepts, API_VERSION, ChainStatus, ModelSpec } from '../../../src/api/index.ts';
 import { silent, systemClock } from '../../../src/base/index.ts';
@@ -16,11 +17,13 @@ import {
   openCharter,
   signCharter,
 } from '../../../src/membership/index.ts';
-import { chainCharterOf } from '../../../src/operator/chain/charter.ts';
+import { chainCharterOf, chainPart } from '../../../src/operator/chain/charter.ts';
 import { chainFindings } from '../../../src/operator/chain/status.ts';
 import { planBonds } from '../../../src/operator/jobs/calls.ts';
+import { jobsPart } from '../../../src/operator/jobs/parts.ts';
 import { type JobsPlan, planJobs } from '../../../src/operator/jobs/plan.ts';
 import { jobStatuses } from '../../../src/operator/jobs/status.ts';
+import { jointPart } from '../../../src/operator/joint/charter.ts';
 import type { Model } from '../../../src/operator/kinds.ts';
 import { planModel } from '../../../src/operator/model/plan.ts';
 import { modelWarnings } from '../../../src/operator/model/written-spec.ts';
@@ -93,11 +96,12 @@ export async function startOwner(accepts: Accepts, quorum?: string): Promise<(vi
   return async (view) => {
     const plan = converge(view);
     const use = useOf(view, { spec });
-    const chain = chainCharterOf({ use, terms: undefined, nodes: [], work: plan.work });
+    const onChain = { use, terms: undefined, nodes: [], work: plan.work };
+    const parts = [jointPart(undefined, authority.peerId), chainPart(onChain), jobsPart(plan)];
     const shards = models()
       .flatMap((model) => planModel({ model, shards: [], namespaceTerminating: false }))
       .flatMap((action) => (action.do === 'apply' ? [action.object] : []));
-    const world = { nodes: [], users: [], models: models(), shards, operator: authority.peerId, chain, jobs: plan };
+    const world = { nodes: [], users: [], models: models(), shards, operator: authority.peerId, parts };
     const signed = await signCharter(
       { network, seq: 1, issuedAt: 1, ...charterContent(world as never) },
       authority.key,
@@ -107,7 +111,7 @@ export async function startOwner(accepts: Accepts, quorum?: string): Promise<(vi
       network,
     });
     recorded = charter;
-    assert.deepEqual(charter.chain, chain, 'the facts of the chain are read back changed');
+    assert.deepEqual(charter.chain, chainCharterOf(onChain), 'the facts of the chain are read back changed');
     const names = charter.models.map(({ name }) => name);
     assert.deepEqual(
       names.toSorted(),

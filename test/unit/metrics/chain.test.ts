@@ -2,6 +2,8 @@ import { describe, expect, it } from 'vitest';
 import type { ChainStatus, Network, ValidatorNode } from '../../../src/api/index.ts';
 import { chainLines } from '../../../src/cli/fleet/chain-line.ts';
 import { chainText } from '../../../src/cli/render/chain-summary.ts';
+import { depositMetrics } from '../../../src/operator/chain/metrics.ts';
+import { jointMetrics } from '../../../src/operator/joint/metrics.ts';
 import { operatorMetrics } from '../../../src/operator/metrics.ts';
 import { marketOf } from '../../../src/ui/market-view.ts';
 
@@ -25,7 +27,9 @@ const node = (state: string) =>
 describe('deposits, earnings, prices and gas', () => {
   it('are in the metrics, until their objects are gone', async () => {
     const metrics = operatorMetrics();
-    metrics.observeJoint(network, { chain }, []);
+    const series = jointMetrics(metrics.gauges);
+    metrics.addNodeSeries(depositMetrics(metrics.gauges));
+    series.observeJoint(network, { chain }, []);
     for (const one of [node('Active'), node('Slashed')]) metrics.observeNode(one, one.status!);
     const lines = async () =>
       (await metrics.registry.metrics()).split('\n').filter((line) => /^murmuration_\w+_(tokens|ether)\{/.test(line));
@@ -38,7 +42,7 @@ describe('deposits, earnings, prices and gas', () => {
       'murmuration_validator_deposit_tokens{namespace="d",network="n",validator="v",state="Slashed"} 99',
       'murmuration_validator_earned_tokens{namespace="d",network="n",validator="v"} 12.5',
     ]);
-    metrics.forgetJoint('d', 'n');
+    series.forgetJoint('d', 'n');
     metrics.forgetNode('d', 'n', 'v');
     expect(await lines()).toEqual([]);
   });
@@ -57,7 +61,7 @@ describe('deposits, earnings, prices and gas', () => {
 
 it('shows holdings, challenges and lost bonds in the metrics', async () => {
   const metrics = operatorMetrics();
-  metrics.observeJoint(
+  jointMetrics(metrics.gauges).observeJoint(
     network,
     { chain: { ...chain, bonds: { holdings: 3, openChallenges: 2, recentlyLost: 1 } } },
     [],

@@ -41,6 +41,6 @@ it('keeps the names of release 0.1.0, with the same values', async () => {
   expect(await operator.registry.metrics()).toContain(
     '\nmurmuration_charter_members_count{namespace="garden",network="default"} 5\n',
   );
-  operator.forgetAll();
+  operator.gauges.reset();
   expect(await operator.registry.metrics()).not.toContain('garden');
 });

@@ -1,6 +1,6 @@
+import { pino } from 'pino';
 import type { Counter, Gauge, Histogram, Registry } from 'prom-client';
-import { runtimeMetrics } from '../../../src/kube/index.ts';
-import { operatorMetrics } from '../../../src/operator/metrics.ts';
+import { assemble } from '../../../src/operator/start/assembly.ts';
 import { auditMetrics } from '../../../src/validator/audit/audit-metrics.ts';
 import { pipelineMetrics } from '../../../src/validator/pipeline/pipeline-metrics.ts';
 import { receiptMetrics } from '../../../src/validator/receipts/build-receipts.ts';
@@ -17,9 +17,9 @@ export interface Declared {
 
 /** Every metric of an operator. */
 export function ofOperator(): Registry {
-  const { registry } = operatorMetrics();
-  runtimeMetrics(registry);
-  return registry;
+  // The operator is not started, so nothing connects to this server.
+  const kubeConfig = { getCurrentCluster: () => ({ server: 'http://unused.invalid' }), getCurrentContext: () => '' };
+  return assemble({ kubeConfig, log: pino({ level: 'silent' }) } as never).deps.metrics.registry;
 }
 
 /** Every metric of a validator. */

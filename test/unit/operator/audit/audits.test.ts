@@ -2,6 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { findCondition, Model, type ModelStatus, type WorkStatus } from '../../../../src/api/index.ts';
 import type { Tally } from '../../../../src/audit/index.ts';
 import { type Charter, generateIdentity } from '../../../../src/membership/index.ts';
+import { auditedCondition } from '../../../../src/operator/audit/condition.ts';
+import { workMetrics } from '../../../../src/operator/audit/metrics.ts';
 import { AuditTallies, TALLY_KEPT_MS } from '../../../../src/operator/audit/tallies.ts';
 import { workEvents, workStatus } from '../../../../src/operator/audit/work.ts';
 import { operatorMetrics } from '../../../../src/operator/metrics.ts';
@@ -24,11 +26,11 @@ const trained = (more: Partial<ModelReport> = {}): ModelReport => ({
 });
 const NATIVE = { reason: 'NativeRuntime', message: 'It trains on a GPU.' } as const;
 const CLEAN = { claimed: 1000, audited: 20, failed: 0 };
-const peers = await Promise.all([0, 1, 2, 3].map(async () => (await generateIdentity()).peerId));
+const fourPeers = await Promise.all([0, 1, 2, 3].map(async () => (await generateIdentity()).peerId));
 
 describe('the credit of a validator', () => {
   /** Validator v0 is audited. Every validator has reported once, without tallies. */
-  function scene(weights = [1, 1, 1, 1], model = modelOf()) {
+  function scene(weights = [1, 1, 1, 1], model = modelOf(), peers = fourPeers) {
     const members = peers.map((peerId, at) => ({
       ...{ peerId, name: `v${at}`, stakeKey: `key-${at}`, weight: weights[at]! },
       ...{ role: 'validator' as const, notAfter: 0, addresses: [] },
@@ -36,12 +38,20 @@ describe('the credit of a validator', () => {
     const models = [{ uid: UID, name: 'digits', generation: 1, spec: model.spec, probeSeed: 1 }];
     const charter: Charter = { network: 'garden/default', seq: 1, issuedAt: 0, members, models, placements: [] };
     const reports = new NetworkReports(charter);
+    const tallies = new AuditTallies(reports);
     const moment = (monotonic = 0) => ({ wall: NOW + monotonic, monotonic });
-    const send = (from: number, more: Partial<Report> = {}, at = 0) =>
-      reports.add(peers[from]!, { ...reportOf(`v${from}`, NOW), models: [trained()], ...more }, moment(at), 2000);
+    const send = (from: number, more: Partial<Report> = {}, at = 0) => {
+      tallies.add(peers[from]!, more, at);
+      return reports.add(
+        peers[from]!,
+        { ...reportOf(`v${from}`, NOW), models: [trained()], ...more },
+        moment(at),
+        2000,
+      );
+    };
     for (const from of peers.keys()) send(from);
     const tell = (from: number, tally: Tally) => send(from, { audits: [{ model: UID, peerId: peers[0]!, ...tally }] });
-    return { reports, send, tell, credit: (at = 0) => reports.credit('v0', UID, moment(at)) };
+    return { reports, tallies, send, tell, credit: (at = 0) => tallies.credit('v0', UID, at) };
   }
 
   it('follows the stake of the auditors, and never its own word', () => {
@@ -63,13 +73,9 @@ describe('the credit of a validator', () => {
 
   it('comes only from its raters in a large fleet', () => {
     const all = Array.from({ length: 60 }, (_, at) => `peer-${at}`);
-    const tallies = new AuditTallies();
-    const charter = { models: [{ uid: UID, spec: modelOf().spec }] } as never;
-    tallies.adopt(charter, new Map(all.map((peerId) => [peerId, true])));
-    for (const peerId of all.filter((one) => isRater(one, 'peer-0', all.length)))
-      tallies.add(peerId, { audits: [{ model: UID, peerId: 'peer-0', ...CLEAN }] }, 0);
-    const auditors = all.map((peerId) => ({ peerId, weight: 1, isActive: true }));
-    expect(tallies.credit(UID, 'peer-0', auditors, 0)?.credited).toBe(1000);
+    const { tell, credit } = scene(Array(all.length).fill(1), modelOf(), all);
+    for (const [from, peerId] of all.entries()) if (isRater(peerId, 'peer-0', all.length)) tell(from, CLEAN);
+    expect(credit()?.credited).toBe(1000);
   });
 
   it('neither comes from nor goes to a key with evidence against it', () => {
@@ -86,11 +92,18 @@ describe('the credit of a validator', () => {
   });
 
   it('outlasts reports without tallies for a while, and causes no reconcile of its own', () => {
-    const { reports, send, tell, credit } = scene();
+    const { tallies, send, tell, credit } = scene();
     expect([1, 2, 3].map((from) => tell(from, CLEAN)?.isDue)).toEqual([false, false, false]);
     for (const from of [1, 2, 3]) send(from, {}, TALLY_KEPT_MS);
-    expect([credit(TALLY_KEPT_MS)?.credited, reports.audits.hasAudits(UID, TALLY_KEPT_MS)]).toEqual([1000, true]);
-    expect([credit(TALLY_KEPT_MS + 1), reports.audits.hasAudits(UID, TALLY_KEPT_MS + 1)]).toEqual([undefined, false]);
+    expect([credit(TALLY_KEPT_MS)?.credited, tallies.hasAudits(UID, TALLY_KEPT_MS)]).toEqual([1000, true]);
+    expect([credit(TALLY_KEPT_MS + 1), tallies.hasAudits(UID, TALLY_KEPT_MS + 1)]).toEqual([undefined, false]);
+  });
+
+  it('is forgotten when the validator leaves the charter', () => {
+    const { reports, tallies, tell } = scene();
+    tell(1, CLEAN);
+    reports.adopt({ ...reports.charter, members: reports.charter.members.slice(1) });
+    expect(tallies.hasAudits(UID, 0)).toBe(false);
   });
 
   it('is not kept for a model without audits', () => {
@@ -137,6 +150,7 @@ describe('the work in the status of a ValidatorNode', () => {
 
   it('is exported as metrics until the Model has no audits', async () => {
     const metrics = operatorMetrics();
+    metrics.addNodeSeries(workMetrics(metrics.gauges));
     const node = nodeOf('solo', { stake: { amount: 1 } }) as never;
     metrics.observeNode(node, { work: [{ ...work, unaudited: NATIVE }] });
     expect(await metrics.registry.metrics()).toMatch(
@@ -149,20 +163,15 @@ describe('the work in the status of a ValidatorNode', () => {
 
 describe('condition Audited', () => {
   const two = [learner('a'), learner('b')];
-  const judge = (model: Model, more: Partial<ModelWorld> = {}): ModelStatus =>
-    modelStatus({
-      model,
-      now: NOW,
-      learners: two,
-      shards: [],
-      version: undefined,
-      listening: true,
-      curve: [],
-      hasAudits: true,
-      ...more,
-    });
+  type Given = Partial<ModelWorld> & { hasAudits?: boolean };
+  const judge = (model: Model, { hasAudits = true, ...more }: Given = {}): ModelStatus =>
+    modelStatus(
+      { model, now: NOW, learners: two, shards: [], version: undefined, listening: true, curve: [], ...more },
+      [],
+      [{ condition: (found) => auditedCondition(found, hasAudits) }],
+    );
 
-  it.each<[string, Model, Partial<ModelWorld>]>([
+  it.each<[string, Model, Given]>([
     ['True Reconciled', modelOf(), {}],
     ['Unknown Pending', modelOf(), { hasAudits: false }],
     ['False PrivateRows', modelOf(undefined, { partition: 'own' }), {}],

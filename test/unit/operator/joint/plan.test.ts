@@ -8,7 +8,7 @@ import {
   type SignedAgreement,
 } from '../../../../src/joint/index.ts';
 import type { Charter, Member } from '../../../../src/membership/index.ts';
-import { jointValidators } from '../../../../src/operator/joint/charter.ts';
+import { jointPart, jointValidators } from '../../../../src/operator/joint/charter.ts';
 import { buildModel } from '../../../../src/operator/joint/children/model.ts';
 import { HAND_OVER_MS } from '../../../../src/operator/joint/hand-over.ts';
 import { Mail } from '../../../../src/operator/joint/mail.ts';
@@ -226,7 +226,7 @@ describe('the terms of a charter', () => {
     const nodes = seen.validators.map((one) => ({ ...one, hasOwnKey: true }));
     const terms = termsOf(termsWorld(seen));
     return charterContent({
-      terms,
+      parts: [jointPart(terms, 'operator')],
       nodes,
       models,
       recordedModels,

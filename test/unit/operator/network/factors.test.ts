@@ -46,7 +46,7 @@ const plan = (
     scoreOf: ({ name }) => scores[Number(name)],
     reportOf: () => reportAt(1050),
     isListening: true,
-    isJoint: false,
+    areFixed: false,
     ...change,
   });
 
@@ -102,9 +102,9 @@ describe('the factors of a charter', () => {
   });
 
   it('follow the agreement in a joint network, at once and whatever the ratings are', () => {
-    expect(plan(plain, 1, BAD, { isJoint: true })).toStrictEqual(plain);
+    expect(plan(plain, 1, BAD, { areFixed: true })).toStrictEqual(plain);
     const agreed = { ...plain, members: members.with(3, { ...members[3]!, factor: 30 }) };
-    expect(factorsOf(plan(fallen, 4.1, BAD, { isJoint: true }, agreed))).toEqual([100, 100, 100, 30]);
+    expect(factorsOf(plan(fallen, 4.1, BAD, { areFixed: true }, agreed))).toEqual([100, 100, 100, 30]);
   });
 });
 

@@ -264,7 +264,7 @@ class Schedule {
         scoreOf: ({ peerId }) => this.#scores[Number(peerId)],
         reportOf: (key) => this.#reports.get(key),
         isListening: true,
-        isJoint: false,
+        areFixed: false,
       },
     );
     const isSame = JSON.stringify(models[0]?.voting) === JSON.stringify(voting);

@@ -2,9 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Model } from '../../../../src/api/index.ts';
 import type { PrivacyLedger } from '../../../../src/membership/index.ts';
-import type { ModelWorld, RecentReport } from '../../../../src/operator/model/world.ts';
 import { type LeaseWorld, planLeases } from '../../../../src/operator/privacy/leases.ts';
-import { budgetSpent, privacyStatus } from '../../../../src/operator/privacy/status.ts';
+import { privacyPart } from '../../../../src/operator/privacy/status.ts';
 import { StepLease } from '../../../../src/validator/privacy/step-leases.ts';
 
 const model = Model.parse({
@@ -77,12 +76,11 @@ describe('leases of steps', () => {
 });
 
 describe('the status of a Model with privacy', () => {
-  const worldOf = (leasedSteps: number | undefined, spentSteps = 0) =>
-    ({ model: { ...model, status: { privacy: { spentSteps } } }, leasedSteps }) as unknown as ModelWorld;
+  const partOf = (leasedSteps: number | undefined, spentSteps = 0) =>
+    privacyPart({ ...model, status: { privacy: { spentSteps } } } as never, leasedSteps);
 
   it('has the epsilon of the leased steps, which never falls', () => {
-    const epsilon = (...given: Parameters<typeof worldOf>) =>
-      Number(privacyStatus(worldOf(...given)).privacy?.spentEpsilon);
+    const epsilon = (...given: Parameters<typeof partOf>) => Number(partOf(...given).status?.privacy?.spentEpsilon);
     expect(epsilon(undefined)).toBe(0);
     expect(epsilon(10)).toBeLessThan(2.9);
     expect(epsilon(3, 10)).toBe(epsilon(10));
@@ -91,7 +89,7 @@ describe('the status of a Model with privacy', () => {
 
   it('says that the budget is spent once the last leased step is taken', () => {
     const reason = (leased: number, seen: number, left: number) =>
-      budgetSpent(worldOf(leased), [{ report: waiting('a', seen, left) } as RecentReport])?.reason;
+      partOf(leased).whyEnded?.({ reports: [{ report: waiting('a', seen, left) }] } as never)?.reason;
     expect([reason(45, 45, 0), reason(48, 45, 0), reason(48, 48, 3)]).toEqual([undefined, undefined, undefined]);
     expect(reason(48, 48, 0)).toBe('PrivacyBudgetSpent');
   });

@@ -1,0 +1,15 @@
+import type { ValidatorNodeStatus } from '../../api/index.ts';
+import { MAX_SEATS } from '../../joint/index.ts';
+import { isFresh } from '../network/received-report.ts';
+import { mustStop } from '../node/stopped.ts';
+import type { NodeWorld } from '../node/world.ts';
+
+/** Adds the connected seats of other owners to the peers of a validator. Reports count them apart. */
+export function withForeignPeers(status: ValidatorNodeStatus, world: NodeWorld): ValidatorNodeStatus {
+  const { node, pod, received, now } = world;
+  if (pod === undefined && mustStop(node)) return status;
+  if (received === undefined) return { ...status, foreignPeers: node.status?.foreignPeers };
+  const { peers, owners = [] } = received.report;
+  const foreignPeers = owners.reduce((sum, { connected }) => sum + Math.min(connected, MAX_SEATS), 0);
+  return foreignPeers > 0 && isFresh(received, now) ? { ...status, peers: peers + foreignPeers, foreignPeers } : status;
+}

@@ -1,0 +1,41 @@
+import type { Charter, CharterModel, Member } from '../../membership/index.ts';
+import type { VotingSet } from '../../trust/index.ts';
+import type { Model } from '../kinds.ts';
+import type { Action } from '../reconcile/action.ts';
+import type { RoomRule } from './model-room.ts';
+
+/** The content of a charter, without its number and date. */
+export type CharterContent = Pick<Charter, 'members' | 'models' | 'placements' | 'joint' | 'chain' | 'factorsAt'>;
+
+/** What earlier charters say of models. */
+export interface EarlierModels {
+  /** Those of the recorded charter. */
+  readonly recorded: readonly CharterModel[];
+  /** Those of the newest charter that anybody has, also if only a newer release can read their specs. */
+  readonly newest: readonly Partial<CharterModel>[];
+}
+
+/** A set that votes on all heights, which are never closed. Stakes and ratings do not change its weights and factors. */
+export interface FixedVoting {
+  readonly digest: string;
+  /** May be unknown after a restore from a backup. */
+  readonly set: VotingSet | undefined;
+}
+
+/** What a feature contributes to one charter. Its functions are pure, and each gets the result of the part before. */
+export interface CharterPart extends RoomRule {
+  /** Weighs our validators, or adds others. */
+  validators?(validators: readonly Member[]): readonly Member[];
+  /** Chooses the Models that apply for room. */
+  models?(models: readonly Model[]): readonly Model[];
+  /** Adds its own fields, before factors and voting sets are planned. */
+  content?(content: CharterContent, earlier: EarlierModels): CharterContent;
+  readonly fixedVoting?: FixedVoting;
+  /** When this changes, all ValidatorNodes of the network are reconciled. */
+  readonly shownByNodes?: unknown;
+  /** Performed once the charter is recorded. */
+  readonly actions?: readonly Action[];
+}
+
+export const fixedVotingOf = (parts: readonly CharterPart[] = []): FixedVoting | undefined =>
+  parts.find(({ fixedVoting }) => fixedVoting !== undefined)?.fixedVoting;

@@ -1,0 +1,36 @@
+import { modelUid } from '../../api/index.ts';
+import type { Dependencies } from '../dependencies.ts';
+import type { Feature } from '../feature.ts';
+import { networkIdOf, networkKey } from '../network/network-key.ts';
+import { isFresh, modelReport } from '../network/received-report.ts';
+import { isStopped } from '../node/stopped.ts';
+import { lookup } from '../watch/watched.ts';
+import { leasesPart, mayNeedLease } from './leases.ts';
+import { privacyMetrics } from './metrics.ts';
+import { privacyPart } from './status.ts';
+
+/** Differential privacy: leases the steps of a budget in the charter, and shows how much of it is spent. */
+export function privacyFeature({ reports, metrics, now }: Dependencies): Feature {
+  reports.subscribe((news, wakeups) => {
+    if (mayNeedLease(news)) wakeups.add(reports.networks, networkKey(news.network.namespace, news.network.name));
+  });
+  metrics.addModelSeries(privacyMetrics(metrics.gauges));
+  return {
+    async charter(stores, { namespace, name }) {
+      const nodes = lookup.nodesOf(stores, namespace, name);
+      const reportsOn = (uid: string) =>
+        nodes
+          .filter((node) => node.metadata.deletionTimestamp === undefined && !isStopped(node))
+          .map((node) => reports.received(networkIdOf(node), node.metadata.name))
+          .map((received) => (isFresh(received, now()) ? modelReport(received, uid) : undefined));
+      return [leasesPart(lookup.modelsOf(stores, namespace, name), reportsOn)];
+    },
+    model: {
+      part(_, model) {
+        const stored = reports.of(networkIdOf(model))?.charter.models.find(({ uid }) => uid === modelUid(model));
+        return privacyPart(model, stored?.privacy?.spent);
+      },
+      importantFields: ({ privacy }) => privacy,
+    },
+  };
+}
