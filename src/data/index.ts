@@ -12,7 +12,6 @@ export type { DataBytes, DataFile } from './files/data-file.ts';
 export { type DataLimits, DEFAULT_DATA_LIMITS } from './files/limits.ts';
 export type { DataProgress, OnDataProgress } from './files/progress.ts';
 export { redactedUrl } from './files/shown-address.ts';
-export { StallTimer } from './files/stall-timer.ts';
 export { sha256OfData } from './full-digest.ts';
 export { decodePhoto } from './images/photo.ts';
 export { cubic, type Resampling, resampled } from './images/resample.ts';

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../base/index.ts';
 import { type Disk, realDisk } from '../disk/index.ts';
 import { ModelCache, type ModelCacheOptions, StageThread, type StageThreadOptions } from '../inference/index.ts';
-import { createLearner, type Learner, type LearnerInit } from '../learning/index.ts';
+import { createLearner, type Learner, type LearnerInit, TrainingThreads } from '../learning/index.ts';
 
 /** Time, randomness, disk and threads of a validator; tests pass in their own. */
 export interface World {
@@ -19,7 +19,7 @@ export interface World {
   readonly nonce: (bytes: number) => Uint8Array;
   /** File system of the chunk store. */
   readonly disk: Disk;
-  /** Starts the training thread of a model. */
+  /** Starts to train a model in a thread. */
   readonly createLearner: (init: LearnerInit) => Learner;
   /** Makes the cache whose thread predicts with models that are not pretrained. */
   readonly createModelCache: (options: ModelCacheOptions) => Pick<ModelCache, 'load' | 'stopIfIdle' | 'close'>;
@@ -41,3 +41,9 @@ export const realWorld: World = {
   startStageThread: (options) => new StageThread(options),
   memoryLimit: Math.min(process.constrainedMemory() || totalmem(), totalmem()),
 };
+
+/** The world of one validator, whose small models share threads. */
+export function worldWith(changes?: Partial<World>): World {
+  const threads = new TrainingThreads();
+  return { ...realWorld, createLearner: (init) => createLearner(init, threads), ...changes };
+}

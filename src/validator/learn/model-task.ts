@@ -1,6 +1,12 @@
 import type { Logger } from 'pino';
 import type { PartitionSlot } from '../../data/index.ts';
-import { type Learner, type LearnerInit, LearnerStoppedError, TrainingDivergedError } from '../../learning/index.ts';
+import {
+  type Learner,
+  type LearnerInit,
+  LearnerMovedError,
+  LearnerStoppedError,
+  TrainingDivergedError,
+} from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
 import type { LastWeights } from '../../serving/index.ts';
 import { POLL_MS } from './data-watch.ts';
@@ -149,6 +155,7 @@ export class ModelTask {
       } catch (error) {
         if (signal.aborted) break;
         if (error instanceof SplitOutdatedError) this.#log.info(error.message);
+        else if (error instanceof LearnerMovedError) this.#log.warn(error.message);
         else await this.#options.sleep(this.#progress.failed(error), signal).catch(() => undefined);
       }
     }
@@ -209,6 +216,8 @@ export class ModelTask {
       await this.#work(learner, loop, end);
     } catch (error) {
       isSound = !(error instanceof TrainingDivergedError);
+      // This fails if its thread has stopped. The last checkpoint is used then.
+      if (error instanceof LearnerMovedError) await checkpoints.save(learner).catch(() => false);
       throw error;
     } finally {
       ended.abort();

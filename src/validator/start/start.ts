@@ -1,4 +1,4 @@
-import { realWorld } from '../world.ts';
+import { worldWith } from '../world.ts';
 import type { ValidatorOptions } from './options.ts';
 import { runServices } from './run-services.ts';
 import { buildServices, type Role, VALIDATOR } from './services.ts';
@@ -31,7 +31,7 @@ export async function startValidator(options: ValidatorOptions, role: Role = VAL
     }
   };
   try {
-    const { context, services } = await buildServices(options, { ...realWorld, ...options.world }, role, opened);
+    const { context, services } = await buildServices(options, worldWith(options.world), role, opened);
     await runServices(services, { sleep: context.world.sleep, log }, opened);
     const { peerId, addresses } = context.overlay;
     const url = services.http.url();

@@ -1,23 +1,39 @@
 import { fileURLToPath } from 'node:url';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { loadData } from '../../../../src/data/index.ts';
-import { createLearner, type Learner, type LearnerInit, LearnerStoppedError } from '../../../../src/learning/index.ts';
+import {
+  createLearner,
+  type Learner,
+  type LearnerInit,
+  LearnerStoppedError,
+  TrainingThreads,
+} from '../../../../src/learning/index.ts';
 import { DIGITS, digitsSpec } from '../fleet.ts';
 
+const shared = new TrainingThreads();
 const open: Learner[] = [];
+// It keeps the thread running, whose start takes longer than the tests.
+beforeAll(() => {
+  const first = learner();
+  open.pop();
+  return () => first.close();
+});
 afterEach(async () => {
   await Promise.all(open.splice(0).map((learner) => learner.close()));
 });
 
-function learner(changes: Partial<LearnerInit> = {}, spec = digitsSpec()): Learner {
-  const made = createLearner({
-    model: { uid: 'uid-1', name: 'digits', spec, probeSeed: 7 },
-    partition: { index: 0, of: 4 },
-    data: DIGITS,
-    backend: 'wasm',
-    log: () => undefined,
-    ...changes,
-  });
+function learner(changes: Partial<LearnerInit> = {}, spec = digitsSpec(), threads = shared): Learner {
+  const made = createLearner(
+    {
+      model: { uid: 'uid-1', name: 'digits', spec, probeSeed: 7 },
+      partition: { index: 0, of: 4 },
+      data: DIGITS,
+      backend: 'wasm',
+      log: () => undefined,
+      ...changes,
+    },
+    threads,
+  );
   open.push(made);
   return made;
 }
@@ -143,7 +159,11 @@ describe('a learner, in its worker', () => {
   });
 
   it('stops a worker that does not answer in time, and says so in every call', async () => {
-    const one = learner({ deadlineMilliseconds: 30 }, digitsSpec({ learning: { localSteps: 10_000 } }));
+    const one = learner(
+      { deadlineMilliseconds: 30 },
+      digitsSpec({ learning: { localSteps: 10_000 } }),
+      new TrainingThreads(),
+    );
     await one.ready();
     const [first, second] = await Promise.allSettled([one.update(), one.evaluate()]);
     for (const outcome of [first, second]) {

@@ -7,6 +7,7 @@ import {
   CheckpointsUnusableError,
   type Learner,
   type LearnerInit,
+  LearnerMovedError,
   LearnerStoppedError,
   type Snapshot,
   TrainingDivergedError,
@@ -520,6 +521,27 @@ it('uses one checkpoint store for all its learners, so that their saves wait for
   dying.start();
   await lives.passed;
   expect(asked).toBe(1);
+});
+
+it.each([true, false])('moves to another thread without a problem; the old one runs: %s', async (runs) => {
+  const moved = () => Promise.reject(new LearnerMovedError('moved'));
+  const again = gate();
+  let made = 0;
+  const { task: moving, saved } = task({
+    createLearner: (init) => {
+      const learner = fakeLearner(init, 4, []);
+      if (++made === 1) return { ...learner, evaluate: moved, ...(!runs && { snapshot: moved }) };
+      again.open();
+      return learner;
+    },
+    sleep: (milliseconds, signal) =>
+      made === 1 && milliseconds === 2000
+        ? Promise.resolve()
+        : new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(signal.reason))),
+  });
+  moving.start();
+  await again.passed;
+  expect([moving.progress.problem, saved.length]).toEqual([undefined, runs ? 1 : 0]);
 });
 
 it('measures accuracy every two seconds, and for at most a twentieth of the time where that takes long', async () => {
