@@ -71,8 +71,12 @@ function factsOf({ deployment, view }: NonNullable<ChainUse['live']>): ChainChar
   };
 }
 
-/** Always those of the current and the last period. */
-function newestSnapshots({ snapshots }: ChainView): readonly CharterSnapshot[] {
+/**
+ * At least those of the current and the last period. One with too many keys is left out, since a part of it would give a wrong quorum. Its
+ * period then gets no statement.
+ */
+function newestSnapshots(view: ChainView): readonly CharterSnapshot[] {
+  const snapshots = view.snapshots.filter(({ weights }) => weights.length <= MAX_CHARTER_KEYS);
   const largest = Math.max(1, ...snapshots.map(({ weights }) => weights.length));
   return snapshots.slice(-Math.max(2, Math.floor(MAX_SNAPSHOT_WEIGHTS / largest)));
 }
@@ -86,7 +90,7 @@ function withWanted(keys: readonly CharterKey[], { use, terms, nodes }: ChainCha
   const before = new Map(use.recorded?.keys.map((one) => [one.key, one]));
   const areAllKnown = nodes.length > 0 && nodes.every(({ status }) => status?.stake?.publicKey !== undefined);
   const period = use.live?.view.period;
-  return keys
+  const all = keys
     .map(({ missingIn: _, ...one }): CharterKey => {
       const wanted = admitted.get(one.key);
       if (wanted !== undefined || terms !== undefined || one.limit === 0) return { ...one, wanted: wanted ?? 0 };
@@ -96,8 +100,11 @@ function withWanted(keys: readonly CharterKey[], { use, terms, nodes }: ChainCha
       const isGone = areAllKnown && (period === undefined ? last?.wanted === 0 : period >= missingIn + 2);
       return { ...one, wanted: isGone ? 0 : one.limit, missingIn };
     })
-    .filter(({ limit, wanted, state = 'Withdrawn' }) => limit > 0 || wanted > 0 || state !== 'Withdrawn')
-    .slice(0, MAX_CHARTER_KEYS);
+    .filter(({ limit, wanted, state = 'Withdrawn' }) => limit > 0 || wanted > 0 || state !== 'Withdrawn');
+  // If not all fit, those of members come first, or they would lose their votes.
+  const byNeed = all.toSorted((a, b) => Number(admitted.has(b.key)) - Number(admitted.has(a.key)));
+  const fitting = new Set(byNeed.slice(0, MAX_CHARTER_KEYS));
+  return all.filter((one) => fitting.has(one));
 }
 
 /**

@@ -4,6 +4,7 @@ import { modelsSchema } from '../../../../src/membership/charter-schemas.ts';
 import {
   type ChainCharter,
   generateIdentity,
+  MAX_CHARTER_KEYS,
   type Member,
   openCharter,
   signCharter,
@@ -129,5 +130,30 @@ describe('voting weights', () => {
       0, 1, 1,
     ]);
     expect(weights({}, true)).toEqual([1, 1, 1]);
+  });
+});
+
+describe('a chain with more deposits than a charter can list', () => {
+  const strangers = Array.from({ length: MAX_CHARTER_KEYS }, (_, at) =>
+    aKey(`0x${String(at).padStart(40, '0')}`, { weight: 1 }, 1),
+  );
+  const all = [...strangers, ...keys];
+  const weights = all.map(({ key }) => ({ key, weight: 1 }));
+  const snapshots = [
+    { period: 0, weights: weights.slice(0, MAX_CHARTER_KEYS) },
+    { period: 1, weights },
+  ];
+  const crowded = charterOf(aView({ keys: all, snapshots }), nodes);
+
+  it('still gets charters, with only the snapshots that are complete', async () => {
+    const authority = await generateIdentity();
+    const charter = { network: 'ns/flock', seq: 1, issuedAt: 1, members: [], models: [], placements: [] };
+    const signed = await signCharter({ ...charter, chain: crowded }, authority.key);
+    const opened = await openCharter(signed, { authority: authority.peerId, network: 'ns/flock' });
+    expect(opened.chain?.snapshots.map(({ period }) => period)).toEqual([0]);
+  });
+
+  it('keeps the keys of our validators, whose votes depend on them', () => {
+    expect(crowded.keys.slice(-keys.length)).toEqual(chain.keys);
   });
 });
