@@ -8,5 +8,5 @@ export { fromLittleEndian, littleEndian } from './little-endian.ts';
 export { MalformedError } from './malformed.ts';
 export * from './merkle.ts';
 export { encodeInParts } from './parts.ts';
-export { roundTrip } from './round-trip.ts';
+export { roundTrip, UNENCODABLE } from './round-trip.ts';
 export { elementsOf, type NamedTensor } from './tensor.ts';

@@ -16,6 +16,10 @@ export function roundTrip(json: object): { readonly received: unknown; readonly 
   }
 }
 
+/** The message for a spec that does not survive {@link roundTrip}. */
+export const UNENCODABLE =
+  'The spec cannot be sent to validators: remove keys named "/", unpaired surrogates and byte order marks from it.';
+
 /** The encoder would accept keys that are equal in UTF-8, and print a warning for each pair. */
 function withDistinctKeys(_key: string, value: unknown): unknown {
   const keys = isRecord(value) ? Object.keys(value) : [];

@@ -1,10 +1,10 @@
 import { z } from 'zod';
 import { ModelSpec, NAME_MAX } from '../api/index.ts';
-import { roundTrip } from '../codec/index.ts';
+import { roundTrip, UNENCODABLE } from '../codec/index.ts';
 import { agreedSpecSchema, canonicalJson } from './agreement.ts';
 import { printable } from './file.ts';
 import { jobProblems, type SpecPolicy } from './job-limits.ts';
-import { agreedSpecOf, modelProblems, UNENCODABLE } from './models.ts';
+import { agreedSpecOf, modelProblems } from './models.ts';
 
 /** The contract accepts no more. */
 export const MAX_JOB_SPEC_BYTES = 32 * 1024;

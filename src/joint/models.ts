@@ -10,7 +10,7 @@ import {
   unknownFields,
   withValue,
 } from '../api/index.ts';
-import { roundTrip } from '../codec/index.ts';
+import { roundTrip, UNENCODABLE } from '../codec/index.ts';
 import type { AgreedModel, Agreement } from './agreement.ts';
 import { printable } from './file.ts';
 import { leastWeights, MAX_AGREED_WEIGHTS } from './model-size.ts';
@@ -23,10 +23,6 @@ const UNAGREED_FIELDS = [
   ...fieldsWhere(({ sharing }) => sharing === 'derived').map(({ path }) => path),
 ];
 const FORBIDDEN_FIELDS = fieldsWhere(({ sharing }) => sharing === 'forbidden');
-
-/** The message for a spec that no charter can have. */
-export const UNENCODABLE =
-  'The spec cannot be sent to validators: remove keys named "/", unpaired surrogates and byte order marks from it.';
 
 /** Where a spec comes from, for messages. */
 const PLACES = {

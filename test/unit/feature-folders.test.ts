@@ -5,6 +5,8 @@ interface Process {
   readonly name: string;
   /** Folders of optional features. Everything else in the module is its core. */
   readonly features: readonly string[];
+  /** Modules that only those features use. */
+  readonly modules: readonly string[];
   /** The files that connect the features to the core, and those that import them. */
   readonly startup: readonly string[];
 }
@@ -13,12 +15,19 @@ const processes: readonly Process[] = [
   {
     name: 'validator',
     features: ['audit', 'evidence', 'jobs', 'joint', 'pipeline', 'privacy', 'receipts', 'settlement', 'users'],
+    modules: ['audit', 'chain', 'joint', 'pipeline', 'settlement'],
     startup: ['index.ts', 'start/start.ts', 'start/services.ts'],
   },
+  {
+    // The stages of a pipeline are ModelShards, so placing them is a job of the core.
+    name: 'operator',
+    features: ['audit', 'chain', 'jobs', 'joint', 'privacy'],
+    modules: ['audit', 'chain', 'joint', 'learning', 'settlement'],
+    startup: ['index.ts', 'operator.ts', 'start/assembly.ts', 'start/features.ts'],
+  },
 ];
-const featureModules = ['audit', 'chain', 'joint', 'pipeline', 'settlement'];
 
-describe.each(processes)('the $name', ({ name, features, startup }) => {
+describe.each(processes)('the $name', ({ name, features, modules, startup }) => {
   const paths = (names: readonly string[]) => names.map((one) => `src/${name}/${one}`);
   const isIn = (file: string, places: readonly string[]) => places.some((one) => `${file}/`.startsWith(`${one}/`));
   const own = imports.filter(({ from }) => isIn(from, [`src/${name}`]) && !isIn(from, paths(startup)));
@@ -33,8 +42,8 @@ describe.each(processes)('the $name', ({ name, features, startup }) => {
   });
 
   it('has a core that imports no module of a feature', () => {
-    const modules = featureModules.map((one) => `src/${one}`);
-    expect(ofCore.filter(({ to }) => isIn(to, modules)).map(text)).toEqual([]);
+    const folders = modules.map((one) => `src/${one}`);
+    expect(ofCore.filter(({ to }) => isIn(to, folders)).map(text)).toEqual([]);
   });
 
   it('reaches no feature through its startup code', () => {
