@@ -39,6 +39,9 @@ export function dueDeposit(view: Pick<ChainView, 'unit' | 'hasFixedDeposits'>, {
 /** The most challenges that a holder gets within a period. The contracts of 0.3.0 have no limit. */
 export const CHALLENGES_PER_PERIOD = 4;
 
+/** The contract accepts a statement during so many periods after its own. */
+export const STATEMENT_PERIODS = 7;
+
 /** A result is kept for as long as holders can register, */
 const KEPT_PERIODS = 7;
 /** and long enough for its buyer to fetch it. */

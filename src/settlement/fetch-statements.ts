@@ -1,12 +1,11 @@
 import { z } from 'zod';
 import type { CertifiedStatement } from '../chain/index.ts';
+import { STATEMENT_PERIODS } from '../chain/index.ts';
 import { bytesUpTo, decodeChecked, encode } from '../codec/index.ts';
 import { decodeCertified, encodeCertified, MAX_STATEMENT_BYTES } from './statement-schemas.ts';
 
 /** Asks a validator for its certified statements: nothing in, `{v, statements: [bytes]}` back. */
 export const STATEMENTS_PROTOCOL = '/murmuration/statements/1.0.0';
-/** The contract accepts a statement during so many periods after its own. */
-export const STATEMENT_PERIODS = 7;
 export const STATEMENTS_TIMEOUT_MS = 20_000;
 
 const REPLY = { what: 'statements', maxBytes: STATEMENT_PERIODS * MAX_STATEMENT_BYTES + 1024 } as const;

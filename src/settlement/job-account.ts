@@ -1,9 +1,9 @@
 import type { Address, JobReport, Pay } from '../chain/index.ts';
+import { STATEMENT_PERIODS } from '../chain/index.ts';
 import type { CharterJob } from '../membership/index.ts';
 import type { Credits } from './credits.ts';
 import { backlogParts, isBacklog, isDeferred } from './deferred-pay.ts';
 import { byKey, type Facts, whoSays } from './facts.ts';
-import { STATEMENT_PERIODS } from './fetch-statements.ts';
 import { periodsFrom } from './periods.ts';
 import { type Quote, quote, smaller } from './price.ts';
 import { divide, type Parts } from './shares.ts';

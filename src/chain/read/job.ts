@@ -4,6 +4,7 @@ import type { ConnectOptions } from '../chain.ts';
 import { payTree } from '../encodings.ts';
 import { ChainError } from '../errors.ts';
 import { fromHex, ZERO_HASH } from '../keys.ts';
+import { STATEMENT_PERIODS } from '../limits.ts';
 import { bytes } from '../rpc/blocks.ts';
 import { Refusal } from '../rpc/endpoint.ts';
 import type { Address, ChainJob, Pay } from '../types.ts';
@@ -13,8 +14,6 @@ import * as record from './records.ts';
 import { periodAt, type Setup } from './setup.ts';
 import { readStorage } from './storage.ts';
 
-/** As in Rules.sol. */
-export const STATEMENT_PERIODS = 7;
 const MAX_SPEC_BYTES = 32 * 1024;
 
 /** The part of a job that is cheap to read. */

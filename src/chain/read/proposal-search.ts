@@ -1,14 +1,15 @@
 // Finds the logs that have the content of proposals.
+
 import { keccak256, stringToHex } from 'viem/utils';
 import { z } from 'zod';
 import { decodeEvent, encodeValues, methodOf } from '../abi.ts';
-import type { Journal, ProposalOptions } from '../chain.ts';
+import type { ProposalOptions } from '../chain.ts';
 import { hasOldLogs } from '../probe.ts';
 import { range } from '../rpc/batches.ts';
 import { blockAt, bytes, findBlock, firstBlockFrom, type Log, logsIn } from '../rpc/blocks.ts';
 import { ifRefused } from '../rpc/endpoint.ts';
 import { Searched, searchLogs } from '../rpc/log-search.ts';
-import { addressSchema } from '../schemas.ts';
+import { addressSchema, parseSaved } from '../schemas.ts';
 import type { Reader } from './reader.ts';
 import * as record from './records.ts';
 import type { Setup } from './setup.ts';
@@ -94,22 +95,13 @@ const cursorSchema = z.object({
   blocks: z.array(blockNumber),
 });
 
-async function loadCursor(cursor: Journal | undefined, of: string): Promise<z.infer<typeof cursorSchema>> {
-  const text = await cursor?.load();
-  try {
-    return cursorSchema.extend({ of: z.literal(of) }).parse(JSON.parse(text ?? ''));
-  } catch {
-    return { of, searched: [], blocks: [] }; // missing, damaged, or of another deployment
-  }
-}
-
 /** Searches the blocks that no earlier search has read, newest first. The cursor keeps only finalized ones. */
 async function searchBlocks(reader: Reader, setup: Setup, { cursor, onGap }: ProposalOptions): Promise<number[]> {
   const { rpc } = reader;
   const [from, to] = [setup.deployedIn, reader.block.number];
   const of = `${setup.deployment.chainId}/${setup.addresses.governance}/${setup.genesis}`;
-  const { blocks, ...saved } = await loadCursor(cursor, of);
-  const searched = new Searched(saved.searched);
+  const saved = parseSaved(cursorSchema.extend({ of: z.literal(of) }), await cursor?.load());
+  const [searched, blocks] = [new Searched(saved?.searched), saved?.blocks ?? []];
   const final = (await findBlock(rpc, 'finalized').catch(ifRefused(null)))?.number ?? 0;
   // Logs that were dropped can look like blocks without proposals.
   const hasLogs = await hasOldLogs(reader);

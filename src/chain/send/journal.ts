@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { hashSchema } from '../schemas.ts';
+import { hashSchema, parseSaved } from '../schemas.ts';
 
 const amount = z
   .string()
@@ -34,10 +34,6 @@ export const writeJournal = (of: string, entries: readonly Entry[]): string =>
 
 /** A journal that is damaged or belongs to another account counts as empty. That is safe, since each call is first tried on the chain. */
 export function readJournal(of: string, text: string | undefined): readonly Entry[] {
-  try {
-    const journal = journalSchema.parse(JSON.parse(text ?? ''));
-    return journal.of === of ? journal.entries : [];
-  } catch {
-    return [];
-  }
+  const journal = parseSaved(journalSchema, text);
+  return journal?.of === of ? journal.entries : [];
 }

@@ -1,11 +1,15 @@
 /** What is shown about a job. */
-import { type Chain, type ChainJob, type ChainView, formatAmount, type JobOptions } from '../../chain/index.ts';
+import {
+  type Chain,
+  type ChainJob,
+  type ChainView,
+  formatAmount,
+  type JobOptions,
+  STATEMENT_PERIODS,
+} from '../../chain/index.ts';
 import { failed } from '../../client/errors.ts';
 import { shown, vetJobSpec } from '../../joint/index.ts';
 import { startOfPeriod, timeText, WHOLE } from './amounts.ts';
-
-/** A statement is accepted for so many periods. */
-export const STATEMENT_PERIODS = 7;
 
 export type JobPhase = 'Waiting' | 'Running' | 'Settling' | 'Ended' | 'Closed';
 

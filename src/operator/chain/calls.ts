@@ -1,5 +1,12 @@
-import { type Address, addressOfKey, type Call, type CertifiedStatement, type ChainView } from '../../chain/index.ts';
-import { STATEMENT_PERIODS } from '../../settlement/index.ts';
+import {
+  type Address,
+  addressOfKey,
+  type Call,
+  type CertifiedStatement,
+  type ChainView,
+  STATEMENT_PERIODS,
+} from '../../chain/index.ts';
+import { periodAt } from '../../settlement/index.ts';
 import type { Evidence } from '../../trust/index.ts';
 
 const MAX_TURN_MS = 300_000;
@@ -48,7 +55,7 @@ function slashes({ view, slashing, evidence }: CallWorld): Call[] {
 
 /** Whether the chain can accept a statement of this period. The finalized block is behind, so the clock counts too. @param now unix ms */
 export function isAcceptable(period: number, view: ChainView, now: number): boolean {
-  const current = Math.max(view.period, Math.floor((now / 1000 - view.genesis) / view.periodSeconds));
+  const current = Math.max(view.period, periodAt(view, now));
   return period >= view.nextPeriod && period < current && current <= period + STATEMENT_PERIODS;
 }
 

@@ -3,22 +3,20 @@ import type { Address, Call } from '../../chain/index.ts';
 import { keyText, type ObjectKey, type Stores } from '../../kube/index.ts';
 import { fetchStatements } from '../../settlement/index.ts';
 import { jobCalls, reportedWork } from '../jobs/calls.ts';
-import { readJobs, type UsedChain } from '../jobs/read-jobs.ts';
+import { readJobs } from '../jobs/read-jobs.ts';
 import type { Terms } from '../joint/terms.ts';
 import { lookup } from '../watch/watched.ts';
 import { planCalls } from './calls.ts';
 import type { Duties, Round } from './follower.ts';
 import type { ChainDependencies } from './followers.ts';
 import { admittedKeys, ourKeys } from './keys.ts';
-import { readChainUse } from './read-use.ts';
+import { readChainUse, type UsedChain } from './read-use.ts';
 import { type Reporting, reporting } from './reporting.ts';
 import { Statements } from './statements.ts';
 import { StorageCalls } from './storage/calls.ts';
 
 /** A round of sending, for a deployment that the network uses. */
 export interface CallContext extends Round, UsedChain {
-  /** `namespace/network`. */
-  readonly network: string;
   readonly spec: ChainSpec;
   /** Our keys that have a deposit. */
   readonly ours: ReadonlySet<Address>;
@@ -79,7 +77,7 @@ export function dutiesOf(stores: Stores, deps: ChainDependencies, key: ObjectKey
       if (use?.live?.view !== round.view || spec?.chain === undefined) return [];
       const ours = ourKeys(round.view, spec, nodes());
       const validators = reporting(stores, deps, key);
-      return callsOf({ ...round, network, spec: spec.chain, use, terms, last, ours, validators, now: deps.now() });
+      return callsOf({ ...round, spec: spec.chain, use, terms, last, ours, validators, now: deps.now() });
     },
   };
 }

@@ -7,8 +7,8 @@ const JOB = [...NETWORK, 'job_id'] as const;
 
 /** Metrics of networks with a chain. Amounts are whole tokens. */
 export function chainMetrics(gauges: Gauges) {
-  const ofNetwork = (name: string, help: string) => gauges.add({ name, help, labels: NETWORK });
-  const ofJob = (name: string, help: string) => gauges.add({ name, help, labels: JOB });
+  const ofNetwork = gauges.with(NETWORK);
+  const ofJob = gauges.with(JOB);
   const block = ofNetwork('murmuration_chain_finalized_block', 'Number of the last finalized block that was read.');
   const period = ofNetwork('murmuration_chain_period', 'Period of that block.');
   const settled = ofNetwork('murmuration_chain_settled_period', 'Period of the last statement on the chain.');

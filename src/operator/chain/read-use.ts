@@ -8,14 +8,20 @@ import { lookup } from '../watch/watched.ts';
 import type { ChainDependencies } from './followers.ts';
 import { type ChainUse, chainUseOf } from './use.ts';
 
-/** How a network uses a chain, with its terms and its last charter, from the caches. */
+/** How a network uses a chain, with its terms and its last charter. */
+export interface UsedChain {
+  readonly use: ChainUse;
+  readonly terms: Terms | undefined;
+  readonly last: Charter | undefined;
+}
+
 export async function readChainUse(
   stores: Stores,
   deps: Pick<ChainDependencies, 'overlays' | 'reports' | 'chains'>,
   authority: Authority,
   namespace: string,
   name: string,
-): Promise<{ readonly use: ChainUse; readonly terms: Terms | undefined; readonly last: Charter | undefined }> {
+): Promise<UsedChain> {
   const network = `${namespace}/${name}`;
   const [terms, { charter: last }] = await Promise.all([
     readTerms(stores, deps, authority, namespace, name),

@@ -1,14 +1,12 @@
 import { type ChainStatus, type JobStatus, NETWORK_CONDITIONS, REASONS } from '../../api/index.ts';
-import { type Address, type ChainView, formatAmount } from '../../chain/index.ts';
+import { type ChainView, formatAmount, STATEMENT_PERIODS } from '../../chain/index.ts';
 import { printable } from '../../joint/index.ts';
-import { STATEMENT_PERIODS } from '../../settlement/index.ts';
-import type { Network } from '../kinds.ts';
+import { periodAt } from '../../settlement/index.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import { timeText } from '../reconcile/time-text.ts';
-import { bondStatus, bondsCondition } from './bond-status.ts';
+import { type BondWorld, bondStatus, bondsCondition } from './bond-status.ts';
 import { earnedBy } from './earnings.ts';
-import type { Followed } from './follower.ts';
 import type { ChainUse } from './use.ts';
 
 const { ChainConnected, GasAvailable, StatementsSettled } = NETWORK_CONDITIONS;
@@ -23,12 +21,8 @@ const MIN_LAG_SECONDS = 120;
 const NOT_READ = 'The chain has not been read yet.';
 
 /** What the status of a Network's chain depends on. */
-export interface ChainWorld {
-  readonly network: Network;
+export interface ChainWorld extends BondWorld {
   readonly use: ChainUse;
-  readonly followed: Followed | undefined;
-  /** Our keys that have a deposit. */
-  readonly ours: ReadonlySet<Address>;
   readonly jobs: readonly JobStatus[];
   /** The version that our validators report. */
   readonly payRules?: number | undefined;
@@ -39,8 +33,6 @@ export interface ChainWorld {
     /** The periods of the statements that our validators have. */
     readonly certified: readonly number[];
   };
-  /** Unix ms. */
-  readonly now: number;
 }
 
 export interface ChainFindings {
@@ -136,15 +128,15 @@ function gasCondition({ network, followed }: ChainWorld): DesiredCondition {
 
 function settledCondition({ network, use, awaited }: ChainWorld): DesiredCondition {
   if (use.live === undefined) return unchangedCondition(network, StatementsSettled, NOT_READ);
-  const { openedAt, genesis, periodSeconds, period, nextPeriod } = use.live.view;
+  const { view } = use.live;
+  const { openedAt, period, nextPeriod } = view;
   if (openedAt === 0) {
     const message = 'Founders with more than two thirds of the limits must deposit first: murmur stake deposit.';
     return falseCondition(StatementsSettled, REASONS.WaitingForDeposits, message);
   }
-  const periodAt = (seconds: number): number => Math.floor((seconds - genesis) / periodSeconds);
-  const first = Math.max(nextPeriod, periodAt(openedAt) + 1);
+  const first = Math.max(nextPeriod, periodAt(view, openedAt * 1000) + 1);
   const due = Math.min(
-    ...awaited.trainingSince.map((since) => Math.max(first, periodAt(since / 1000) + 1)),
+    ...awaited.trainingSince.map((since) => Math.max(first, periodAt(view, since) + 1)),
     ...awaited.certified.filter((one) => one >= first && period <= one + STATEMENT_PERIODS),
   );
   if (period <= due + OVERDUE_PERIODS)

@@ -1,13 +1,12 @@
 import type { Accepts, ModelSpec } from '../../api/index.ts';
 import { type ChainJob, type ChainView, formatAmount, parseAmount } from '../../chain/index.ts';
 import { type VettedJobSpec, vetJobSpec } from '../../joint/index.ts';
+import { WORK_UNITS } from '../../settlement/index.ts';
 
 /** A smaller job would take a place, and earn next to nothing. */
 export const MIN_WORK = 100;
 /** Prices in a policy have at most this many decimal places. */
 const POLICY_DECIMALS = 18;
-/** A price is for so many units of work. */
-const WORK_UNITS = 1_000_000n;
 
 type Token = ChainView['token'];
 

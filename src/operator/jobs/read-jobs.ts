@@ -1,19 +1,11 @@
 import { quorumOf } from '../../joint/index.ts';
 import type { ObjectKey, Stores } from '../../kube/index.ts';
-import type { Charter } from '../../membership/index.ts';
 import { ourKeys } from '../chain/keys.ts';
-import type { ChainUse } from '../chain/use.ts';
+import type { UsedChain } from '../chain/read-use.ts';
 import type { Terms } from '../joint/terms.ts';
 import { Model } from '../kinds.ts';
 import { lookup } from '../watch/watched.ts';
 import { type JobsPlan, planJobs } from './plan.ts';
-
-/** What `readChainUse` returns. */
-export interface UsedChain {
-  readonly use: ChainUse;
-  readonly terms: Terms | undefined;
-  readonly last: Charter | undefined;
-}
 
 /**
  * The plan for the jobs of a network, from the caches; undefined if it uses no chain.

@@ -21,8 +21,7 @@ export function jobStatuses(
 ): JobStatus[] {
   const tokens = (amount: bigint): string => formatAmount(amount, view.token.decimals);
   const account = gas?.tokens === undefined ? undefined : { address: gas.address, tokens: gas.tokens };
-  const { problems } =
-    (account && planBonds({ view, matches, ourKeys, account, maxBond, isWorking: () => true })) ?? {};
+  const bonding = account && planBonds({ view, matches, ourKeys, account, maxBond, isWorking: () => true });
   const withOffer = (match: Match): Match => {
     const { storage, closedAt } = match.job;
     const refusal = closedAt !== 0 && storage && storage.vacant > 0 && bondRefusal(storage.bond, maxBond, view);
@@ -33,7 +32,7 @@ export function jobStatuses(
     .slice(0, MAX_STATUS_JOBS)
     .sort((a, b) => a.job.id - b.job.id)
     .map(withOffer)
-    .map(({ job, phase, model, message = problems?.get(job.id) }) => ({
+    .map(({ job, phase, model, message = bonding?.problems.get(job.id) }) => ({
       id: job.id,
       ...(model && { model: model.name }),
       phase,

@@ -10,21 +10,14 @@ const OWNER = [...NETWORK, 'owner'] as const;
 
 /** Metrics of Networks: their agreements, owners and chains. */
 export function jointMetrics(gauges: Gauges) {
+  const ofNetwork = gauges.with(NETWORK);
   const unmet = gauges.facts(
     { name: 'murmuration_network_unmet_condition', help: `Networks' ${UNMET_HELP}` },
     NETWORK,
     ['condition', 'reason'],
   );
-  const number = gauges.add({
-    name: 'murmuration_agreement_seq',
-    help: 'Number of the agreement in force in a joint network.',
-    labels: NETWORK,
-  });
-  const pending = gauges.add({
-    name: 'murmuration_agreements_pending',
-    help: 'Number of agreements that lack signatures.',
-    labels: NETWORK,
-  });
+  const number = ofNetwork('murmuration_agreement_seq', 'Number of the agreement in force in a joint network.');
+  const pending = ofNetwork('murmuration_agreements_pending', 'Number of agreements that lack signatures.');
   const seats = gauges.add({
     name: 'murmuration_owner_seats',
     help: 'Seats of an owner by state: agreed, or connected to ours. Our own count as connected while they report.',

@@ -15,7 +15,7 @@ import { type OwnerState, ownerConditions } from './owners.ts';
 import { modelsCondition } from './plan.ts';
 import { agreementOf, cardOf, seatsCondition } from './seats.ts';
 import { type Approval, cardIn, NOT_OURS, whyJoiningWaits } from './signing.ts';
-import type { JointWorld } from './world.ts';
+import type { JointWorld, SeatsWorld } from './world.ts';
 
 /** What a reconcile has found out besides its world. */
 export interface JointFindings {
@@ -25,13 +25,33 @@ export interface JointFindings {
   readonly chain?: ChainFindings;
 }
 
-/** The status of a Network. */
+/** The conditions of any Network. @param working the message of Ready if nothing has failed */
+export function withReady(
+  { network, now }: Pick<SeatsWorld, 'network' | 'now'>,
+  conditions: readonly DesiredCondition[],
+  failed: Pick<DesiredCondition, 'reason' | 'message'> | undefined,
+  working: string,
+): NetworkStatus {
+  const { generation } = network.metadata;
+  const ready =
+    failed === undefined
+      ? trueCondition('Ready', REASONS.Reconciled, working)
+      : falseCondition('Ready', failed.reason, failed.message);
+  const all = [ready, ...conditions, ...kstatusOf(ready)];
+  const before = network.status?.conditions?.filter(({ type }) => all.some((one) => one.type === type));
+  return {
+    ...(generation === undefined ? {} : { observedGeneration: generation }),
+    ready: readyText(ready),
+    conditions: updateConditions(before, all, generation, now),
+  };
+}
+
+/** The status of a joint Network. */
 export function jointStatus(
   world: JointWorld,
   { approvals, owners, refused: [refusal], chain }: JointFindings,
 ): NetworkStatus {
-  const { network, record, now, isListening } = world;
-  const { generation } = network.metadata;
+  const { network, record, isListening } = world;
   const { id, pending } = record.resolved;
   const agreement = agreementOf(world);
   const [seats, agreed, models] = [seatsCondition(world), agreedCondition(world, approvals), modelsCondition(world)];
@@ -43,28 +63,11 @@ export function jointStatus(
   const [connected, quorum] = ownerConditions(world, agreement, owners);
   const needed = [seats, agreed, models, keep(quorum)];
   const failed = refusal ?? needed.find(({ status }) => status !== 'True');
-  const ready =
-    failed === undefined
-      ? trueCondition(
-          'Ready',
-          REASONS.Reconciled,
-          `Agreement ${agreement?.number} is in force, and versions can be certified.`,
-        )
-      : falseCondition('Ready', failed.reason, failed.message);
-  const all = [
-    ready,
-    ...needed,
-    settledCondition(world, approvals),
-    keep(connected),
-    ...(chain?.conditions ?? []),
-    ...kstatusOf(ready),
-  ];
-  const before = network.status?.conditions?.filter(({ type }) => all.some((one) => one.type === type));
+  const conditions = [...needed, settledCondition(world, approvals), keep(connected), ...(chain?.conditions ?? [])];
+  const working = `Agreement ${agreement?.number} is in force, and versions can be certified.`;
   const card = cardOf(world);
   return {
-    ...(generation === undefined ? {} : { observedGeneration: generation }),
-    ready: readyText(ready),
-    conditions: updateConditions(before, all, generation, now),
+    ...withReady(world, conditions, failed, working),
     ...(card && { card: { ...card, seats: card.seats.map((seat) => ({ ...seat, addresses: [...seat.addresses] })) } }),
     ...(chain?.status && { chain: chain.status }),
     pending: pending.slice(-MAX_PENDING).map((one) => pendingStatus(one, approvals)),

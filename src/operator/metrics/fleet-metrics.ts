@@ -7,6 +7,7 @@ const STATES = ['wanted', 'present', 'ready', 'updated'] as const;
 
 /** Metrics of fleets, and of the networks that they are in. */
 export function fleetMetrics(gauges: Gauges) {
+  const ofNetwork = gauges.with(['namespace', 'network']);
   const replicas = gauges.add({
     name: 'murmuration_fleet_replicas',
     formerly: 'murmuration_fleet_replicas_count',
@@ -23,22 +24,17 @@ export function fleetMetrics(gauges: Gauges) {
     help: '1 if an upgrade of the fleet was paused or rolled back for this reason, else 0.',
     labels: ['namespace', 'fleet', 'reason'],
   });
-  const charterSeq = gauges.add({
-    name: 'murmuration_charter_seq',
-    help: 'Number of the current charter.',
-    labels: ['namespace', 'network'],
-  });
+  const charterSeq = ofNetwork('murmuration_charter_seq', 'Number of the current charter.');
   const members = gauges.add({
     name: 'murmuration_charter_members',
     formerly: 'murmuration_charter_members_count',
     help: 'Number of members in the current charter.',
     labels: ['namespace', 'network'],
   });
-  const atZero = gauges.add({
-    name: 'murmuration_network_scaled_to_zero_bool',
-    help: '1 if all validators of the network are stopped because their fleets are scaled to zero, else 0.',
-    labels: ['namespace', 'network'],
-  });
+  const atZero = ofNetwork(
+    'murmuration_network_scaled_to_zero_bool',
+    '1 if all validators of the network are stopped because their fleets are scaled to zero, else 0.',
+  );
   const shardsAtZero = gauges.facts(
     {
       name: 'murmuration_shard_scaled_to_zero_bool',

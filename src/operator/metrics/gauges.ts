@@ -16,6 +16,11 @@ export class Gauges {
     return made;
   }
 
+  /** A function that adds gauges with these labels. */
+  with<L extends string>(labels: readonly L[]): (name: string, help: string, formerly?: string) => Gauge<L> {
+    return (name, help, formerly) => this.add({ name, help, labels, ...(formerly === undefined ? {} : { formerly }) });
+  }
+
   /** Adds an info metric, see {@link InfoMetric}. */
   facts<Owner extends string, Fact extends string>(
     { name, help }: Pick<GaugeOptions<never>, 'name' | 'help'>,

@@ -21,8 +21,7 @@ export function modelMetrics(gauges: Gauges) {
     help: "Accuracy of a validator's model on the held-out rows, 0 to 1.",
     labels: [...OF_MODEL, 'validator'],
   });
-  const ofAll = (name: string, help: string, formerly?: string) =>
-    gauges.add({ name, help, labels: OF_MODEL, ...(formerly === undefined ? {} : { formerly }) });
+  const ofAll = gauges.with(OF_MODEL);
   const accuracy = ofAll(
     'murmuration_model_accuracy_ratio',
     'Accuracy of a model on the held-out rows, 0 to 1: the lowest of all validators.',

@@ -23,31 +23,22 @@ const numberOf = (text: string | undefined): number | undefined => (text === und
 
 /** Metrics of each validator. */
 export function nodeMetrics(gauges: Gauges) {
+  const ofNode = gauges.with(OF_NODE);
   const reputation = gauges.add({
     name: 'murmuration_validator_reputation_ratio',
     help: 'Reputation of a validator by part (score, storage, learning, interactions), 0 to 1: median of the ratings by others.',
     labels: [...OF_NODE, 'part'],
   });
-  const stake = gauges.add({
-    name: 'murmuration_validator_stake',
-    help: 'Stake of the validator.',
-    labels: OF_NODE,
-  });
-  const factor = gauges.add({
-    name: 'murmuration_validator_voting_factor_ratio',
-    help: 'How much the reputation of the validator lets its stake count, 0.25 to 1.',
-    labels: OF_NODE,
-  });
-  const votingWeight = gauges.add({
-    name: 'murmuration_validator_voting_weight',
-    help: 'Stake of the validator in the voting set, times its factor. A version needs more than half of the sum.',
-    labels: OF_NODE,
-  });
-  const ready = gauges.add({
-    name: 'murmuration_validator_ready_bool',
-    help: '1 if the validator is Ready, else 0.',
-    labels: OF_NODE,
-  });
+  const stake = ofNode('murmuration_validator_stake', 'Stake of the validator.');
+  const factor = ofNode(
+    'murmuration_validator_voting_factor_ratio',
+    'How much the reputation of the validator lets its stake count, 0.25 to 1.',
+  );
+  const votingWeight = ofNode(
+    'murmuration_validator_voting_weight',
+    'Stake of the validator in the voting set, times its factor. A version needs more than half of the sum.',
+  );
+  const ready = ofNode('murmuration_validator_ready_bool', '1 if the validator is Ready, else 0.');
   const unmet = gauges.facts(
     { name: 'murmuration_validator_unmet_condition', help: `Validators' ${UNMET_HELP}` },
     OF_NODE,
@@ -61,11 +52,10 @@ export function nodeMetrics(gauges: Gauges) {
     OF_NODE,
     ['version', 'backend', 'machine'],
   );
-  const doubleVote = gauges.add({
-    name: 'murmuration_validator_double_vote_bool',
-    help: "1 if there is evidence that the validator's stake key has voted for two versions of one height, else 0.",
-    labels: OF_NODE,
-  });
+  const doubleVote = ofNode(
+    'murmuration_validator_double_vote_bool',
+    "1 if there is evidence that the validator's stake key has voted for two versions of one height, else 0.",
+  );
   const convicted = gauges.facts(
     {
       name: 'murmuration_validator_convicted_bool',
@@ -91,11 +81,10 @@ export function nodeMetrics(gauges: Gauges) {
     help: "Space for chunks on the validator's volume, by state: used or free.",
     labels: [...OF_NODE, 'state'],
   });
-  const reportedAt = gauges.add({
-    name: 'murmuration_validator_report_timestamp_seconds',
-    help: 'Unix time of the last report that the operator received from the validator.',
-    labels: OF_NODE,
-  });
+  const reportedAt = ofNode(
+    'murmuration_validator_report_timestamp_seconds',
+    'Unix time of the last report that the operator received from the validator.',
+  );
   const ofFeatures: NodeSeries[] = [];
   const series = new SeriesSets();
 

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { CertifiedStatement } from '../../chain/index.ts';
+import { STATEMENT_PERIODS } from '../../chain/index.ts';
 import { bytesUpTo, decodeChecked, encode, MalformedError } from '../../codec/index.ts';
 import { count } from '../../membership/index.ts';
 import { type Overlay, Refusal } from '../../overlay/index.ts';
@@ -9,7 +10,6 @@ import {
   MAX_MESSAGE_BYTES,
   MAX_STATEMENT_BYTES,
   MESSAGE_ID_BYTES,
-  STATEMENT_PERIODS,
 } from '../../settlement/index.ts';
 
 /**

@@ -1,5 +1,6 @@
 import type { Findings } from '../../audit/index.ts';
 import type { CertifiedStatement, Encodings } from '../../chain/index.ts';
+import { STATEMENT_PERIODS } from '../../chain/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { type ChainCharter, type CharterJob, jobOf, parseIdentity } from '../../membership/index.ts';
 import { RequestError } from '../../overlay/index.ts';
@@ -13,7 +14,6 @@ import {
   type PayRules,
   periodAt,
   periodsFrom,
-  STATEMENT_PERIODS,
   StatementVotes,
   turnAt,
   turnMs,

@@ -1,8 +1,8 @@
-import { type Call, formatAmount } from '../../../chain/index.ts';
+import { type Call, formatAmount, STATEMENT_PERIODS } from '../../../chain/index.ts';
 import { failed } from '../../../client/errors.ts';
 import { startOfPeriod, timeText, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
-import { neededJob, refundOf, STATEMENT_PERIODS } from '../../chain/job-summary.ts';
+import { neededJob, refundOf } from '../../chain/job-summary.ts';
 import { type Rows, transact } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
 import type { Io } from '../../io.ts';
