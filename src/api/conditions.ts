@@ -260,7 +260,7 @@ export const REASONS = {
   ApiKeyUnreadable: 'ApiKeyUnreadable',
   /** No validator has the version in serving.version as a certified version of the model. */
   VersionNotFound: 'VersionNotFound',
-  /** Validators of an earlier release ignore the API key or the pinned version, or cannot load the model. */
+  /** Validators of an earlier release do not understand a field of the spec. */
   ValidatorsOutdated: 'ValidatorsOutdated',
 
   /** The operator receives no reports from the validator, or from any validator of the model. */

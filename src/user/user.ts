@@ -225,6 +225,9 @@ export class User {
 
 function modelOf({ overlay, model: name, network }: UserInit): TrainingModel {
   const model = overlay.charter?.models.find((one) => one.name === name);
+  const unreadable = overlay.charter?.unreadable?.find((one) => one.name === name);
+  if (unreadable !== undefined)
+    throw new UserError('no-validator', `Model ${name}: ${unreadable.message}. Upgrade the package murmuration.`);
   if (model === undefined) {
     const names = overlay.charter?.models.map((one) => one.name).join(', ') || 'none';
     throw new UserError('no-validator', `Network ${network} has no model "${name}"; its models: ${names}.`);

@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { TrainingSpec } from '../../api/index.ts';
+import { isTraining, readSpec, type TrainingSpec } from '../../api/index.ts';
 import type { FalseClaim } from '../../audit/index.ts';
 import { ARITHMETIC } from '../../base/index.ts';
 import { sha256OfData } from '../../data/index.ts';
@@ -20,8 +20,8 @@ export async function verifyClaim(accusation: FalseClaim, given: ClaimFiles, io:
   const { arithmetic } = accusation.opening.signed.commitment.terms;
   if (arithmetic !== ARITHMETIC)
     return undecided(`it was computed with version ${arithmetic} of the arithmetic, and this is version ${ARITHMETIC}`);
-  const spec = TrainingSpec.safeParse(accusation.model.spec).data;
-  if (spec === undefined) return undecided('this release cannot read the spec in it');
+  const { spec } = readSpec(accusation.model.spec);
+  if (spec === undefined || !isTraining(spec)) return undecided('this release cannot read the spec in it');
   const repeated = await repeat(accusation, spec, given, io);
   if (repeated.verdict === 'incomparable') return undecided(repeated.why);
   if (repeated.verdict === 'wrong') return { finding: 'proven', why: repeated.what };

@@ -1,19 +1,30 @@
-import { findCondition, PRETRAINED_REASONS, REASONS, type Reason } from '../../api/index.ts';
+import {
+  findCondition,
+  PRETRAINED_REASONS,
+  REASONS,
+  type Reason,
+  type Release,
+  requiredAfter,
+} from '../../api/index.ts';
+import type { Report } from '../../overlay/index.ts';
+import { isFresh } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
+import { effectiveSpec } from './default-version.ts';
 import type { Findings } from './findings.ts';
 import { reportedProblem } from './pretrained-condition.ts';
 import { missingStage } from './stages-condition.ts';
 import { isAnswered } from './working-condition.ts';
-import { isScaledToZero, outdatedLearners } from './world.ts';
+import { counts, isScaledToZero } from './world.ts';
 
 /** Time that validators get to find a pinned version among their own and those of their neighbours. */
 const FIND_VERSION_MS = 30_000;
 
-/** Reasons of Serving that are errors in the spec or in its Secret. They are reasons of Ready too. */
+/** Reasons of Serving that need a change of the spec, of its Secret or of the validators. They are reasons of Ready too. */
 export const WRONG_SERVING: ReadonlySet<Reason> = new Set([
   REASONS.ApiKeyMissing,
   REASONS.ApiKeyInvalid,
+  REASONS.ValidatorsOutdated,
   REASONS.VersionNotFound,
 ]);
 
@@ -66,25 +77,21 @@ const isAboutPretrained = ({ model }: Findings, { reason }: DesiredCondition): b
   model.spec.architecture.pretrained !== undefined &&
   [...PRETRAINED_REASONS, REASONS.VolumeFull].some((one) => one === reason);
 
-/** What validators up to release 0.2.0 do wrong with this model; undefined if nothing. */
-function effectOnOldReleases({ model: { spec }, policy }: Findings): string | undefined {
-  if (spec.architecture.pretrained !== undefined) return 'cannot load pretrained models';
-  if (spec.learning.privacy !== undefined) return 'cannot load models with learning.privacy';
-  if (spec.learning.audit !== undefined) return 'cannot load models with learning.audit';
-  if (spec.serving?.receipts === 'always') return 'cannot load models with serving.receipts: always';
-  if (spec.serving?.apiKeySecretRef !== undefined) return 'answer requests without the API key';
-  return policy.kind === 'pinned' ? 'do not answer with the pinned version' : undefined;
+/** The release of a validator that does not report unreadable models itself. Each release has added a field to reports. */
+function oldReleaseOf({ votes, manifests, splits }: Report): Release | undefined {
+  if (splits !== undefined) return undefined;
+  return manifests !== undefined ? '0.3.0' : votes !== undefined ? '0.2.0' : '0.1.0';
 }
 
-function outdatedValidators(found: Findings): DesiredCondition | undefined {
-  const effect = effectOnOldReleases(found);
-  const old = effect === undefined ? [] : outdatedLearners(found);
-  if (old.length === 0) return undefined;
-  return falseCondition(
-    'Serving',
-    REASONS.ValidatorsOutdated,
-    `${old.length} validators, such as ${old[0]?.node}, run release 0.2.0 or earlier and ${effect}. Upgrade them.`,
-  );
+function outdatedValidators({ model, learners, now }: Findings): DesiredCondition | undefined {
+  for (const { node, received } of learners.filter(counts)) {
+    const release = isFresh(received, now) ? oldReleaseOf(received.report) : undefined;
+    const [field] = release === undefined ? [] : requiredAfter(release, effectiveSpec(model));
+    if (field === undefined) continue;
+    const message = `${node} runs release ${release}, which does not understand ${field} of this Model. Upgrade the validator.`;
+    return falseCondition('Serving', REASONS.ValidatorsOutdated, message);
+  }
+  return undefined;
 }
 
 /** The condition while no validator knows the pinned version as certified: Unknown at first, then False. */

@@ -8,6 +8,7 @@ import {
   type ModelStatus,
   type SpecOrigin,
   specWarnings,
+  unknownFields,
 } from '../../api/index.ts';
 import type { Model } from '../kinds.ts';
 
@@ -25,6 +26,9 @@ export const defaultedStatus = (model: Model): Pick<ModelStatus, 'defaulted'> =>
 
 /** Settings that are valid, but probably not what the user meant. */
 export const modelWarnings = (model: Model): readonly string[] => [
+  ...unknownFields(model.spec)
+    .slice(0, 1)
+    .map((path) => `${path} is unknown to the operator: upgrade it to the release of the CRDs.`),
   ...overruledValues(model),
   ...specWarnings(model.spec, originOf(model)),
 ];

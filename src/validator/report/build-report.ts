@@ -40,6 +40,7 @@ export function buildReporting(
     charterSeq: () => overlay.charter?.seq ?? 0,
     peers,
     tasks: () => tasks.list(),
+    unreadable: () => overlay.charter?.unreadable ?? [],
     bases,
     latest: (uid) => versions.latest(uid),
     selected: (model) => versions.reports.of(model),

@@ -1,7 +1,7 @@
-import { SPLIT_FORMAT } from '../../api/index.ts';
+import { REASONS, SPLIT_FORMAT } from '../../api/index.ts';
 import { type Holding, type Holdings, MANIFEST_FORMAT } from '../../chunks/index.ts';
 import { BASE_OWNER } from '../../downloads/index.ts';
-import { type CharterModel, hasData } from '../../membership/index.ts';
+import { type CharterModel, hasData, type UnreadableModel } from '../../membership/index.ts';
 import {
   type HeldReport,
   type ModelReport,
@@ -31,6 +31,7 @@ export interface ReportOptions {
   readonly charterSeq: () => number;
   readonly peers: () => readonly string[];
   readonly tasks: () => readonly ModelTask[];
+  readonly unreadable: () => readonly UnreadableModel[];
   readonly bases?: Pick<Bases, 'models' | 'report' | 'list'>;
   readonly latest: (uid: string) => Certificate | undefined;
   readonly selected: (model: CharterModel) => Pick<ModelReport, 'best' | 'pinned' | 'losses'>;
@@ -126,11 +127,20 @@ function modelReports(options: ReportOptions): readonly ModelReport[] {
     };
   };
   const untrained = { age: 0, loss: null, accuracy: null, divergence: null };
+  // The task of a model that has just become unreadable may still be stopping.
+  const unreadable = options.unreadable().filter(({ uid }) => !options.tasks().some(({ model }) => model.uid === uid));
   return [
     ...options.tasks().map((task) => around(task.model, { ...modelReport(task, options), ...task.split?.report })),
     ...modelsWithoutData(options).map((model) =>
       around(model, { uid: model.uid, generation: model.generation, ...untrained }),
     ),
+    ...unreadable.map(({ uid, generation, message }) => ({
+      ...{ uid, generation, ...untrained, age: options.latest(uid)?.age ?? 0 },
+      problem: {
+        reason: REASONS.ValidatorsOutdated,
+        message: `${message}. Upgrade the validator, or remove the field.`,
+      },
+    })),
   ];
 }
 

@@ -179,6 +179,15 @@ describe('a signed charter', () => {
     expect(opened.members).toEqual(members);
   });
 
+  it('keeps the voting sets and the spent budget of a model with an unknown field', async () => {
+    const state = { voting: [{ from: 0, set: 'a'.repeat(64) }], privacy: { terms: 't', spent: 7, leases: [] } };
+    const models = [{ ...charter.models[0]!, ...state, spec: { ...spec, later: true } }];
+    expect(await openCharter(await signCharter({ ...charter, models }, authority.key), expected)).toMatchObject({
+      models: [],
+      unreadable: [{ ...state, message: 'later is unknown to this release' }],
+    });
+  });
+
   it.each<[string, Partial<Charter>]>([
     ['voting sets out of order', votingIn([900, 'a'.repeat(64)], [400, 'b'.repeat(64)])],
     ['closed heights below open ones', votingIn([400, ''], [900, 'b'.repeat(64)])],

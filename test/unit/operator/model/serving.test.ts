@@ -174,10 +174,25 @@ describe('condition Serving', () => {
     expect(findCondition({ status }, 'Serving')?.message).toContain(`such as ${BEST.cid}`);
   });
 
-  it('says that validators of an earlier release ignore the API key', () => {
-    const learners = [learner('old', {}, {}), learner('new', {})];
-    const status = judge(model({ serving: { apiKeySecretRef: { name: 'key' } } }), learners);
-    expect(is(status, 'Serving')).toBe('False ValidatorsOutdated');
+  it.each([
+    ['0.1.0', 'data.ignore', {}, { data: { source: { builtin: 'digits' }, ignore: ['id'] } }],
+    ['0.2.0', 'serving.apiKeySecretRef', { votes: 2 }, { serving: { apiKeySecretRef: { name: 'key' } } }],
+    ['0.2.0', 'task', { votes: 2 }, { task: 'regression' }],
+    ['0.3.0', 'learning.explicit', { manifests: 2 }, { learning: { explicit: ['batchSize'] } }],
+  ])('names a validator of release %s, which does not understand %s', (release, field, ofRelease, spec) => {
+    const status = judge(model(spec), [learner('new', {}, { splits: 2 }), learner('old', {}, ofRelease)]);
+    expect([is(status, 'Serving'), is(status, 'Ready')]).toEqual(Array(2).fill('False ValidatorsOutdated'));
+    expect(findCondition({ status }, 'Ready')?.message).toMatch(
+      new RegExp(`^old .* ${release}, .* ${field} .*Upgrade`),
+    );
+  });
+
+  it('names a field of newer CRDs, and the validator that reports it', () => {
+    const newer = { ...model(), spec: { ...model().spec, later: true } };
+    const problem = { reason: 'ValidatorsOutdated', message: 'later is unknown.' };
+    const status = judge(newer, [learner('a', { problem }, { splits: 2 })]);
+    expect(findCondition({ status }, 'Ready')).toMatchObject({ ...problem, message: 'a: later is unknown.' });
+    expect(status.warnings?.[0]).toContain('later is unknown to the operator');
   });
 
   it('reports a missing Service, which leaves the Model not ready and without an address', () => {

@@ -100,6 +100,7 @@ it('reports the certified version of each model first, then the newest versions,
     node: 'flock-0',
     freeBytes: async () => 5,
     charterSeq: () => 1,
+    unreadable: () => [],
     peers: () => [],
     tasks: () => [loading, loaded] as unknown as ModelTask[],
     latest: () => ({ version: certified.cid.toString(), age: 1, signatures: [] }) as never,
@@ -128,6 +129,12 @@ it('reports the certified version of each model first, then the newest versions,
   expect(made.evidence).toHaveLength(1);
   expect(made).toMatchObject({ votes: 2, closed: [{ uid: 'uid-1', from: 800 }] });
   expect(decodeReport(encodeFitting(made)).problems).toHaveLength(16);
+
+  const unreadable = () => [{ uid: 'new', name: 'new', generation: 3, probeSeed: 1, message: 'later is unknown' }];
+  expect((await composeReport({ ...parts, unreadable }, (all) => all)).models.at(-1)).toMatchObject({
+    generation: 3,
+    problem: { reason: 'ValidatorsOutdated', message: 'later is unknown. Upgrade the validator, or remove the field.' },
+  });
 });
 
 it('sends pins in turn when they do not fit together', () => {
