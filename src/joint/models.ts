@@ -6,6 +6,7 @@ import {
   hasValidationRows,
   ModelSpec,
   modelTransitions,
+  readSpec,
   servingPolicyOf,
   unknownFields,
   withValue,
@@ -94,13 +95,15 @@ export const withoutLocalFields = (spec: Json): Json =>
 /**
  * An agreed spec with the local fields of an owner's Model. A local field that does not go with the agreed ones is left out.
  * `versions.quorum` has its default: replace it with `quorumOf`.
- * @throws ZodError if the agreed spec is not valid, which `modelProblems` tells
+ * A spec that we signed with a newer release stays whole, so that each validator can tell whether it understands it.
  */
 export function withLocalFields(agreedSpec: Json, localSpec: object | undefined): ModelSpec {
+  const isNewer = readSpec(agreedSpec).problem !== undefined;
   const spec = LOCAL_FIELDS.reduce((before, path) => {
     const after = withValue(before, path, fieldAt(localSpec, path));
-    return ModelSpec.safeParse(after).success ? after : before;
+    return isNewer || ModelSpec.safeParse(after).success ? after : before;
   }, withoutLocalFields(agreedSpec));
+  if (isNewer) return { architecture: {}, learning: {}, ...spec } as ModelSpec;
   const merged = ModelSpec.parse(spec);
   return changesSharedRows(merged) ? ModelSpec.parse(withValue(spec, 'serving.version', 'best')) : merged;
 }

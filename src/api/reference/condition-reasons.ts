@@ -253,7 +253,7 @@ const network: Readonly<Record<NetworkConditionType, ConditionReasons>> = {
     ],
   },
   Settled: { reasons: [REASONS.WaitingForSignatures, REASONS.AgreementRefused, REASONS.AgreementsConflict] },
-  ModelsCreated: { reasons: [REASONS.NoAgreement, REASONS.InProgress, REASONS.NameTaken] },
+  ModelsCreated: { reasons: [REASONS.NoAgreement, REASONS.InProgress, REASONS.NameTaken, REASONS.SpecInvalid] },
   Connected: { reasons: [REASONS.NoAgreement, REASONS.NoReports, REASONS.OwnerUnreachable] },
   QuorumReachable: { reasons: [REASONS.NoAgreement, REASONS.NoReports, REASONS.QuorumLost] },
   ChainConnected: {

@@ -1,4 +1,4 @@
-import { LABELS, REASONS } from '../../api/index.ts';
+import { LABELS, REASONS, readSpec } from '../../api/index.ts';
 import { controllerOf, keyOf, mergePatchOf, Pod, Service } from '../../kube/index.ts';
 import { Model } from '../kinds.ts';
 import { type Action, adoption, deletion } from '../reconcile/action.ts';
@@ -56,14 +56,18 @@ export function labelled(pod: Pod, isExposed: boolean): readonly Action[] {
 
 interface ModelState {
   readonly agreed: TermsModel;
-  readonly is: 'current' | 'changing' | 'taken';
+  readonly is: 'current' | 'changing' | 'taken' | 'unreadable';
   readonly action?: Action;
+  /** Why this release cannot read it. */
+  readonly problem?: string;
 }
 
 function modelStates(world: JointWorld): readonly ModelState[] {
   const { network, models } = world;
   const agreement = agreementOf(world);
   return (agreement === undefined ? [] : modelsOf(agreement)).map((agreed): ModelState => {
+    const { problem } = readSpec(agreed.spec);
+    if (problem !== undefined) return { agreed, is: 'unreadable', problem };
     const model = models.find(({ metadata }) => metadata.name === agreed.name);
     if (model === undefined)
       return { agreed, is: 'changing', action: { do: 'create', kind: Model, object: buildModel(network, agreed) } };
@@ -80,6 +84,11 @@ export function modelsCondition(world: JointWorld): DesiredCondition {
   if (agreementOf(world) === undefined)
     return falseCondition('ModelsCreated', REASONS.NoAgreement, 'No agreement is in force.');
   const states = modelStates(world);
+  const unreadable = states.find(({ is }) => is === 'unreadable');
+  if (unreadable !== undefined) {
+    const message = `Model ${unreadable.agreed.name} of the agreement: ${unreadable.problem}. Upgrade the operator.`;
+    return falseCondition('ModelsCreated', REASONS.SpecInvalid, message);
+  }
   const taken = states.find(({ is }) => is === 'taken')?.agreed.name;
   if (taken !== undefined) {
     return falseCondition(

@@ -1,4 +1,4 @@
-import { agreedUidOf, type JointSpec, ModelSpec, REASONS } from '../../api/index.ts';
+import { agreedUidOf, type JointSpec, type ModelSpec, REASONS } from '../../api/index.ts';
 import {
   type AgreedChain,
   type AgreedModel,
@@ -100,11 +100,9 @@ function agreedTerms(agreement: Agreement, id: string, spec: JointSpec): Terms {
   };
 }
 
-/** The models of an agreement that this release can read. */
+/** Also those that this release cannot read, since validators drop the versions of a model that leaves the charter. */
 export const modelsOf = (agreement: Agreement): readonly TermsModel[] =>
-  agreement.models
-    .filter(({ spec }) => ModelSpec.safeParse(spec).success)
-    .map((model) => ({ ...model, quorum: quorumOf(agreement) }));
+  agreement.models.map((model) => ({ ...model, quorum: quorumOf(agreement) }));
 
 function lastTerms({ spec, record, authority, models, charter, sets }: TermsWorld): Terms | undefined {
   if (charter?.joint === undefined) return undefined;

@@ -69,9 +69,7 @@ function failureOf(
   if (model.metadata.deletionTimestamp !== undefined)
     return falseCondition('Ready', REASONS.Deleting, 'The Model is being deleted.');
   if (refusal !== undefined) return falseCondition('Ready', refusal.reason, refusal.message);
-  const isUnreadable =
-    serving.reason === REASONS.ValidatorsOutdated && model.spec.architecture.pretrained !== undefined;
-  if (WRONG_SERVING.has(serving.reason) || isUnreadable) return { ...serving, type: 'Ready' };
+  if (WRONG_SERVING.has(serving.reason)) return { ...serving, type: 'Ready' };
   if (isScaledToZero(found)) return stopped('Ready', found);
   const lacksStage =
     model.spec.pipeline !== undefined &&
@@ -79,9 +77,9 @@ function failureOf(
   return reportedProblem(found) ?? (lacksStage ? { ...serving, type: 'Ready' } : undefined);
 }
 
-/** Condition Ready while requests fail. They do not with the last known API key, nor because some validators ignore a part of the spec. */
+/** Condition Ready while requests fail. They do not with the last known API key. */
 function notServing(found: Findings, { status, reason, message }: DesiredCondition): DesiredCondition | undefined {
-  const isHarmless = reason === REASONS.ApiKeyUnreadable || reason === REASONS.ValidatorsOutdated;
+  const isHarmless = reason === REASONS.ApiKeyUnreadable;
   return status === 'True' || (isHarmless && isAnswered(found)) ? undefined : falseCondition('Ready', reason, message);
 }
 

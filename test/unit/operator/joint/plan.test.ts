@@ -13,7 +13,7 @@ import { buildModel } from '../../../../src/operator/joint/children/model.ts';
 import { HAND_OVER_MS } from '../../../../src/operator/joint/hand-over.ts';
 import { Mail } from '../../../../src/operator/joint/mail.ts';
 import { ownersOf } from '../../../../src/operator/joint/owners.ts';
-import { planJoint } from '../../../../src/operator/joint/plan.ts';
+import { modelsCondition, planJoint } from '../../../../src/operator/joint/plan.ts';
 import { buildAgreements, readAgreements, recordOf } from '../../../../src/operator/joint/record.ts';
 import { cardOf, seatsCondition } from '../../../../src/operator/joint/seats.ts';
 import { approvalsOf, isOurs } from '../../../../src/operator/joint/signing.ts';
@@ -235,6 +235,17 @@ describe('the terms of a charter', () => {
       operator: 'operator',
     } as never);
   };
+
+  it.each([{ later: true }, { task: 'later' }])(
+    'has all of a model with %o, which a newer release signed',
+    async (more) => {
+      const models = first.agreement.models.map((model) => ({ ...model, spec: { ...model.spec, ...more } }));
+      const seen = world({ list: [await signedBy({ ...first.agreement, models }, a, b, c)], models: [agreedModel()] });
+      expect(contentOf(seen).models).toMatchObject([{ spec: { ...more, network: 'ward' } }]);
+      expect(planJoint(seen)).toEqual([]);
+      expect(modelsCondition(seen).message).toMatch(/: (later|task) is .*Upgrade the operator/);
+    },
+  );
   const charterOf = (seen: JointWorld): Charter => {
     const { joint, voting } = termsOf(termsWorld(seen))!;
     const content = contentOf(seen);
