@@ -28,8 +28,8 @@ export function buildJoint(
   const seating = new SeatRoster(overlay);
   const otherOwners = new OtherOwners({ overlay, roster: seating, monotonic });
   const sharedBlocks = new SharedBlocks({ charter, holdings, embeddings: () => state.embeddings.inUse() });
-  const votingAges = new VotingAges({ charter, seats: () => (seating.isSeat() ? seating.seats() : []), monotonic });
-  votingAges.onAge(onVotingAge);
+  const seats = () => (seating.isSeat() ? seating.seats() : []);
+  const votingAges = new VotingAges({ charter, seats, onAge: onVotingAge, monotonic });
   overlay.onCharter(() => otherOwners.follow());
   overlay.subscribe('reports', (report, from) => {
     if (roster.isOutsider(from)) otherOwners.onReport(from, report);

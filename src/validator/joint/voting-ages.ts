@@ -8,6 +8,7 @@ export interface VotingAgesOptions {
   readonly charter: () => Charter | undefined;
   /** The seats of all owners; none unless this validator is one of them. */
   readonly seats: () => readonly Pick<Member, 'peerId' | 'weight' | 'factor' | 'owner'>[];
+  readonly onAge: (uid: string, age: number) => void;
   /** Monotonic clock, in milliseconds. */
   readonly monotonic: () => number;
 }
@@ -21,7 +22,6 @@ export class VotingAges {
   readonly #options: VotingAgesOptions;
   readonly #reports: Neighbours;
   readonly #reached = new Map<string, number>();
-  readonly #listeners: ((uid: string, age: number) => void)[] = [];
 
   constructor(options: VotingAgesOptions) {
     this.#options = options;
@@ -33,10 +33,6 @@ export class VotingAges {
     return this.#reached.get(uid);
   }
 
-  onAge(listener: (uid: string, age: number) => void): void {
-    this.#listeners.push(listener);
-  }
-
   /** Takes a report. Those of this seat count only once they are sent, because the others do not know its age any sooner. */
   onReport(from: string, report: Report): void {
     const { charter, seats } = this.#options;
@@ -46,7 +42,7 @@ export class VotingAges {
       const age = this.#quorumAge(model);
       if (age === undefined || age <= (this.of(model.uid) ?? -1)) continue;
       this.#reached.set(model.uid, age);
-      for (const listener of this.#listeners) listener(model.uid, age);
+      this.#options.onAge(model.uid, age);
     }
   }
 

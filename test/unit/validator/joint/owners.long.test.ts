@@ -12,6 +12,7 @@ import {
   voteDigest,
   voteMessage,
 } from '../../../../src/trust/index.ts';
+import { FULL } from '../../../full-form.ts';
 import { patients, WARD_DATA } from '../../learning/wards.ts';
 import { versionCid } from '../../trust/fixtures.ts';
 import { report } from '../fixtures.ts';
@@ -135,7 +136,7 @@ describe('a joint network, in which b and c only dial', () => {
     await goOn([a, b, c]);
   });
 
-  it('goes on when an owner sends and proposes poisoned models', async () => {
+  it.runIf(FULL)('goes on when an owner sends and proposes poisoned models', async () => {
     const { folder } = d.birds[0];
     const flipped = FILES[4]!.replace(/,(ill|well),/g, (_, label) => (label === 'ill' ? ',well,' : ',ill,'));
     await writeFile(path.join(folder, 'own.csv'), flipped);

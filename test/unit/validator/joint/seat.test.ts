@@ -105,7 +105,12 @@ describe('ages in a joint network', () => {
 
   function votingAge(reported: Record<number, Partial<ModelReport>>, changes?: Partial<Charter>) {
     const { charter, roster } = seat(changes);
-    const ages = new VotingAges({ charter: () => charter, seats: roster.seats, monotonic: () => 0 });
+    const ages = new VotingAges({
+      charter: () => charter,
+      seats: roster.seats,
+      onAge: () => undefined,
+      monotonic: () => 0,
+    });
     for (const [n, model] of Object.entries(reported)) ages.onReport(peer(Number(n)), ofModel(model));
     return ages.of(uid);
   }

@@ -1,0 +1,43 @@
+import { expect, it, vi } from 'vitest';
+import type { Sender } from '../../../../src/learning/index.ts';
+import { JobTraining, type JobTrainingOptions } from '../../../../src/validator/jobs/job-training.ts';
+import type { Exchanging } from '../../../../src/validator/learn/training-gate.ts';
+import { digits } from '../flock.ts';
+
+const model = digits({ learning: { localSteps: 10 } });
+const losses = { before: 2, after: 1 };
+
+/** The gate of one of two validators, for a job that pays for 40 steps in a period. */
+function gateOf(pay: 'gain' | 'audits') {
+  const work = [{ model: model.uid, pay, steps: 40, end: 5 }];
+  const current = { merged: vi.fn(), trained: vi.fn(), partOf: () => undefined };
+  const gate = new JobTraining({
+    charter: () => ({ chain: { genesis: 0, periodSeconds: 10, nextPeriod: 0, work } }),
+    tasks: () => [],
+    colleagues: () => [{ peerId: 'b', metrics: {} }],
+    settling: { current },
+    now: () => 0,
+  } as unknown as JobTrainingOptions);
+  const learner = gate.meter(model, {
+    update: async () => ({}),
+    merge: async (_: Uint8Array, { isMeasured }: Sender) => (isMeasured ? { losses } : {}),
+  } as unknown as Exchanging);
+  return { gate, learner, ...current };
+}
+
+it('pauses a job after its share of the steps, and no other model', async () => {
+  const { gate, learner, trained } = gateOf('gain');
+  await learner.update();
+  expect([gate.state(model.uid), trained.mock.calls]).toEqual(['train', [[model.uid, 10]]]);
+  await learner.update();
+  expect([gate.state(model.uid), gate.isDone(model.uid), gate.state('other')]).toEqual(['paused', false, 'train']);
+});
+
+it.each([
+  ['gain', [[model.uid, 'b', losses]]],
+  ['audits', []],
+] as const)('measures received models only if that is paid: %s', async (pay, expected) => {
+  const { learner, merged } = gateOf(pay);
+  await learner.merge(new Uint8Array(), { relation: 'peer', peer: 'b', trust: 1 });
+  expect(merged.mock.calls).toEqual(expected);
+});
