@@ -39,7 +39,7 @@ import { fullOversight } from './oversight.ts';
 import { ownMisfitsOf } from './own-misfits.ts';
 import { predictionsOf } from './predictions.ts';
 import { prepare } from './prepare.ts';
-import { type AuditsFactory, prepareAudits } from './prepare-audits.ts';
+import type { AuditsFactory } from './prepare-audits.ts';
 import { closeTables, type EngineOptions, type Prepared } from './prepared.ts';
 import { privateSteps } from './private-steps.ts';
 import { pinsPulled, pulledOf } from './restore.ts';
@@ -148,7 +148,9 @@ export class Engine {
     const prepared = await prepareWith(loadBackend, given);
     try {
       if (given.maxWeights !== undefined) checkJobWeights(prepared.compiled.layout.size, given.maxWeights);
-      return new Engine(prepared, await prepareAudits(given, prepared));
+      // It imports keys and libp2p, which other Models should not pay for in time and memory.
+      const auditing = given.model.spec.learning.audit && (await import('./prepare-audits.ts'));
+      return new Engine(prepared, await auditing?.prepareAudits(given, prepared));
     } catch (error) {
       prepared.compiled.dispose();
       prepared.copy?.dispose();
