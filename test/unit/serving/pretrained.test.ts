@@ -71,9 +71,11 @@ describe('any engine', () => {
   });
 
   it('leaves answers with receipts to neighbours if it has no exact arithmetic', async () => {
-    const { stand, held } = setUp();
+    const { stand, held, clock } = setUp();
     const signed = { ...call, body: '{"model": "digits", "prompt": "Once", "seed": 1}', needsReceipt: true };
-    expect(await stand.ask(signed)).toEqual({ status: 503, error: expect.stringContaining('no exact arithmetic') });
+    const alone = stand.ask(signed);
+    await clock.pass(10_000);
+    expect(await alone).toEqual({ status: 503, error: expect.stringContaining('no exact arithmetic') });
     stand.neighbour = () => ({ status: 200, body: '{"from": "neighbour"}' });
     expect((await stand.ask(signed)).from).toBe('neighbour');
     expect(held.size).toBe(0);
