@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { bytes, count, measure, part, plural, share } from '../../../../src/client/numbers.ts';
+import { bytes, count, measure, part, plural, share } from '../../../src/client/numbers.ts';
 
 describe('numbers as people read them', () => {
   it.each([
