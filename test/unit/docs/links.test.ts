@@ -48,6 +48,11 @@ it('has every page that the sources, charts, manifests and tools name', () => {
   expect(brokenIn(files, (file) => read(file).match(/(?<![\w/])docs\/[\w/-]+\.md(#[\w-]+)?/g) ?? [])).toEqual([]);
 });
 
+it('has every file that the page on the architecture names', () => {
+  const named = (page: string) => read(page).match(/(?<=`)(src|test|docs)\/[^`]+/g) ?? [];
+  expect(brokenIn(['docs/architecture.md'], named)).toEqual([]);
+});
+
 it('leads from the index to every page but the pointers', () => {
   const reached = new Set(['docs/index.md']);
   for (const page of reached) {
