@@ -21,7 +21,7 @@ export const systemClock: Clock = {
 };
 
 /** Resolves after `ms`, or rejects with the signal's reason when it is aborted. */
-export function sleep(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
+export function sleep(clock: Pick<Clock, 'after'>, ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     if (signal.aborted) {
       reject(signal.reason);
@@ -36,6 +36,18 @@ export function sleep(clock: Clock, ms: number, signal: AbortSignal): Promise<vo
       resolve();
     });
     signal.addEventListener('abort', onAbort, { once: true });
+  });
+}
+
+/** Like {@link sleep}, but also resolves when the signal is aborted. The caller checks the signal. */
+export const pause = (clock: Pick<Clock, 'after'>, ms: number, signal: AbortSignal): Promise<void> =>
+  sleep(clock, ms, signal).catch(() => undefined);
+
+/** Resolves when the signal is aborted. */
+export function aborted(signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    if (signal.aborted) resolve();
+    else signal.addEventListener('abort', () => resolve(), { once: true });
   });
 }
 

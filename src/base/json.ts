@@ -12,3 +12,11 @@ export function deepEqual(a: unknown, b: unknown): boolean {
   for (const field in b) if (b[field] !== undefined && a[field] === undefined) return false;
   return true;
 }
+
+type Defined<T> = { readonly [K in keyof T as undefined extends T[K] ? never : K]: T[K] } & {
+  readonly [K in keyof T as undefined extends T[K] ? K : never]?: Exclude<T[K], undefined>;
+};
+
+/** The object without the fields that are undefined. */
+export const defined = <T extends object>(fields: T): Defined<T> =>
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as Defined<T>;

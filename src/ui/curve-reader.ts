@@ -1,7 +1,7 @@
 /** Reads learning curves periodically while the page has viewers. */
 import { isDeepStrictEqual } from 'node:util';
 import { type Model, trainingMetricsOf } from '../api/index.ts';
-import { type Clock, sleep } from '../base/index.ts';
+import { type Clock, pause } from '../base/index.ts';
 import type { Broadcast } from './broadcast.ts';
 import type { CurvePoint, ModelCurves } from './page-state.ts';
 import type { Listed } from './view.ts';
@@ -40,7 +40,7 @@ export class CurveReader {
         this.#recordStatus(model);
         if (present !== undefined && to.hasListeners) await this.#read(model, present);
       }
-      await sleep(clock, present === undefined || !to.hasListeners ? 500 : intervalMs, signal).catch(() => undefined);
+      await pause(clock, present === undefined || !to.hasListeners ? 500 : intervalMs, signal);
     }
   }
 

@@ -7,7 +7,7 @@ import {
   type ValidatorFleet,
   type ValidatorNode,
 } from '../api/index.ts';
-import { type Clock, type Random, silent, sleep } from '../base/index.ts';
+import { type Clock, pause, type Random, silent } from '../base/index.ts';
 import {
   type AnyKind,
   Caches,
@@ -82,10 +82,6 @@ const eventKind = defineKind<CoreEvent>({
   namespaced: true,
 });
 
-/** `managedFields` can be half of an object. */
-const withoutManagedFields = <T extends Existing<KubeObject>>({ metadata, ...rest }: T): T =>
-  ({ ...rest, metadata: { ...metadata, managedFields: undefined } }) as unknown as T;
-
 /** Follows the cluster until the signal of its options is aborted. */
 export class Feed {
   /** A {@link PageState} as JSON. */
@@ -151,12 +147,12 @@ export class Feed {
         if (error instanceof Unauthorized) this.#options.onRejected?.();
       }
       this.#schedulePublish();
-      await sleep(clock, this.#intervals.checkMs, signal).catch(() => undefined);
+      await pause(clock, this.#intervals.checkMs, signal);
     }
   }
 
   #watch(kind: AnyKind): void {
-    const store = this.#caches.declare(kind, { trim: withoutManagedFields });
+    const store = this.#caches.declare(kind);
     this.#stores.set(kind, store);
     store.subscribe(() => this.#schedulePublish());
     void store.whenSynced(this.#options.signal).then(

@@ -42,10 +42,8 @@ export async function serveLocalPage({ token, port, feeds, clock }: LocalPageOpt
     return undefined;
   });
   http.get('/:place/live', (_, reply) => sendEvents(reply, feeds, clock));
-  await http.listen({ host: '127.0.0.1', port });
-  const address = http.server.address();
-  const open = typeof address === 'object' && address !== null ? address.port : port;
-  return { url: `http://127.0.0.1:${open}/${token}/`, close: () => http.close() };
+  const origin = await http.listen({ host: '127.0.0.1', port });
+  return { url: `${origin}/${token}/`, close: () => http.close() };
 }
 
 const isSame = (given: string, token: string): boolean => {

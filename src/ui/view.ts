@@ -15,6 +15,7 @@ import {
   type ValidatorNode,
   whyUnaudited,
 } from '../api/index.ts';
+import { defined } from '../base/index.ts';
 import type { KubeObject } from '../kube/index.ts';
 import { layersText } from '../pipeline/index.ts';
 import { marketOf } from './market-view.ts';
@@ -297,11 +298,3 @@ function number(text: string | undefined): number | undefined {
   const value = text === undefined || text === '' ? Number.NaN : Number(text);
   return Number.isFinite(value) ? value : undefined;
 }
-
-type Defined<T> = { readonly [K in keyof T as undefined extends T[K] ? never : K]: T[K] } & {
-  readonly [K in keyof T as undefined extends T[K] ? K : never]?: Exclude<T[K], undefined>;
-};
-
-/** The object without the fields that are undefined. */
-const defined = <T extends object>(fields: T): Defined<T> =>
-  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as Defined<T>;

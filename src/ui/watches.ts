@@ -1,5 +1,5 @@
 /** Keeps one feed for each token and namespace while it has viewers, and limits their number. */
-import { type Clock, errorMessage, type Log, sleep } from '../base/index.ts';
+import { type Clock, errorMessage, type Log, pause } from '../base/index.ts';
 import type { Feed } from './feed.ts';
 
 type Watched = Pick<Feed, 'run' | 'size' | 'states' | 'curves'>;
@@ -91,7 +91,7 @@ export class Watches {
   }
 
   async #endIfIdle(key: string, watch: Watch): Promise<void> {
-    await sleep(this.#options.clock, IDLE_TIMEOUT_MS, watch.ending.signal).catch(() => undefined);
+    await pause(this.#options.clock, IDLE_TIMEOUT_MS, watch.ending.signal);
     if (watch.viewers === 0) this.#end(key, watch);
   }
 

@@ -1,10 +1,9 @@
-import type { Clock, Log, Random } from '../../base/index.ts';
+import { aborted } from '../../base/index.ts';
 import type { Written } from '../client/calls.ts';
-import type { Client } from '../client/client.ts';
 import { type AnyKind, apiVersionOf, type Kind, kindText } from '../objects/kinds.ts';
 import { type Existing, type KubeObject, type Selector, selects } from '../objects/objects.ts';
 import type { IndexFunction } from './indexes.ts';
-import { Reflector } from './reflector.ts';
+import { Reflector, type ReflectorOptions } from './reflector.ts';
 import { type ReadStore, Store } from './store.ts';
 
 /** Which objects of a kind are watched, and how they are cached. */
@@ -22,17 +21,14 @@ export interface Stores {
   of<T extends KubeObject>(kind: Kind<T>, selector?: Selector): ReadStore<T>;
 }
 
-export interface CachesOptions {
-  readonly client: Client;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Log;
+export interface CachesOptions
+  extends Pick<
+    ReflectorOptions<KubeObject>,
+    'client' | 'clock' | 'random' | 'log' | 'timeoutSeconds' | 'idleMs' | 'behindMs'
+  > {
   /** Default: all namespaces. Cluster-scoped kinds are always watched as a whole. */
   readonly namespaces?: readonly string[] | undefined;
   readonly onRestart?: ((kind: AnyKind, why: 'list' | 'resume') => void) | undefined;
-  readonly timeoutSeconds?: number | undefined;
-  readonly idleMs?: number | undefined;
-  readonly behindMs?: number | undefined;
 }
 
 interface Cache {
@@ -65,26 +61,19 @@ export class Caches implements Stores {
       for (const [index, of] of Object.entries(declaration.indexes ?? {})) store.addIndex(index, of);
       return store;
     }
-    const { client, clock, random, log, onRestart, timeoutSeconds, idleMs, behindMs } = this.#options;
     const namespaces = kind.namespaced ? (this.#options.namespaces ?? ['']) : [''];
     const store = new Store<T>({ ...declaration, namespaces });
     const watchers = namespaces.map(
       (namespace) =>
         new Reflector<T>({
-          client,
+          ...this.#options,
           kind,
           namespace,
           selector: declaration.selector,
           isOptional: declaration.isOptional,
-          clock,
-          random,
-          log,
-          timeoutSeconds,
-          idleMs,
-          behindMs,
           trim: (object) => store.trimmed(object),
           onDelta: (delta) => store.feed(delta, namespace),
-          onRestart: (why) => onRestart?.(kind, why),
+          onRestart: (why) => this.#options.onRestart?.(kind, why),
         }),
     );
     const cache = { kind, selector: declaration.selector, store, watchers } as unknown as Cache;
@@ -124,17 +113,8 @@ export class Caches implements Stores {
   }
 
   /** Every store, so that tests can compare it with the server. */
-  all(): readonly {
-    readonly kind: AnyKind;
-    readonly selector: Selector | undefined;
-    readonly store: ReadStore<KubeObject>;
-  }[] {
+  all(): readonly Omit<Cache, 'watchers'>[] {
     return [...this.#caches.values()];
-  }
-
-  /** Every kind that is watched. */
-  kinds(): readonly AnyKind[] {
-    return [...this.#caches.values()].map((cache) => cache.kind);
   }
 
   /** Runs all watches until the signal is aborted. Resolves when they have ended. */
@@ -142,9 +122,7 @@ export class Caches implements Stores {
     const running = { signal, watchers: new Set<Promise<void>>() };
     this.#running = running;
     for (const cache of this.#caches.values()) this.#start(cache, running);
-    if (!signal.aborted) {
-      await new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
-    }
+    await aborted(signal);
     await Promise.all(running.watchers);
     this.#running = undefined;
   }

@@ -1,5 +1,4 @@
-import type { Log } from '../../base/index.ts';
-import { Backoff, type Clock, errorMessage, type Random, sleep } from '../../base/index.ts';
+import { Backoff, type Clock, errorMessage, type Log, pause, type Random } from '../../base/index.ts';
 import type { RawWatchEvent } from '../client/calls.ts';
 import type { Client } from '../client/client.ts';
 import {
@@ -180,7 +179,7 @@ export class Reflector<T extends KubeObject> {
           },
           'the watch was interrupted and will continue after a delay',
         );
-        await sleep(clock, delayMs, signal).catch(() => undefined);
+        await pause(clock, delayMs, signal);
       }
     }
     await this.#close(this.#state);
@@ -197,7 +196,7 @@ export class Reflector<T extends KubeObject> {
       this.#replaced([], this.#newest);
       this.#isAbsent = true;
     }
-    await sleep(clock, this.#backoff.next(), signal).catch(() => undefined);
+    await pause(clock, this.#backoff.next(), signal);
   }
 
   async #step(state: ReflectorState<T>, signal: AbortSignal): Promise<ReflectorState<T>> {
@@ -264,7 +263,7 @@ export class Reflector<T extends KubeObject> {
   ): Promise<Events> {
     const { client, kind, namespace, selector, random, timeoutSeconds = 40, idleMs = 50_000 } = this.#options;
     const stream = await client.watch(kind, {
-      namespace: namespace === '' ? undefined : namespace,
+      namespace: namespace || undefined,
       selector,
       timeoutSeconds: Math.round(timeoutSeconds * (1 + 0.1 * random())),
       idleMs,
@@ -280,11 +279,7 @@ export class Reflector<T extends KubeObject> {
 
   async #page(state: ReflectorState<T> & { state: 'listing' }, signal: AbortSignal): Promise<ReflectorState<T>> {
     const { client, kind, namespace, selector } = this.#options;
-    const page = await client.page(
-      kind,
-      { namespace: namespace === '' ? undefined : namespace, selector, signal },
-      state.continue,
-    );
+    const page = await client.page(kind, { namespace: namespace || undefined, selector, signal }, state.continue);
     this.#isRestored(page.resourceVersion);
     this.#silent = false;
     this.#progressed();
@@ -300,16 +295,12 @@ export class Reflector<T extends KubeObject> {
     for (;;) {
       const next = await events.next();
       if (next.done === true) {
-        throw errorFor({
-          attempt: this.#attempt(),
-          code: 504,
-          status: { message: 'the watch ended before its list was complete' },
-        });
+        throw this.#errorOf({ code: 504, message: 'the watch ended before its list was complete' });
       }
       this.#silent = false;
       if (this.#behindSince === undefined) this.#progressed();
       for (const [at, event] of next.value.entries()) {
-        if (event.type === 'ERROR') throw this.#errorOf(event);
+        if (event.type === 'ERROR') throw this.#errorOf(event.object as StatusBody);
         const object = this.#object(event);
         if (event.type !== 'BOOKMARK') {
           objects.push(this.#trimmed(object));
@@ -332,10 +323,9 @@ export class Reflector<T extends KubeObject> {
         // There were no events, or the server was restored to an older state.
         this.#mustCheckVersion = true;
         if (this.#options.clock.monotonic() - this.#openedAt < VERY_SHORT_WATCH_MS) {
-          throw errorFor({
-            attempt: this.#attempt(),
+          throw this.#errorOf({
             code: 504,
-            status: { message: 'the server accepted the watch and ended it at once without an event' },
+            message: 'the server accepted the watch and ended it at once without an event',
           });
         }
         this.#silent = false;
@@ -351,7 +341,7 @@ export class Reflector<T extends KubeObject> {
   /** The current version of the server. */
   async #serverVersion(signal: AbortSignal): Promise<string> {
     const { client, kind, namespace, selector } = this.#options;
-    const options = { namespace: namespace === '' ? undefined : namespace, selector, limit: 1 };
+    const options = { namespace: namespace || undefined, selector, limit: 1 };
     return (await client.page(kind, { ...options, signal, deadlineMs: 15_000 })).resourceVersion;
   }
 
@@ -396,7 +386,7 @@ export class Reflector<T extends KubeObject> {
     let state = from;
     try {
       for (const event of batch) {
-        if (event.type === 'ERROR') throw this.#errorOf(event);
+        if (event.type === 'ERROR') throw this.#errorOf(event.object as StatusBody);
         const object = this.#object(event);
         const { resourceVersion } = object.metadata;
         // Versions only grow, so this event was delivered before. The object may have been deleted since then.
@@ -419,18 +409,13 @@ export class Reflector<T extends KubeObject> {
   #object(event: RawWatchEvent): Existing<T> {
     const object = event.object as Partial<Existing<T>> | null | undefined;
     if (typeof object?.metadata?.resourceVersion !== 'string') {
-      throw errorFor({
-        attempt: this.#attempt(),
-        code: 500,
-        status: { message: `a ${String(event.type)} event without a resourceVersion` },
-      });
+      throw this.#errorOf({ code: 500, message: `a ${String(event.type)} event without a resourceVersion` });
     }
     if (object.kind !== undefined) return object as Existing<T>;
     return { ...object, apiVersion: apiVersionOf(this.#options.kind), kind: this.#options.kind.kind } as Existing<T>;
   }
 
-  #errorOf(event: RawWatchEvent): KubeError {
-    const status = event.object as StatusBody;
+  #errorOf(status: StatusBody): KubeError {
     const seconds = status.details?.retryAfterSeconds;
     return errorFor({
       attempt: this.#attempt(),

@@ -1,3 +1,4 @@
+import { untilAborted } from '../../base/index.ts';
 import {
   compareVersions,
   type Existing,
@@ -70,7 +71,7 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
   readonly #pendingWrites = new Map<string, { readonly uid: string; readonly resourceVersion: string | undefined }>();
   /** Newest version that each watch has shown; missing before its first list. */
   readonly #progress = new Map<string, string>();
-  readonly #waiting = new Set<() => void>();
+  readonly #synced = Promise.withResolvers<void>();
 
   constructor(options: StoreOptions<T> = {}) {
     this.#options = options;
@@ -95,25 +96,7 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
 
   /** Resolves once every watch has delivered its first list. */
   whenSynced(signal: AbortSignal): Promise<void> {
-    if (this.hasSynced) return Promise.resolve();
-    return new Promise((resolve, reject) => {
-      const finish = () => {
-        this.#waiting.delete(check);
-        signal.removeEventListener('abort', onAbort);
-      };
-      const onAbort = () => {
-        finish();
-        reject(signal.reason);
-      };
-      const check = () => {
-        if (!this.hasSynced) return;
-        finish();
-        resolve();
-      };
-      if (signal.aborted) return reject(signal.reason);
-      signal.addEventListener('abort', onAbort, { once: true });
-      this.#waiting.add(check);
-    });
+    return this.hasSynced ? Promise.resolve() : untilAborted(this.#synced.promise, signal);
   }
 
   get(key: ObjectKey): Existing<T> | undefined {
@@ -262,7 +245,7 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
     for (const key of [...this.#objects.keys()]) {
       if (!keep.has(key) && this.#inScope(key, scope)) this.#remove(key);
     }
-    for (const check of [...this.#waiting]) check();
+    if (this.hasSynced) this.#synced.resolve();
   }
 
   #apply(object: Existing<T>): void {

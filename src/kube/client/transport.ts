@@ -1,7 +1,6 @@
 import type { RequestOptions } from 'node:https';
 import { type buildConnector, type Dispatcher, Pool, ProxyAgent } from 'undici';
-import type { Clock } from '../../base/index.ts';
-import { errorMessage } from '../../base/index.ts';
+import { type Clock, errorMessage, untilAborted } from '../../base/index.ts';
 import { CredentialsUnavailable, DeadlineExceeded } from '../errors.ts';
 import type { ClusterConfig } from './cluster-config.ts';
 import { connectorTo, type TlsOptions } from './connector.ts';
@@ -108,7 +107,8 @@ export class HttpTransport implements Transport {
       bodyTimeout: 0,
       gate: request.gate,
     } as Dispatcher.RequestOptions);
-    const response = await unlessAborted(pending, request.signal);
+    // undici checks the signal only once it has a connection. This ends the call even if a connection is never established.
+    const response = await untilAborted(pending, request.signal);
     if (response.statusCode === 401 && this.#options.config.rejected?.(options) === true) this.refreshCredentials();
     const retryAfter = response.headers['retry-after'];
     const { date } = response.headers;
@@ -136,7 +136,7 @@ export class HttpTransport implements Transport {
   async #credentialsFor({ signal }: TransportRequest): Promise<Credentials> {
     signal.throwIfAborted();
     try {
-      return await unlessAborted(this.#fresh(), signal);
+      return await untilAborted(this.#fresh(), signal);
     } catch (cause) {
       if (!signal.aborted)
         throw new CredentialsUnavailable({ attempt: 'get credentials', code: 0, cause }, errorMessage(cause));
@@ -225,18 +225,6 @@ export class HttpTransport implements Transport {
       short: new Pool(this.#origin, { ...keep, connections }).compose(gated),
       streams: new Pool(this.#origin, { ...keep, connections: null }),
     };
-  }
-}
-
-/** undici checks the signal only once it has a connection. This ends the call even if a connection is never established. */
-async function unlessAborted<T>(pending: Promise<T>, signal: AbortSignal): Promise<T> {
-  const aborted = Promise.withResolvers<never>();
-  const onAbort = () => aborted.reject(signal.reason);
-  signal.addEventListener('abort', onAbort, { once: true });
-  try {
-    return await Promise.race([pending, aborted.promise]);
-  } finally {
-    signal.removeEventListener('abort', onAbort);
   }
 }
 

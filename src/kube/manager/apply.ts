@@ -1,11 +1,19 @@
 import { createHash } from 'node:crypto';
-import type { Log } from '../../base/index.ts';
+import { dropOldest, isRecord, type Log } from '../../base/index.ts';
 import type { Caches } from '../cache/cache.ts';
 import type { Client } from '../client/client.ts';
 import { Conflict } from '../errors.ts';
 import { difference } from '../objects/difference.ts';
 import { type AnyKind, apiVersionOf, type Kind } from '../objects/kinds.ts';
-import { controllerOf, type Existing, type KubeObject, keyOf, keyText, ownerReference } from '../objects/objects.ts';
+import {
+  controllerOf,
+  type Existing,
+  type KubeObject,
+  keyOf,
+  keyText,
+  ownerReference,
+  selects,
+} from '../objects/objects.ts';
 
 export interface ApplierOptions {
   readonly client: Client;
@@ -56,7 +64,7 @@ export class ApplyMemory {
   settle(name: string, desired: KubeObject, live: KubeObject): void {
     this.#settled.delete(name);
     this.#settled.set(name, { desired: digest(desired), live: digest(project(desired, live)) });
-    if (this.#settled.size > 20_000) for (const [oldest] of this.#settled) return void this.#settled.delete(oldest);
+    dropOldest(this.#settled, 20_000);
   }
 
   isSettled(name: string, desired: KubeObject, live: KubeObject): boolean {
@@ -143,11 +151,8 @@ function rejectUncached(hidden: KubeObject, desired: KubeObject): void {
   const wanted = controllerOf(desired);
   if (wanted !== undefined && controllerOf(hidden)?.uid === wanted.uid) return;
   const labels = JSON.stringify(desired.metadata.labels ?? {});
-  const selected = Object.entries(desired.metadata.labels ?? {}).every(
-    ([label, value]) => hidden.metadata.labels?.[label] === value,
-  );
   // It was created a moment ago, and is not cached yet.
-  if (selected) {
+  if (selects({ labels: desired.metadata.labels }, hidden)) {
     rejectForeign(hidden, desired);
     return;
   }
@@ -209,7 +214,7 @@ export function shapeOf(object: object): string {
 
 /** The fields of `live` that `desired` has too. */
 function project(desired: unknown, live: unknown): unknown {
-  if (typeof desired !== 'object' || desired === null || Array.isArray(desired)) return live;
+  if (!isRecord(desired)) return live;
   if (typeof live !== 'object' || live === null) return live;
   const of = live as Record<string, unknown>;
   return Object.fromEntries(Object.entries(desired).map(([field, value]) => [field, project(value, of[field])]));
@@ -221,8 +226,6 @@ function digest(value: unknown): string {
 
 function canonical(value: unknown): string {
   return JSON.stringify(value, (_, part: unknown) =>
-    typeof part === 'object' && part !== null && !Array.isArray(part)
-      ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1)))
-      : part,
+    isRecord(part) ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1))) : part,
   );
 }

@@ -1,5 +1,4 @@
-import type { Log } from '../../base/index.ts';
-import { type Clock, errorMessage, type Random, sleep } from '../../base/index.ts';
+import { type Clock, errorMessage, type Log, pause, type Random } from '../../base/index.ts';
 import type { Client } from '../client/client.ts';
 import type { LeaseFence } from '../client/fence.ts';
 import { AlreadyExists, Conflict } from '../errors.ts';
@@ -91,8 +90,8 @@ export class LeaderElector {
       else {
         // Check at the latest when the lease expires, since there may be no leader then.
         const left = this.#expiresAt() - clock.monotonic();
-        const pause = lookMs * (0.8 + 0.2 * random());
-        await sleep(clock, left > 0 ? Math.min(left, pause) : pause, signal).catch(() => undefined);
+        const delayMs = lookMs * (0.8 + 0.2 * random());
+        await pause(clock, left > 0 ? Math.min(left, delayMs) : delayMs, signal);
       }
     }
     await this.#release();
@@ -124,11 +123,7 @@ export class LeaderElector {
     const ended = new AbortController();
     void work.then(() => ended.abort(new Error('the term is over')));
     while (!over) {
-      await sleep(
-        clock,
-        Math.max(0, Math.min(retryMs * (0.8 + 0.2 * random()), fence.remainingMs())),
-        ended.signal,
-      ).catch(() => undefined);
+      await pause(clock, Math.max(0, Math.min(retryMs * (0.8 + 0.2 * random()), fence.remainingMs())), ended.signal);
       if (over) break;
       const renewed = await this.#tryAcquireOrRenew(ended.signal);
       if (!renewed && fence.remainingMs() <= 0 && !term.signal.aborted) {

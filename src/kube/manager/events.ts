@@ -1,5 +1,4 @@
-import type { Clock, Log, Random } from '../../base/index.ts';
-import { errorMessage } from '../../base/index.ts';
+import { type Clock, dropOldest, errorMessage, type Log, type Random } from '../../base/index.ts';
 import type { Client } from '../client/client.ts';
 import { NotFound } from '../errors.ts';
 import { Event } from '../objects/kinds.ts';
@@ -107,12 +106,7 @@ export class EventSeriesRecorder implements EventRecorder {
     };
     this.#series.delete(id);
     this.#series.set(id, series);
-    if (this.#series.size > maxSeries) {
-      for (const oldest of this.#series.keys()) {
-        this.#series.delete(oldest);
-        break;
-      }
-    }
+    dropOldest(this.#series, maxSeries);
     this.#schedule(series);
   }
 

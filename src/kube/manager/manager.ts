@@ -1,26 +1,22 @@
 import type { Registry } from 'prom-client';
-import { type Clock, type Log, type Random, silent, systemClock } from '../../base/index.ts';
+import { aborted, type Clock, type Log, type Random, silent, systemClock } from '../../base/index.ts';
 import { Caches } from '../cache/cache.ts';
 import type { Client } from '../client/client.ts';
 import { type Fence, LeaseFence, open } from '../client/fence.ts';
 import { coreKinds, kindText } from '../objects/kinds.ts';
-import type { KubeObject, ObjectKey } from '../objects/objects.ts';
+import type { KubeObject } from '../objects/objects.ts';
 import { ApplyMemory, KindTable } from './apply.ts';
 import type { Controller } from './controller.ts';
-import { LeaderElector } from './elector.ts';
+import { LeaderElector, type LeaderElectorOptions } from './elector.ts';
 import { type EventRecorder, EventSeriesRecorder } from './events.ts';
 import { type ControllerMeter, type RuntimeMetrics, runtimeMetrics } from './metrics.ts';
 import { ControllerRunner } from './runner.ts';
 import { TimeSlicer } from './time-slicer.ts';
 
-export interface ElectionOptions {
-  readonly lease: ObjectKey;
+export interface ElectionOptions
+  extends Pick<LeaderElectorOptions, 'lease' | 'leaseMs' | 'renewMs' | 'retryMs' | 'lookMs'> {
   /** Default: the manager's identity. */
   readonly identity?: string | undefined;
-  readonly leaseMs?: number | undefined;
-  readonly renewMs?: number | undefined;
-  readonly retryMs?: number | undefined;
-  readonly lookMs?: number | undefined;
 }
 
 export interface ManagerOptions {
@@ -192,9 +188,8 @@ export class Manager {
     this.#watching = this.caches.run(this.#stopCaches.signal);
     await this.caches.whenSynced(this.#stopLeading.signal);
     this.#log.info({ objects: Object.fromEntries(this.caches.sizes()) }, 'caches are complete');
-    const leading =
+    this.#ended =
       this.#elector === undefined ? this.#lead(this.#stopLeading.signal) : this.#elector.run(this.#stopLeading.signal);
-    this.#ended = leading;
   }
 
   /** Stops everything in order. Resolves when nothing of this manager runs any more. Can be called repeatedly. */
@@ -262,9 +257,7 @@ export class Manager {
         .then(() => task.run(signal))
         .catch((err: unknown) => this.#log.error({ err, task: task.name }, 'a task of the leader failed')),
     );
-    if (!signal.aborted) {
-      await new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
-    }
+    await aborted(signal);
     // Without the lease, events cannot be written, so there is no need to wait.
     const lost = this.#fence !== undefined && this.#fence.remainingMs() <= 0;
     await Promise.all([...runners.map((term) => term.stop(lost ? 0 : graceMs)), ...tasks]);

@@ -69,11 +69,6 @@ export class WorkQueue {
     return this.#ready.high.size + this.#ready.low.size;
   }
 
-  /** Number of keys that are being processed. */
-  get processing(): number {
-    return this.#processing.size;
-  }
-
   /** For the keys that are being processed: the longest time in seconds, and the sum of all times. */
   unfinished(): { readonly longest: number; readonly total: number } {
     const now = this.#options.clock.monotonic();
@@ -265,11 +260,10 @@ class Heap {
     items[at] = item;
   }
 
-  pop(): DelayedKey | undefined {
+  pop(): void {
     const items = this.#items;
-    const top = items[0];
     const last = items.pop();
-    if (top === undefined || last === undefined || items.length === 0) return top;
+    if (last === undefined || items.length === 0) return;
     let at = 0;
     for (;;) {
       let down = 2 * at + 1;
@@ -286,6 +280,5 @@ class Heap {
       at = down;
     }
     items[at] = last;
-    return top;
   }
 }

@@ -1,5 +1,8 @@
 import type { Clock } from '../../base/index.ts';
 
+/** Maximum time without a pause, if callers ask often enough. */
+const SLICE_MS = 10;
+
 /**
  * Interrupts long work, so that timers and I/O are not delayed. Reconciles that have nothing to do never wait for I/O, so
  * thousands of them in a row would otherwise block the event loop. Paused callers continue in order, as many as there is
@@ -7,15 +10,12 @@ import type { Clock } from '../../base/index.ts';
  */
 export class TimeSlicer {
   readonly #clock: Clock;
-  readonly #ms: number;
   readonly #waiting: (() => void)[] = [];
   #since = Number.NEGATIVE_INFINITY;
   #scheduled = false;
 
-  /** @param ms maximum time without a pause, if callers ask often enough */
-  constructor(clock: Clock, ms = 10) {
+  constructor(clock: Clock) {
     this.#clock = clock;
-    this.#ms = ms;
   }
 
   /** The pause that the caller has to await; undefined while there is time left. */
@@ -28,7 +28,7 @@ export class TimeSlicer {
   }
 
   #isOver(): boolean {
-    return this.#clock.monotonic() - this.#since >= this.#ms;
+    return this.#clock.monotonic() - this.#since >= SLICE_MS;
   }
 
   #scheduleSlice(): void {

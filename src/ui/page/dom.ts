@@ -12,10 +12,7 @@ export function el<K extends keyof HTMLElementTagNameMap>(
   attributes: Attributes = {},
   ...children: readonly Child[]
 ): HTMLElementTagNameMap[K] {
-  const element = document.createElement(tag);
-  set(element, attributes);
-  element.append(...present(children));
-  return element;
+  return filled(document.createElement(tag), attributes, children);
 }
 
 export function svg<K extends keyof SVGElementTagNameMap>(
@@ -23,14 +20,14 @@ export function svg<K extends keyof SVGElementTagNameMap>(
   attributes: Attributes = {},
   ...children: readonly Child[]
 ): SVGElementTagNameMap[K] {
-  const element = document.createElementNS(svgNamespace, tag);
-  set(element, attributes);
-  element.append(...present(children));
-  return element;
+  return filled(document.createElementNS(svgNamespace, tag), attributes, children);
 }
 
-const present = (children: readonly Child[]): readonly (Node | string)[] =>
-  children.filter((child) => child !== undefined);
+function filled<E extends Element>(element: E, attributes: Attributes, children: readonly Child[]): E {
+  set(element, attributes);
+  element.append(...children.filter((child) => child !== undefined));
+  return element;
+}
 
 /** Sets attributes that differ. undefined and false remove one, true sets it without a value. */
 export function set(element: Element, attributes: Attributes): void {
