@@ -54,6 +54,15 @@ export interface KubeObject {
   readonly [field: string]: unknown;
 }
 
+export const refOf = ({ metadata: { namespace = '', name } }: KubeObject): Ref => ({ namespace, name });
+
+/** Removes a finalizer. An empty list is not stored. */
+export function withoutFinalizer(object: KubeObject, finalizer: string): KubeObject {
+  const { finalizers = [], ...metadata } = object.metadata;
+  const kept = finalizers.filter((one) => one !== finalizer);
+  return { ...object, metadata: kept.length === 0 ? metadata : { ...metadata, finalizers: kept } };
+}
+
 /** Formats a time for objects: RFC 3339, whole seconds. */
 export const timeText = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`;
 
@@ -62,3 +71,13 @@ export const asRecord = (value: unknown): Fields => (isRecord(value) ? value : {
 
 /** The objects in a list. Empty if the value is not a list. */
 export const recordsIn = (value: unknown): readonly Fields[] => (Array.isArray(value) ? value.filter(isRecord) : []);
+
+/** Undefined if the text is not a JSON object. */
+export function parseRecord(text: string): Fields | undefined {
+  try {
+    const value: unknown = JSON.parse(text);
+    return isRecord(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}

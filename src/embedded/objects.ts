@@ -11,10 +11,8 @@ export interface WriteOptions {
   readonly dryRun?: boolean;
   /** The owner of changed fields, recorded in `managedFields`. */
   readonly fieldManager?: string;
-  /** How to treat unknown and duplicate fields. Default: Warn. */
+  /** How to treat unknown fields. Default: Warn. */
   readonly fieldValidation?: 'Ignore' | 'Warn' | 'Strict';
-  /** Paths of duplicate fields in the request's text. Parsing removes them, so the server passes them on. */
-  readonly duplicateFields?: readonly string[];
   /** Changes only this subresource. `scale` takes and returns an `autoscaling/v1` Scale. */
   readonly subresource?: 'status' | 'scale';
 }

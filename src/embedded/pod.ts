@@ -104,7 +104,7 @@ export interface VolumeProjection {
   readonly secret?: KeySelection & { readonly name?: string };
   readonly configMap?: KeySelection & { readonly name?: string };
   readonly downwardAPI?: { readonly items?: readonly DownwardApiFile[] };
-  readonly serviceAccountToken?: { readonly path: string; readonly audience?: string };
+  readonly serviceAccountToken?: { readonly path: string };
 }
 
 export interface DownwardApiFile {
@@ -154,7 +154,6 @@ export interface PodSpec {
     };
   };
   readonly tolerations?: readonly Toleration[];
-  readonly schedulerName?: string;
   readonly schedulingGates?: readonly { readonly name: string }[];
   readonly resourceClaims?: readonly { readonly name: string; readonly resourceClaimName?: string }[];
   readonly readinessGates?: readonly { readonly conditionType: string }[];
@@ -170,7 +169,6 @@ export interface PodSpec {
   readonly serviceAccountName?: string;
   readonly serviceAccount?: string;
   readonly automountServiceAccountToken?: boolean;
-  readonly enableServiceLinks?: boolean;
   readonly initContainers?: readonly Container[];
   readonly containers: readonly Container[];
   readonly volumes?: readonly Volume[];
@@ -235,6 +233,9 @@ export interface Pod extends KubeObject {
 
 /** Whether an init container is a sidecar, which keeps running beside the main containers. */
 export const isSidecar = ({ restartPolicy }: Container): boolean => restartPolicy === 'Always';
+
+/** The time that a pod has to stop. */
+export const graceMsOf = (pod: Pod | undefined): number => (pod?.spec.terminationGracePeriodSeconds ?? 30) * 1000;
 
 /** Whether a pod is in a terminal phase. */
 export const isTerminal = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';

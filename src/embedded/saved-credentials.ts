@@ -2,6 +2,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Ref } from './json.ts';
 import {
   type Authenticator,
   administrator,
@@ -10,11 +11,6 @@ import {
   newCertificate,
   newToken,
 } from './server/index.ts';
-
-export interface ServiceAccountRef {
-  readonly namespace: string;
-  readonly name: string;
-}
 
 export interface SavedCredentials {
   readonly certificate: Certificate;
@@ -43,7 +39,7 @@ export async function saveCredentials(folder: string, access: SavedCredentials):
 }
 
 /** The token of a service account: its name, with a signature by this cluster. */
-export function serviceAccountToken(access: SavedCredentials, { namespace, name }: ServiceAccountRef): string {
+export function serviceAccountToken(access: SavedCredentials, { namespace, name }: Ref): string {
   const account = Buffer.from(`${namespace}/${name}`).toString('base64url');
   return `${account}.${createHmac('sha256', access.token).update(account).digest('base64url')}`;
 }

@@ -33,7 +33,7 @@ export class StatusError extends Error {
 
 type Named = Pick<Resource, 'group' | 'plural' | 'kind'>;
 
-const detailsOf = ({ group, plural }: Named, name: string): Fields => ({
+export const detailsOf = ({ group, plural }: Named, name: string): Fields => ({
   name,
   ...(group === '' ? {} : { group }),
   kind: plural,
@@ -50,11 +50,13 @@ export const alreadyExists = (resource: Named, name: string): StatusError =>
     detailsOf(resource, name),
   );
 
-export const conflict = (resource: Named, name: string, why: string, causes: readonly Cause[] = []): StatusError =>
-  new StatusError(409, 'Conflict', `Operation cannot be fulfilled on ${resourceText(resource)} "${name}": ${why}`, {
-    ...detailsOf(resource, name),
-    ...(causes.length === 0 ? {} : { causes }),
-  });
+export const conflict = (resource: Named, name: string, why: string): StatusError =>
+  new StatusError(
+    409,
+    'Conflict',
+    `Operation cannot be fulfilled on ${resourceText(resource)} "${name}": ${why}`,
+    detailsOf(resource, name),
+  );
 
 export const invalid = (resource: Named, name: string, causes: readonly Cause[]): StatusError => {
   const { group, kind } = resource;
@@ -81,3 +83,5 @@ export const forbidden = (resource: Named, name: string, why: string): StatusErr
 export const expired = (message: string): StatusError => new StatusError(410, 'Expired', message);
 
 export const methodNotAllowed = (message: string): StatusError => new StatusError(405, 'MethodNotAllowed', message);
+
+export const unavailable = (message: string): StatusError => new StatusError(503, 'ServiceUnavailable', message);

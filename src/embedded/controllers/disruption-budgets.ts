@@ -1,11 +1,9 @@
 import { deepEqual, isRecord } from '../../base/index.ts';
 import type { Clock } from '../dependencies.ts';
-import type { Fields, KubeObject } from '../json.ts';
-import { asRecord, timeText } from '../json.ts';
+import { asRecord, type Fields, type KubeObject, recordsIn, refOf, timeText } from '../json.ts';
 import type { Change, Objects } from '../objects.ts';
 import { isReady } from '../pod.ts';
 import { type Resource, type Resources, resourceText } from '../resource.ts';
-import { refOf } from './owner-graph.ts';
 import type { WorkQueue } from './queue.ts';
 import { selectorText } from './selector.ts';
 
@@ -75,9 +73,7 @@ export class DisruptionController {
 
   #condition(old: Fields, fields: Fields): Fields {
     const type = 'DisruptionAllowed';
-    const present = Array.isArray(old.conditions)
-      ? old.conditions.filter(isRecord).find((one) => one.type === type)
-      : {};
+    const present = recordsIn(old.conditions).find((one) => one.type === type);
     const isSame = present?.status === fields.status;
     const since = timeText(this.#clock.now());
     return { type, ...fields, lastTransitionTime: isSame ? present?.lastTransitionTime : since };

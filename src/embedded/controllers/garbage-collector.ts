@@ -1,7 +1,7 @@
-import type { KubeObject, OwnerReference } from '../json.ts';
-import type { Change, DeleteOptions, Objects } from '../objects.ts';
+import { type KubeObject, type OwnerReference, refOf, withoutFinalizer } from '../json.ts';
+import type { Change, Objects } from '../objects.ts';
 import type { Resource, Resources } from '../resource.ts';
-import { type GraphNode, OwnerGraph, ownersOf, refOf, uidOf } from './owner-graph.ts';
+import { type GraphNode, OwnerGraph, ownersOf, uidOf } from './owner-graph.ts';
 import type { WorkQueue } from './queue.ts';
 
 /** Finalizers that the garbage collector handles: foreground deletion, and orphaning of dependents. */
@@ -78,14 +78,11 @@ export class GarbageCollector {
     // Objects that own each other would otherwise wait for each other forever.
     if (dependents.some((dependent) => isDeletingWith(dependent.object, FOREGROUND)))
       this.#unblockOwnerReferences(node);
-    this.#delete(
-      node,
-      inForeground || hasFinalizer(object, FOREGROUND)
-        ? 'Foreground'
-        : hasFinalizer(object, ORPHAN)
-          ? 'Orphan'
-          : 'Background',
-    );
+    const ownPolicy = hasFinalizer(object, ORPHAN) ? 'Orphan' : 'Background';
+    this.#objects.delete(node.resource, refOf(object), {
+      preconditions: { uid: uidOf(object) },
+      propagationPolicy: inForeground || hasFinalizer(object, FOREGROUND) ? 'Foreground' : ownPolicy,
+    });
   }
 
   /** Whether an owner exists, is gone, or is being deleted and waits for this object. */
@@ -134,18 +131,6 @@ export class GarbageCollector {
   }
 
   #removeFinalizer({ resource, object }: GraphNode, finalizer: string): void {
-    this.#objects.amend(resource, refOf(object), (present) => {
-      const { finalizers = [], ...metadata } = present.metadata;
-      const kept = finalizers.filter((one) => one !== finalizer);
-      return { ...present, metadata: kept.length === 0 ? metadata : { ...metadata, finalizers: kept } };
-    });
-  }
-
-  #delete({ resource, object }: GraphNode, propagationPolicy: DeleteOptions['propagationPolicy']): void {
-    const preconditions = { uid: uidOf(object) };
-    this.#objects.delete(resource, refOf(object), {
-      preconditions,
-      ...(propagationPolicy === undefined ? {} : { propagationPolicy }),
-    });
+    this.#objects.amend(resource, refOf(object), (present) => withoutFinalizer(present, finalizer));
   }
 }

@@ -1,4 +1,4 @@
-import type { KubeObject, OwnerReference, Ref } from '../json.ts';
+import type { KubeObject, OwnerReference } from '../json.ts';
 import type { Resource } from '../resource.ts';
 
 /** An object and its resource. */
@@ -7,7 +7,6 @@ export interface GraphNode {
   readonly object: KubeObject;
 }
 
-export const refOf = ({ metadata: { namespace = '', name } }: KubeObject): Ref => ({ namespace, name });
 export const uidOf = ({ metadata: { uid = '' } }: KubeObject): string => uid;
 export const ownersOf = ({ metadata: { ownerReferences = [] } }: KubeObject): readonly OwnerReference[] =>
   ownerReferences;

@@ -6,7 +6,7 @@ import { badRequest } from '../status-error.ts';
 import { compare } from './compare.ts';
 import { merge } from './merge.ts';
 import { type Conflict, conflictCauses } from './owners/conflicts.ts';
-import { difference, type FieldSet, intersection, isEmpty, outside, union } from './owners/field-set.ts';
+import { difference, EMPTY, type FieldSet, intersection, isEmpty, outside, union } from './owners/field-set.ts';
 import { appliedBefore, withLastApplied } from './owners/last-applied.ts';
 import { blankOf, ownable, withoutManagedFields } from './owners/metadata.ts';
 import { fieldsOf } from './owners/owned.ts';
@@ -36,16 +36,14 @@ export function apply(
     live === undefined ? { metadata: {}, ...blankOf(schema, config) } : withoutManagedFields(live)
   ) as KubeObject;
   const owners = ownersOf(schema, live, writer);
-  const attempt = (isForced: boolean): Outcome => mergeWithOwners(schema, present, config, owners, writer, isForced);
-  const first = attempt(force);
-  if (first.conflicts.length === 0) return finished(first, config, writer);
-  const allowed = appliedBefore(schema, present, writer.manager);
-  if (allowed === undefined) return { object: live ?? present, conflicts: conflictCauses(first.conflicts) };
-  const real = first.conflicts
+  const outcome = mergeWithOwners(schema, present, config, owners, writer);
+  if (force || outcome.conflicts.length === 0) return finished(outcome, config, writer);
+  const allowed = appliedBefore(schema, present, writer.manager) ?? EMPTY;
+  const real = outcome.conflicts
     .map(({ owner, fields }) => ({ owner, fields: difference(fields, allowed) }))
     .filter(({ fields }) => !isEmpty(fields));
   if (real.length > 0) return { object: live ?? present, conflicts: conflictCauses(real) };
-  return finished(attempt(true), config, writer);
+  return finished(outcome, config, writer);
 }
 
 function ownersOf(schema: Schema, live: KubeObject | undefined, writer: FieldManager): Owners {
@@ -73,7 +71,6 @@ function mergeWithOwners(
   config: KubeObject,
   owners: Owners,
   writer: FieldManager,
-  force: boolean,
 ): Outcome {
   const ignored = ignoredBy(writer);
   const given = ownerOf(writer, 'Apply', outside(fieldsOf(schema, config), ignored));
@@ -96,7 +93,7 @@ function mergeWithOwners(
   }
   const time = deepEqual(live, object) ? last?.time : writer.time;
   result.set(id, { ...given, time, fields: ownable(given.fields) });
-  return { object: object as KubeObject, owners: result, conflicts: force ? [] : conflicts };
+  return { object: object as KubeObject, owners: result, conflicts };
 }
 
 /** Removes fields that the writer applied last time and that no manager applies now. */

@@ -2,7 +2,7 @@ import { deepEqual, isRecord } from '../../base/index.ts';
 import type { Fields } from '../json.ts';
 import { asRecord } from '../json.ts';
 import type { Schema } from '../resource.ts';
-import { itemsByStep } from './list-items.ts';
+import { itemsByStep, type ListShape } from './list-items.ts';
 import { type FieldSet, fieldSet, type Path } from './owners/field-set.ts';
 import { fieldStep } from './owners/fields-v1.ts';
 import { fieldSchema, type Shape, shapeOf } from './schema/shape.ts';
@@ -14,11 +14,7 @@ export interface Comparison {
   readonly removed: FieldSet;
 }
 
-interface Found {
-  readonly added: Path[];
-  readonly modified: Path[];
-  readonly removed: Path[];
-}
+type Found = Readonly<Record<keyof Comparison, Path[]>>;
 
 /** Compares two values of a schema field by field. */
 export function compare(schema: Schema, before: unknown, after: unknown): Comparison {
@@ -65,13 +61,7 @@ function sizeOf(shape: Shape, value: unknown): number {
   return isRecord(value) ? Object.keys(value).length : 0;
 }
 
-function compareItems(
-  shape: Extract<Shape, { type: 'list' }>,
-  before: unknown,
-  after: unknown,
-  path: Path,
-  found: Found,
-): void {
+function compareItems(shape: ListShape, before: unknown, after: unknown, path: Path, found: Found): void {
   const [old, now] = [itemsByStep(shape, before), itemsByStep(shape, after)];
   for (const step of new Set([...old.keys(), ...now.keys()])) {
     const [was, is, at] = [old.get(step) ?? [], now.get(step) ?? [], [...path, step]];

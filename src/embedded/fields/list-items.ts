@@ -10,16 +10,8 @@ export interface ListShape {
 }
 
 /** The items of a list by key. Old objects may have duplicates, so a key can have several items. */
-export function itemsByStep({ items, keys }: ListShape, list: unknown): ReadonlyMap<string, readonly unknown[]> {
-  const result = new Map<string, unknown[]>();
-  for (const item of Array.isArray(list) ? list : []) {
-    const step = stepOf({ items, keys }, item);
-    const same = result.get(step);
-    if (same === undefined) result.set(step, [item]);
-    else same.push(item);
-  }
-  return result;
-}
+export const itemsByStep = (shape: ListShape, list: unknown): ReadonlyMap<string, readonly unknown[]> =>
+  Map.groupBy(Array.isArray(list) ? list : [], (item) => stepOf(shape, item));
 
 export const stepOf = ({ items, keys }: ListShape, item: unknown): string =>
   itemStep(itemKey(item, keys, items), keys === undefined);

@@ -2,17 +2,18 @@ import type { KubeObject } from '../json.ts';
 import type { Column } from '../resource.ts';
 import { ageText } from './age.ts';
 
-type Cell = Column['cell'];
+/** Reads a cell from an object of the kind `T`. */
+type Cell<T> = (object: KubeObject & T, now: number) => unknown;
 
 /** A text column. */
-export const text = (name: string, description: string, cell: Cell): Column => ({
+export const text = <T>(name: string, description: string, cell: Cell<T>): Column => ({
   name,
   type: 'string',
   description,
-  cell,
+  cell: (object, now) => cell(as<T>(object), now),
 });
 
-export const number = (name: string, description: string, cell: Cell): Column => ({
+export const number = <T>(name: string, description: string, cell: Cell<T>): Column => ({
   ...text(name, description, cell),
   type: 'integer',
 });

@@ -107,53 +107,28 @@ function sourceText({ source = {}, reportingComponent = '', reportingInstance = 
   return parts.filter((part) => part !== '').join(', ');
 }
 
-/** The columns for events in either form. */
-function columns(toCore: (object: KubeObject) => Event): readonly Column[] {
-  const of = (cell: (event: Event, now: number) => unknown) => (object: KubeObject, now: number) =>
-    cell(toCore(object), now);
-  return [
-    text('Last Seen', 'Time of the last occurrence.', of(lastSeen)),
-    text(
-      'Type',
-      'Normal, or Warning.',
-      of(({ type }) => type ?? ''),
+export const eventColumns: readonly Column[] = [
+  text('Last Seen', 'Time of the last occurrence.', lastSeen),
+  text<Event>('Type', 'Normal, or Warning.', ({ type }) => type ?? ''),
+  text<Event>('Reason', 'Reason of the event.', ({ reason }) => reason ?? ''),
+  text<Event>('Object', 'The object that the event is about.', ({ involvedObject: { kind = '', name } }) =>
+    [kind.toLowerCase(), ...(name === undefined ? [] : [name])].join('/'),
+  ),
+  wide(
+    text<Event>(
+      'Subobject',
+      'The part of the object, such as a container.',
+      ({ involvedObject }) => involvedObject.fieldPath ?? '',
     ),
-    text(
-      'Reason',
-      'Reason of the event.',
-      of(({ reason }) => reason ?? ''),
-    ),
-    text(
-      'Object',
-      'The object that the event is about.',
-      of(({ involvedObject: { kind = '', name } }) =>
-        [kind.toLowerCase(), ...(name === undefined ? [] : [name])].join('/'),
-      ),
-    ),
-    wide(
-      text(
-        'Subobject',
-        'The part of the object, such as a container.',
-        of(({ involvedObject }) => involvedObject.fieldPath ?? ''),
-      ),
-    ),
-    wide(text('Source', 'The component that reported the event.', of(sourceText))),
-    text(
-      'Message',
-      'Description of the event.',
-      of(({ message }) => (message ?? '').trim()),
-    ),
-    wide(text('First Seen', 'Time of the first occurrence.', of(firstSeen))),
-    wide(
-      number(
-        'Count',
-        'Number of occurrences.',
-        of(({ series, count }) => series?.count ?? count ?? 1),
-      ),
-    ),
-    wide(NAME),
-  ];
-}
+  ),
+  wide(text('Source', 'The component that reported the event.', sourceText)),
+  text<Event>('Message', 'Description of the event.', ({ message }) => (message ?? '').trim()),
+  wide(text('First Seen', 'Time of the first occurrence.', firstSeen)),
+  wide(number<Event>('Count', 'Number of occurrences.', ({ series, count }) => series?.count ?? count ?? 1)),
+  wide(NAME),
+];
 
-export const eventColumns = columns((object) => as<Event>(object));
-export const eventsV1Columns = columns((object) => storedAsCore.store(object) as unknown as Event);
+export const eventsV1Columns: readonly Column[] = eventColumns.map((column) => ({
+  ...column,
+  cell: (object, now) => column.cell(storedAsCore.store(object) as KubeObject, now),
+}));

@@ -4,4 +4,5 @@ export { kubernetesResources } from './builtin.ts';
 export { definitionWarnings, resourcesOf } from './custom/custom-resources.ts';
 export { murmurationDefinitions } from './custom/murmuration-kinds.ts';
 export { openApiOf } from './schemas/openapi.ts';
-export { hasNodePorts, NODE_PORTS } from './service.ts';
+export { hasNodePorts, NODE_PORTS, type Service, type ServicePort } from './service.ts';
+export type { Claim } from './volume-claim.ts';

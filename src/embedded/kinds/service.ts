@@ -5,7 +5,7 @@ import type { Fields, KubeObject } from '../json.ts';
 import type { Column } from '../resource.ts';
 import { AGE, as, NAME, text, wide } from './columns.ts';
 
-interface Port {
+export interface ServicePort {
   readonly name?: string;
   readonly port: number;
   readonly nodePort?: number;
@@ -13,16 +13,16 @@ interface Port {
   readonly targetPort?: number | string;
 }
 
-interface Service {
+export interface Service extends KubeObject {
   readonly spec: {
     readonly type: string;
     readonly clusterIP?: string;
     readonly clusterIPs?: readonly string[];
     readonly externalIPs?: readonly string[];
     readonly externalName?: string;
-    readonly ports?: readonly Port[];
+    readonly ports?: readonly ServicePort[];
     readonly selector?: Readonly<Record<string, string>>;
-    readonly sessionAffinity?: string;
+    readonly publishNotReadyAddresses?: boolean;
     readonly [field: string]: unknown;
   };
 }
@@ -63,7 +63,11 @@ export function setServiceDefaults(object: KubeObject, before: KubeObject | unde
 }
 
 /** A port keeps its node port if an update leaves that out, and loses it with a type that has none. */
-function withKeptNodePort({ nodePort: given, ...port }: Port, earlier: readonly Port[], type: string): Port {
+function withKeptNodePort(
+  { nodePort: given, ...port }: ServicePort,
+  earlier: readonly ServicePort[],
+  type: string,
+): ServicePort {
   const was = earlier.find(({ name }) => name === port.name)?.nodePort;
   if (!hasNodePorts(type)) return given && given !== was ? { ...port, nodePort: given } : port;
   const nodePort = given || was;
@@ -98,7 +102,12 @@ export function validateService(object: KubeObject, before: KubeObject | undefin
   return causes;
 }
 
-function portCauses(port: Port, path: string, earlier: readonly Port[], isNamed: boolean): readonly Cause[] {
+function portCauses(
+  port: ServicePort,
+  path: string,
+  earlier: readonly ServicePort[],
+  isNamed: boolean,
+): readonly Cause[] {
   const causes: Cause[] = [];
   const name = port.name ?? '';
   if (isNamed && name === '') causes.push(required(`${path}.name`));
@@ -115,7 +124,7 @@ function portCauses(port: Port, path: string, earlier: readonly Port[], isNamed:
   return causes;
 }
 
-function nodePortCauses({ nodePort = 0 }: Port, path: string, type: string): readonly Cause[] {
+function nodePortCauses({ nodePort = 0 }: ServicePort, path: string, type: string): readonly Cause[] {
   const { first, last } = NODE_PORTS;
   if (nodePort === 0) return [];
   if (!hasNodePorts(type)) return [forbiddenChange(path, `may not be used when \`type\` is '${type}'`)];
@@ -123,7 +132,7 @@ function nodePortCauses({ nodePort = 0 }: Port, path: string, type: string): rea
   return nodePort < first || nodePort > last ? [invalidValue(path, nodePort, range)] : [];
 }
 
-const portText = ({ port, nodePort = 0, protocol }: Port): string =>
+const portText = ({ port, nodePort = 0, protocol }: ServicePort): string =>
   nodePort > 0 ? `${port}:${nodePort}/${protocol}` : `${port}/${protocol}`;
 
 function externalText({ spec }: Service): string {
@@ -132,28 +141,26 @@ function externalText({ spec }: Service): string {
   return spec.type === 'LoadBalancer' ? '<pending>' : '<none>';
 }
 
-const spec = (object: KubeObject): Service['spec'] => as<Service>(object).spec;
-
 export const serviceColumns: readonly Column[] = [
   NAME,
-  text(
+  text<Service>(
     'Type',
     'Type of the service: ClusterIP, NodePort, LoadBalancer or ExternalName.',
-    (object) => spec(object).type,
+    ({ spec }) => spec.type,
   ),
-  text(
+  text<Service>(
     'Cluster-IP',
     'Address of the service; None for headless services.',
-    (object) => spec(object).clusterIPs?.[0] ?? '<none>',
+    ({ spec }) => spec.clusterIPs?.[0] ?? '<none>',
   ),
-  text('External-IP', 'External addresses of the service.', (object) => externalText(as<Service>(object))),
-  text(
+  text('External-IP', 'External addresses of the service.', externalText),
+  text<Service>(
     'Port(s)',
     'Ports and protocols of the service.',
-    (object) => spec(object).ports?.map(portText).join(',') || '<none>',
+    ({ spec }) => spec.ports?.map(portText).join(',') || '<none>',
   ),
   AGE,
-  wide(text('Selector', 'Labels of the pods behind the service.', (object) => labelsText(spec(object).selector))),
+  wide(text<Service>('Selector', 'Labels of the pods behind the service.', ({ spec }) => labelsText(spec.selector))),
 ];
 
 function labelsText(labels: Readonly<Record<string, string>> = {}): string {

@@ -5,7 +5,7 @@ import type { KubeObject } from '../json.ts';
 import type { Column } from '../resource.ts';
 import { AGE, as, NAME, text, wide } from './columns.ts';
 
-interface Claim {
+export interface Claim extends KubeObject {
   readonly spec: {
     readonly accessModes?: readonly string[];
     readonly resources: { readonly requests?: Readonly<Record<string, string>> };
@@ -68,23 +68,18 @@ function changeCauses({ spec }: Claim, { spec: before, status = {} }: Claim): re
   return causes;
 }
 
-const claim = (cell: (claim: KubeObject & Claim) => string) => (object: KubeObject) => cell(as<Claim>(object));
 /** A column that is empty until the claim is bound. */
-const bound = (cell: (status: NonNullable<Claim['status']>) => string) =>
-  claim(({ spec, status = {} }) => ((spec.volumeName ?? '') === '' ? '' : cell(status)));
+const bound =
+  (cell: (status: NonNullable<Claim['status']>) => string) =>
+  ({ spec, status = {} }: Claim) =>
+    (spec.volumeName ?? '') === '' ? '' : cell(status);
 
 export const claimColumns: readonly Column[] = [
   NAME,
-  text(
-    'Status',
-    'Phase of the claim: Pending, Bound or Lost.',
-    claim(({ metadata, status }) => (metadata.deletionTimestamp === undefined ? (status?.phase ?? '') : 'Terminating')),
+  text<Claim>('Status', 'Phase of the claim: Pending, Bound or Lost.', ({ metadata, status }) =>
+    metadata.deletionTimestamp === undefined ? (status?.phase ?? '') : 'Terminating',
   ),
-  text(
-    'Volume',
-    'The volume that is bound to the claim.',
-    claim(({ spec }) => spec.volumeName ?? ''),
-  ),
+  text<Claim>('Volume', 'The volume that is bound to the claim.', ({ spec }) => spec.volumeName ?? ''),
   text(
     'Capacity',
     'Size of the volume.',
@@ -95,22 +90,12 @@ export const claimColumns: readonly Column[] = [
     'Access modes of the volume.',
     bound(({ accessModes = [] }) => accessModes.map((mode) => MODES[mode] ?? mode).join(',')),
   ),
-  text(
-    'StorageClass',
-    'Requested storage class.',
-    claim(({ spec }) => spec.storageClassName ?? ''),
-  ),
-  text(
+  text<Claim>('StorageClass', 'Requested storage class.', ({ spec }) => spec.storageClassName ?? ''),
+  text<Claim>(
     'VolumeAttributesClass',
     'Requested volume attributes class.',
-    claim(({ spec }) => spec.volumeAttributesClassName ?? '<unset>'),
+    ({ spec }) => spec.volumeAttributesClassName ?? '<unset>',
   ),
   AGE,
-  wide(
-    text(
-      'VolumeMode',
-      'Filesystem, or Block.',
-      claim(({ spec }) => spec.volumeMode ?? '<unset>'),
-    ),
-  ),
+  wide(text<Claim>('VolumeMode', 'Filesystem, or Block.', ({ spec }) => spec.volumeMode ?? '<unset>')),
 ];

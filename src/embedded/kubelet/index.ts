@@ -16,7 +16,8 @@ export type RunningKubelet = Pods & { close(): Promise<void> };
 
 /** Starts the kubelet, and restarts the pods of the previous run in this folder. @throws Error with the reason and the fix */
 export async function startKubelet(options: KubeletOptions): Promise<RunningKubelet> {
-  const { objects, resources, folder, clock, ports, nodeName = 'embedded', signal } = options;
+  const { objects, resources, folder, clock, ports } = options;
+  const nodeName = 'embedded';
   const kinds = kindsOf(resources);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const processes = await Processes.open(join(folder, 'processes'), clock);
@@ -29,6 +30,5 @@ export async function startKubelet(options: KubeletOptions): Promise<RunningKube
     closing ??= kubelet.close();
     return closing;
   };
-  signal?.addEventListener('abort', () => void close(), { once: true });
   return { ...podsOf({ objects, kinds, clock, kubelet }), close };
 }

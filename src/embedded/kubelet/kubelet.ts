@@ -2,8 +2,8 @@
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { KubeObject, Ref } from '../json.ts';
-import type { Change } from '../objects.ts';
-import { isTerminal, type Pod } from '../pod.ts';
+import type { Change, Selection } from '../objects.ts';
+import { graceMsOf, isTerminal, type Pod } from '../pod.ts';
 import { Retries } from '../retries.ts';
 import { StatusError } from '../status-error.ts';
 import { EventRecorder } from './events.ts';
@@ -30,7 +30,6 @@ export interface KubeletRuntimeOptions extends KubeletOptions {
 }
 
 const KUBERNETES_PORT = 443;
-const DEFAULT_GRACE_SECONDS = 30;
 
 interface PodWorker {
   readonly runner: PodRunner;
@@ -109,7 +108,7 @@ export class Kubelet {
     this.#isClosing = true;
     const ending = [...this.#workers].map(async ([uid, { runner, ended }]) => {
       runner.freezeStatus();
-      runner.stop(this.#graceMs(this.#podOf(uid)));
+      runner.stop(graceMsOf(this.#podOf(uid)));
       await ended;
     });
     await Promise.all(ending);
@@ -122,14 +121,13 @@ export class Kubelet {
 
   /** Called when the API server is ready, so that pods can start. */
   #onApiReady(access: ApiAccess): void {
-    const { objects, kinds, addresses } = this.#options;
     this.#api = access;
-    const host = addresses.host;
+    const { host } = this.#options.addresses;
     this.#retries.run('address of the API server', () => {
       this.#network.publish('kubernetes.default', [host]);
       this.#network.route({ host, port: KUBERNETES_PORT }, access, 'kubernetes');
     });
-    for (const pod of objects.list(kinds.pods).items) this.#syncPod({ type: 'applied', object: pod });
+    for (const pod of this.#pods()) this.#syncPod({ type: 'applied', object: pod });
   }
 
   #syncPod({ type, object }: Change): void {
@@ -210,21 +208,18 @@ export class Kubelet {
   }
 
   #uses({ namespace, name }: Ref): boolean {
-    return this.#options.objects.list(this.#options.kinds.pods, { namespace }).items.some((object) => {
-      const pod = object as Pod;
+    return this.#pods({ namespace }).some((pod) => {
       const isNamed = pod.spec.volumes?.some(({ persistentVolumeClaim: claim }) => claim?.claimName === name) === true;
       return isNamed && (this.#workers.has(pod.metadata.uid ?? '') || !isTerminal(pod));
     });
   }
 
-  #podOf(uid: string): Pod | undefined {
-    return this.#options.objects.list(this.#options.kinds.pods).items.find(({ metadata }) => metadata.uid === uid) as
-      | Pod
-      | undefined;
+  #pods(which?: Selection): readonly Pod[] {
+    return this.#options.objects.list(this.#options.kinds.pods, which).items as readonly Pod[];
   }
 
-  #graceMs(pod: Pod | undefined): number {
-    return (pod?.spec.terminationGracePeriodSeconds ?? DEFAULT_GRACE_SECONDS) * 1000;
+  #podOf(uid: string): Pod | undefined {
+    return this.#pods().find(({ metadata }) => metadata.uid === uid);
   }
 
   /** Schedules one update of bindings and service names for all changes in this tick. */
@@ -237,19 +232,14 @@ export class Kubelet {
       this.#retries.run('bindings of pods', () => this.#scheduler.scheduleAll());
       this.#retries.run('node ports of services', () => this.#nodePorts.update());
       this.#retries.run('names of services', () =>
-        this.#serviceRegistry.update(
-          objects.list(kinds.services).items,
-          objects.list(kinds.pods).items as readonly Pod[],
-        ),
+        this.#serviceRegistry.update(objects.list(kinds.services).items, this.#pods()),
       );
     });
   }
 
   #removeOldFolders(folder: string): void {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
-    const known = new Set(
-      this.#options.objects.list(this.#options.kinds.pods).items.map(({ metadata }) => metadata.uid),
-    );
+    const known = new Set(this.#pods().map(({ metadata }) => metadata.uid));
     for (const uid of readdirSync(folder)) {
       if (!known.has(uid)) rmSync(join(folder, uid), { recursive: true, force: true });
     }

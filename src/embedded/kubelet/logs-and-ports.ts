@@ -2,11 +2,10 @@
 import { existsSync } from 'node:fs';
 import { connect } from 'node:net';
 import type { Clock } from '../dependencies.ts';
-import type { Ref } from '../json.ts';
 import type { Objects } from '../objects.ts';
 import type { Pod } from '../pod.ts';
 import type { Pods } from '../pod-access.ts';
-import { badRequest, notFound, StatusError } from '../status-error.ts';
+import { badRequest, unavailable } from '../status-error.ts';
 import type { Kinds } from './kinds.ts';
 import type { Kubelet } from './kubelet.ts';
 import { readLog } from './logs/reader.ts';
@@ -24,14 +23,9 @@ export interface PodsOptions {
 }
 
 export function podsOf({ objects, kinds, clock, kubelet }: PodsOptions): Pods {
-  const existing = (ref: Ref): Pod => {
-    const pod = objects.find(kinds.pods, ref);
-    if (pod === undefined) throw notFound(kinds.pods, ref.name);
-    return pod as Pod;
-  };
   return {
     async logs(ref, options, signal) {
-      const pod = existing(ref);
+      const pod = objects.get(kinds.pods, ref) as Pod;
       const { uid = '' } = pod.metadata;
       const name = containerOf(pod, options.container);
       const running = kubelet.runnerOf(uid)?.containers.find(({ spec }) => spec.name === name);
@@ -54,17 +48,17 @@ export function podsOf({ objects, kinds, clock, kubelet }: PodsOptions): Pods {
     },
 
     async open(ref, port) {
-      const pod = existing(ref);
+      const pod = objects.get(kinds.pods, ref) as Pod;
       const host = pod.status?.podIP;
       if (host === undefined || kubelet.runnerOf(pod.metadata.uid ?? '') === undefined) {
-        throw new StatusError(503, 'ServiceUnavailable', `pod "${ref.name}" is not running, so it has no ports`);
+        throw unavailable(`pod "${ref.name}" is not running, so it has no ports`);
       }
       const at = { host, port };
       return new Promise((resolve, reject) => {
         const socket = connect({ ...kubelet.locate(at), noDelay: true, timeout: CONNECT_MS });
         const refuse = (why: string): void => {
           socket.destroy();
-          reject(new StatusError(503, 'ServiceUnavailable', `error trying to reach service: ${why}`));
+          reject(unavailable(`error trying to reach service: ${why}`));
         };
         const failed = (error: Error): void => refuse(dialErrorText(error, at));
         const late = (): void => refuse(`dial tcp ${host}:${port}: i/o timeout`);

@@ -34,10 +34,6 @@ export interface KubeletOptions extends Dependencies {
   readonly api: Promise<ApiAccess>;
   /** Environment variables of this process. Pods get only the few that a process needs on this machine. */
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Stops all pods and the kubelet, like `close`. */
-  readonly signal?: AbortSignal;
-  /** Name of the Node. Default: embedded. */
-  readonly nodeName?: string;
   /**
    * `own`: each pod has its own loopback address. `mapped`: ports of pods are free ports of 127.0.0.1. Default: detected.
    */

@@ -5,10 +5,10 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pause } from '../../base/index.ts';
 import type { Clock } from '../dependencies.ts';
 import { type Command, type OnOutput, type RunningProcess, startProcess } from './pod/process.ts';
 import { killGroup, startTimeOf } from './system-process.ts';
-import { pause } from './wait.ts';
 
 /** Time for processes to end by themselves after the kubelet was killed, seconds. */
 const GRACE_SECONDS = 5;

@@ -3,7 +3,7 @@
 import type { Clock } from '../dependencies.ts';
 import type { Objects } from '../objects.ts';
 import { type Condition, isTerminal, type Pod } from '../pod.ts';
-import type { EventRecorder } from './events.ts';
+import type { EventFields, EventRecorder } from './events.ts';
 import type { Kinds } from './kinds.ts';
 import { mergeConditions } from './pod/status.ts';
 import { type KubeNode, unschedulableReason } from './pod-fits.ts';
@@ -62,17 +62,11 @@ export class Scheduler {
         },
       };
     });
-    if (why === undefined) {
-      const message = `Successfully assigned ${namespace}/${name} to ${nodeName}`;
-      events.record(kinds.pods, pod, { type: 'Normal', reason: 'Scheduled', message, by: 'default-scheduler' });
-    } else {
-      events.record(kinds.pods, pod, {
-        type: 'Warning',
-        reason: 'FailedScheduling',
-        message: why,
-        by: 'default-scheduler',
-      });
-    }
+    const event: EventFields =
+      why === undefined
+        ? { type: 'Normal', reason: 'Scheduled', message: `Successfully assigned ${namespace}/${name} to ${nodeName}` }
+        : { type: 'Warning', reason: 'FailedScheduling', message: why };
+    events.record(kinds.pods, pod, { ...event, by: 'default-scheduler' });
     return why === undefined;
   }
 }

@@ -12,6 +12,7 @@ export interface Subresource {
 }
 
 const UPDATE_VERBS = ['get', 'patch', 'update'] as const;
+const PROXY_VERBS = ['create', 'delete', ...UPDATE_VERBS] as const;
 
 /** Subresources of pods. */
 const POD_SUBRESOURCES: readonly Subresource[] = [
@@ -19,22 +20,10 @@ const POD_SUBRESOURCES: readonly Subresource[] = [
   { name: 'eviction', group: 'policy', version: 'v1', kind: 'Eviction', verbs: ['create'] },
   { name: 'log', group: '', version: 'v1', kind: 'Pod', verbs: ['get'] },
   { name: 'portforward', group: '', version: 'v1', kind: 'PodPortForwardOptions', verbs: ['create', 'get'] },
-  {
-    name: 'proxy',
-    group: '',
-    version: 'v1',
-    kind: 'PodProxyOptions',
-    verbs: ['create', 'delete', 'get', 'patch', 'update'],
-  },
+  { name: 'proxy', group: '', version: 'v1', kind: 'PodProxyOptions', verbs: PROXY_VERBS },
 ];
 const SERVICE_SUBRESOURCES: readonly Subresource[] = [
-  {
-    name: 'proxy',
-    group: '',
-    version: 'v1',
-    kind: 'ServiceProxyOptions',
-    verbs: ['create', 'delete', 'get', 'patch', 'update'],
-  },
+  { name: 'proxy', group: '', version: 'v1', kind: 'ServiceProxyOptions', verbs: PROXY_VERBS },
 ];
 
 const SERVICE_ACCOUNT_SUBRESOURCES: readonly Subresource[] = [
@@ -66,15 +55,10 @@ export function compareVersions(a: string, b: string): number {
 
 /** Resources by group and version. */
 function grouped(all: readonly Resource[]): ReadonlyMap<string, ReadonlyMap<string, readonly Resource[]>> {
-  const groups = new Map<string, Map<string, Resource[]>>();
-  for (const resource of all) {
-    const versions = groups.get(resource.group) ?? new Map<string, Resource[]>();
-    groups.set(resource.group, versions);
-    versions.set(resource.version, [...(versions.get(resource.version) ?? []), resource]);
-  }
-  return new Map(
-    [...groups].map(([group, versions]) => [group, new Map([...versions].sort(([a], [b]) => compareVersions(a, b)))]),
-  );
+  const byVersion = (resources: readonly Resource[]) =>
+    new Map([...Map.groupBy(resources, ({ version }) => version)].sort(([a], [b]) => compareVersions(a, b)));
+  const groups = Map.groupBy(all, ({ group }) => group);
+  return new Map([...groups].map(([group, resources]) => [group, byVersion(resources)]));
 }
 
 /** The response to `/api` for clients without aggregated discovery. */

@@ -1,5 +1,4 @@
 /** Converts errors to Status objects for clients. */
-import type { Fields } from '../json.ts';
 import { StatusError } from '../status-error.ts';
 
 export const unauthorized = (): StatusError => new StatusError(401, 'Unauthorized', 'Unauthorized');
@@ -14,12 +13,8 @@ const REASONS: Readonly<Record<number, string>> = {
 };
 
 /** Converts an error to a Status. Unexpected errors become InternalError with their message only. */
-export function statusOf(error: unknown): Fields & { readonly code: number } {
-  const statusError = error instanceof StatusError ? error : toStatusError(error);
-  return { ...statusError.status, code: statusError.code };
-}
-
-function toStatusError(error: unknown): StatusError {
+export function toStatusError(error: unknown): StatusError {
+  if (error instanceof StatusError) return error;
   const { message, statusCode } = error as { readonly message?: string; readonly statusCode?: number };
   const reason = REASONS[statusCode ?? 500];
   return reason === undefined

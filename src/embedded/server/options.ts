@@ -1,16 +1,9 @@
 /** Parses options from the query and body of requests. */
 
-import { isRecord } from '../../base/index.ts';
+import { defined, isRecord } from '../../base/index.ts';
 import { asRecord } from '../json.ts';
 import type { DeleteOptions, ListOptions, Selection, WatchOptions, WriteOptions } from '../objects.ts';
 import { badRequest } from '../status-error.ts';
-
-/** The type without `undefined` values. */
-type Defined<T> = { readonly [K in keyof T]: Exclude<T[K], undefined> };
-
-export function withoutUndefined<T extends object>(all: T): Defined<T> {
-  return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined)) as Defined<T>;
-}
 
 /** A query parameter, undefined if missing or empty. */
 export const textOf = (query: URLSearchParams, name: string): string | undefined => query.get(name) || undefined;
@@ -29,7 +22,7 @@ export function flagOf(query: URLSearchParams, name: string): boolean | undefine
   return text === null ? undefined : !['false', '0', 'f', 'F', 'False', 'FALSE'].includes(text);
 }
 
-function oneOf<T extends string>(value: string | undefined, name: string, allowed: readonly T[]): T | undefined {
+function oneOf<T extends string>(value: unknown, name: string, allowed: readonly T[]): T | undefined {
   const found = allowed.find((one) => one === value);
   if (value !== undefined && found === undefined)
     throw badRequest(
@@ -56,7 +49,7 @@ export const writeOptions = (
   userAgent: string | undefined,
   subresource: 'status' | 'scale' | undefined,
 ): WriteOptions =>
-  withoutUndefined({
+  defined({
     dryRun: dryRunOf(query.getAll('dryRun')),
     fieldManager: managerOf(query, userAgent),
     fieldValidation: oneOf(textOf(query, 'fieldValidation'), 'fieldValidation', ['Ignore', 'Warn', 'Strict']),
@@ -64,7 +57,7 @@ export const writeOptions = (
   });
 
 export const selection = (query: URLSearchParams, namespace: string | undefined): Selection =>
-  withoutUndefined({
+  defined({
     namespace,
     labelSelector: textOf(query, 'labelSelector'),
     fieldSelector: textOf(query, 'fieldSelector'),
@@ -72,7 +65,7 @@ export const selection = (query: URLSearchParams, namespace: string | undefined)
 
 export const listOptions = (query: URLSearchParams, namespace: string | undefined): ListOptions => ({
   ...selection(query, namespace),
-  ...withoutUndefined({
+  ...defined({
     limit: numberOf(query, 'limit') || undefined,
     continue: textOf(query, 'continue'),
     resourceVersion: textOf(query, 'resourceVersion'),
@@ -82,7 +75,7 @@ export const listOptions = (query: URLSearchParams, namespace: string | undefine
 
 export const watchOptions = (query: URLSearchParams, namespace: string | undefined): WatchOptions => ({
   ...selection(query, namespace),
-  ...withoutUndefined({
+  ...defined({
     resourceVersion: textOf(query, 'resourceVersion'),
     sendInitialEvents: flagOf(query, 'sendInitialEvents'),
     allowWatchBookmarks: flagOf(query, 'allowWatchBookmarks'),
@@ -94,7 +87,7 @@ const POLICIES = ['Foreground', 'Background', 'Orphan'] as const;
 /** Options of a deletion, from the DeleteOptions in the body or else from the query. */
 export function deleteOptions(query: URLSearchParams, body: unknown): DeleteOptions {
   if (body === undefined) {
-    return withoutUndefined({
+    return defined({
       dryRun: dryRunOf(query.getAll('dryRun')),
       gracePeriodSeconds: graceOf(numberOf(query, 'gracePeriodSeconds')),
       propagationPolicy:
@@ -106,17 +99,14 @@ export function deleteOptions(query: URLSearchParams, body: unknown): DeleteOpti
     throw badRequest('the body of a deletion must be a DeleteOptions');
   const { dryRun, gracePeriodSeconds, propagationPolicy, preconditions, orphanDependents } = body;
   const wanted = asRecord(preconditions);
-  return withoutUndefined({
+  return defined({
     dryRun: dryRunOf([...(Array.isArray(dryRun) ? dryRun.map(String) : []), ...query.getAll('dryRun')]),
     gracePeriodSeconds: graceOf(gracePeriodSeconds ?? undefined),
     propagationPolicy:
-      oneOf(
-        propagationPolicy === null ? undefined : (propagationPolicy as string | undefined),
-        'propagationPolicy',
-        POLICIES,
-      ) ?? (orphanDependents === true ? ('Orphan' as const) : undefined),
+      oneOf(propagationPolicy ?? undefined, 'propagationPolicy', POLICIES) ??
+      (orphanDependents === true ? ('Orphan' as const) : undefined),
     preconditions: isRecord(preconditions)
-      ? withoutUndefined({
+      ? defined({
           uid: stringOf(wanted.uid, 'uid'),
           resourceVersion: stringOf(wanted.resourceVersion, 'resourceVersion'),
         })

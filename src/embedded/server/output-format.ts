@@ -1,4 +1,6 @@
 /** Formats responses as the client asks: whole objects, a table for `kubectl get`, or metadata only. */
+
+import { defined } from '../../base/index.ts';
 import type { Fields, KubeObject } from '../json.ts';
 import type { Page } from '../objects.ts';
 import { apiVersionOf, type Resource } from '../resource.ts';
@@ -70,11 +72,7 @@ export function formatObject(
 
 export function formatPage(resource: Resource, page: Page, format: OutputFormat, now: number): Fields {
   const { items, resourceVersion, remainingItemCount } = page;
-  const metadata = {
-    resourceVersion,
-    ...(page.continue === undefined ? {} : { continue: page.continue }),
-    ...(remainingItemCount === undefined ? {} : { remainingItemCount }),
-  };
+  const metadata = defined({ resourceVersion, continue: page.continue, remainingItemCount });
   if (format.type === 'table') return table(resource, items, metadata, format.include, now, true);
   if (format.type === 'metadata')
     return { kind: 'PartialObjectMetadataList', apiVersion: META, metadata, items: items.map(metadataOf) };

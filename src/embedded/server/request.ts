@@ -44,6 +44,9 @@ export const resourceNotFound = (): StatusError =>
 export const methodNotSupported = (): StatusError =>
   methodNotAllowed('the server does not allow this method on the requested resource');
 
+/** The answer to a write that returns no object. */
+export const SUCCESS = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success' } as const;
+
 export function respond(reply: FastifyReply, body: Fields, code = 200, type = 'application/json'): FastifyReply {
   return reply.code(code).type(type).send(JSON.stringify(body));
 }

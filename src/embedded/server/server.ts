@@ -1,11 +1,12 @@
 /** Starts the HTTPS server, with authentication, routes and error handling. */
+import type { AddressInfo } from 'node:net';
 import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import { badRequest, StatusError } from '../status-error.ts';
 import { serveResource } from './api.ts';
 import type { Certificate } from './certificate.ts';
 import { type Authenticator, type User, userOf } from './credentials.ts';
 import { serveDocuments } from './documents.ts';
-import { statusOf, unauthorized } from './error-status.ts';
+import { toStatusError, unauthorized } from './error-status.ts';
 import { resourcePath } from './path.ts';
 import { type Cluster, type RequestContext, resourceNotFound, respond } from './request.ts';
 import { serveUpgrades } from './upgrade.ts';
@@ -13,8 +14,6 @@ import { serveUpgrades } from './upgrade.ts';
 export interface ServerOptions extends Cluster {
   readonly credentials: Authenticator;
   readonly certificate: Certificate;
-  /** Default: 127.0.0.1. Tokens give full access, so the server should not be reachable from other machines. */
-  readonly host?: string;
   /** Default: any free port. */
   readonly port?: number;
 }
@@ -44,7 +43,7 @@ declare module 'fastify' {
 }
 
 export async function startServer(options: ServerOptions): Promise<RunningServer> {
-  const { host = '127.0.0.1', port = 0, certificate, credentials, log } = options;
+  const { port = 0, certificate, credentials, log } = options;
   const http = Fastify({
     logger: false,
     https: { key: certificate.key, cert: certificate.certificate },
@@ -99,12 +98,11 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   http.all('/apis/:group/:version/*', resources);
 
   const endUpgraded = serveUpgrades(http.server, options, credentials);
-  await http.listen({ host, port });
-  const address = http.server.address();
-  const chosen = typeof address === 'object' && address !== null ? address.port : port;
+  // Tokens give full access, so the server should not be reachable from other machines.
+  const url = await http.listen({ host: '127.0.0.1', port });
   return {
-    url: `https://${host.includes(':') ? `[${host}]` : host}:${chosen}`,
-    port: chosen,
+    url,
+    port: (http.server.address() as AddressInfo).port,
     ca: certificate.certificate,
     close: async () => {
       closing.abort();
@@ -122,6 +120,6 @@ function pathOf({ url }: FastifyRequest): URL {
 }
 
 function fail(error: unknown, reply: FastifyReply): void {
-  const status = statusOf(error);
-  respond(reply, status, status.code);
+  const { status, code } = toStatusError(error);
+  respond(reply, status, code);
 }

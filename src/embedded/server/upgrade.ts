@@ -5,7 +5,7 @@ import { createWebSocketStream, WebSocketServer } from 'ws';
 import { badRequest, StatusError } from '../status-error.ts';
 import { unsupportedAction } from './api.ts';
 import { type Authenticator, userOf } from './credentials.ts';
-import { statusOf, unauthorized } from './error-status.ts';
+import { toStatusError, unauthorized } from './error-status.ts';
 import { resourcePath } from './path.ts';
 import { PROTOCOL as CHANNELS, serveChannelForward } from './pods/channel-forward.ts';
 import { PROTOCOL as PORT_FORWARD, serveSpdyForward } from './pods/spdy-forward.ts';
@@ -24,10 +24,10 @@ const protocolsOf = (header: string | string[] | undefined): readonly string[] =
 
 /** Writes an HTTP error to the socket, since upgrades have no response object. */
 function refuse(socket: Duplex, error: unknown): void {
-  const status = statusOf(error);
+  const { status, code } = toStatusError(error);
   const body = JSON.stringify(status);
   const head = [
-    `HTTP/1.1 ${status.code} ${STATUS_CODES[status.code] ?? ''}`,
+    `HTTP/1.1 ${code} ${STATUS_CODES[code] ?? ''}`,
     'Content-Type: application/json',
     `Content-Length: ${Buffer.byteLength(body)}`,
     'Connection: close',

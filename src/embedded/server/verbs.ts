@@ -1,7 +1,7 @@
 /** Handles get, list, watch, create, update, patch and delete requests. */
 import type { Ref } from '../json.ts';
 import type { Resource } from '../resource.ts';
-import { badRequest } from '../status-error.ts';
+import { badRequest, detailsOf } from '../status-error.ts';
 import { deleteOptions, flagOf, listOptions, selection, writeOptions } from './options.ts';
 import { formatObject, formatPage, negotiateFormat } from './output-format.ts';
 import { patchOf } from './patch-types.ts';
@@ -13,6 +13,7 @@ import {
   readObject,
   resourceNotFound,
   respond,
+  SUCCESS,
   warn,
 } from './request.ts';
 import { serveWatch } from './watch.ts';
@@ -93,7 +94,8 @@ export async function onObject(
   if (verb === 'delete') {
     if (subresource !== undefined) throw methodNotSupported();
     const { object, gone } = objects.delete(resource, ref, deleteOptions(query, await readObject(context)));
-    respond(reply, gone ? deleted(resource, ref, object.metadata.uid) : show(object));
+    const details = { ...detailsOf(resource, ref.name), uid: object.metadata.uid };
+    respond(reply, gone ? { ...SUCCESS, details } : show(object));
     return;
   }
   const options = writeOptions(query, request.headers['user-agent'], subresource);
@@ -118,14 +120,6 @@ export async function onObject(
   warn(reply, warnings);
   respond(reply, show(object), created ? 201 : 200);
 }
-
-const deleted = ({ group, plural }: Resource, { name }: Ref, uid: string | undefined) => ({
-  kind: 'Status',
-  apiVersion: 'v1',
-  metadata: {},
-  status: 'Success',
-  details: { name, ...(group === '' ? {} : { group }), kind: plural, uid },
-});
 
 /** @throws StatusError if the path does not match the scope of the kind, such as a pod without a namespace */
 export function refOf(resource: Resource, name: string, namespace: string | undefined): Ref {

@@ -1,4 +1,5 @@
 import type { Cause } from '../cause.ts';
+import { forbiddenChange, unsupported } from '../fields/schema/causes.ts';
 import type { KubeObject } from '../json.ts';
 import type { ListOptions, Page } from '../objects.ts';
 import type { Resource } from '../resource.ts';
@@ -74,16 +75,11 @@ function checkOptions({
   }
   if (match === '') return;
   const causes: Cause[] = [];
-  const forbid = (why: string): void =>
-    void causes.push({ reason: 'FieldValueForbidden', message: `Forbidden: ${why}`, field: 'resourceVersionMatch' });
+  const forbid = (why: string): void => void causes.push(forbiddenChange('resourceVersionMatch', why));
   if (resourceVersion === '') forbid('resourceVersionMatch is forbidden unless resourceVersion is provided');
   if (token !== '') forbid('resourceVersionMatch is forbidden when continue is provided');
   if (match !== 'Exact' && match !== 'NotOlderThan') {
-    causes.push({
-      reason: 'FieldValueNotSupported',
-      message: `Unsupported value: "${match}": supported values: "Exact", "NotOlderThan", ""`,
-      field: 'resourceVersionMatch',
-    });
+    causes.push(unsupported('resourceVersionMatch', match, ['Exact', 'NotOlderThan', '']));
   }
   if (match === 'Exact' && resourceVersion === '0') {
     forbid('resourceVersionMatch "exact" is forbidden for resourceVersion "0"');

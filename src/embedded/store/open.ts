@@ -1,23 +1,20 @@
 import { deepEqual } from '../../base/index.ts';
 import type { Dependencies } from '../dependencies.ts';
-import type { KubeObject, Ref } from '../json.ts';
 import type { Change, Objects } from '../objects.ts';
 import type { Resource, Resources } from '../resource.ts';
 import type { StoreContext } from './context.ts';
 import { remove, removeAll } from './delete/delete.ts';
-import { isRemovable } from './delete/plan.ts';
 import { type BootstrapOptions, bootstrap } from './initial-objects.ts';
 import { list } from './list.ts';
 import { Registry } from './registry.ts';
 import { restore } from './restore.ts';
 import { type ResourcesOf, serveDefinitions } from './serve-definitions.ts';
 import { conversionOf } from './stored-version.ts';
-import { keyOf } from './table.ts';
 import { watch } from './watch.ts';
 import { create } from './write/create.ts';
 import { patch } from './write/patch.ts';
 import { patchScale, replaceScale, scaleOf } from './write/scale.ts';
-import { existing, replace } from './write/update.ts';
+import { existing, find, replace, save } from './write/update.ts';
 
 export interface StoreOptions extends Dependencies, Partial<BootstrapOptions> {
   /** Built-in kinds. */
@@ -67,27 +64,19 @@ const verbs = (context: StoreContext): Omit<Objects, 'find' | 'amend' | 'follow'
   deleteAll: (resource, which, options = {}) => removeAll(context, resource, which, options),
 });
 
-const internalVerbs = ({ state }: StoreContext): Pick<Objects, 'find' | 'amend' | 'follow'> => ({
-  find: (resource, ref) => find(state, resource, ref),
+const internalVerbs = (context: StoreContext): Pick<Objects, 'find' | 'amend' | 'follow'> => ({
+  find: (resource, ref) => find(context, resource, ref),
   amend(resource, ref, change) {
-    const before = find(state, resource, ref);
+    const before = find(context, resource, ref);
     const after = before === undefined ? undefined : change(before);
     if (before === undefined || after === undefined || deepEqual(before, after)) return after && before;
-    const { table, fromStorage, toStorage } = conversionOf(resource);
-    const isRemoved = before.metadata.deletionTimestamp !== undefined && isRemovable(after);
-    return fromStorage(isRemoved ? state.remove(table, toStorage(after)) : state.put(table, toStorage(after)));
+    return save(context, resource, before, after);
   },
   follow(resource, listener) {
     const { table, fromStorage } = conversionOf(resource);
-    for (const object of state.table(table).list()) listener({ type: 'applied', object: fromStorage(object) });
-    return state.listen(table, ({ object, gone }) => {
+    for (const object of context.state.table(table).list()) listener({ type: 'applied', object: fromStorage(object) });
+    return context.state.listen(table, ({ object, gone }) => {
       listener({ type: gone ? 'deleted' : 'applied', object: fromStorage(object) } satisfies Change);
     });
   },
 });
-
-function find(state: StoreContext['state'], resource: Resource, ref: Ref): KubeObject | undefined {
-  const { table, fromStorage } = conversionOf(resource);
-  const stored = state.table(table).get(keyOf(ref));
-  return stored === undefined ? undefined : fromStorage(stored);
-}

@@ -1,8 +1,8 @@
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errorMessage, isRecord } from '../../base/index.ts';
+import { errorMessage } from '../../base/index.ts';
 import type { Log } from '../dependencies.ts';
-import type { KubeObject } from '../json.ts';
+import { type KubeObject, parseRecord } from '../json.ts';
 import { lockFolder } from './folder-lock.ts';
 import { FORMAT, type Header, Journal, type Line } from './journal.ts';
 import { State } from './state.ts';
@@ -84,13 +84,8 @@ function replay(bytes: Buffer, file: string, historyLimit: number, log: Log): St
 const lineAt = (bytes: Buffer, at: number): string => bytes.toString('utf8', at, bytes.indexOf('\n', at));
 
 function parseHeader(line: string, file: string): Header {
-  let head: unknown;
-  try {
-    head = JSON.parse(line);
-  } catch {
-    head = undefined;
-  }
-  if (!isRecord(head) || typeof head.format !== 'number' || typeof head.revision !== 'number') {
+  const head = parseRecord(line);
+  if (head === undefined || typeof head.format !== 'number' || typeof head.revision !== 'number') {
     throw new Error(`${file} is not a file of an embedded cluster. Choose another folder, or delete the file`);
   }
   if (head.format > FORMAT) {

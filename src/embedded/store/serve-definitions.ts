@@ -1,6 +1,5 @@
 import { deepEqual } from '../../base/index.ts';
-import type { Fields, KubeObject } from '../json.ts';
-import { asRecord, recordsIn, timeText } from '../json.ts';
+import { asRecord, type Fields, type KubeObject, recordsIn, timeText, withoutFinalizer } from '../json.ts';
 import type { Resource } from '../resource.ts';
 import type { StoreContext } from './context.ts';
 import { removeAll } from './delete/delete.ts';
@@ -73,10 +72,9 @@ function deleteInstances(context: StoreContext, definition: KubeObject): () => v
   const finish = (): void => {
     const present = state.table(DEFINITIONS).get(name);
     if (present === undefined || state.table(name).size > 0) return;
-    const finalizers = (present.metadata.finalizers ?? []).filter((one) => one !== CRD_CLEANUP_FINALIZER);
-    const { finalizers: _, ...metadata } = present.metadata;
-    if (finalizers.length > 0) state.put(DEFINITIONS, { ...present, metadata: { ...metadata, finalizers } });
-    else state.remove(DEFINITIONS, { ...present, metadata });
+    const released = withoutFinalizer(present, CRD_CLEANUP_FINALIZER);
+    if (released.metadata.finalizers === undefined) state.remove(DEFINITIONS, released);
+    else state.put(DEFINITIONS, released);
   };
   const stop = state.listen(name, ({ gone }) => gone && finish());
   const [resource] = context.resources.all.filter(({ group, plural }) => `${plural}.${group}` === name);

@@ -1,5 +1,5 @@
 import { isRecord } from '../../../base/index.ts';
-import type { Fields, KubeObject } from '../../json.ts';
+import { type KubeObject, parseRecord } from '../../json.ts';
 import type { Schema } from '../../resource.ts';
 import { compare } from '../compare.ts';
 import { difference, type FieldSet } from './field-set.ts';
@@ -18,7 +18,7 @@ const MAX_BYTES = 256 * 1024;
 export function appliedBefore(schema: Schema, live: KubeObject, manager: string): FieldSet | undefined {
   const text = live.metadata.annotations?.[ANNOTATION];
   if (manager !== KUBECTL || text === undefined || text === '') return undefined;
-  const last = parsed(text);
+  const last = parseRecord(text);
   if (last?.apiVersion !== live.apiVersion) return undefined;
   const { added, modified, removed } = compare(schema, last, live);
   return [added, modified, removed].reduce(difference, fieldsOf(schema, last));
@@ -35,15 +35,6 @@ export function withLastApplied(object: KubeObject, config: KubeObject, manager:
   const size = Object.entries(updated).reduce((sum, [name, value]) => sum + Buffer.byteLength(name + value), 0);
   const { [ANNOTATION]: __, ...others } = updated;
   return { ...object, metadata: { ...object.metadata, annotations: size > MAX_BYTES ? others : updated } };
-}
-
-function parsed(text: string): Fields | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    return isRecord(value) ? value : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 /** Sorts fields by name, as Go does. */

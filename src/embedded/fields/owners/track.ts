@@ -6,7 +6,7 @@ import { compare } from '../compare.ts';
 import { difference, EMPTY, fieldSet, isEmpty, outside, union } from './field-set.ts';
 import { fieldStep } from './fields-v1.ts';
 import { blankOf, ownable, withoutManagedFields } from './metadata.ts';
-import { type Owner, type Owners, ownerId, ownerOf, readOwners, writeOwners } from './owners.ts';
+import { compareTexts, type Owner, type Owners, ownerId, ownerOf, readOwners, writeOwners } from './owners.ts';
 
 /** Maximum number of update managers in `managedFields`; the oldest ones are merged. */
 const MAX_UPDATERS = 10;
@@ -67,10 +67,9 @@ function capUpdateManagers(owners: Owners): Owners {
   const updaters = [...owners].filter(([, { operation }]) => operation === 'Update');
   const surplus = updaters.length - MAX_UPDATERS;
   if (surplus <= 0) return owners;
-  const oldestFirst = updaters.toSorted(([a, one], [b, other]) => {
-    const [time, otherTime] = [one.time ?? '', other.time ?? ''];
-    return time === otherTime ? (a < b ? -1 : 1) : time < otherTime ? -1 : 1;
-  });
+  const oldestFirst = updaters.toSorted(([a, one], [b, other]) =>
+    compareTexts([one.time ?? '', a], [other.time ?? '', b]),
+  );
   const result = new Map(owners);
   // one more than the surplus, since the merged ones leave one entry
   const merged = oldestFirst.slice(0, surplus + 1);

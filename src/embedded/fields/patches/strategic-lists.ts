@@ -52,18 +52,11 @@ function asItem(item: unknown): Fields {
  */
 export function inOrder(items: List, order: List, live: List, key: string | undefined): List {
   const placeIn = (list: List, item: unknown): number => list.findIndex((one) => isSame(one, item, key));
-  const sorted = (some: List, by: List): readonly unknown[] =>
+  const sorted = (some: List, by: List): unknown[] =>
     some.toSorted((a, b) => placeOrLast(placeIn(by, a)) - placeOrLast(placeIn(by, b)));
-  const named = sorted(
-    items.filter((item) => placeIn(order, item) >= 0),
-    order,
-  );
-  const others = [
-    ...sorted(
-      items.filter((item) => placeIn(order, item) < 0),
-      live,
-    ),
-  ];
+  const groups = Object.groupBy(items, (item) => (placeIn(order, item) >= 0 ? 'named' : 'others'));
+  const named = sorted(groups.named ?? [], order);
+  const others = sorted(groups.others ?? [], live);
   const result: unknown[] = [];
   for (const item of named) {
     const place = placeIn(live, item);

@@ -29,10 +29,9 @@ function mergeObject(schema: Schema, value: Fields, patch: Fields): Fields {
   if (directive !== undefined) throw badRequest(`unknown patch type: ${String(directive)}`);
 
   const result = new Map(Object.entries(retained(value, patch)));
-  const isAbout = (name: string, prefix: string): boolean => name.startsWith(prefix);
   for (const [name, change] of Object.entries(patch)) {
-    if (name === RETAIN || isAbout(name, ORDER)) continue;
-    if (isAbout(name, DELETE)) {
+    if (name === RETAIN || name.startsWith(ORDER)) continue;
+    if (name.startsWith(DELETE)) {
       const list = name.slice(DELETE.length);
       const present = result.get(list);
       if (Array.isArray(present)) result.set(list, withoutItems(present, listOf(name, change)));
@@ -46,7 +45,7 @@ function mergeObject(schema: Schema, value: Fields, patch: Fields): Fields {
   }
   for (const [directiveName, order] of Object.entries(patch)) {
     const name = directiveName.slice(ORDER.length);
-    if (!isAbout(directiveName, ORDER) || Array.isArray(patch[name])) continue;
+    if (!directiveName.startsWith(ORDER) || Array.isArray(patch[name])) continue;
     const present = result.get(name);
     if (!Array.isArray(present)) continue;
     const live = value[name];
@@ -80,11 +79,7 @@ function retained(value: Fields, patch: Fields): Fields {
   if (keys === undefined) return value;
   const kept = new Set(listOf(RETAIN, keys));
   const isChange = ([name, change]: readonly [string, unknown]): boolean => change !== null && !name.startsWith('$');
-  if (
-    !Object.entries(patch)
-      .filter(isChange)
-      .every(([name]) => kept.has(name))
-  ) {
+  if (Object.entries(patch).some((entry) => isChange(entry) && !kept.has(entry[0]))) {
     throw badRequest('invalid patch format of retainKeys');
   }
   return Object.fromEntries(Object.entries(value).filter(([name]) => kept.has(name)));

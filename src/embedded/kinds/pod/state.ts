@@ -1,4 +1,4 @@
-import { type ContainerStatus, isSidecar, isTrue, type Pod, type PodStatus } from '../../pod.ts';
+import { type ContainerStatus, isSidecar, isTrue, type Pod, type PodStatus, type Terminated } from '../../pod.ts';
 
 /** What `kubectl get pods` shows of a pod. */
 export interface PodState {
@@ -10,11 +10,7 @@ export interface PodState {
   readonly lastRestart: string;
 }
 
-interface Counted {
-  readonly ready: number;
-  readonly restarts: number;
-  readonly lastRestart: string;
-}
+type Counted = Pick<PodState, 'ready' | 'restarts' | 'lastRestart'>;
 
 const NONE: Counted = { ready: 0, restarts: 0, lastRestart: '' };
 
@@ -70,15 +66,8 @@ function initReason(status: ContainerStatus | undefined, index: number, all: num
   return why === '' || why === 'PodInitializing' ? `Init:${index}/${all}` : `Init:${why}`;
 }
 
-const endReason = ({
-  reason = '',
-  signal = 0,
-  exitCode,
-}: {
-  reason?: string;
-  signal?: number;
-  exitCode: number;
-}): string => (reason !== '' ? reason : signal !== 0 ? `Signal:${signal}` : `ExitCode:${exitCode}`);
+const endReason = ({ reason = '', signal = 0, exitCode }: Terminated): string =>
+  reason !== '' ? reason : signal !== 0 ? `Signal:${signal}` : `ExitCode:${exitCode}`;
 
 /** The status from the first container that is not running normally. */
 function runReason({ containerStatuses = [], conditions }: PodStatus, otherwise: string): string {

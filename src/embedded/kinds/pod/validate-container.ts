@@ -1,6 +1,13 @@
 import { compareQuantities, isRecord } from '../../../base/index.ts';
 import type { Cause } from '../../cause.ts';
-import { duplicate, invalidValue, required, tooLong, unsupported } from '../../fields/schema/causes.ts';
+import {
+  duplicate,
+  forbiddenChange,
+  invalidValue,
+  required,
+  tooLong,
+  unsupported,
+} from '../../fields/schema/causes.ts';
 import type { Container, ContainerPort, EnvVar, ResourceRequirements, Volume } from '../../pod.ts';
 import { labelProblems } from '../../store/write/names.ts';
 
@@ -103,6 +110,5 @@ function probeCauses(probe: unknown, path: string): readonly Cause[] {
     .filter(([, value]) => typeof value === 'number' && value < 0)
     .map(([name, value]) => invalidValue(`${path}.${name}`, value, 'must be greater than or equal to 0'));
   if (second === undefined) return causes;
-  const message = 'Forbidden: may not specify more than 1 handler type';
-  return [...causes, { reason: 'FieldValueForbidden', message, field: `${path}.${second}` }];
+  return [...causes, forbiddenChange(`${path}.${second}`, 'may not specify more than 1 handler type')];
 }

@@ -1,5 +1,5 @@
 import type { Cause } from '../../cause.ts';
-import { duplicate, invalidValue, required, unsupported } from '../../fields/schema/causes.ts';
+import { duplicate, forbiddenChange, invalidValue, required, unsupported } from '../../fields/schema/causes.ts';
 import type { KubeObject } from '../../json.ts';
 import type { Container, Pod, Volume } from '../../pod.ts';
 import { labelProblems } from '../../store/write/names.ts';
@@ -47,6 +47,5 @@ const volumeCauses = (volumes: readonly Volume[]): readonly Cause[] =>
     if (volumes.slice(0, index).some((one) => one.name === name)) causes.push(duplicate(`${path}.name`, name));
     const [, second] = Object.keys(sources);
     if (second === undefined) return causes;
-    const message = 'Forbidden: may not specify more than 1 volume type';
-    return [...causes, { reason: 'FieldValueForbidden', message, field: `${path}.${second}` }];
+    return [...causes, forbiddenChange(`${path}.${second}`, 'may not specify more than 1 volume type')];
   });

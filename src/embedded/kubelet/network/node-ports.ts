@@ -1,15 +1,15 @@
 /** Node ports of services, in place of kube-proxy. */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import type { Dependencies } from '../../dependencies.ts';
-import type { KubeObject } from '../../json.ts';
-import { hasNodePorts, NODE_PORTS } from '../../kinds/index.ts';
+import { type KubeObject, refOf } from '../../json.ts';
+import { hasNodePorts, NODE_PORTS, type Service, type ServicePort } from '../../kinds/index.ts';
 import type { Objects } from '../../objects.ts';
 import type { Pod } from '../../pod.ts';
 import type { Retries } from '../../retries.ts';
 import type { EventRecorder } from '../events.ts';
 import type { Kinds } from '../kinds.ts';
 import type { Endpoint } from './files.ts';
-import { endpointOf, type Service, type ServicePort } from './services.ts';
+import { endpointOf } from './services.ts';
 
 /** Pods are not isolated from this machine, so nothing of them is offered to others. */
 const HOST = '127.0.0.1';
@@ -59,8 +59,8 @@ export class NodePorts {
     const services = this.#isClosed ? [] : (objects.list(kinds.services).items as readonly Service[]);
     this.#wanted = new Map(
       services
-        .filter(({ spec }) => hasNodePorts(spec?.type))
-        .flatMap((service) => (service.spec?.ports ?? []).map((port) => ({ service, port })))
+        .filter(({ spec }) => hasNodePorts(spec.type))
+        .flatMap((service) => (service.spec.ports ?? []).map((port) => ({ service, port })))
         .filter(({ port }) => port.protocol === 'TCP')
         .map((one) => [`${one.service.metadata.uid}/${one.port.port}`, one]),
     );
@@ -108,11 +108,10 @@ export class NodePorts {
 
   #assign({ service, port }: Wanted, nodePort: number): void {
     const { objects, kinds } = this.#options;
-    const { name, namespace = '' } = service.metadata;
-    const ports = service.spec?.ports?.map((one) => (one === port ? { ...one, nodePort } : one));
+    const ports = service.spec.ports?.map((one) => (one === port ? { ...one, nodePort } : one));
     const assigned: KubeObject = { ...service, spec: { ...service.spec, ports } };
     // If the service has changed since it was listed, another update follows.
-    objects.amend(kinds.services, { namespace, name }, ({ metadata }) =>
+    objects.amend(kinds.services, refOf(service), ({ metadata }) =>
       metadata.resourceVersion === service.metadata.resourceVersion ? assigned : undefined,
     );
   }

@@ -1,27 +1,10 @@
 /** Names and addresses of services, in place of the cluster's DNS and kube-proxy. */
 
 import type { Fields, KubeObject } from '../../json.ts';
+import type { Service, ServicePort } from '../../kinds/index.ts';
 import type { Pod } from '../../pod.ts';
 import { isReady, isTerminal } from '../../pod.ts';
 import type { Endpoint, NetworkFiles } from './files.ts';
-
-export interface ServicePort {
-  readonly port: number;
-  readonly protocol?: string;
-  readonly nodePort?: number;
-  readonly targetPort?: number | string;
-}
-
-export interface Service extends KubeObject {
-  readonly spec?: {
-    readonly type?: string;
-    readonly clusterIP?: string;
-    readonly externalName?: string;
-    readonly selector?: Readonly<Record<string, string>>;
-    readonly publishNotReadyAddresses?: boolean;
-    readonly ports?: readonly ServicePort[];
-  };
-}
 
 /** Addresses by name of the service. */
 type Names = ReadonlyMap<string, readonly string[]>;
@@ -32,7 +15,7 @@ const selects = (selector: Readonly<Record<string, string>>, labels: Fields = {}
   Object.entries(selector).every(([key, value]) => labels[key] === value);
 
 /** The pods behind a service, sorted by name. */
-function podsOf({ metadata, spec = {} }: Service, pods: readonly Pod[]): readonly Pod[] {
+function podsOf({ metadata, spec }: Service, pods: readonly Pod[]): readonly Pod[] {
   const { selector = {}, publishNotReadyAddresses = false } = spec;
   if (Object.keys(selector).length === 0) return [];
   return pods.filter((pod) => {
@@ -66,7 +49,7 @@ export function serviceRecords(
   const routes = new Map<string, string>();
   for (const service of services) {
     const { name, namespace = '' } = service.metadata;
-    const { clusterIP = 'None', ports = [] } = service.spec ?? {};
+    const { clusterIP = 'None', ports = [] } = service.spec;
     const endpoints = podsOf(service, pods);
     const full = `${name}.${namespace}`;
     for (const pod of endpoints) {
@@ -111,7 +94,7 @@ export class ServiceRegistry {
   }
 }
 
-function endpoint(text: string): { readonly host: string; readonly port: number } {
+function endpoint(text: string): Endpoint {
   const [host = '', port] = text.split('/');
   return { host, port: Number(port) };
 }

@@ -1,7 +1,8 @@
 /** Runs the startup, liveness and readiness probes of a container. */
+
+import { pause } from '../../../base/index.ts';
 import type { Clock } from '../../dependencies.ts';
 import type { Container, Probe } from '../../pod.ts';
-import { pause } from '../wait.ts';
 import type { ProbeFailure } from './probe.ts';
 
 export interface ProberOptions {
@@ -10,7 +11,7 @@ export interface ProberOptions {
   readonly onStarted: () => void;
   readonly onReady: (isReady: boolean) => void;
   /** Called when the container has to be restarted. */
-  readonly onUnhealthy: (probe: 'startup' | 'liveness', settings: Probe) => void;
+  readonly onUnhealthy: (probe: 'startup' | 'liveness') => void;
   readonly onFailure: (probe: string, failure: string) => void;
 }
 
@@ -24,15 +25,15 @@ export async function runProbes(
   if (startupProbe !== undefined) {
     const isUp = await firstResult('Startup', startupProbe, options, signal);
     if (signal.aborted) return;
-    if (!isUp) return onUnhealthy('startup', startupProbe);
+    if (!isUp) return onUnhealthy('startup');
   }
   onStarted();
   if (readinessProbe === undefined) onReady(true);
   await Promise.all([
-    readinessProbe && probeLoop('Readiness', readinessProbe, options, signal, (isHealthy) => onReady(isHealthy)),
+    readinessProbe && probeLoop('Readiness', readinessProbe, options, signal, onReady),
     livenessProbe &&
       probeLoop('Liveness', livenessProbe, options, signal, (isHealthy) => {
-        if (!isHealthy) onUnhealthy('liveness', livenessProbe);
+        if (!isHealthy) onUnhealthy('liveness');
         return isHealthy;
       }),
   ]);

@@ -1,13 +1,12 @@
 /** Runs one container, with its probes and restarts. */
 
-import { errorMessage } from '../../../base/index.ts';
+import { aborted, errorMessage, pause } from '../../../base/index.ts';
 import type { Dependencies } from '../../dependencies.ts';
 import { timeText } from '../../json.ts';
 import type { ContainerState, ContainerStatus, Probe, Container as Spec, Terminated } from '../../pod.ts';
 import type { EventFields } from '../events.ts';
 import { lastText } from '../logs/reader.ts';
 import { LogWriter } from '../logs/writer.ts';
-import { aborted, pause } from '../wait.ts';
 import { RestartBackoff } from './backoff.ts';
 import { MissingConfigError } from './environment.ts';
 import { type ProbeFailure, type ProbeTarget, probe } from './probe.ts';
@@ -45,13 +44,14 @@ const IMAGE_RETRY_MS = 3000;
 
 export class ContainerRunner {
   readonly spec: Spec;
+  /** Whether it ended before this kubelet started and must not run again. */
+  readonly isDone: boolean;
   readonly #options: ContainerOptions;
   readonly #backoff = new RestartBackoff();
   readonly #stop = new AbortController();
   /** Aborted when the grace period is over. */
   readonly #kill = new AbortController();
   readonly #started = Promise.withResolvers<void>();
-  readonly #isDone: boolean;
   #status: ContainerStatus;
   #writer: LogWriter | undefined;
 
@@ -63,23 +63,18 @@ export class ContainerRunner {
     const last = running === undefined ? terminated : unknownTermination(running.startedAt, options.clock.now());
     const lastState: ContainerState = last === undefined ? (before?.lastState ?? {}) : { terminated: last };
     // Init containers run again when their pod is restarted.
-    this.#isDone = !options.isInit && last !== undefined && isFinal(options.restartPolicy, last);
-    const ranBefore = lastState.terminated !== undefined && !this.#isDone;
+    this.isDone = !options.isInit && last !== undefined && isFinal(options.restartPolicy, last);
+    const ranBefore = lastState.terminated !== undefined && !this.isDone;
     this.#status = {
       name: spec.name,
-      state: this.#isDone ? lastState : waiting(firstReason),
-      lastState: this.#isDone ? {} : lastState,
+      state: this.isDone ? lastState : waiting(firstReason),
+      lastState: this.isDone ? {} : lastState,
       ready: false,
       started: false,
       restartCount: (before?.restartCount ?? 0) + (ranBefore ? 1 : 0),
       image: spec.image ?? '',
       imageID: '',
     };
-  }
-
-  /** Whether it ended before this kubelet started and must not run again. */
-  get isDone(): boolean {
-    return this.#isDone;
   }
 
   get status(): ContainerStatus {
@@ -100,7 +95,7 @@ export class ContainerRunner {
   async run(): Promise<Terminated | undefined> {
     const { imageError, clock, restartPolicy } = this.#options;
     const stop = this.#stop.signal;
-    if (this.#isDone) return this.#status.state.terminated;
+    if (this.isDone) return this.#status.state.terminated;
     const why = imageError(this.spec.image ?? '');
     if (why !== undefined) {
       await this.#failImagePull(why);

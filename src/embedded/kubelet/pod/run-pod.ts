@@ -1,10 +1,11 @@
 /** Runs one pod: volumes, init containers, containers, and shutdown. */
 
 import { join } from 'node:path';
-import { errorMessage } from '../../../base/index.ts';
+import { aborted, errorMessage, pause } from '../../../base/index.ts';
 import type { Dependencies } from '../../dependencies.ts';
 import {
   type Container as ContainerSpec,
+  graceMsOf,
   isSidecar,
   type Pod,
   type PodStatus,
@@ -21,7 +22,6 @@ import {
   serviceAccountVolume,
   type Volumes,
 } from '../volumes/volumes.ts';
-import { aborted, pause } from '../wait.ts';
 import { type CommandContext, commandOf, probeCommand } from './command.ts';
 import type { ProbeTarget } from './probe.ts';
 import { ContainerRunner } from './run-container.ts';
@@ -186,16 +186,12 @@ export class PodRunner {
     for (const { container, ended } of sidecars.toReversed()) {
       container.stop();
       const done = new AbortController();
-      const left = Math.min(this.#deadline - clock.now(), this.#graceMs());
+      const left = Math.min(this.#deadline - clock.now(), graceMsOf(this.#pod));
       const killing = pause(clock, Math.max(left, MIN_SIDECAR_GRACE_MS), done.signal).then(() => container.kill());
       await ended;
       done.abort();
       await killing;
     }
-  }
-
-  #graceMs(): number {
-    return (this.#pod.spec.terminationGracePeriodSeconds ?? 30) * 1000;
   }
 
   #container(spec: ContainerSpec, isInit: boolean, restartPolicy: 'Always' | 'OnFailure' | 'Never'): ContainerRunner {
@@ -219,7 +215,7 @@ export class PodRunner {
         isInit,
         restartPolicy,
         podText: `${name}_${namespace}(${uid})`,
-        graceSeconds: this.#graceMs() / 1000,
+        graceSeconds: graceMsOf(this.#pod) / 1000,
         imageError,
         prepare: () => {
           makeRoot(root, this.#mounts(spec), (volume) => this.#options.volumes.folderOf(volume));

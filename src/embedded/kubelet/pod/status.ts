@@ -1,6 +1,6 @@
 /** Computes the status of a pod from the states of its containers. */
 import { timeText } from '../../json.ts';
-import { type Condition, type ContainerStatus, isSidecar, type Pod, type PodStatus } from '../../pod.ts';
+import { type Condition, type ContainerStatus, isSidecar, isTrue, type Pod, type PodStatus } from '../../pod.ts';
 
 export interface PodView {
   readonly init: readonly ContainerStatus[];
@@ -22,12 +22,9 @@ const isInitDone = (status: ContainerStatus, sidecars: ReadonlySet<string>): boo
   sidecars.has(status.name) ? status.started || status.state.terminated !== undefined : hasSucceeded(status);
 
 function phaseOf({ init, main, isTerminal }: PodView, isInitialized: boolean): Phase {
-  if (isTerminal)
-    return [...init, ...main].every(
-      ({ state }) => state.terminated === undefined || hasSucceeded({ state } as ContainerStatus),
-    )
-      ? 'Succeeded'
-      : 'Failed';
+  const hasFailed = (status: ContainerStatus): boolean =>
+    status.state.terminated !== undefined && !hasSucceeded(status);
+  if (isTerminal) return [...init, ...main].some(hasFailed) ? 'Failed' : 'Succeeded';
   const ranBefore = ({ state, lastState }: ContainerStatus): boolean =>
     state.waiting === undefined || lastState.terminated !== undefined;
   return isInitialized && main.every(ranBefore) ? 'Running' : 'Pending';
@@ -49,7 +46,7 @@ export function statusOf(pod: Pod, view: PodView): PodStatus {
     : { reason: 'ContainersNotReady', message: `containers with unready status: ${named(unready)}` };
   const areReady = unready.length === 0 && !view.isTerminal;
   const failingGates = (pod.spec.readinessGates ?? []).filter(
-    ({ conditionType }) => before.conditions?.find(({ type }) => type === conditionType)?.status !== 'True',
+    ({ conditionType }) => !isTrue(before.conditions, conditionType),
   );
   const gates = {
     reason: 'ReadinessGatesNotReady',

@@ -28,7 +28,8 @@ const readable = 0o400;
 
 export function writeAtomically(folder: string, files: Files): void {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  const before = currentOf(folder);
+  const link = join(folder, '..data');
+  const before = targetOf(link);
   const next = mkdtempSync(`${folder}/..`);
   try {
     writeFiles(next, files);
@@ -36,7 +37,6 @@ export function writeAtomically(folder: string, files: Files): void {
     rmSync(next, { recursive: true, force: true });
     throw error;
   }
-  const link = join(folder, '..data');
   rmSync(`${link}_tmp`, { force: true });
   symlinkSync(next.slice(folder.length + 1), `${link}_tmp`);
   renameSync(`${link}_tmp`, link);
@@ -56,19 +56,13 @@ function writeFiles(folder: string, files: Files): void {
   }
 }
 
-function currentOf(folder: string): string | undefined {
+function targetOf(link: string): string | undefined {
   try {
-    return readlinkSync(join(folder, '..data'));
+    return readlinkSync(link);
   } catch {
     return undefined;
   }
 }
 
 /** Whether a file was written by this module. A folder may also contain other mounts. */
-function isOurs(path: string): boolean {
-  try {
-    return readlinkSync(path).startsWith('..data/');
-  } catch {
-    return false;
-  }
-}
+const isOurs = (path: string): boolean => targetOf(path)?.startsWith('..data/') === true;

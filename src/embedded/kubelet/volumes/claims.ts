@@ -1,21 +1,12 @@
 /** Binds PersistentVolumeClaims to folders, and deletes the folders with the claims. */
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { KubeObject, Ref } from '../../json.ts';
+import { type Ref, refOf, withoutFinalizer } from '../../json.ts';
+import type { Claim } from '../../kinds/index.ts';
 import type { Objects } from '../../objects.ts';
 import type { Resource } from '../../resource.ts';
 import type { Retries } from '../../retries.ts';
 import type { EventRecorder } from '../events.ts';
-
-interface Claim extends KubeObject {
-  readonly spec?: {
-    readonly storageClassName?: string;
-    readonly volumeName?: string;
-    readonly accessModes?: readonly string[];
-    readonly resources?: { readonly requests?: { readonly storage?: string } };
-  };
-  readonly status?: { readonly phase?: string; readonly [field: string]: unknown };
-}
 
 export interface ClaimControllerOptions {
   readonly objects: Objects;
@@ -48,7 +39,7 @@ export class ClaimController {
     this.#end = objects.follow(claims, ({ type, object }) => {
       if (type === 'deleted') this.#removeFolder(object.metadata.uid ?? '');
       // Deferred, since other listeners are still being notified of this change.
-      else queueMicrotask(() => this.sync({ namespace: object.metadata.namespace ?? '', name: object.metadata.name }));
+      else queueMicrotask(() => this.sync(refOf(object)));
     });
   }
 
@@ -64,25 +55,19 @@ export class ClaimController {
 
   /** Handles a new or changed claim, or one whose pod has ended. */
   sync(ref: Ref): void {
-    const { objects, claims, retries } = this.#options;
+    const { objects, claims, retries, isUsed } = this.#options;
     retries.run(`claim ${ref.namespace}/${ref.name}`, () => {
       const claim = objects.find(claims, ref);
-      if (claim !== undefined) this.#syncClaim(claim as Claim);
+      if (claim === undefined) return;
+      if (claim.metadata.deletionTimestamp === undefined) this.#bind(claim as Claim, ref);
+      else if (!isUsed(ref)) objects.amend(claims, ref, (now) => withoutFinalizer(now, PROTECTION_FINALIZER));
     });
-  }
-
-  #syncClaim(claim: Claim): void {
-    const { objects, claims, isUsed } = this.#options;
-    const { name, namespace = '', deletionTimestamp } = claim.metadata;
-    const ref = { namespace, name };
-    if (deletionTimestamp === undefined) this.#bind(claim, ref);
-    else if (!isUsed(ref)) objects.amend(claims, ref, withoutProtection);
   }
 
   #bind(claim: Claim, ref: Ref): void {
     const { objects, claims, events, folder } = this.#options;
     const { uid = '', finalizers = [] } = claim.metadata;
-    const { storageClassName = STORAGE_CLASS, accessModes = [], resources } = claim.spec ?? {};
+    const { storageClassName = STORAGE_CLASS, accessModes = [], resources } = claim.spec;
     if (storageClassName !== STORAGE_CLASS) {
       const message = `storageclass.storage.k8s.io "${storageClassName}" not found. The embedded cluster has only "${STORAGE_CLASS}".`;
       const isNew = claim.status?.phase !== 'Pending';
@@ -113,10 +98,4 @@ export class ClaimController {
   #removeFolder(uid: string): void {
     if (uid !== '') rmSync(join(this.#options.folder, uid), { recursive: true, force: true });
   }
-}
-
-function withoutProtection(claim: KubeObject): KubeObject {
-  const { finalizers = [], ...metadata } = claim.metadata;
-  const others = finalizers.filter((one) => one !== PROTECTION_FINALIZER);
-  return { ...claim, metadata: { ...metadata, ...(others.length === 0 ? {} : { finalizers: others }) } };
 }

@@ -1,7 +1,7 @@
 /** Computes the files of ConfigMap, Secret, downward API and projected volumes. */
 
-import type { DownwardApiFile, KeyToPath, Pod, Volume, VolumeProjection } from '../../pod.ts';
-import { type Config, fieldOf } from '../pod/environment.ts';
+import type { DownwardApiFile, KeyToPath, Volume, VolumeProjection } from '../../pod.ts';
+import { type EnvContext, fieldOf } from '../pod/environment.ts';
 import type { FileContent, Files } from './atomic-folder.ts';
 
 /** A volume cannot be set up, or not yet. */
@@ -9,11 +9,7 @@ export class VolumeError extends Error {
   override readonly name = 'VolumeError';
 }
 
-export interface VolumeContext {
-  readonly pod: Pod;
-  readonly config: Config;
-  readonly podIp: string;
-  readonly hostIp: string;
+export interface VolumeContext extends Omit<EnvContext, 'allocatable'> {
   readonly token: () => string;
   /** Certificate of the API server, PEM. */
   readonly ca: string;
@@ -24,23 +20,13 @@ const DEFAULT_MODE = 0o644;
 /** The files of a volume, undefined for other types of volumes. @throws VolumeError */
 export function contentOf(volume: Volume, context: VolumeContext): Files | undefined {
   const { secret, configMap, projected, downwardAPI } = volume;
-  if (secret !== undefined) {
-    return new Map(
-      projectedFiles(
-        { secret: { ...secret, name: secret.secretName ?? '' } },
-        secret.defaultMode ?? DEFAULT_MODE,
-        context,
-      ),
-    );
-  }
-  if (configMap !== undefined)
-    return new Map(projectedFiles({ configMap }, configMap.defaultMode ?? DEFAULT_MODE, context));
-  if (downwardAPI !== undefined) {
-    return new Map(projectedFiles({ downwardAPI }, downwardAPI.defaultMode ?? DEFAULT_MODE, context));
-  }
-  if (projected === undefined) return undefined;
-  const mode = projected.defaultMode ?? DEFAULT_MODE;
-  return new Map((projected.sources ?? []).flatMap((source) => projectedFiles(source, mode, context)));
+  const project = (sources: readonly VolumeProjection[], mode = DEFAULT_MODE): Files =>
+    new Map(sources.flatMap((source) => projectedFiles(source, mode, context)));
+  if (secret !== undefined)
+    return project([{ secret: { ...secret, name: secret.secretName ?? '' } }], secret.defaultMode);
+  if (configMap !== undefined) return project([{ configMap }], configMap.defaultMode);
+  if (downwardAPI !== undefined) return project([{ downwardAPI }], downwardAPI.defaultMode);
+  return projected && project(projected.sources ?? [], projected.defaultMode);
 }
 
 type File = readonly [path: string, content: FileContent];

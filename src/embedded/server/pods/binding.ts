@@ -4,7 +4,7 @@ import { isRecord } from '../../../base/index.ts';
 import { asRecord, recordsIn, timeText } from '../../json.ts';
 import { badRequest, conflict, notFound } from '../../status-error.ts';
 import { writeOptions } from '../options.ts';
-import { type ObjectRequestContext, readObject, respond } from '../request.ts';
+import { type ObjectRequestContext, readObject, respond, SUCCESS } from '../request.ts';
 
 export async function bind(context: ObjectRequestContext): Promise<void> {
   const { cluster, reply, query, resource, ref } = context;
@@ -32,5 +32,5 @@ export async function bind(context: ObjectRequestContext): Promise<void> {
     return { ...pod, spec: { ...spec, nodeName: node }, status: { ...status, conditions: [...others, scheduled] } };
   });
   if (bound === undefined) throw notFound(resource, ref.name);
-  respond(reply, { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success' }, 201);
+  respond(reply, SUCCESS, 201);
 }

@@ -7,7 +7,7 @@ import { isReady } from '../../pod.ts';
 import type { Resource } from '../../resource.ts';
 import { StatusError } from '../../status-error.ts';
 import { deleteOptions } from '../options.ts';
-import { type Cluster, type ObjectRequestContext, readObject, respond } from '../request.ts';
+import { type Cluster, type ObjectRequestContext, readObject, respond, SUCCESS } from '../request.ts';
 
 export async function evict(context: ObjectRequestContext): Promise<void> {
   const { cluster, reply, query, resource, ref } = context;
@@ -17,7 +17,7 @@ export async function evict(context: ObjectRequestContext): Promise<void> {
   const budgets = cluster.resources.find('policy', 'v1', 'poddisruptionbudgets');
   if (budgets !== undefined) checkAndDecrement(cluster, budgets, resource, pod, options.dryRun === true);
   cluster.objects.delete(resource, ref, options);
-  respond(reply, { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success' }, 201);
+  respond(reply, SUCCESS, 201);
 }
 
 /** Uses one of the disruptions that the pod's budget allows. @throws StatusError if none is left */

@@ -1,11 +1,12 @@
 /** `pods/NAME/log`, for `kubectl logs`. */
 import { pipeline } from 'node:stream/promises';
+import { defined } from '../../../base/index.ts';
 import type { LogOptions } from '../../pod-access.ts';
-import { flagOf, numberOf, textOf, withoutUndefined } from '../options.ts';
+import { flagOf, numberOf, textOf } from '../options.ts';
 import type { ObjectRequestContext } from '../request.ts';
 
 const logOptions = (query: URLSearchParams): LogOptions =>
-  withoutUndefined({
+  defined({
     container: textOf(query, 'container'),
     follow: flagOf(query, 'follow'),
     previous: flagOf(query, 'previous'),

@@ -1,7 +1,7 @@
 /** Forwards HTTP requests to a port of a pod: `kubectl get --raw .../pods/NAME:PORT/proxy/metrics`. */
 import { type IncomingMessage, request as send } from 'node:http';
 import { pipeline } from 'node:stream/promises';
-import { StatusError } from '../../status-error.ts';
+import { unavailable } from '../../status-error.ts';
 import type { RequestContext } from '../request.ts';
 import type { Target } from './target.ts';
 
@@ -48,7 +48,7 @@ export async function serveProxy(context: RequestContext, { pod, port }: Target)
   pipeline(request.raw, outgoing).catch(() => undefined);
   const response = await responded.catch((error: Error) => {
     connection.destroy();
-    throw new StatusError(503, 'ServiceUnavailable', `error trying to reach service: ${error.message}`);
+    throw unavailable(`error trying to reach service: ${error.message}`);
   });
   reply.hijack();
   reply.raw.writeHead(response.statusCode ?? 502, forwardedHeaders(response));

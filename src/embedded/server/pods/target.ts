@@ -3,15 +3,13 @@
 import type { Fields, KubeObject, Ref } from '../../json.ts';
 import { asRecord, recordsIn } from '../../json.ts';
 import { isReady } from '../../pod.ts';
-import { badRequest, notFound, StatusError } from '../../status-error.ts';
+import { badRequest, notFound, unavailable } from '../../status-error.ts';
 import type { Cluster } from '../request.ts';
 
 export interface Target {
   readonly pod: Ref;
   readonly port: number;
 }
-
-const unavailable = (message: string): StatusError => new StatusError(503, 'ServiceUnavailable', message);
 
 /** Parses `NAME`, `NAME:PORT` or `SCHEME:NAME:PORT`. */
 function partsOf(text: string): { readonly name: string; readonly port: string } {

@@ -1,5 +1,5 @@
 import { deepEqual } from '../../../base/index.ts';
-import type { KubeObject, Ref } from '../../json.ts';
+import { type KubeObject, type Ref, refOf } from '../../json.ts';
 import type { DeleteOptions, DeleteResult, Selection } from '../../objects.ts';
 import { type Resource, resourceText } from '../../resource.ts';
 import { conflict, forbidden, StatusError } from '../../status-error.ts';
@@ -53,9 +53,9 @@ export function removeAll(
   options: DeleteOptions,
 ): readonly KubeObject[] {
   const { items } = list(context.state, resource, which);
-  for (const { metadata } of items) {
+  for (const object of items) {
     try {
-      remove(context, resource, { namespace: metadata.namespace ?? '', name: metadata.name }, options);
+      remove(context, resource, refOf(object), options);
     } catch (error) {
       // A listener may have deleted it already.
       if (!(error instanceof StatusError && error.reason === 'NotFound')) throw error;

@@ -4,7 +4,7 @@ import { type Resource, resourceText } from '../../resource.ts';
 
 /** Rules for writes that differ between built-in kinds. */
 
-const GROUPS_WITH_GENERATION = ['apps', 'batch', 'networking.k8s.io', 'policy', 'apiextensions.k8s.io'];
+const GROUPS_WITH_GENERATION = ['policy', 'apiextensions.k8s.io'];
 const NO_UNCONDITIONAL_UPDATE = [
   'leases.coordination.k8s.io',
   'poddisruptionbudgets.policy',

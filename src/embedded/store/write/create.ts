@@ -1,3 +1,4 @@
+import { defined } from '../../../base/index.ts';
 import { applyDefaults, check, updateManagedFields } from '../../fields/index.ts';
 import type { KubeObject, ManagedFields, Metadata } from '../../json.ts';
 import { timeText } from '../../json.ts';
@@ -74,7 +75,7 @@ function withoutStatus(resource: Resource, object: KubeObject): KubeObject {
 /** Metadata of a new object, with the fields that the server sets. */
 function fillMetadata({ clock, random, resources }: StoreContext, resource: Resource, given: Metadata): Metadata {
   const { name, generateName, namespace, labels, annotations, ownerReferences, finalizers } = given;
-  const metadata: Record<string, unknown> = {
+  return defined({
     name: name ?? (generateName === undefined ? undefined : generatedName(generateName, random)),
     generateName,
     namespace,
@@ -85,9 +86,7 @@ function fillMetadata({ clock, random, resources }: StoreContext, resource: Reso
     annotations,
     ownerReferences,
     finalizers,
-  };
-  for (const field of Object.keys(metadata)) if (metadata[field] === undefined) delete metadata[field];
-  return metadata as unknown as Metadata;
+  }) as Metadata;
 }
 
 /** Checks that the namespace exists and is not being deleted. */

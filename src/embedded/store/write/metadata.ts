@@ -7,7 +7,6 @@ import {
   label1035Problems,
   labelProblems,
   labelValueProblems,
-  pathSegmentProblems,
   qualifiedNameProblems,
   subdomainProblems,
 } from './names.ts';
@@ -16,7 +15,6 @@ const MAX_ANNOTATION_BYTES = 256 * 1024;
 
 /** Checks a name by the rules of its kind. */
 function nameProblems({ group, plural }: Resource, name: string): readonly string[] {
-  if (group === 'rbac.authorization.k8s.io') return pathSegmentProblems(name);
   if (group === '' && plural === 'namespaces') return labelProblems(name);
   if (group === '' && plural === 'services') return label1035Problems(name);
   return subdomainProblems(name);

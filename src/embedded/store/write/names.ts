@@ -64,12 +64,6 @@ export const subdomainProblems = (value: string): readonly string[] => ruleProbl
 export const label1035Problems = (value: string): readonly string[] => ruleProblems(label1035, value);
 export const labelValueProblems = (value: string): readonly string[] => ruleProblems(labelValue, value);
 
-/** For names that may contain any character that is allowed in a path segment. */
-export function pathSegmentProblems(value: string): readonly string[] {
-  if (value === '.' || value === '..') return [`may not be '${value}'`];
-  return ['/', '%'].filter((part) => value.includes(part)).map((part) => `may not contain '${part}'`);
-}
-
 /** For keys of labels and annotations, and for finalizers: `name` or `example.com/name`. */
 export function qualifiedNameProblems(value: string): readonly string[] {
   const parts = value.split('/');

@@ -1,15 +1,14 @@
 import { apply, applyConflict, checkConfiguration, jsonPatch, mergePatch, strategicPatch } from '../../fields/index.ts';
+import { invalidValue, required } from '../../fields/schema/causes.ts';
 import type { KubeObject, Ref } from '../../json.ts';
 import type { Patch, WriteOptions, WriteResult } from '../../objects.ts';
 import type { Resource } from '../../resource.ts';
 import { conflict, invalid, notFound, StatusError } from '../../status-error.ts';
 import type { StoreContext } from '../context.ts';
-import { conversionOf } from '../stored-version.ts';
-import { keyOf } from '../table.ts';
 import { createFrom } from './create.ts';
 import { fieldManagerOf } from './field-manager.ts';
 import { decodeBody, requireName } from './read-object.ts';
-import { existing, update } from './update.ts';
+import { existing, find, update } from './update.ts';
 
 type PlainPatch = Exclude<Patch, { readonly type: 'apply' }>;
 type ApplyPatch = Extract<Patch, { readonly type: 'apply' }>;
@@ -25,10 +24,8 @@ export function patch(
   if (by.type === 'apply') return applyTo(context, resource, ref, by, options);
   const before = existing(context, resource, ref);
   const patched = patchedBy(context, resource, before, by);
-  const strict = (problem: string): StatusError => {
-    const message = `Invalid value: ${JSON.stringify(JSON.stringify(patched))}: ${problem}`;
-    return invalid({ group: '', plural: '', kind: '' }, '', [{ reason: 'FieldValueInvalid', message, field: 'patch' }]);
-  };
+  const strict = (problem: string): StatusError =>
+    invalid({ group: '', plural: '', kind: '' }, '', [invalidValue('patch', JSON.stringify(patched), problem)]);
   return update(context, resource, before, decodeBody(resource, patched, ref, options, strict), options);
 }
 
@@ -51,16 +48,10 @@ function applyTo(
   options: WriteOptions,
 ): WriteResult {
   if (options.fieldManager === undefined || options.fieldManager === '') {
-    const cause = {
-      reason: 'FieldValueRequired',
-      message: 'Required value: is required for apply patch',
-      field: 'fieldManager',
-    };
+    const cause = required('fieldManager', 'is required for apply patch');
     throw invalid({ group: 'meta.k8s.io', plural: '', kind: 'PatchOptions' }, '', [cause]);
   }
-  const { table, fromStorage } = conversionOf(resource);
-  const stored = context.state.table(table).get(keyOf(ref));
-  const live = stored === undefined ? undefined : fromStorage(stored);
+  const live = find(context, resource, ref);
   if (live === undefined && options.subresource !== undefined) throw notFound(resource, ref.name);
   checkConfiguration(resource.schema, by.body);
   const { object: config, warnings } = decodeBody(resource, by.body, ref, { ...options, fieldValidation: 'Ignore' });

@@ -27,12 +27,12 @@ export function decodeBody(
   resource: Resource,
   body: unknown,
   where: Ref,
-  { fieldValidation = 'Warn', duplicateFields = [] }: WriteOptions,
+  { fieldValidation = 'Warn' }: WriteOptions,
   malformed: Malformed = (problem) => cannotHandle(resource, resource, problem),
 ): DecodedObject {
   const named = withPathIdentity(resource, checkTypes(resource, body), where);
   const { value, unknown } = prune(resource.schema, named);
-  const problems = [...duplicateFields.map(quoted('duplicate')), ...unknown.map(quoted('unknown'))];
+  const problems = unknown.map((field) => `unknown field "${field}"`);
   if (problems.length > 0 && fieldValidation === 'Strict') {
     throw malformed(`strict decoding error: ${problems.join(', ')}`);
   }
@@ -63,8 +63,6 @@ export function requireName(body: unknown, { name }: Ref): void {
   if (isRecord(body) && isRecord(body.metadata) && body.metadata.name) return;
   throw badRequest(`the name of the object (${name} based on URL) was undeterminable: name must be provided`);
 }
-
-const quoted = (what: string) => (field: string) => `${what} field "${field}"`;
 
 const cannotHandle = (resource: Resource, { version, kind }: Pick<Resource, 'version' | 'kind'>, why: string): Error =>
   badRequest(`${kind} in version "${version}" cannot be handled as a ${resource.kind}: ${why}`);

@@ -1,4 +1,4 @@
-import { deepEqual } from '../../../base/index.ts';
+import { deepEqual, defined } from '../../../base/index.ts';
 import { applyDefaults, check, keepTimestamps, updateManagedFields } from '../../fields/index.ts';
 import { invalidValue } from '../../fields/schema/causes.ts';
 import type { KubeObject, Metadata, Ref } from '../../json.ts';
@@ -41,12 +41,17 @@ export function replace(
   return update(context, resource, before, wanted, options);
 }
 
-/** Returns the current object. @throws StatusError if it does not exist */
-export function existing({ state }: StoreContext, resource: Resource, ref: Ref): KubeObject {
+export function find({ state }: StoreContext, resource: Resource, ref: Ref): KubeObject | undefined {
   const { table, fromStorage } = conversionOf(resource);
   const stored = state.table(table).get(keyOf(ref));
-  if (stored === undefined) throw notFound(resource, ref.name);
-  return fromStorage(stored);
+  return stored && fromStorage(stored);
+}
+
+/** Returns the current object. @throws StatusError if it does not exist */
+export function existing(context: StoreContext, resource: Resource, ref: Ref): KubeObject {
+  const object = find(context, resource, ref);
+  if (object === undefined) throw notFound(resource, ref.name);
+  return object;
 }
 
 /** Updates an object, keeping the fields that clients may not change. @throws StatusError */
@@ -78,11 +83,15 @@ export function update(
   const after = withManagedFields(context, resource, before, counted, options, isTracked);
   if (deepEqual(after, before)) return { object: before, created: false, warnings };
   const allWarnings = [...warnings, ...(resource.warn?.(after) ?? [])];
-  if (options.dryRun === true) return { object: after, created: false, warnings: allWarnings };
+  const object = options.dryRun === true ? after : save(context, resource, before, after);
+  return { object, created: false, warnings: allWarnings };
+}
+
+/** Stores a change. An object that is being deleted is removed once nothing holds it back. */
+export function save({ state }: StoreContext, resource: Resource, before: KubeObject, after: KubeObject): KubeObject {
   const { table, fromStorage, toStorage } = conversionOf(resource);
   const isRemoved = before.metadata.deletionTimestamp !== undefined && isRemovable(after);
-  const stored = isRemoved ? context.state.remove(table, toStorage(after)) : context.state.put(table, toStorage(after));
-  return { object: fromStorage(stored), created: false, warnings: allWarnings };
+  return fromStorage(isRemoved ? state.remove(table, toStorage(after)) : state.put(table, toStorage(after)));
 }
 
 /** Rejects an update that is based on an older resourceVersion. */
@@ -113,20 +122,19 @@ function statusOnly(
   before: KubeObject,
   after: KubeObject,
 ): KubeObject {
-  const { status: _, ...rest } = before;
   const { managedFields, ...given } = after.metadata;
   const { managedFields: __, ...kept } = before.metadata;
   const metadata = {
     ...(resources.isCustom(resource) ? kept : { ...given, ownerReferences: before.metadata.ownerReferences }),
     ...(managedFields === undefined ? {} : { managedFields }),
   } as Metadata;
-  return { ...rest, metadata, ...(after.status === undefined ? {} : { status: after.status }) };
+  return withStatus({ ...before, metadata }, after.status);
 }
 
 /** Keeps the metadata that only the server sets. */
 function keepSystemFields(before: Metadata, after: Metadata): Metadata {
   const { uid, resourceVersion, generation, creationTimestamp, deletionTimestamp, deletionGracePeriodSeconds } = before;
-  const kept: Record<string, unknown> = {
+  return defined({
     ...after,
     uid: after.uid ?? uid,
     resourceVersion,
@@ -134,9 +142,7 @@ function keepSystemFields(before: Metadata, after: Metadata): Metadata {
     creationTimestamp,
     deletionTimestamp: deletionTimestamp ?? after.deletionTimestamp,
     deletionGracePeriodSeconds: after.deletionGracePeriodSeconds ?? deletionGracePeriodSeconds,
-  };
-  for (const field of Object.keys(kept)) if (kept[field] === undefined) delete kept[field];
-  return kept as unknown as Metadata;
+  });
 }
 
 function incrementGeneration(

@@ -70,7 +70,7 @@ describe('the service registry', () => {
     apiVersion: 'v1',
     kind: 'Service',
     metadata: { name: 'web', namespace: 'a' },
-    spec: { selector: { app: 'web' }, clusterIP: 'None', ...spec },
+    spec: { type: 'ClusterIP', selector: { app: 'web' }, clusterIP: 'None', ...spec },
   });
 
   it('has the ready pods, and others only if the service publishes them', () => {

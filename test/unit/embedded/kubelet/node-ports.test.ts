@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { Service } from '../../../../src/embedded/kubelet/network/services.ts';
+import type { Service } from '../../../../src/embedded/kinds/index.ts';
 import { patient } from '../../../time-limits.ts';
 import { image, isReady, startCluster, type TestCluster } from './cluster.ts';
 
