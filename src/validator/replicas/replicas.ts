@@ -8,7 +8,7 @@ import {
   type Holdings,
   type KeptVersion,
   parseBlockCid,
-  planRetention,
+  unneededBlocks,
 } from '../../chunks/index.ts';
 import type { Charter } from '../../membership/index.ts';
 import type { Neighbours } from '../neighbours.ts';
@@ -162,35 +162,25 @@ export class Replicas {
     // Without a charter, or without the manifest of a kept version, it is not known what may be deleted.
     if (charter() === undefined || versions === undefined || inUse === undefined) return;
     const whole = this.#options.holdsAll?.() === true ? this.#wanted().map(({ cid }) => cid.toString()) : [];
-    const plan = planRetention({
-      versions,
-      keep: (model) => versions.filter((version) => version.model === model).length,
-      assigned: (cid) => {
-        const version = versions.find((one) => one.cid === cid);
-        if (version === undefined) return undefined;
-        if (whole.includes(cid)) return new Set(version.manifest.chunks.keys());
-        const placed = {
-          model: version.model,
-          cid,
-          chunks: version.manifest.chunks.length,
-          isCertified: version.pinned !== true,
-        };
-        const mine = assignedChunks(charter(), placed, self);
-        const held = (peer: string) => neighbours.map(peer, cid, placed.chunks);
-        return new Set([...mine, ...notYetElsewhere(charter(), placed, self, held)]);
-      },
-      held: store.names(),
-      inUse,
+    const kept = versions.map(({ manifest, ...version }): KeptVersion => {
+      const cid = version.cid.toString();
+      if (whole.includes(cid)) return { cid, manifest, needed: new Set(manifest.chunks.keys()) };
+      const placed = { ...version, cid, chunks: manifest.chunks.length };
+      const mine = assignedChunks(charter(), placed, self);
+      const held = (peer: string) => neighbours.map(peer, cid, placed.chunks);
+      return { cid, manifest, needed: new Set([...mine, ...notYetElsewhere(charter(), placed, self, held)]) };
     });
-    for (let at = 0; at < plan.drop.length; at += DELETE_BATCH_SIZE) {
+    const unneeded = unneededBlocks(store.names(), kept, inUse);
+    for (let at = 0; at < unneeded.length; at += DELETE_BATCH_SIZE) {
       const nowInUse = this.#inUse(); // a proposal made since the plan may contain the same chunks
       if (nowInUse === undefined) return;
-      const gone = plan.drop.slice(at, at + DELETE_BATCH_SIZE).filter((name) => !nowInUse.has(name));
+      const gone = unneeded.slice(at, at + DELETE_BATCH_SIZE).filter((name) => !nowInUse.has(name));
       await Promise.all(gone.flatMap((name) => parseBlockCid(name) ?? []).map((cid) => store.delete(cid)));
     }
     const stillInUse = this.#inUse();
     for (const { cid } of holdings.list()) {
-      if (!plan.kept.includes(cid.toString()) && stillInUse?.has(cid.toString()) === false) holdings.unfollow(cid);
+      const isKept = versions.some((version) => version.cid.equals(cid));
+      if (!isKept && stillInUse?.has(cid.toString()) === false) holdings.unfollow(cid);
     }
   }
 
@@ -203,19 +193,19 @@ export class Replicas {
   }
 
   /** Every kept version with its manifest; undefined while a manifest is missing. */
-  #versions(): readonly KeptVersion[] | undefined {
+  #versions(): readonly (Wanted & Pick<Holding, 'manifest'>)[] | undefined {
     const { kept, selected, holdings, store } = this.#options;
     if (selected().some(({ cid }) => store.has(cid) && holdings.get(cid) === undefined)) return undefined;
-    const versions: KeptVersion[] = [];
-    for (const { cid, model, age } of kept()) {
+    const versions: (Wanted & Pick<Holding, 'manifest'>)[] = [];
+    for (const { cid, model } of kept()) {
       const manifest = holdings.get(cid)?.manifest;
       if (manifest === undefined) return undefined;
-      versions.push({ cid: cid.toString(), model, age, manifest });
+      versions.push({ cid, model, isCertified: true, manifest });
     }
     for (const { cid, model, isCertified } of this.#wanted()) {
       const manifest = holdings.get(cid)?.manifest;
       if (isCertified || manifest === undefined) continue; // of a pinned version without a manifest nothing is here yet
-      versions.push({ cid: cid.toString(), model, age: manifest.age, manifest, pinned: true });
+      versions.push({ cid, model, isCertified, manifest });
     }
     return versions;
   }
