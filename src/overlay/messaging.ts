@@ -1,6 +1,5 @@
 import type { Connection } from '@libp2p/interface';
 import type { Multiaddr } from '@multiformats/multiaddr';
-import type { Logger } from 'pino';
 import { ChannelSet } from './direct-channels/channels.ts';
 import { DirectRequests } from './direct-channels/requests.ts';
 import { DirectSockets, TICKET_PROTOCOL } from './direct-channels/sockets.ts';
@@ -13,19 +12,16 @@ import type {
   ChannelOptions,
   Channels,
   HandleOptions,
-  Interaction,
+  PeerLinks,
   RequestHandler,
   RequestOptions,
 } from './types.ts';
 
-export interface MessagingOptions {
-  readonly isMember: (peer: string) => boolean;
+export interface MessagingOptions extends PeerLinks {
   /** A connection to a member, dialed if there is none. */
   readonly connect: (peer: string, signal: AbortSignal) => Promise<Connection>;
   /** Hosts at which a member can be dialed, the most likely first. */
   readonly hostsOf: (peer: string) => readonly string[];
-  readonly onInteraction: (peer: string, event: Interaction) => void;
-  readonly log: Logger;
 }
 
 /** Requests and channels between members. Frequent requests use direct channels, other requests use libp2p streams. */
@@ -40,8 +36,8 @@ export class Messaging {
 
   constructor(init: MessagingOptions) {
     this.#options = init;
-    const { isMember, hostsOf, onInteraction, log } = init;
-    this.#protocols = new Protocols({ isMember, onInteraction, log });
+    const { hostsOf, log } = init;
+    this.#protocols = new Protocols(init);
     this.#sockets = new DirectSockets({
       request: (peer, request, signal) => {
         const options = { timeoutMs: TICKET_TIMEOUT_MS, maxReplyBytes: MAX_TICKET_MESSAGE_BYTES, signal };
@@ -98,16 +94,8 @@ export class Messaging {
   channels(protocol: string, options: ChannelOptions, events: ChannelEvents): Channels {
     if (this.#isAttached) throw new Error(`cannot set up channels of ${protocol} now: do it before start()`);
     if (this.#channels.has(protocol)) throw new Error(`channels of ${protocol} are already set up`);
-    const { isMember, onInteraction, log } = this.#options;
-    const channels = new ChannelSet({
-      protocol,
-      options,
-      events,
-      open: (peer, signal) => this.#sockets.open(peer, protocol, signal),
-      isMember,
-      onInteraction,
-      log,
-    });
+    const open = (peer: string, signal: AbortSignal) => this.#sockets.open(peer, protocol, signal);
+    const channels = new ChannelSet({ ...this.#options, protocol, options, events, open });
     this.#channels.set(protocol, channels);
     return channels;
   }

@@ -156,14 +156,13 @@ class Peer implements Overlay {
 
   async start(): Promise<void> {
     if (this.#node !== undefined) return;
-    const { network, listen, directPort, metrics, log } = this.#options;
+    const { network, listen, directPort, log } = this.#options;
     const node = await createNode({
       privateKey: this.#identity.privateKey,
       listen,
       gater: this.#membership.gater(),
       addressesOf: (peer) => this.#membership.addressesOf(peer),
       topics: topics.map((t) => topicName(network, t)),
-      ...(metrics === undefined ? {} : { metrics }),
     });
     this.#node = node;
     try {

@@ -1,5 +1,4 @@
 import type { Logger } from 'pino';
-import type { Registry } from 'prom-client';
 import type { Charter, CharterStore, SignedCharter } from '../membership/index.ts';
 import type { Report } from './gossip/messages.ts';
 
@@ -35,8 +34,6 @@ export interface OverlayOptions {
   readonly clock?: () => number;
   /** 0 <= x < 1. Default: Math.random. */
   readonly random?: () => number;
-  /** Registry for the metrics of libp2p, which uses only the first registry of a process. Absent: no metrics. */
-  readonly metrics?: Registry;
 }
 
 /** Answers one request. The peer gets the code and message of a thrown `Refusal`; of other errors it learns only that the request failed. */
@@ -166,4 +163,11 @@ export interface Overlay {
   /** Members that announced `key`. This is only their claim: ask them to verify it. */
   findProviders(key: string, signal: AbortSignal): Promise<readonly string[]>;
   onInteraction(f: (peer: string, event: Interaction) => void): () => void;
+}
+
+/** What requests and channels need of the peer that they belong to. */
+export interface PeerLinks {
+  readonly isMember: (peer: string) => boolean;
+  readonly onInteraction: (peer: string, event: Interaction) => void;
+  readonly log: Logger;
 }

@@ -1,21 +1,17 @@
 import type { Duplex } from 'node:stream';
-import type { Logger } from 'pino';
 import { shortErrorMessage, toError } from '../../base/index.ts';
 import { plain } from '../../codec/index.ts';
 import { requestDeadline } from '../requests/deadline.ts';
-import type { ChannelEvents, ChannelOptions, Channels, Interaction } from '../types.ts';
+import type { ChannelEvents, ChannelOptions, Channels, Interaction, PeerLinks } from '../types.ts';
 import { FrameWriter, lengthOf, type Outgoing } from './frame-writer.ts';
 import { Incoming } from './incoming.ts';
 
-export interface ChannelsOptions {
+export interface ChannelsOptions extends PeerLinks {
   readonly protocol: string;
   readonly options: ChannelOptions;
   readonly events: ChannelEvents;
   /** Opens a socket to a member, and connects to it first if needed. */
   readonly open: (peer: string, signal: AbortSignal) => Promise<Duplex>;
-  readonly isMember: (peer: string) => boolean;
-  readonly onInteraction: (peer: string, event: Interaction) => void;
-  readonly log: Logger;
 }
 
 const second = 1000;

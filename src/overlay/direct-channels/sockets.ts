@@ -16,6 +16,8 @@ import { Refusal } from '../requests/request-error.ts';
 /** Requests the ticket (port and pre-shared key) for a direct channel. */
 export const TICKET_PROTOCOL = '/murmuration/line/1.0.0';
 
+const REQUEST = { what: 'a ticket request', maxBytes: MAX_TICKET_MESSAGE_BYTES };
+const TICKET = { what: 'a ticket', maxBytes: MAX_TICKET_MESSAGE_BYTES };
 const requestSchema = z.object({ v: z.literal(1), protocol: z.string().max(128) });
 const KEY_BYTES = 32;
 const ticketSchema = z.object({
@@ -124,10 +126,7 @@ export class DirectSockets {
 
   /** Answers `TICKET_PROTOCOL`. */
   async answer(request: Uint8Array, peer: string): Promise<Uint8Array> {
-    const { protocol } = decodeChecked(request, requestSchema, {
-      what: 'a ticket request',
-      maxBytes: MAX_TICKET_MESSAGE_BYTES,
-    });
+    const { protocol } = decodeChecked(request, requestSchema, REQUEST);
     if (this.#server === undefined || !this.#options.isServed(protocol))
       throw new Refusal('not-here', 'this peer accepts no direct channels for the protocol');
     const now = this.#options.now();
@@ -138,25 +137,16 @@ export class DirectSockets {
     const key = randomBytes(KEY_BYTES);
     this.#tickets.set(id, { peer, protocol, key, until: now + TICKET_TIMEOUT_MS });
     const { port } = this.#server.address() as AddressInfo;
-    return encodeChecked({ v: 1, port, id, key }, ticketSchema, {
-      what: 'a ticket',
-      maxBytes: MAX_TICKET_MESSAGE_BYTES,
-    });
+    return encodeChecked({ v: 1, port, id, key }, ticketSchema, TICKET);
   }
 
   /** Open a socket to a connected member, for one protocol. @throws an Error with the reason */
   async open(peer: string, protocol: string, signal: AbortSignal): Promise<TLSSocket> {
     const hosts = this.#options.hostsOf(peer);
     if (hosts.length === 0) throw new Error('the peer has no address for a direct channel');
-    const request = encodeChecked({ v: 1, protocol }, requestSchema, {
-      what: 'a ticket request',
-      maxBytes: MAX_TICKET_MESSAGE_BYTES,
-    });
+    const request = encodeChecked({ v: 1, protocol }, requestSchema, REQUEST);
     const reply = await this.#options.request(peer, request, signal);
-    const { port, id, key } = decodeChecked(reply, ticketSchema, {
-      what: 'a ticket',
-      maxBytes: MAX_TICKET_MESSAGE_BYTES,
-    });
+    const { port, id, key } = decodeChecked(reply, ticketSchema, TICKET);
     const failures: string[] = [];
     for (const host of hosts) {
       signal.throwIfAborted();

@@ -21,8 +21,7 @@ export class StreamMessaging {
 
   constructor(options: Omit<MessagingOptions, 'hostsOf'>) {
     this.#options = options;
-    const { isMember, onInteraction, log } = options;
-    this.#protocols = new Protocols({ isMember, onInteraction, log });
+    this.#protocols = new Protocols(options);
   }
 
   /** Call it before the node starts. */
@@ -54,10 +53,9 @@ export class StreamMessaging {
   }
 
   channels(protocol: string, options: ChannelOptions, events: ChannelEvents): Channels {
-    const { connect, isMember, onInteraction, log } = this.#options;
     const open = async (peer: string, signal: AbortSignal) =>
-      streamSocket(await (await connect(peer, signal)).newStream(protocol, { signal }));
-    const channels = new ChannelSet({ protocol, options, events, open, isMember, onInteraction, log });
+      streamSocket(await (await this.#options.connect(peer, signal)).newStream(protocol, { signal }));
+    const channels = new ChannelSet({ ...this.#options, protocol, options, events, open });
     this.#channels.set(protocol, channels);
     return channels;
   }

@@ -1,11 +1,10 @@
 import type { Connection } from '@libp2p/interface';
-import type { Logger } from 'pino';
 import { shortErrorMessage, toError } from '../../base/index.ts';
 import { type Head, replaces } from '../../membership/index.ts';
 import { CLOCK_SKEW_WARNING_MS, HELLO_TIMEOUT_MS, MAX_HELLO_BYTES } from '../limits.ts';
 import { sendRequest, streamTransport } from '../requests/ask.ts';
 import { Refusal, RequestError } from '../requests/request-error.ts';
-import type { Interaction } from '../types.ts';
+import type { PeerLinks } from '../types.ts';
 import { decodeHello, encodeHello, type Hello, mismatch, wireVersions } from './hello.ts';
 
 export const helloProtocol = '/murmuration/hello/1.0.0';
@@ -25,19 +24,16 @@ export class ClosedBeforeHelloError extends Error {
   }
 }
 
-export interface GreeterOptions {
+export interface GreeterOptions extends PeerLinks {
   readonly network: () => string;
   /** The active charter; undefined when there is none yet. */
   readonly head: () => Head | undefined;
-  readonly isMember: (peer: string) => boolean;
   /** A peer said which charter it uses. */
   readonly heard: (peer: string, head: Head) => void;
   /** The set of greeted peers has changed. */
   readonly changed: () => void;
   /** The last connection to a peer is closed. */
   readonly lost: (peer: string) => void;
-  readonly onInteraction: (peer: string, event: Interaction) => void;
-  readonly log: Logger;
   /** Unix milliseconds. */
   readonly clock: () => number;
 }

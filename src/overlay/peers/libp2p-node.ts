@@ -3,12 +3,10 @@ import { type Identify, identify } from '@libp2p/identify';
 import type { ConnectionGater, Libp2p, PrivateKey } from '@libp2p/interface';
 import { type KadDHT, kadDHT } from '@libp2p/kad-dht';
 import { type Ping, ping } from '@libp2p/ping';
-import { prometheusMetrics } from '@libp2p/prometheus-metrics';
 import { tcp } from '@libp2p/tcp';
 import { yamux } from '@libp2p/yamux';
 import type { Multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p } from 'libp2p';
-import type { Registry } from 'prom-client';
 import { RecordStore } from '../dht/record-store.ts';
 import { encryption } from './encryption.ts';
 
@@ -49,12 +47,10 @@ export interface NodeOptions {
   readonly addressesOf: (peer: string) => Multiaddr[];
   /** Full names of the gossip topics. Others are ignored. */
   readonly topics: readonly string[];
-  readonly metrics?: Registry;
 }
 
 /** Creates the libp2p node. Each setting that differs from the default has its reason beside it. */
 export async function createNode(options: NodeOptions): Promise<OverlayNode> {
-  const { metrics } = options;
   return createLibp2p({
     start: false,
     privateKey: options.privateKey,
@@ -82,16 +78,6 @@ export async function createNode(options: NodeOptions): Promise<OverlayNode> {
         reprovide: { validity: PROVIDER_VALIDITY_MS, threshold: PROVIDER_VALIDITY_MS / 3, interval: minute },
       }),
     },
-    ...(metrics === undefined
-      ? {}
-      : {
-          metrics: prometheusMetrics({
-            registry: metrics,
-            // The process registers these itself, once.
-            collectDefaultMetrics: false,
-            preserveExistingMetrics: true,
-          }),
-        }),
   });
 }
 

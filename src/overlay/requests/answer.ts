@@ -1,7 +1,6 @@
 import type { Connection, StreamHandler } from '@libp2p/interface';
-import type { Logger } from 'pino';
 import { shortErrorMessage, toError, untilAborted } from '../../base/index.ts';
-import type { HandleOptions, Interaction } from '../types.ts';
+import type { HandleOptions, PeerLinks } from '../types.ts';
 import { requestDeadline } from './deadline.ts';
 import { readFrame, writeFrame } from './frame.ts';
 import { FrameTooLargeError } from './frame-reader.ts';
@@ -11,12 +10,9 @@ import { Refusal } from './request-error.ts';
 const DEFAULT_MAX_CONCURRENT_PER_PEER = 16;
 
 /** A protocol whose requests are answered. */
-export interface Service {
+export interface Service extends PeerLinks {
   readonly protocol: string;
   readonly options: HandleOptions;
-  readonly isMember: (peer: string) => boolean;
-  readonly onInteraction: (peer: string, event: Interaction) => void;
-  readonly log: Logger;
 }
 
 /** One request, over a stream or a direct channel. */

@@ -1,17 +1,10 @@
 import type { Connection, Libp2p } from '@libp2p/interface';
-import type { Logger } from 'pino';
 import { shortErrorMessage } from '../../base/index.ts';
-import type { HandleOptions, Interaction } from '../types.ts';
+import type { HandleOptions, PeerLinks } from '../types.ts';
 import { answerStreams, maxStreams, Responder } from './answer.ts';
 
 /** Open requests of one protocol that we may have to one peer. */
 const MAX_REQUESTS_PER_PEER = 256;
-
-export interface ProtocolsOptions {
-  readonly isMember: (peer: string) => boolean;
-  readonly onInteraction: (peer: string, event: Interaction) => void;
-  readonly log: Logger;
-}
 
 export type Answer = (request: Uint8Array, connection: Connection, signal: AbortSignal) => Promise<Uint8Array>;
 
@@ -23,11 +16,11 @@ interface Served {
 
 /** The protocols that this peer answers. They are registered again when the node is restarted. */
 export class Protocols {
-  readonly #options: ProtocolsOptions;
+  readonly #options: PeerLinks;
   readonly #served = new Map<string, Served>();
   #node: Libp2p | undefined;
 
-  constructor(options: ProtocolsOptions) {
+  constructor(options: PeerLinks) {
     this.#options = options;
   }
 

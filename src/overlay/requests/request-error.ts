@@ -1,3 +1,5 @@
+import { MalformedError } from '../../codec/index.ts';
+
 /**
  * Why a request failed.
  * - `refused`: the peer refused it; `message` has the reason
@@ -40,5 +42,14 @@ export class Refusal extends Error {
   constructor(code: string, message: string) {
     super(message);
     this.code = code;
+  }
+}
+
+/** Refuses a malformed request as such. Otherwise the peer would only hear that the handler has failed. */
+export async function refusingMalformed<T>(read: () => T | Promise<T>): Promise<T> {
+  try {
+    return await read();
+  } catch (error) {
+    throw error instanceof MalformedError ? new Refusal('malformed', error.message) : error;
   }
 }
