@@ -17,12 +17,6 @@ export class BufferMap {
     return new BufferMap(length, new Uint8Array(bitmapBytes(length)));
   }
 
-  static full(length: number): BufferMap {
-    const map = BufferMap.empty(length);
-    for (let index = 0; index < length; index++) map.set(index);
-    return map;
-  }
-
   static of(length: number, indexes: Iterable<number>): BufferMap {
     const map = BufferMap.empty(length);
     for (const index of indexes) map.set(index);

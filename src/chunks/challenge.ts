@@ -1,7 +1,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
-import { bytesUpTo, decodeChecked, encode, MalformedError } from '../codec/index.ts';
+import { bytesUpTo, decodeChecked, encode, unlessMalformed } from '../codec/index.ts';
 import { cidSchema, matches } from './cid.ts';
 import type { ChunkNetwork } from './network.ts';
 import type { ChunkStore } from './store.ts';
@@ -10,6 +10,8 @@ import type { ChunkStore } from './store.ts';
 export const CHALLENGE_PROTOCOL = '/murmuration/challenge/1.0.0';
 export const NONCE_BYTES = 32;
 const MAX_CHALLENGE_BYTES = 256;
+const REQUEST = { what: 'a challenge', maxBytes: MAX_CHALLENGE_BYTES };
+const REPLY = { what: 'a challenge reply', maxBytes: MAX_CHALLENGE_BYTES };
 
 const nonceSchema = bytesUpTo(NONCE_BYTES).refine(
   (bytes) => bytes.byteLength === NONCE_BYTES,
@@ -61,36 +63,16 @@ export async function challenge(question: ChallengeQuestion): Promise<ChallengeO
   } catch {
     return 'no-answer'; // the overlay logs the error
   }
-  try {
-    const reply = decodeChecked(answer, replySchema, { what: 'a challenge reply', maxBytes: MAX_CHALLENGE_BYTES });
-    return reply.kind === 'proof' && timingSafeEqual(reply.proof, challengeProof(nonce, peer, bytes))
-      ? 'passed'
-      : 'failed';
-  } catch (error) {
-    if (error instanceof MalformedError) return 'failed';
-    throw error;
-  }
+  const reply = unlessMalformed(() => decodeChecked(answer, replySchema, REPLY));
+  const isProven = reply?.kind === 'proof' && timingSafeEqual(reply.proof, challengeProof(nonce, peer, bytes));
+  return isProven ? 'passed' : 'failed';
 }
 
-/** Answers {@link CHALLENGE_PROTOCOL} from the store, as peer `self`. */
-export class ChallengeResponder {
-  readonly #store: ChunkStore;
-  readonly #self: string;
-
-  constructor(store: ChunkStore, self: string) {
-    this.#store = store;
-    this.#self = self;
-  }
-
-  /** Throws MalformedError when the request is malformed. */
-  async answer(requestBytes: Uint8Array): Promise<Uint8Array> {
-    const { nonce, cid } = decodeChecked(requestBytes, requestSchema, {
-      what: 'a challenge',
-      maxBytes: MAX_CHALLENGE_BYTES,
-    });
-    const bytes = await this.#store.get(cid);
-    return bytes === undefined
-      ? encode({ v: 1, kind: 'not-here' })
-      : encode({ v: 1, kind: 'proof', proof: challengeProof(nonce, this.#self, bytes) });
-  }
+/** Answers {@link CHALLENGE_PROTOCOL} from the store, as peer `self`. @throws MalformedError */
+export async function answerChallenge(store: ChunkStore, self: string, request: Uint8Array): Promise<Uint8Array> {
+  const { nonce, cid } = decodeChecked(request, requestSchema, REQUEST);
+  const bytes = await store.get(cid);
+  return bytes === undefined
+    ? encode({ v: 1, kind: 'not-here' })
+    : encode({ v: 1, kind: 'proof', proof: challengeProof(nonce, self, bytes) });
 }

@@ -19,19 +19,13 @@ export interface HoldingsEvents {
   readonly onChunk: (cid: CID, index: number, isHeld: boolean) => void;
 }
 
-interface Followed {
-  readonly cid: CID;
-  readonly manifest: Manifest;
-  readonly map: BufferMap;
-}
-
 /**
  * The versions that this peer follows, with a map of the chunks that the store holds of each. The maps follow the events of the store, so a
  * corrupt chunk leaves its map at once.
  */
 export class Holdings {
   readonly #store: ChunkStore;
-  readonly #versions = new Map<string, Followed>();
+  readonly #versions = new Map<string, Holding>();
   /** Where a chunk occurs: chunk -> version -> indexes. Equal chunks (all zeros, for example) occur more than once. */
   readonly #places = new Map<string, Map<string, number[]>>();
   readonly #listeners = new Set<Partial<HoldingsEvents>>();

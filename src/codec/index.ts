@@ -4,8 +4,9 @@
 
 export * from './bitmap.ts';
 export * from './checked.ts';
+export { jsonIfValid } from './json.ts';
 export { fromLittleEndian, littleEndian } from './little-endian.ts';
-export { MalformedError } from './malformed.ts';
+export { MalformedError, unlessMalformed } from './malformed.ts';
 export * from './merkle.ts';
 export { encodeInParts } from './parts.ts';
 export { roundTrip, UNENCODABLE } from './round-trip.ts';

@@ -10,3 +10,13 @@ export class MalformedError extends Error {
     super(`${what} is malformed: ${why}`, options);
   }
 }
+
+/** The result of `decode`, or undefined if it throws a {@link MalformedError}. */
+export function unlessMalformed<T>(decode: () => T): T | undefined {
+  try {
+    return decode();
+  } catch (error) {
+    if (error instanceof MalformedError) return undefined;
+    throw error;
+  }
+}

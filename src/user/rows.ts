@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { TaskName } from '../api/index.ts';
-import { bytesUpTo, decodeChecked, encode, MalformedError } from '../codec/index.ts';
+import { bytesUpTo, decodeChecked, encode, littleEndian, MalformedError } from '../codec/index.ts';
 import type { LentRows } from '../learning/index.ts';
 import { MAX_USER_PAYLOAD_BYTES } from './protocol.ts';
 
@@ -25,8 +25,8 @@ export function rowsPerBox(columns: number, task: TaskName = 'classification'): 
 
 /** Encodes rows: at least one, and at most {@link rowsPerBox}. */
 export function encodeRows({ features, labels }: LentRows): Uint8Array {
-  const packed = { v: 1, columns: features.length / labels.length, features: floatBytes(features) };
-  if (labels instanceof Float32Array) return encode({ ...packed, quantities: floatBytes(labels) });
+  const packed = { v: 1, columns: features.length / labels.length, features: littleEndian(features) };
+  if (labels instanceof Float32Array) return encode({ ...packed, quantities: littleEndian(labels) });
   const view = new DataView(new ArrayBuffer(labels.length * CLASS_BYTES));
   for (const [row, label] of labels.entries()) view.setUint16(row * CLASS_BYTES, label, true);
   return encode({ ...packed, labels: new Uint8Array(view.buffer) });
@@ -69,12 +69,6 @@ function checkSizes(
   if (columns !== expectedColumns) throw refuse(`it has ${columns} columns, the model takes ${expectedColumns}`);
   if (!Number.isInteger(rows) || rows === 0 || features.byteLength !== rows * columns * FLOAT_BYTES)
     throw refuse('it has no rows, or features and labels of different numbers of rows');
-}
-
-function floatBytes(values: Float32Array): Uint8Array {
-  const view = new DataView(new ArrayBuffer(values.length * FLOAT_BYTES));
-  for (const [i, value] of values.entries()) view.setFloat32(i * FLOAT_BYTES, value, true);
-  return new Uint8Array(view.buffer);
 }
 
 function finiteFloats(packed: Uint8Array, perRow: number): Float32Array {

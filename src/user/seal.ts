@@ -3,7 +3,7 @@ import { Aes256Gcm, CipherSuite, DhkemX25519HkdfSha256, HkdfSha256 } from '@hpke
 import { peerIdFromString } from '@libp2p/peer-id';
 import { parseIdentity } from '../membership/index.ts';
 import { UserError } from './errors.ts';
-import { SEAL_KEY_BYTES, type Sealed, type UserOffer } from './protocol.ts';
+import type { Sealed, UserOffer } from './protocol.ts';
 
 /** HPKE (RFC 9180), base mode: DHKEM(X25519, HKDF-SHA256), HKDF-SHA256, AES-256-GCM. */
 const suite = new CipherSuite({ kem: new DhkemX25519HkdfSha256(), kdf: new HkdfSha256(), aead: new Aes256Gcm() });
@@ -89,13 +89,8 @@ export async function seal(
 const infoOf = ({ network, model, validator }: BoxFor): Uint8Array<ArrayBuffer> =>
   text.encode(`${boxDomain}${network}\0${model}\0${validator}`);
 
-function signedBytes(network: string, sealKey: Uint8Array): Uint8Array {
-  const before = text.encode(`${keyDomain}${network}\0`);
-  const bytes = new Uint8Array(before.byteLength + SEAL_KEY_BYTES);
-  bytes.set(before);
-  bytes.set(sealKey, before.byteLength);
-  return bytes;
-}
+const signedBytes = (network: string, sealKey: Uint8Array): Uint8Array =>
+  Buffer.concat([text.encode(`${keyDomain}${network}\0`), sealKey]);
 
 /** A copy in its own buffer, as WebCrypto needs it. */
 const copyOf = (bytes: Uint8Array): Uint8Array<ArrayBuffer> => new Uint8Array(bytes);

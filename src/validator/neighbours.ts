@@ -1,6 +1,6 @@
 import { SPLIT_FORMAT } from '../api/index.ts';
 import { BufferMap, MANIFEST_FORMAT } from '../chunks/index.ts';
-import { MalformedError } from '../codec/index.ts';
+import { unlessMalformed } from '../codec/index.ts';
 import { type HeldReport, type ModelReport, ModelsInTurn, type Report } from '../overlay/index.ts';
 
 /** Reports that are older than this are ignored. */
@@ -66,11 +66,6 @@ export class Neighbours {
   map(peer: string, version: string, chunks: number): BufferMap | undefined {
     const held = this.held(peer, version);
     if (held?.chunks !== chunks) return undefined;
-    try {
-      return BufferMap.fromBits(chunks, held.bitmap);
-    } catch (error) {
-      if (error instanceof MalformedError) return undefined; // bits beyond the end
-      throw error;
-    }
+    return unlessMalformed(() => BufferMap.fromBits(chunks, held.bitmap)); // it may have bits beyond the end
   }
 }

@@ -1,6 +1,6 @@
 import { REASONS } from '../api/index.ts';
 import { isVolumeFull, VolumeFullError } from '../disk/index.ts';
-import type { ProblemReport } from '../overlay/index.ts';
+import { type ProblemReport, reportLimits } from '../overlay/index.ts';
 
 /** Maximum length of a message, in characters. */
 const MAX_LENGTH = 500;
@@ -65,3 +65,9 @@ export class Problems {
     if (freeBytes >= (this.#neededBytes.get(where) ?? 1)) this.clear(where);
   }
 }
+
+/** Cuts the message to the length that a report allows. */
+export const fittingProblem = <P extends ProblemReport>(problem: P): P => ({
+  ...problem,
+  message: problem.message.slice(0, reportLimits.message),
+});

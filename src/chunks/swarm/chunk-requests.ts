@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid';
-import { backoffMs } from '../../base/index.ts';
+import { backoffMs, dropOldest } from '../../base/index.ts';
 import type { RefusalReason } from './messages.ts';
 
 /** Minimum and maximum depth of the request queue to one peer. */
@@ -248,10 +248,8 @@ export class ChunkRequests {
   }
 
   #expectLate(peer: Peer, at: readonly number[]): void {
-    for (const index of at) {
-      if (peer.late.size >= MAX_LATE) peer.late.delete(peer.late.values().next().value as number);
-      peer.late.add(index);
-    }
+    for (const index of at) peer.late.add(index);
+    dropOldest(peer.late, MAX_LATE);
   }
 
   #pick(peer: Peer): Missing | undefined {

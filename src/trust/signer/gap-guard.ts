@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { oneAtATime } from '../../base/index.ts';
+import { jsonIfValid } from '../../codec/index.ts';
 import { readIfThere, realDisk, replaceFile } from '../../disk/index.ts';
 import { type Continuity, continued, continuitySchema, type GapCause, mountOf } from './continuity.ts';
 import type { ProtectionStore } from './protection.ts';
@@ -53,7 +54,7 @@ export class GapGuard {
     { confirmationFile, pod, volume, now }: GapGuardOptions & { readonly now: number },
   ): Promise<GapGuard> {
     const file = join(dir, FILE);
-    const last = parse(await readIfThere(realDisk, file));
+    const last = jsonIfValid(await readIfThere(realDisk, file), continuitySchema); // damage counts as a gap
     const next = continued(last, { record, previous, volume, mount: await mountOf(dir, pod), now });
     const guard = new GapGuard(file, publicKey, next, confirmationFile);
     if (last !== undefined) await guard.#save(next);
@@ -86,13 +87,5 @@ export class GapGuard {
   async #save(continuity: Continuity): Promise<void> {
     await replaceFile(realDisk, this.#file, Buffer.from(JSON.stringify(continuity)));
     this.#continuity = continuity;
-  }
-}
-
-function parse(bytes: Uint8Array | undefined): Continuity | undefined {
-  try {
-    return bytes && continuitySchema.parse(JSON.parse(Buffer.from(bytes).toString('utf8')));
-  } catch {
-    return undefined; // damaged, which counts as a gap
   }
 }

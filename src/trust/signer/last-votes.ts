@@ -1,6 +1,7 @@
 import { open } from 'node:fs/promises';
 import { z } from 'zod';
 import { oneAtATime } from '../../base/index.ts';
+import { jsonIfValid } from '../../codec/index.ts';
 import { errorCode } from '../../disk/index.ts';
 
 /** Kubernetes limits a termination message to 4096 bytes, so only the models with the most recent votes are listed. */
@@ -61,10 +62,7 @@ async function overwrite(path: string, text: string): Promise<void> {
 /** Parses a signer's termination message. @returns the last heights by uid of the model; undefined for any other text */
 export function readLastVotes(text: string): ReadonlyMap<string, number> | undefined {
   if (text.length > MAX_BYTES) return undefined;
-  try {
-    const read = schema.safeParse(JSON.parse(text));
-    return read.success ? new Map(Object.entries(read.data.votes)) : undefined;
-  } catch {
-    return undefined; // a signer of an earlier release, or one that was killed during the write
-  }
+  // A signer of an earlier release leaves no valid text, nor does one that was killed during the write.
+  const read = jsonIfValid(text, schema);
+  return read && new Map(Object.entries(read.votes));
 }

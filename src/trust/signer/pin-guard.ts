@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { z } from 'zod';
+import { jsonIfValid } from '../../codec/index.ts';
 import { type Disk, readIfThere, realDisk, replaceFile } from '../../disk/index.ts';
 import { RemoteSignerError } from './vote-signer.ts';
 
@@ -115,11 +116,8 @@ const fileOf = ({ dir }: PinSource): string => join(dir, 'failed-logins.json');
 async function readRecord(source: PinSource): Promise<LoginRecord> {
   const bytes = await readIfThere(source.disk ?? realDisk, fileOf(source));
   if (bytes === undefined) return { failures: 0 };
-  try {
-    return recordSchema.parse(JSON.parse(Buffer.from(bytes).toString('utf8')));
-  } catch {
-    return { failures: MAX_FAILURES - 1 }; // a damaged record allows one more attempt, which replaces it
-  }
+  // A damaged record allows one more attempt, which replaces it.
+  return jsonIfValid(bytes, recordSchema) ?? { failures: MAX_FAILURES - 1 };
 }
 
 const refusal = (code: number, options?: ErrorOptions): RemoteSignerError =>

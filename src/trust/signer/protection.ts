@@ -143,12 +143,6 @@ export class ProtectionStore {
     return this.#unmarked;
   }
 
-  /** The last vote recorded for a model. */
-  last(network: string, model: string): Intent | undefined {
-    const last = this.#signed.get(modelOf({ network, model }))?.at(-1);
-    return last === undefined ? undefined : { network, model, age: last.age, version: last.version };
-  }
-
   /** Everything that is recorded, see signed-ages.ts. */
   history(): readonly Intent[] {
     return entriesOf(this.#signed);

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
+import { jsonIfValid } from '../../codec/index.ts';
 import { publicKeySchema } from '../schemas.ts';
 import { StakeKey, verifySignature } from './stake-key.ts';
 
@@ -26,16 +27,8 @@ export function announceKey(secret: Uint8Array, to: string): string {
 
 /** The key that has named `to` as its successor; undefined if the text is not a valid statement about `to`. */
 export function announcedBy(text: string, to: string): string | undefined {
-  const statement = statementSchema.safeParse(parseJson(text)).data;
+  const statement = jsonIfValid(text, statementSchema);
   if (statement?.to !== to) return undefined;
   const { from, signature } = statement;
   return verifySignature(digestOf(from, to), Buffer.from(signature, 'hex'), from) ? from : undefined;
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined; // not a statement
-  }
 }

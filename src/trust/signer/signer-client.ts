@@ -59,17 +59,12 @@ export class SignerClient {
     });
   }
 
-  /** The stake public key, hex. Throws SignerRefusedError (NotReady) or SignerUnavailableError. */
-  async identity(signal?: AbortSignal): Promise<string> {
-    return (await this.describe(signal)).publicKey;
-  }
-
-  /** The stake public key, and which record of its votes the signer has. Throws as {@link SignerClient.identity}. */
+  /** The stake public key, and which record of its votes the signer has. Throws SignerRefusedError (NotReady) or SignerUnavailableError. */
   describe(signal?: AbortSignal): Promise<SignerIdentity> {
     return this.#request('GET', '/v1/identity', undefined, identityReplySchema, signal);
   }
 
-  /** The votes that the signer has recorded for its key. Throws as {@link SignerClient.identity}. */
+  /** The votes that the signer has recorded for its key. Throws as {@link SignerClient.describe}. */
   history(signal?: AbortSignal): Promise<SignerHistory> {
     return this.#request('GET', '/v1/history', undefined, historyReplySchema, signal);
   }

@@ -1,16 +1,9 @@
 import { z } from 'zod';
-import { ageSchema, nameSchema, publicKeySchema, storedVersionSchema } from '../schemas.ts';
+import { publicKeySchema, storedVersionSchema, versionFields } from '../schemas.ts';
 import { ProtectionStore } from './protection.ts';
 import { protectionFolder, protectionFolders } from './protection-folder.ts';
 
-const voteSchema = z.strictObject({
-  network: nameSchema,
-  /** uid of the Model. */
-  model: nameSchema,
-  age: ageSchema,
-  /** CID of the manifest. */
-  version: storedVersionSchema,
-});
+const voteSchema = z.strictObject({ ...versionFields, version: storedVersionSchema });
 
 const historySchema = z.strictObject({
   format: z.literal('murmuration-vote-history'),

@@ -1,6 +1,6 @@
 import type { Factors } from '../../base/index.ts';
 import { type Evidence, evidenceOf } from '../reputation/evidence.ts';
-import { type Certificate, votesOf } from './certificate.ts';
+import { type Certificate, certify, votesOf } from './certificate.ts';
 import type { CertifierOptions, CertifyingMember, VotingRule } from './certifier-options.ts';
 import type { ModelState } from './heights.ts';
 import { hasMajority } from './majority.ts';
@@ -38,7 +38,7 @@ export function certificateFor(
 ): Certificate | undefined {
   const certificate =
     set === undefined
-      ? state.tally.certify(age, version, members(), rules, charterSeq())
+      ? certify(state.tally.votes(age, version), members(), rules, charterSeq())
       : state.tally.certifyInSet(age, version, set, rules);
   if (certificate === undefined || factors.length === 0) return certificate;
   const signers = new Set(votesOf(certificate, set).map(({ vote }) => vote.voter));

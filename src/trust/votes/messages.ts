@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { decodeChecked, encode, MalformedError } from '../../codec/index.ts';
+import { decodeChecked, encode, unlessMalformed } from '../../codec/index.ts';
 import { storedVersionSchema, versionFields, votingSetDigestSchema } from '../schemas.ts';
 import { type Certificate, memberCertificateSchema } from './certificate.ts';
 import { setCertificateSchema } from './set-certificate.ts';
@@ -8,6 +8,7 @@ import { type SignedVote, signedVoteV1Schema, signedVoteV2Schema } from './vote.
 /** The gossip topic of proposals, votes and certificates. */
 export const VOTES_TOPIC = 'votes';
 export const MAX_VOTES_MESSAGE_BYTES = 16 * 1024;
+const LIMIT = { what: 'a votes message', maxBytes: MAX_VOTES_MESSAGE_BYTES };
 /** Maximum number of signatures (66 bytes each) of a version 2 certificate in a message. The other fields take less than 1 KiB. */
 const MAX_SENT_SIGNATURES = 224;
 /** The newest format of messages that this release knows. */
@@ -72,18 +73,12 @@ export function encodeVotesMessage(message: VotesMessage): Uint8Array {
 
 /** Throws MalformedError. */
 export function decodeVotesMessage(bytes: Uint8Array): VotesMessage {
-  return decodeChecked(bytes, messageSchema, { what: 'a votes message', maxBytes: MAX_VOTES_MESSAGE_BYTES });
+  return decodeChecked(bytes, messageSchema, LIMIT);
 }
 
 const laterSchema = z.looseObject({ v: z.int().min(NEWEST_FORMAT + 1) });
 
 /** Whether bytes that cannot be decoded are a message in a format of a later release. Its sender is not penalised. */
 export function isFromLaterRelease(bytes: Uint8Array): boolean {
-  try {
-    decodeChecked(bytes, laterSchema, { what: 'a votes message', maxBytes: MAX_VOTES_MESSAGE_BYTES });
-    return true;
-  } catch (error) {
-    if (error instanceof MalformedError) return false;
-    throw error;
-  }
+  return unlessMalformed(() => decodeChecked(bytes, laterSchema, LIMIT)) !== undefined;
 }

@@ -42,16 +42,9 @@ export function reachesQuorum(
   members: readonly VotingMember[],
   rules: QuorumRules,
 ): boolean {
-  let total = 0n;
-  let weight = 0n;
-  let count = 0;
-  for (const member of distinct(members)) {
-    total += BigInt(member.weight);
-    if (!voters.has(member.stakeKey)) continue;
-    weight += BigInt(member.weight);
-    count++;
-  }
-  return isQuorum({ weight, voters: count }, total, rules);
+  const all = distinct(members);
+  const voted = all.filter(({ stakeKey }) => voters.has(stakeKey));
+  return isQuorum({ weight: weightOf(voted), voters: voted.length }, weightOf(all), rules);
 }
 
 /** Votes for one version: how many, and the sum of their weights. */

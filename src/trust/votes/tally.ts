@@ -1,6 +1,5 @@
 import { type Evidence, evidenceOf } from '../reputation/evidence.ts';
-import { certify, type MemberCertificate } from './certificate.ts';
-import { isQuorum, type QuorumRules, type VoteSum, type VotingMember } from './quorum.ts';
+import { isQuorum, type QuorumRules, type VoteSum } from './quorum.ts';
 import { certificateOf, type SetCertificate } from './set-certificate.ts';
 import { type SignedVote, verifyVote } from './vote.ts';
 import type { VotingSet } from './voting-set.ts';
@@ -81,17 +80,6 @@ export class Tally {
       (known.vote.v === 2 ? vote.v === 2 && known.vote.set === vote.set : vote.v === 1) &&
       Buffer.compare(known.signature, signature) === 0
     );
-  }
-
-  /** Makes a certificate of version 1 for a version at an age, if there are enough votes of members. */
-  certify(
-    age: number,
-    version: string,
-    members: readonly VotingMember[],
-    rules: QuorumRules,
-    charterSeq: number,
-  ): MemberCertificate | undefined {
-    return certify(this.votes(age, version), members, rules, charterSeq);
   }
 
   /** Makes a certificate of version 2 for a version at an age, if there are enough votes of the voting set. */

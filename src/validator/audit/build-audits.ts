@@ -6,6 +6,7 @@ import { parseIdentity, wireName } from '../../membership/index.ts';
 import { type AuditReport, reportLimits } from '../../overlay/index.ts';
 import type { Accusations } from '../evidence/accusations.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
+import { fittingProblem } from '../problems.ts';
 import type { Service } from '../service.ts';
 import type { SettlementLink } from '../settlement/link.ts';
 import type { ValidatorContext } from '../start/context.ts';
@@ -175,7 +176,7 @@ export async function buildAudits(context: ValidatorContext, links: AuditLinks):
 function unauditedOf({ model, learner }: Task): Unaudited | undefined {
   const audit = learner?.audit;
   const unaudited = audit !== undefined && 'unaudited' in audit ? audit.unaudited : unauditedBySpec(model.spec);
-  return unaudited && { ...unaudited, message: unaudited.message.slice(0, reportLimits.message) };
+  return unaudited && fittingProblem(unaudited);
 }
 
 /** The newest version, with the age of its weights. They can be far younger than the version, and so have a far lower norm. */

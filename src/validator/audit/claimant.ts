@@ -1,10 +1,9 @@
 import { AUDITED_SHARE, type CommitmentHead } from '../../audit/index.ts';
-import { MalformedError } from '../../codec/index.ts';
 import type { Identity } from '../../membership/index.ts';
-import { Refusal } from '../../overlay/index.ts';
+import { Refusal, refusingMalformed } from '../../overlay/index.ts';
 import { type AuditedLearner, audited, type Task } from './audited-task.ts';
 import { OwnClaims } from './own-claims.ts';
-import { type Drawn, decodeDrawn, encodeOpened } from './protocol.ts';
+import { decodeDrawn, encodeOpened } from './protocol.ts';
 
 /** Claims that an auditor may ask for at once: all that it draws from a new validator. */
 const BURST = 32;
@@ -56,7 +55,7 @@ export class Claimant {
   async answer(request: Uint8Array, from: string): Promise<Uint8Array> {
     const { isAuditor, task, onAnswer } = this.#options;
     if (!isAuditor(from)) throw new Refusal('not-allowed', 'only the auditors of a validator may ask for its claims');
-    const drawn = read(request);
+    const drawn = await refusingMalformed(() => decodeDrawn(request));
     const account = this.#account(drawn.model);
     const name = task(drawn.model)?.model.name;
     if (account === undefined || name === undefined)
@@ -91,14 +90,5 @@ export class Claimant {
     const account = { claims: new OwnClaims({ task, run, identity, monotonic, onClaims }), asked };
     this.#accounts.set(task.learner, account);
     return account;
-  }
-}
-
-function read(request: Uint8Array): Drawn {
-  try {
-    return decodeDrawn(request);
-  } catch (error) {
-    if (error instanceof MalformedError) throw new Refusal('malformed', error.message);
-    throw error;
   }
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { decodeChecked, encode, MalformedError } from '../../codec/index.ts';
-import { type ConvictionReport, type Overlay, Refusal } from '../../overlay/index.ts';
+import { decodeChecked, encode } from '../../codec/index.ts';
+import { type ConvictionReport, type Overlay, Refusal, refusingMalformed } from '../../overlay/index.ts';
 
 /** Asks for an announced accusation: `{v, id}` in, its bytes back. */
 export const ACCUSATIONS_PROTOCOL = '/murmuration/accusations/1.0.0';
@@ -64,7 +64,7 @@ export function answerAccusations<C extends ConvictionReport>(
     ACCUSATIONS_PROTOCOL,
     { maxRequestBytes: REQUEST.maxBytes, timeoutMs: MAX_TIMEOUT_MS, maxConcurrentPerPeer: 1, isJoint: true },
     async (request, from) => {
-      const id = idIn(request);
+      const { id } = await refusingMalformed(() => decodeChecked(request, requestSchema, REQUEST));
       const conviction = offeredTo(from).find((one) => one.id === id);
       if (conviction !== undefined && !pace.take(from, conviction.bytes))
         throw new Refusal('busy', 'too many accusations are being sent; try again later');
@@ -73,12 +73,4 @@ export function answerAccusations<C extends ConvictionReport>(
       return bytes;
     },
   );
-}
-
-function idIn(request: Uint8Array): string {
-  try {
-    return decodeChecked(request, requestSchema, REQUEST).id;
-  } catch (error) {
-    throw error instanceof MalformedError ? new Refusal('malformed', error.message) : error;
-  }
 }

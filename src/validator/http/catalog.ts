@@ -70,12 +70,7 @@ export interface CertificateAnswer {
   readonly rules: { readonly quorum: string; readonly minimumVoters: number };
   /** Sequence number of the active charter here, and its validators with the weight of their signatures. */
   readonly charterSeq: number;
-  readonly members: readonly {
-    readonly name: string;
-    readonly peerId: string;
-    readonly stakeKey: string;
-    readonly weight: number;
-  }[];
+  readonly members: readonly Pick<Member, 'name' | 'peerId' | 'stakeKey' | 'weight'>[];
   /** How rows are scaled before the first layer; absent while the model is being loaded here. It is not part of the signed version. */
   readonly input?: ModelInput;
   readonly holders: readonly Holder[];

@@ -9,7 +9,7 @@ import {
   type Manifest,
   versionOfDigest,
 } from '../../chunks/index.ts';
-import { MalformedError } from '../../codec/index.ts';
+import { MalformedError, unlessMalformed } from '../../codec/index.ts';
 import { type Charter, type CharterJob, wireName } from '../../membership/index.ts';
 
 /** Earlier versions of a result whose manifests stay, if they are still here when it is attested. */
@@ -128,7 +128,8 @@ export class KeptResults {
   async #parentsOf({ parent, model, network }: Manifest): Promise<readonly string[]> {
     const parents: string[] = [];
     for (let cid = parent; cid !== undefined && parents.length < MAX_PARENTS; ) {
-      const manifest = manifestIn(await this.#options.store.get(cid));
+      const block = await this.#options.store.get(cid);
+      const manifest = block && unlessMalformed(() => decodeManifest(block));
       if (manifest?.model !== model || manifest.network !== network) break;
       parents.push(cid.toString());
       cid = manifest.parent;
@@ -138,14 +139,5 @@ export class KeptResults {
 
   #jobs(): readonly CharterJob[] {
     return this.#options.charter()?.chain?.work ?? [];
-  }
-}
-
-function manifestIn(block: Uint8Array | undefined): Manifest | undefined {
-  try {
-    return block && decodeManifest(block);
-  } catch (error) {
-    if (error instanceof MalformedError) return undefined;
-    throw error;
   }
 }

@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
 import type { Logger } from 'pino';
-import { MalformedError } from '../../codec/index.ts';
 import {
   AGREEMENTS_PROTOCOL,
   decodeMail,
@@ -9,7 +8,7 @@ import {
   MAIL_TIMEOUT_MS,
   MAX_MAIL_REQUEST_BYTES,
 } from '../../joint/index.ts';
-import { type Overlay, Refusal } from '../../overlay/index.ts';
+import { type Overlay, Refusal, refusingMalformed } from '../../overlay/index.ts';
 import type { SeatRoster } from './seat-roster.ts';
 
 /** An owner can replace its record only this often. Each change makes the operator verify signatures. */
@@ -49,13 +48,9 @@ export class SeatMailbox {
     this.#options = options;
     this.#own = this.#letterOf(new Uint8Array());
     const limits = { maxRequestBytes: MAX_MAIL_REQUEST_BYTES, timeoutMs: MAIL_TIMEOUT_MS, maxConcurrentPerPeer: 2 };
-    options.overlay.handle(AGREEMENTS_PROTOCOL, { ...limits, isJoint: true }, async (request, from) => {
-      try {
-        return encodeMailReply(this.#answer(decodeMail(request), from));
-      } catch (error) {
-        throw error instanceof MalformedError ? new Refusal('malformed', error.message) : error;
-      }
-    });
+    options.overlay.handle(AGREEMENTS_PROTOCOL, { ...limits, isJoint: true }, (request, from) =>
+      refusingMalformed(() => encodeMailReply(this.#answer(decodeMail(request), from))),
+    );
   }
 
   /** See Report.mail. */

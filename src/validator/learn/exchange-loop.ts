@@ -1,8 +1,9 @@
 import type { MergeOutcome, OwnerTurns, Routing, Sender, SendPolicy, Updated, View } from '../../learning/index.ts';
+import type { World } from '../world.ts';
 import type { Exchanging } from './training-gate.ts';
 
 /** What the loop works with. */
-export interface ExchangeLoopOptions {
+export interface ExchangeLoopOptions extends Pick<World, 'random' | 'sleep' | 'monotonic' | 'now'> {
   readonly learner: Exchanging;
   /** Decides whom to send to. */
   readonly routing: Routing;
@@ -34,14 +35,6 @@ export interface ExchangeLoopOptions {
   readonly send: (peer: string, message: Uint8Array, signal: AbortSignal) => Promise<void>;
   /** While this is true nothing is trained or sent, but received models are merged. Default: never. */
   readonly isPaused?: (() => boolean) | undefined;
-  /** 0 <= x < 1. */
-  readonly random: () => number;
-  /** Resolves after the given time, rejects when aborted. */
-  readonly sleep: (milliseconds: number, signal: AbortSignal) => Promise<void>;
-  /** Milliseconds, never going back. */
-  readonly monotonic: () => number;
-  /** Milliseconds since the epoch. */
-  readonly now: () => number;
   readonly on: {
     readonly sent: (peer: string, bytes: number, error?: unknown) => void;
     readonly merged: (peer: string, bytes: number, outcome: MergeOutcome) => void;

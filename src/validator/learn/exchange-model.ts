@@ -11,22 +11,17 @@ import {
 import type { TrainingModel } from '../../membership/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import type { ValidatorMetrics } from '../report/metrics.ts';
+import type { World } from '../world.ts';
 import type { Deliveries } from './deliveries.ts';
-import { ExchangeLoop } from './exchange-loop.ts';
+import { ExchangeLoop, type ExchangeLoopOptions } from './exchange-loop.ts';
 import type { TrainingGate } from './training-gate.ts';
 
 /** What an exchange of models with neighbours needs; the same for all models of a validator. */
-export interface NeighbourOptions {
+export interface NeighbourOptions
+  extends Pick<ExchangeLoopOptions, 'members' | 'neighbours' | 'trust' | 'isConvicted'>,
+    Pick<World, 'random' | 'sleep' | 'monotonic' | 'now'> {
   /** This validator's peer id. */
   readonly self: string;
-  /** All validators, this one included, in an order that all share; the same array until they change. */
-  readonly members: () => readonly string[];
-  /** The connected ones of the others. */
-  readonly neighbours: () => readonly string[];
-  /** 0..1: how far to move towards a peer's model. */
-  readonly trust: (peer: string) => number;
-  /** Whether there is evidence against a validator. */
-  readonly isConvicted?: (peer: string) => boolean;
   /** What the other validators report of a model's age, to check that of a sender. */
   readonly ages: (uid: string, sender: string) => readonly number[];
   /** For the case that this validator is a seat of a joint network; see ExchangeLoopOptions. */
@@ -42,12 +37,6 @@ export interface NeighbourOptions {
   readonly gate?: TrainingGate;
   /** What the other validators report of a model. */
   readonly reports: (uid: string) => readonly ModelReport[];
-  readonly random: () => number;
-  readonly sleep: (milliseconds: number, signal: AbortSignal) => Promise<void>;
-  /** Milliseconds, never going back. */
-  readonly monotonic: () => number;
-  /** Milliseconds since the epoch. */
-  readonly now: () => number;
   readonly metrics: ValidatorMetrics;
 }
 
@@ -68,31 +57,23 @@ export function exchangeLoopOf(
   options: NeighbourOptions,
   { deliveries, log, merged, updated }: ExchangeEvents,
 ): ExchangeLoop {
-  const { self, members, neighbours, trust, ages, random, sleep, monotonic, now, send, judged, metrics } = options;
+  const { self, ages, seat, gate, random, send, judged, metrics } = options;
   const { uid, name } = model;
   const { learning } = model.spec;
   const { waitMilliseconds, tokens, fanout } = learning;
-  const { seat, gate } = options;
   return new ExchangeLoop({
+    ...options,
     learner: gate?.meter?.(model, learner) ?? learner,
     routing: createRouting(learning, { self, uid, random, waitMilliseconds }),
     sendPolicy: tokens === undefined ? STEADY : new TokenAccount(tokens, random),
     waitMilliseconds,
     isPaused: gate && (() => gate.state(uid) !== 'train'),
-    members,
-    neighbours,
-    trust,
-    isConvicted: options.isConvicted,
     ages: (sender) => ages(uid, sender),
     seat: seat && {
       turns: new OwnerTurns(seat.view, fanout, random),
       ownerOf: seat.ownerOf,
       provenAge: () => seat.provenAge(uid),
     },
-    random,
-    sleep,
-    monotonic,
-    now,
     send: (peer, message, signal) => send(peer, model, message, signal),
     on: {
       sent: (peer, bytes, error) => {

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { METRIC_NAMES, type Measurements, metricOf } from '../../api/index.ts';
 import { type Disk, readIfThere, realDisk, replaceFile } from '../../disk/index.ts';
 import { type CurvePoint, LearningCurve } from './learning-curve.ts';
+import { finiteOrNull } from './measurements.ts';
 import type { ModelTask } from './model-task.ts';
 
 /** Larger files are not read: a valid one is never that large. */
@@ -54,9 +55,9 @@ export class LearningCurves {
       const point = {
         at: this.#options.now(),
         updates: progress.age,
-        loss: known(progress.loss),
-        accuracy: known(progress.accuracy),
-        divergence: known(progress.divergence),
+        loss: finiteOrNull(progress.loss),
+        accuracy: finiteOrNull(progress.accuracy),
+        divergence: finiteOrNull(progress.divergence),
         ...otherMetrics(progress),
       };
       if (isSame(kept.curve.points.at(-1), point)) continue;
@@ -114,8 +115,5 @@ function otherMetrics(measured: Measurements): Pick<CurvePoint, 'metrics'> {
   });
   return entries.length === 0 ? {} : { metrics: Object.fromEntries(entries) };
 }
-
-const known = (value: number | undefined): number | null =>
-  value !== undefined && Number.isFinite(value) ? value : null;
 
 const isSame = (a: CurvePoint | undefined, b: CurvePoint): boolean => isDeepStrictEqual({ ...a, at: b.at }, b);

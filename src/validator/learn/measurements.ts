@@ -16,3 +16,7 @@ export function movedDivergence(mean: number | undefined, distance: number): num
   const newest = Math.min(distance, MAX_REPORTED);
   return mean === undefined ? newest : mean + DIVERGENCE_WEIGHT * (newest - mean);
 }
+
+/** Messages and files have null for a number that is not known. */
+export const finiteOrNull = (value: number | undefined): number | null =>
+  value !== undefined && Number.isFinite(value) ? value : null;

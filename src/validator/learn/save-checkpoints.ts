@@ -54,18 +54,15 @@ export class CheckpointSaver {
   async save(learner: Learner): Promise<boolean> {
     const { store, before, metrics } = this.#options;
     const snapshot = await learner.snapshot();
-    const write = async (): Promise<void> => {
+    let saved = false;
+    try {
       await before?.(snapshot.age);
       await store.save(snapshot);
-    };
-    const saved = await write().then(
-      () => true,
-      (error: unknown) => {
-        this.#reportFailure(snapshot.age, error);
-        return false;
-      },
-    );
-    if (saved) this.#reportSuccess(snapshot.age);
+      saved = true;
+      this.#reportSuccess(snapshot.age);
+    } catch (error) {
+      this.#reportFailure(snapshot.age, error);
+    }
     metrics.checkpoints.inc({ model: this.#model.name, outcome: saved ? 'saved' : 'failed' });
     freeSnapshot(snapshot);
     return saved;

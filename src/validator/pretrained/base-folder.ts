@@ -3,7 +3,7 @@ import { type FileHandle, mkdir, open, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { PretrainedPin } from '../../api/index.ts';
 import { decodeManifest, manifestCid } from '../../chunks/index.ts';
-import { MalformedError } from '../../codec/index.ts';
+import { unlessMalformed } from '../../codec/index.ts';
 import { type Disk, ifMissing, readIfThere, replaceFile, WriteBehind } from '../../disk/index.ts';
 import {
   type Extent,
@@ -42,14 +42,11 @@ export class BaseFolder {
     const [name, block] = [file.subarray(0, CID_BYTES), file.subarray(CID_BYTES)];
     const cid = manifestCid(block);
     if (Buffer.compare(name, cid.bytes) !== 0) return undefined;
-    try {
+    return unlessMalformed(() => {
       const manifest = decodeManifest(block);
       const layout = layoutOfManifest(manifest, this.pin);
       return layout && { cid, manifest, layout };
-    } catch (error) {
-      if (error instanceof MalformedError) return undefined;
-      throw error;
-    }
+    });
   }
 
   /** Marks the files as complete. */

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { decodeChecked, encode, MalformedError } from '../../codec/index.ts';
+import { decodeChecked, encode, unlessMalformed } from '../../codec/index.ts';
 import { type Disk, isVolumeFull, readIfThere, replaceFile } from '../../disk/index.ts';
 import type { BaseLayout } from '../../downloads/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
@@ -49,11 +49,7 @@ export class GrantedUses {
   static async open(file: string, disk: Disk): Promise<GrantedUses> {
     const opened = new GrantedUses(file, disk);
     const bytes = await readIfThere(disk, file);
-    try {
-      opened.#saved = bytes && decodeChecked(bytes, usesSchema, LIMIT);
-    } catch (error) {
-      if (!(error instanceof MalformedError)) throw error;
-    }
+    opened.#saved = bytes && unlessMalformed(() => decodeChecked(bytes, usesSchema, LIMIT));
     opened.#uses = opened.#saved;
     return opened;
   }

@@ -1,9 +1,7 @@
-import { CHALLENGE_PROTOCOL, type ChunkStore, challenge, type Holdings, NONCE_BYTES } from '../../chunks/index.ts';
+import { type ChunkStore, challenge, type Holdings, NONCE_BYTES } from '../../chunks/index.ts';
 import type { Overlay } from '../../overlay/index.ts';
 import type { ReputationBook } from '../../trust/index.ts';
 import type { Neighbours } from '../neighbours.ts';
-
-export { CHALLENGE_PROTOCOL };
 
 /**
  * Asks a random neighbour to prove that it holds a chunk that it reports to hold and that is here too. The answer changes the

@@ -22,13 +22,10 @@ export function refreshMetrics(
   metrics.chunks.set({ state: 'assigned' }, assigned);
   metrics.chunks.set({ state: 'held' }, held);
   const { checked, corrupt, sinceRoundMs } = store.scrubbed;
-  for (const [counter, total] of [
-    [metrics.scrubbedChunks, checked],
-    [metrics.corruptChunks, corrupt],
-  ] as const) {
-    counter.reset(); // the store counts
-    counter.inc(total);
-  }
+  metrics.scrubbedChunks.reset(); // the store counts
+  metrics.scrubbedChunks.inc(checked);
+  metrics.corruptChunks.reset();
+  metrics.corruptChunks.inc(corrupt);
   metrics.swarmBytes.reset(); // the swarm counts
   const { sentBytes, receivedBytes, duplicateBytes, wrongBytes } = swarm.traffic;
   metrics.swarmBytes.inc({ kind: 'sent' }, sentBytes);

@@ -11,9 +11,10 @@ import {
 } from '../../overlay/index.ts';
 import type { Certificate, ReputationBook } from '../../trust/index.ts';
 import { progressText } from '../learn/log-progress.ts';
+import { finiteOrNull } from '../learn/measurements.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Bases } from '../pretrained/bases.ts';
-import type { Problems } from '../problems.ts';
+import { fittingProblem, type Problems } from '../problems.ts';
 import type { Service } from '../service.ts';
 import type { ClosedHeights } from '../versions/closed-heights.ts';
 import type { Volume } from '../volume/volume.ts';
@@ -86,10 +87,7 @@ export async function composeReport(
     models: fitting(modelReports(options)),
     reputation: reputationReport(options),
     held: heldReports(options),
-    problems: options.problems
-      .list()
-      .slice(0, reportLimits.problems)
-      .map(({ reason, message }) => ({ reason, message: message.slice(0, reportLimits.message) })),
+    problems: options.problems.list().slice(0, reportLimits.problems).map(fittingProblem),
     votes: VOTES_VERSION,
     countsFactors: true,
     manifests: MANIFEST_FORMAT,
@@ -110,9 +108,7 @@ export const modelsWithoutData = ({ bases }: Pick<ReportOptions, 'bases'>): read
 /** Spread it first: a problem of the base or of the training replaces it. */
 export function servingProblemOf({ uid }: CharterModel, options: ReportOptions): Pick<ModelReport, 'problem'> {
   const problem = options.servingProblem?.(uid);
-  return problem === undefined
-    ? {}
-    : { problem: { ...problem, message: problem.message.slice(0, reportLimits.message) } };
+  return problem === undefined ? {} : { problem: fittingProblem(problem) };
 }
 
 function modelReports(options: ReportOptions): readonly ModelReport[] {
@@ -197,9 +193,9 @@ function modelReport(
     uid: model.uid,
     generation: model.generation,
     age: progress.age,
-    loss: known(progress.loss),
-    accuracy: known(progress.accuracy),
-    divergence: known(progress.divergence),
+    loss: finiteOrNull(progress.loss),
+    accuracy: finiteOrNull(progress.accuracy),
+    divergence: finiteOrNull(progress.divergence),
     ...(progress.metrics === undefined ? {} : { metrics: progress.metrics }),
     ...(progress.alone === undefined ? {} : { alone: progress.alone }),
     ...selected(model),
@@ -215,14 +211,7 @@ function modelReport(
             at: certifiedAt(certificate.version),
           },
         }),
-    ...(progress.problem === undefined
-      ? {}
-      : {
-          problem: {
-            reason: progress.problem.reason,
-            message: progress.problem.message.slice(0, reportLimits.message),
-          },
-        }),
+    ...(progress.problem && { problem: fittingProblem(progress.problem) }),
     ...(progress.data === undefined ? {} : { loading: progressText(progress.data) }),
     ...(learner?.input === undefined
       ? {}
@@ -247,7 +236,3 @@ function reputationReport({ reputation, members }: ReportOptions): readonly Repu
     .map((peerId) => ({ peerId, ...reputation.of(peerId) }))
     .map(({ peerId, storage, learning, interactions }) => ({ peerId, storage, learning, interactions }));
 }
-
-/** Reports have null for NaN and infinities. */
-const known = (value: number | undefined): number | null =>
-  value !== undefined && Number.isFinite(value) ? value : null;

@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import type { CertifiedStatement } from '../../chain/index.ts';
 import { STATEMENT_PERIODS } from '../../chain/index.ts';
-import { bytesUpTo, decodeChecked, encode, MalformedError } from '../../codec/index.ts';
+import { bytesUpTo, decodeChecked, encode } from '../../codec/index.ts';
 import { count } from '../../membership/index.ts';
-import { type Overlay, Refusal } from '../../overlay/index.ts';
+import { type Overlay, Refusal, refusingMalformed } from '../../overlay/index.ts';
 import {
   decodeCertified,
   encodeCertified,
@@ -78,7 +78,8 @@ export function answerWithNews(overlay: Pick<Overlay, 'handle'>, options: Answer
   const limits = { maxRequestBytes: REQUEST.maxBytes, timeoutMs: TIMEOUT_MS, maxConcurrentPerPeer: 2, isJoint: true };
   overlay.handle(SETTLEMENT_PROTOCOL, limits, async (request, from) => {
     if (!options.mayAsk(from)) throw new Refusal('not-allowed', 'only voters may ask for messages about statements');
-    const { network, period, have, statements: wanted } = requestIn(request);
+    const asked = await refusingMalformed(() => decodeChecked(request, requestSchema, REQUEST));
+    const { network, period, have, statements: wanted } = asked;
     const ids = new Set<string>();
     for (let at = 0; at < have.length; at += MESSAGE_ID_BYTES)
       ids.add(Buffer.from(have.subarray(at, at + MESSAGE_ID_BYTES)).toString('hex'));
@@ -95,12 +96,4 @@ export function answerWithNews(overlay: Pick<Overlay, 'handle'>, options: Answer
     }
     return encode({ v: 1, messages, statements });
   });
-}
-
-function requestIn(bytes: Uint8Array): z.output<typeof requestSchema> {
-  try {
-    return decodeChecked(bytes, requestSchema, REQUEST);
-  } catch (error) {
-    throw error instanceof MalformedError ? new Refusal('malformed', error.message) : error;
-  }
 }

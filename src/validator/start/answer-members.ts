@@ -1,16 +1,15 @@
 import type { CID } from 'multiformats/cid';
 import {
   answerBlock,
+  answerChallenge,
   BLOCK_PROTOCOL,
-  type ChallengeResponder,
+  CHALLENGE_PROTOCOL,
   type ChunkStore,
   MAX_BLOCK_REQUEST_BYTES,
 } from '../../chunks/index.ts';
-import { MalformedError } from '../../codec/index.ts';
-import { type Overlay, Refusal } from '../../overlay/index.ts';
+import { type Overlay, Refusal, refusingMalformed } from '../../overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import { decodeLearn, encodeLearned, LEARN_PROTOCOL, MAX_LEARN_BYTES } from '../member-protocols.ts';
-import { CHALLENGE_PROTOCOL } from '../replicas/storage-challenges.ts';
 import type { World } from '../world.ts';
 
 const second = 1000;
@@ -20,7 +19,7 @@ const POLL_MS = 100;
 
 export interface AnswerMembersOptions {
   readonly store: ChunkStore;
-  readonly responder: ChallengeResponder;
+  readonly self: string;
   readonly task: (uid: string) => ModelTask | undefined;
   /** Whether a peer is another validator, or a seat of another owner. */
   readonly isValidator: (peer: string) => boolean;
@@ -31,7 +30,7 @@ export interface AnswerMembersOptions {
 
 /** Answers members that ask for blocks, challenge the storage of a chunk, or send their model. */
 export function answerMembers(overlay: Pick<Overlay, 'handle'>, options: AnswerMembersOptions): void {
-  const { store, responder, mayGet = () => true } = options;
+  const { store, self, mayGet = () => true } = options;
   overlay.handle(
     BLOCK_PROTOCOL,
     { maxRequestBytes: MAX_BLOCK_REQUEST_BYTES, timeoutMs: 10 * second, maxConcurrentPerPeer: 4, isJoint: true },
@@ -44,7 +43,7 @@ export function answerMembers(overlay: Pick<Overlay, 'handle'>, options: AnswerM
   overlay.handle(
     CHALLENGE_PROTOCOL,
     { maxRequestBytes: 256, timeoutMs: 5 * second, maxConcurrentPerPeer: 2 },
-    (request) => refusingMalformed(() => responder.answer(request)),
+    (request) => refusingMalformed(() => answerChallenge(store, self, request)),
   );
   /** Peers with a waiting model. Only one per peer may wait, so that its other models are still accepted. */
   const waiting = new Set<string>();
@@ -88,14 +87,4 @@ function takeModel(task: ModelTask | undefined, from: string, frame: Uint8Array)
   }
   task.receive(from, frame);
   return encodeLearned(task.progress.age);
-}
-
-/** Refuses a malformed request as such: the overlay counts that against the sender. */
-async function refusingMalformed(answer: () => Promise<Uint8Array>): Promise<Uint8Array> {
-  try {
-    return await answer();
-  } catch (error) {
-    if (error instanceof MalformedError) throw new Refusal('malformed', error.message);
-    throw error;
-  }
 }

@@ -1,4 +1,3 @@
-import { ChallengeResponder } from '../../chunks/index.ts';
 import { decodeSignedCharter } from '../../membership/index.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Service } from '../service.ts';
@@ -12,7 +11,7 @@ export function buildNetwork(context: ValidatorContext, tasks: Tasks): Service {
   const { options, overlay, roster, neighbours, topology, state, metrics, world, log } = context;
   answerMembers(overlay, {
     store: state.chunks,
-    responder: new ChallengeResponder(state.chunks, overlay.peerId),
+    self: overlay.peerId,
     task: (uid) => tasks.get(uid),
     isValidator: (peer) => roster.isValidator(peer) || topology().ownerOf(peer) !== undefined,
     mayGet: (peer, cid) => topology().mayRead(peer, { kind: 'block', cid }),

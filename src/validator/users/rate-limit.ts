@@ -1,56 +1,31 @@
-/** A token bucket with a burst size and a refill rate per second. */
-export class RateLimit {
-  readonly #burst: number;
-  readonly #perSecond: number;
-  #tokens: number;
-  #at: number;
-
-  /** @param now monotonic milliseconds */
-  constructor(burst: number, perSecond: number, now: number) {
-    this.#burst = burst;
-    this.#perSecond = perSecond;
-    this.#tokens = burst;
-    this.#at = now;
-  }
-
-  /** Takes a token; false if there is none. */
-  take(now: number): boolean {
-    this.#fill(now);
-    if (this.#tokens < 1) return false;
-    this.#tokens -= 1;
-    return true;
-  }
-
-  /** Whether the bucket is full again, like a new one. */
-  isFull(now: number): boolean {
-    this.#fill(now);
-    return this.#tokens >= this.#burst;
-  }
-
-  #fill(now: number): void {
-    this.#tokens = Math.min(this.#burst, this.#tokens + ((now - this.#at) / 1000) * this.#perSecond);
-    this.#at = now;
-  }
-}
-
-/** A token bucket for each client. Full ones are deleted, so only recent clients take memory. */
+/** A token bucket for each key. Full ones are deleted, so only recent keys take memory. */
 export class RateLimits {
   readonly #burst: number;
   readonly #perSecond: number;
   readonly #now: () => number;
-  readonly #by = new Map<string, RateLimit>();
+  readonly #buckets = new Map<string, { readonly tokens: number; readonly at: number }>();
 
+  /** @param now monotonic milliseconds */
   constructor(burst: number, perSecond: number, now: () => number) {
     this.#burst = burst;
     this.#perSecond = perSecond;
     this.#now = now;
   }
 
-  take(client: string): boolean {
+  /** Takes a token; false if there is none. */
+  take(key: string): boolean {
     const now = this.#now();
-    if (!this.#by.has(client)) for (const [other, bucket] of this.#by) if (bucket.isFull(now)) this.#by.delete(other);
-    const bucket = this.#by.get(client) ?? new RateLimit(this.#burst, this.#perSecond, now);
-    this.#by.set(client, bucket);
-    return bucket.take(now);
+    if (!this.#buckets.has(key))
+      for (const other of this.#buckets.keys())
+        if (this.#tokens(other, now) >= this.#burst) this.#buckets.delete(other);
+    const tokens = this.#tokens(key, now);
+    if (tokens < 1) return false;
+    this.#buckets.set(key, { tokens: tokens - 1, at: now });
+    return true;
+  }
+
+  #tokens(key: string, now: number): number {
+    const { tokens, at } = this.#buckets.get(key) ?? { tokens: this.#burst, at: now };
+    return Math.min(this.#burst, tokens + ((now - at) / 1000) * this.#perSecond);
   }
 }

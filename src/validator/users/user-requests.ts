@@ -13,9 +13,10 @@ import {
   userAnswer,
   userQuestion,
 } from '../../user/index.ts';
+import { finiteOrNull } from '../learn/measurements.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import { feedUserRows } from './feed-user-rows.ts';
-import { RateLimit, RateLimits } from './rate-limit.ts';
+import { RateLimits } from './rate-limit.ts';
 import type { UserRows } from './user-rows.ts';
 
 const second = 1000;
@@ -55,12 +56,13 @@ interface RequestContext {
 export class UserRequests {
   readonly #options: UserRequestsOptions;
   readonly #requests: RateLimits;
-  readonly #models = new Map<string, RateLimit>();
+  readonly #models: RateLimits;
   #inFlight = 0;
 
   constructor(options: UserRequestsOptions) {
     this.#options = options;
     this.#requests = new RateLimits(...REQUEST_RATE, options.monotonic);
+    this.#models = new RateLimits(...MODEL_RATE, options.monotonic);
     const limits = { maxRequestBytes: MAX_USER_REQUEST_BYTES, timeoutMs: 30 * second, maxConcurrentPerPeer: 2 };
     options.overlay.handle(USER_PROTOCOL, limits, (request, from) => this.#answer(request, from));
   }
@@ -183,7 +185,7 @@ export class UserRequests {
       sealKey: opener.sealKey,
       signature: opener.signature,
       age,
-      accuracy: accuracy !== undefined && Number.isFinite(accuracy) ? accuracy : null,
+      accuracy: finiteOrNull(accuracy),
       columns,
       ...(shape === undefined ? {} : { shape: [...shape] }),
       ...(layers === undefined ? {} : { layers }),
@@ -199,10 +201,8 @@ export class UserRequests {
 
   /** Merges a user's model at once, so that it does not replace a neighbour's in the queue. */
   async #merge(frame: Uint8Array, { member, model, learner }: RequestContext): Promise<Uint8Array> {
-    const { monotonic, log } = this.#options;
-    const bucket = this.#models.get(model.uid) ?? new RateLimit(...MODEL_RATE, monotonic());
-    this.#models.set(model.uid, bucket);
-    if (!bucket.take(monotonic()))
+    const { log } = this.#options;
+    if (!this.#models.take(model.uid))
       throw new Refusal('busy', 'users send more models than this validator merges: try again later');
     if (frame.byteLength > learner.maxMessageBytes)
       throw new Refusal(

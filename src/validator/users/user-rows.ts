@@ -151,8 +151,8 @@ export class UserRows {
 
   /** Deletes expired rows. @returns uids of the models that have fewer rows now */
   async sweep(charter: Charter | undefined): Promise<ReadonlySet<string>> {
-    const { disk, now } = this.#options;
-    for (const file of this.#undeleted) if (await this.#removed(disk, file)) this.#undeleted.delete(file);
+    const { now } = this.#options;
+    for (const file of this.#undeleted) await this.#remove(file);
     const seconds = now() / second;
     const members = charter && currentMembers(charter, seconds);
     const terms = charter && new Map(charter.models.map(({ uid, spec }) => [uid, spec.data?.users]));
@@ -226,19 +226,19 @@ export class UserRows {
         if (!isOver(box)) continue;
         this.#boxes.delete(name);
         rows += box.rows.labels.length;
-        if (!(await this.#removed(this.#options.disk, this.#file(name)))) this.#undeleted.add(this.#file(name));
+        await this.#remove(this.#file(name));
       }
       return rows;
     });
   }
 
-  async #removed(disk: Disk, file: string): Promise<boolean> {
+  async #remove(file: string): Promise<void> {
     try {
-      await removeIfThere(disk, file);
-      return true;
+      await removeIfThere(this.#options.disk, file);
+      this.#undeleted.delete(file);
     } catch (error) {
       this.#options.log.warn({ file, err: error }, 'could not delete rows of a user; trying again');
-      return false;
+      this.#undeleted.add(file);
     }
   }
 
@@ -258,7 +258,7 @@ export class UserRows {
       this.#boxes.set(name.slice(0, -SUFFIX.length), { user, model, since, until, rows });
     } catch (error) {
       log.warn({ file, err: error }, 'rows of a user cannot be read and are deleted');
-      if (!(await this.#removed(disk, file))) this.#undeleted.add(file);
+      await this.#remove(file);
     }
   }
 

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { jsonIfValid } from '../../codec/index.ts';
 import { type Disk, readIfThere, replaceFile } from '../../disk/index.ts';
 
 const stateSchema = z.object({
@@ -29,15 +30,7 @@ export interface DoppelgangerStateFile {
 
 export function doppelgangerStateFile(disk: Disk, path: string): DoppelgangerStateFile {
   return {
-    load: async () => {
-      const bytes = await readIfThere(disk, path);
-      if (bytes === undefined) return undefined;
-      try {
-        return stateSchema.parse(JSON.parse(Buffer.from(bytes).toString('utf8')));
-      } catch {
-        return undefined; // damaged: the state is then rebuilt
-      }
-    },
+    load: async () => jsonIfValid(await readIfThere(disk, path), stateSchema), // a damaged state is rebuilt
     save: (past) => replaceFile(disk, path, Buffer.from(JSON.stringify(past))),
   };
 }

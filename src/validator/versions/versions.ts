@@ -116,15 +116,10 @@ export class Versions {
     return rule?.kind === 'set' ? rule.set : undefined;
   }
 
-  /** The highest height that this validator has voted for since it was started, or is about to. */
-  votedAge(uid: string): number {
-    return this.#certifier.votedAge(uid);
-  }
-
   /** The highest height ever voted for; undefined while it is not known what was voted for before the start. */
   async votedUpTo(uid: string): Promise<number | undefined> {
     const before = await this.#options.key?.votedBefore(uid);
-    return before === undefined ? undefined : Math.max(before, this.votedAge(uid));
+    return before === undefined ? undefined : Math.max(before, this.#certifier.votedAge(uid));
   }
 
   /** When this validator learned that a version is certified, in unix milliseconds; 0 where that is not known. */

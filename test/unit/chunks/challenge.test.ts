@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ChallengeResponder, ChunkStore, challenge, challengeProof, cidOf } from '../../../src/chunks/index.ts';
+import { answerChallenge, ChunkStore, challenge, challengeProof, cidOf } from '../../../src/chunks/index.ts';
 import { fastClock, folder, inProcessNetwork } from './fixtures.ts';
 
 const bytes = new TextEncoder().encode('held by everybody');
@@ -9,8 +9,7 @@ const cid = cidOf(bytes);
 async function responder(self: string, holds: boolean): Promise<(request: Uint8Array) => Promise<Uint8Array>> {
   const store = await ChunkStore.open(await folder());
   if (holds) await store.put(bytes);
-  const it = new ChallengeResponder(store, self);
-  return (request) => it.answer(request);
+  return (request) => answerChallenge(store, self, request);
 }
 
 describe('a storage challenge', () => {

@@ -9,7 +9,7 @@ import {
   matches,
 } from '../../../chunks/index.ts';
 import { decodeChecked, encode, MalformedError } from '../../../codec/index.ts';
-import { type Overlay, providerKey, Refusal, RequestError } from '../../../overlay/index.ts';
+import { type Overlay, providerKey, Refusal, RequestError, refusingMalformed } from '../../../overlay/index.ts';
 import type { EmbeddingStore } from './embedding-store.ts';
 
 /** Asks which parts of a shared data set a validator has: `{v, set}` in, `{v, parts}` back, with a CID or null for each part. */
@@ -75,10 +75,7 @@ export function answerEmbeddings(
   const limits = { maxRequestBytes: REQUEST_LIMIT.maxBytes, timeoutMs: ASK_MS };
   overlay.handle(EMBEDDINGS_PROTOCOL, limits, async (bytes, from) => {
     if (!isValidator(from)) throw new Refusal('not-allowed', 'only validators may ask for embeddings');
-    try {
-      return encode({ v: 1, parts: store.blocksOf(decodeChecked(bytes, request, REQUEST_LIMIT).set) });
-    } catch (error) {
-      throw error instanceof MalformedError ? new Refusal('malformed', error.message) : error;
-    }
+    const { set } = await refusingMalformed(() => decodeChecked(bytes, request, REQUEST_LIMIT));
+    return encode({ v: 1, parts: store.blocksOf(set) });
   });
 }

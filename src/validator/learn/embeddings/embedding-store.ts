@@ -2,8 +2,9 @@ import { createHash } from 'node:crypto';
 import path from 'node:path';
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
+import { oneAtATime } from '../../../base/index.ts';
 import { type ChunkStore, cidOf, parseBlockCid } from '../../../chunks/index.ts';
-import { decodeChecked, encode, MalformedError } from '../../../codec/index.ts';
+import { decodeChecked, encode, unlessMalformed } from '../../../codec/index.ts';
 import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile } from '../../../disk/index.ts';
 import type { EmbeddingPart } from '../../../learning/index.ts';
 
@@ -33,7 +34,7 @@ export class EmbeddingStore {
   readonly #models = new Map<string, PartKeys & { readonly set: string }>();
   readonly #blocks = new Map<string, CID>();
   /** Files are changed one after another, so that none is deleted while another model begins to use it. */
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = oneAtATime();
 
   private constructor(folder: string, disk: Disk, chunks: ChunkStore) {
     this.#folder = folder;
@@ -53,11 +54,8 @@ export class EmbeddingStore {
         if (cid !== undefined) store.#blocks.set(name, cid);
         continue;
       }
-      try {
-        store.#remember(name, decodeChecked(bytes, partKeys, LIST_LIMIT));
-      } catch (error) {
-        if (!(error instanceof MalformedError)) throw error;
-      }
+      const used = unlessMalformed(() => decodeChecked(bytes, partKeys, LIST_LIMIT));
+      if (used !== undefined) store.#remember(name, used);
     }
     return store;
   }
@@ -144,7 +142,7 @@ export class EmbeddingStore {
 
   /** Resolves when all changes so far have ended. */
   async close(): Promise<void> {
-    await this.#queue;
+    await this.#inTurn(async () => undefined);
   }
 
   #remember(uid: string, used: PartKeys): void {
@@ -169,12 +167,5 @@ export class EmbeddingStore {
 
   #file(name: string, kind: 'model' | 'shared' | 'own'): string {
     return path.join(this.#folder, `${path.basename(name)}.${kind}`);
-  }
-
-  #inTurn(change: () => Promise<void>): Promise<void> {
-    const changed = this.#queue.then(change);
-    // The caller gets the error.
-    this.#queue = changed.catch(() => undefined);
-    return changed;
   }
 }

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { HeldOutHistory } from '../../../api/index.ts';
 import { oneAtATime } from '../../../base/index.ts';
 import { decodeChecked, encode } from '../../../codec/index.ts';
-import { type Disk, errorCode, replaceFile } from '../../../disk/index.ts';
+import { type Disk, readIfThere, replaceFile } from '../../../disk/index.ts';
 
 const LIMIT = { what: 'a record of held-out rows', maxBytes: 4096 };
 const schema = z.object({
@@ -26,12 +26,8 @@ export function historyFile(disk: Disk, file: string): HistoryFile {
   const inTurn = oneAtATime();
   return {
     async read() {
-      try {
-        return decodeChecked(await disk.readFile(file), schema, LIMIT);
-      } catch (error) {
-        if (errorCode(error) === 'ENOENT') return undefined;
-        throw error;
-      }
+      const bytes = await readIfThere(disk, file);
+      return bytes && decodeChecked(bytes, schema, LIMIT);
     },
     write: (stored) => inTurn(() => replaceFile(disk, file, [encode({ v: 1, ...stored })])),
   };

@@ -20,7 +20,8 @@ const one = buildVersion({
 function facing(chunks: number, role: 'sender' | 'receiver', store: Partial<ChunkStore>) {
   const { cid } = one.chunks[0]!;
   const manifest = { ...one.manifest, bytes: chunks * mib, chunks: Array.from({ length: chunks }, () => cid) };
-  const [ours, theirs] = role === 'sender' ? [BufferMap.full, BufferMap.empty] : [BufferMap.empty, BufferMap.full];
+  const full = (length: number) => BufferMap.of(length, Array(length).keys());
+  const [ours, theirs] = role === 'sender' ? [full, BufferMap.empty] : [BufferMap.empty, full];
   const holdings = { listen: () => () => undefined, list: () => [{ cid: one.cid, manifest, map: ours(chunks) }] };
   const link = { wanted: [] as number[], sent: [] as { index: number; onWritten: () => void }[], hasRoom: true };
   let events!: SwarmEvents;

@@ -263,7 +263,7 @@ describe('a key with a deposit', () => {
     await using pod = await SignerPod.withDeposit();
     await pod.stop();
     const earlier = await ProtectionStore.open(pod.path('volume'), voter, { now: () => (GENESIS + DAY) * 1000 });
-    expect(earlier.last(NAME, 'digits')?.age).toBe(100);
+    expect(earlier.history().findLast(({ network, model }) => network === NAME && model === 'digits')?.age).toBe(100);
     await earlier.stop();
     await pod.start();
     expect(await pod.cause()).toBe('OtherSigner');

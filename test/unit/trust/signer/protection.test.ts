@@ -203,7 +203,7 @@ describe('slashing protection', () => {
     const dir = await folder();
     await (await ProtectionStore.open(dir, publicKey)).protect(intent(100, 1), () => 0);
     const again = await ProtectionStore.open(dir, publicKey);
-    expect(again.last('n', 'm')).toEqual(intent(100, 1));
+    expect(again.history().at(-1)).toEqual(intent(100, 1));
     await expect(again.protect(intent(100, 2), () => 0)).rejects.toThrow(DoubleVoteError);
   });
 
@@ -226,7 +226,7 @@ describe('slashing protection', () => {
       await store.protect(intent(age, 1), () => 0);
     }
     expect((await readdir(dir)).length).toBeLessThanOrEqual(8);
-    expect((await ProtectionStore.open(dir, publicKey)).last('n', 'm')?.age).toBe(30);
+    expect((await ProtectionStore.open(dir, publicKey)).history().at(-1)?.age).toBe(30);
   });
 
   it('uses the state before an incomplete one', async () => {
@@ -237,7 +237,7 @@ describe('slashing protection', () => {
     const next = `state-${String(Number(newest.slice(6)) + 1).padStart(12, '0')}`;
     await writeFile(join(dir, next), (await readFile(join(dir, newest))).subarray(0, 40));
     const again = await ProtectionStore.open(dir, publicKey);
-    expect(again.last('n', 'm')).toEqual(intent(100, 1));
+    expect(again.history().at(-1)).toEqual(intent(100, 1));
     await expect(again.protect(intent(200, 1), () => 'yes')).resolves.toBe('yes');
   });
 

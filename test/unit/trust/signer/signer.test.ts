@@ -103,7 +103,7 @@ describe('a signer on its socket', () => {
     await writeFile(keyFile, secret);
     const publicKey = await (await start()).ready;
     expect(publicKey).toBe(publicKeyOf(secret));
-    expect(await client.identity()).toBe(publicKey);
+    expect((await client.describe()).publicKey).toBe(publicKey);
     const wanted = vote(publicKey);
     expect(verifyVote({ vote: wanted, signature: await client.sign(wanted) })).toBe(true);
   });
@@ -179,7 +179,10 @@ describe('a signer on its socket', () => {
     const [one, two] = [generateStakeKey(), generateStakeKey()];
     const change = async (secret: Uint8Array): Promise<string> => {
       await writeFile(keyFile, secret);
-      await vi.waitFor(async () => expect(await client.identity()).toBe(publicKeyOf(secret)), patient(5_000));
+      await vi.waitFor(
+        async () => expect((await client.describe()).publicKey).toBe(publicKeyOf(secret)),
+        patient(5_000),
+      );
       return publicKeyOf(secret);
     };
     await writeFile(keyFile, one);
@@ -243,7 +246,7 @@ describe('a signer on its socket', () => {
       });
     };
     await expectWaiting('there is no stake key file');
-    await expect(client.identity()).rejects.toMatchObject({ code: 'NotReady' });
+    await expect(client.describe()).rejects.toMatchObject({ code: 'NotReady' });
     const shards = 'c0ffee'.repeat(8);
     await writeFile(keyFile, shards);
     await expectWaiting('neither 32 raw bytes nor 64 hex digits');
@@ -263,7 +266,7 @@ describe('a signer on its socket', () => {
     await writeFile(join(dir, 'protection'), 'a file where the folder should be');
     await start();
     await waitFor(() => lines.some((line) => line.includes('EEXIST') || line.includes('ENOTDIR')));
-    await expect(client.identity()).rejects.toMatchObject({ code: 'NotReady' });
+    await expect(client.describe()).rejects.toMatchObject({ code: 'NotReady' });
   });
 
   it('replaces the socket file of a crashed signer, but not of a running one', async () => {
@@ -271,7 +274,7 @@ describe('a signer on its socket', () => {
     await writeFile(keyFile, generateStakeKey());
     await (await start()).ready;
     await expect(start()).rejects.toThrow(SocketInUseError);
-    await expect(client.identity()).resolves.toMatch(/^0/);
+    await expect(client.describe()).resolves.toHaveProperty('publicKey');
     const dead = join(dir, 'dead.sock');
     const other = new SignerClient({ socket: dead });
     onTestFinished(() => other.close());
@@ -280,7 +283,7 @@ describe('a signer on its socket', () => {
     const signer = await startSigner({ keyFile, socket: dead, protectionDir: join(dir, 'other'), log });
     onTestFinished(() => signer.close());
     await signer.ready;
-    await expect(other.identity()).resolves.toMatch(/^0/);
+    await expect(other.describe()).resolves.toHaveProperty('publicKey');
   });
 
   it('is not ready when another signer uses its protection store', async () => {
@@ -321,14 +324,14 @@ describe('a signer on its socket', () => {
     stop.abort();
     await signer.closed;
     await expect(stat(socket)).rejects.toMatchObject({ code: 'ENOENT' });
-    await expect(client.identity()).rejects.toThrow(SignerUnavailableError);
+    await expect(client.describe()).rejects.toThrow(SignerUnavailableError);
   });
 });
 
 describe('a signer client', () => {
   it('reports that no signer listens', async () => {
     const { client } = await setup();
-    await expect(client.identity()).rejects.toThrow(/no valid answer from the signer at .*signer\.sock/);
+    await expect(client.describe()).rejects.toThrow(/no valid answer from the signer at .*signer\.sock/);
   });
 
   it('times out when there is no answer', async () => {
@@ -338,7 +341,7 @@ describe('a signer client', () => {
     onTestFinished(() => void server.close());
     const client = new SignerClient({ socket, timeoutMs: 100 });
     onTestFinished(() => client.close());
-    await expect(client.identity()).rejects.toThrow(SignerUnavailableError);
+    await expect(client.describe()).rejects.toThrow(SignerUnavailableError);
   });
 
   it('refuses a signature from another key', async () => {

@@ -157,7 +157,12 @@ describe('a tally', () => {
             const sum = counted.reduce((total, one) => total + weight[one.index]!, 0);
             const total = weight.reduce((a, b) => a + b, 0);
             const enough = total > 0 && sum * 3 >= total * 2 && counted.length >= Math.max(1, minimumVoters);
-            const certificate = tally.certify(100, versionCid(version), weighted, { quorum: '2/3', minimumVoters }, 1);
+            const certificate = certify(
+              tally.votes(100, versionCid(version)),
+              weighted,
+              { quorum: '2/3', minimumVoters },
+              1,
+            );
             expect(certificate !== undefined).toBe(enough);
             if (certificate !== undefined)
               expect(verifyCertificate(certificate, weighted, { quorum: '2/3', minimumVoters })).toEqual({ ok: true });
@@ -171,10 +176,10 @@ describe('a tally', () => {
   it('keeps a double vote as evidence and counts the voter for neither version', () => {
     const tally = new Tally();
     for (const signed of votes(0, 1, 2)) tally.add(signed, 1);
-    expect(tally.certify(100, versionCid(1), members, rules, 1)).toBeDefined();
+    expect(certify(tally.votes(100, versionCid(1)), members, rules, 1)).toBeDefined();
     expect(tally.add(vote(keys[0]!, { version: versionCid(2) }), 1)).toMatchObject({ kind: 'double-vote' });
     expect(tally.add(vote(keys[0]!, { version: versionCid(3) }), 1)).toEqual({ kind: 'known-double-voter' });
-    expect(tally.certify(100, versionCid(1), members, rules, 1)).toBeUndefined();
+    expect(certify(tally.votes(100, versionCid(1)), members, rules, 1)).toBeUndefined();
   });
 
   it('distinguishes repeated votes and wrong signatures', () => {

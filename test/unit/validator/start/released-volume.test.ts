@@ -50,7 +50,7 @@ describe('a volume of release 0.1.0', () => {
   it('has a signing record that prevents double votes', async () => {
     const { members } = await openStoredCharter();
     const store = await ProtectionStore.open(join(volume, 'protection'), members[0]!.stakeKey);
-    const { version } = store.last(network, model)!;
+    const { version } = store.history().findLast((vote) => vote.network === network && vote.model === model)!;
     const vote = (age: number, of: string) => store.protect({ network, model, age, version: of }, () => 'signed');
     await expect(vote(2500, version)).resolves.toBe('signed');
     await expect(vote(2500, members[0]!.stakeKey)).rejects.toThrow(DoubleVoteError);
