@@ -124,7 +124,8 @@ export async function buildAudits(context: ValidatorContext, links: AuditLinks):
   const isInCharter = ({ peerId, model }: Subject): boolean => {
     const { charter } = overlay;
     if (charter === undefined) return true;
-    return charter.models.some(({ uid }) => uid === model) && charter.members.some((one) => one.peerId === peerId);
+    const models = [...charter.models, ...(charter.unreadable ?? [])];
+    return models.some(({ uid }) => uid === model) && charter.members.some((one) => one.peerId === peerId);
   };
   const save = (): Promise<void> => {
     book.prune(isInCharter);

@@ -159,10 +159,11 @@ export class UserRows {
     const fewer = new Set<string>();
     await this.#drop(({ user, model, since, until }) => {
       const its = terms?.get(model);
+      const isUnreadable = charter?.unreadable?.some(({ uid }) => uid === model);
       const isWanted =
         // Without a charter it is not known who is a member and which models there are.
         (members === undefined || members.get(user)?.role === 'user') &&
-        (terms === undefined || (its !== undefined && seconds < since + its.retainSeconds));
+        (terms === undefined || isUnreadable || (its !== undefined && seconds < since + its.retainSeconds));
       if (isWanted && seconds < until) return false;
       fewer.add(model);
       return true;

@@ -42,6 +42,19 @@ it('a user of a table with names writes its columns in any order, and knows some
   await expect(openUser(overlay, 'both', { data: unknown })).rejects.toThrow(/column "size" in mine\.csv/);
 });
 
+it('rows are kept while their Model is unreadable, and deleted with it', async () => {
+  const ann = await generateIdentity();
+  await using stage = await directValidators({}, [person(ann)], { size: 1 });
+  const { overlay } = stage.enter(ann);
+  await (await openUser(overlay, 'data')).round(signal);
+  const { rows } = stage.birds[0]!;
+  const charter = { ...overlay.charter!, models: [] };
+  await rows.sweep({ ...charter, unreadable: [{ ...stage.model, message: 'it has a field of a later release' }] });
+  expect(stage.userRows()[0]).toBeGreaterThan(0);
+  await rows.sweep(charter);
+  expect(stage.userRows()).toEqual([0]);
+});
+
 it('a user of a restored model gets its architecture from the validators', async () => {
   const ann = await generateIdentity();
   const data = loansCsv('income,debt,region,grade');
