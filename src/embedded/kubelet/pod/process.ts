@@ -1,5 +1,6 @@
 /** Starts and stops the process of a container, with all its children. */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { constants } from 'node:os';
 import type { Stream } from '../logs/writer.ts';
 import { killGroup } from '../system-process.ts';
 
@@ -25,16 +26,6 @@ export type OnOutput = (stream: Stream, bytes: Buffer) => void;
 
 /** How long to wait for output after the process has ended, ms. */
 const LATE_OUTPUT_MS = 1000;
-const SIGNAL_NUMBERS: Readonly<Record<string, number>> = {
-  SIGHUP: 1,
-  SIGINT: 2,
-  SIGQUIT: 3,
-  SIGABRT: 6,
-  SIGKILL: 9,
-  SIGSEGV: 11,
-  SIGTERM: 15,
-};
-
 /**
  * Starts a process in its own process group, so that Ctrl-C in a terminal does not reach it and its children can be
  * killed with it.
@@ -72,7 +63,7 @@ function exitOf(child: ChildProcess): Promise<ExitStatus> {
     child.once('exit', (code, signal) => {
       const { pid } = child;
       if (pid !== undefined) killGroup(pid, 'SIGKILL');
-      const number = signal === null ? undefined : SIGNAL_NUMBERS[signal];
+      const number = signal === null ? undefined : constants.signals[signal];
       const end = { exitCode: code ?? 128 + (number ?? 0), ...(number === undefined ? {} : { signal: number }) };
       const late = setTimeout(() => {
         for (const stream of child.stdio) stream?.destroy();
