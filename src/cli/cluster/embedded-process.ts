@@ -1,5 +1,6 @@
 /** Starts, finds and stops the background process of an embedded cluster. */
-import { spawn } from 'node:child_process';
+import { type SpawnOptions, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdir, open, readFile, rename, rm, statfs } from 'node:fs/promises';
 import { systemClock } from '../../base/index.ts';
 import { failed } from '../../client/errors.ts';
@@ -68,29 +69,22 @@ export function killProcess(pid: number, by: NodeJS.Signals): void {
   }
 }
 
-/** Starts the process detached from the terminal, since it keeps running after this command. */
 async function startProcess(paths: ClusterPaths, env: Io['env']): Promise<number> {
   // The previous log may tell why the process ended.
   await rename(paths.log, `${paths.log}.previous`).catch(() => undefined);
-  const log = await open(paths.log, 'a', 0o600);
-  try {
-    const { KUBECONFIG: _, ...inherited } = env;
-    const [program = '', ...words] = ownProgram();
-    const child = spawn(program, [...words, 'cluster', '--name', paths.name], {
-      cwd: '/',
-      detached: true,
-      env: { ...inherited, NODE_COMPILE_CACHE: compiledFolder(env) },
-      stdio: ['ignore', log.fd, log.fd],
-    });
-    const pid = await new Promise<number>((resolve, reject) => {
-      child.once('error', reject);
-      child.once('spawn', () => resolve(child.pid ?? 0));
-    });
-    child.unref();
-    return pid;
-  } finally {
-    await log.close();
-  }
+  await using log = await open(paths.log, 'a', 0o600);
+  const { KUBECONFIG: _, ...inherited } = env;
+  const options = { cwd: '/', env: { ...inherited, NODE_COMPILE_CACHE: compiledFolder(env) } };
+  return await startDetached([...ownProgram(), 'cluster', '--name', paths.name], options, log.fd);
+}
+
+/** Starts a process that keeps running after this command, and returns its id. @param log the descriptor for its output */
+export async function startDetached(command: readonly string[], options: SpawnOptions, log: number): Promise<number> {
+  const [program = '', ...words] = command;
+  const child = spawn(program, words, { ...options, detached: true, stdio: ['ignore', log, log] });
+  await once(child, 'spawn');
+  child.unref();
+  return child.pid ?? 0;
 }
 
 /** Waits for the API server and returns its URL. @throws CommandError if the process ends or takes too long */

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { type Connection, connect, toCommandError } from '../../client/cluster/connection.ts';
+import { type Connection, connect, useConnection } from '../../client/cluster/connection.ts';
 import { loadKubeConfig, namespaceOf, systemNamespace } from '../../client/cluster/find-kubeconfig.ts';
 import { isCheckout } from '../../client/folders.ts';
 import { plural } from '../../client/numbers.ts';
@@ -105,8 +105,7 @@ function uninstallSteps(
       run: async (report) => {
         const objects = await readManifest(settings.manifest);
         const config = await loadKubeConfig(flags, io);
-        const connection = connect(config, namespaceOf(config, flags), signal);
-        try {
+        return useConnection(connect(config, namespaceOf(config, flags), signal), async (connection) => {
           const removed = await deleteManifest(
             connection.client,
             objects,
@@ -123,11 +122,7 @@ function uninstallSteps(
             toolOptions(io, signal, report.say),
           );
           return `${removed} of ${objects.length} objects of the manifest removed, ${had}; kept: CRDs, namespace ${systemNamespace} with the authority key`;
-        } catch (error) {
-          throw toCommandError(error, connection);
-        } finally {
-          await connection.close();
-        }
+        });
       },
     },
   ];

@@ -1,11 +1,12 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { PORTS } from '../../api/index.ts';
+import { unlessForbidden } from '../../client/cluster/connection.ts';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
 import { admitPeer, checkAcceptsUsers, checkName, removeMembership } from '../../client/user/admission.ts';
 import { type ModelConnection, type SessionOptions, withModel } from '../../client/user/join-overlay.ts';
-import { Forbidden, Pod } from '../../kube/index.ts';
+import { Pod } from '../../kube/index.ts';
 import { addressText, generateIdentity } from '../../membership/index.ts';
 import { invitationText } from '../../user/index.ts';
 import type { OutputFlags } from '../flags.ts';
@@ -86,13 +87,9 @@ async function podAddress(
 ): Promise<string | undefined> {
   const pod = listed.nodes.find(({ metadata }) => metadata.name === name)?.status?.podName;
   if (pod === undefined) return undefined;
-  try {
-    const ip = (await client.find(Pod, { namespace, name: pod }, { signal: io.signal }))?.status?.podIP;
-    return ip === undefined ? undefined : `/${ip.includes(':') ? 'ip6' : 'ip4'}/${ip}/tcp/${PORTS.p2p}`;
-  } catch (error) {
-    if (error instanceof Forbidden) return undefined;
-    throw error;
-  }
+  const found = await unlessForbidden(client.find(Pod, { namespace, name: pod }, { signal: io.signal }));
+  const ip = found?.status?.podIP;
+  return ip === undefined ? undefined : `/${ip.includes(':') ? 'ip6' : 'ip4'}/${ip}/tcp/${PORTS.p2p}`;
 }
 
 async function writeInvitation(file: string, text: string, io: Io): Promise<void> {

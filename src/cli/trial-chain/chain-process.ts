@@ -1,6 +1,3 @@
-/** The files of a trial chain, and its background process: Anvil itself, or on kind a port-forward to its pod. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { open, readFile, rm } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
@@ -8,7 +5,7 @@ import { z } from 'zod';
 import { usageError } from '../../client/errors.ts';
 import { cacheFolder } from '../../client/folders.ts';
 import { realDisk, replaceFile } from '../../disk/index.ts';
-import { killProcess } from '../cluster/embedded-process.ts';
+import { killProcess, startDetached } from '../cluster/embedded-process.ts';
 import { commandLine } from '../cluster/process-record.ts';
 import type { Io } from '../io.ts';
 
@@ -60,23 +57,10 @@ function tryPort(port: number): Promise<number | undefined> {
 
 /** Starts a process that keeps running after this command. @returns its id */
 export async function startProcess(folder: string, command: readonly string[], env: Io['env']): Promise<number> {
-  const [program = '', ...words] = command;
-  const log = await open(join(folder, 'log'), 'w', 0o600);
-  try {
-    // ANVIL_IP_ADDR and FOUNDRY_* would change how Anvil runs.
-    const { PATH, HOME } = env;
-    const child = spawn(program, words, {
-      cwd: folder,
-      detached: true,
-      env: { PATH, HOME },
-      stdio: ['ignore', log.fd, log.fd],
-    });
-    await once(child, 'spawn');
-    child.unref();
-    return child.pid ?? 0;
-  } finally {
-    await log.close();
-  }
+  await using log = await open(join(folder, 'log'), 'w', 0o600);
+  // ANVIL_IP_ADDR and FOUNDRY_* would change how Anvil runs.
+  const { PATH, HOME } = env;
+  return await startDetached(command, { cwd: folder, env: { PATH, HOME } }, log.fd);
 }
 
 export async function stopProcess(folder: string, io: Pick<Io, 'now' | 'wait' | 'signal'>): Promise<void> {

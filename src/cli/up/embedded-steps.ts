@@ -1,6 +1,6 @@
 /** The steps of `up` in an embedded cluster: no Docker, no image, no Helm. */
 
-import { connect, toCommandError } from '../../client/cluster/connection.ts';
+import { connect, useConnection } from '../../client/cluster/connection.ts';
 import { loadKubeConfig } from '../../client/cluster/find-kubeconfig.ts';
 import { isCheckout } from '../../client/folders.ts';
 import { clusterPaths } from '../cluster/embedded-paths.ts';
@@ -54,17 +54,12 @@ export function embeddedSteps(
     step('operator', [operator], io, signal, async (_options, begin) => {
       await cluster.promise;
       begin();
-      const connection = connect(await loadKubeConfig(flags, io), 'default', signal);
-      try {
+      return useConnection(connect(await loadKubeConfig(flags, io), 'default', signal), async (connection) => {
         const done = await installOperator(connection.client, image, processIo);
         await operatorReady(connection.client, processIo);
         operator.resolve(done);
         return done === 'upgraded' ? 'running, updated' : 'running';
-      } catch (error) {
-        throw toCommandError(error, connection);
-      } finally {
-        await connection.close();
-      }
+      });
     }),
     manifestStep(objects, changes, io, signal, async () => {
       await operator.promise;

@@ -1,6 +1,6 @@
 /** The parts of `up` that are the same for all kinds of clusters. */
 
-import { connect, toCommandError } from '../../client/cluster/connection.ts';
+import { connect, useConnection } from '../../client/cluster/connection.ts';
 import { loadKubeConfig, namespaceOf } from '../../client/cluster/find-kubeconfig.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
@@ -63,16 +63,11 @@ export function manifestStep(
     const flags = await reached();
     begin();
     const config = await loadKubeConfig(flags, io);
-    const connection = connect(config, namespaceOf(config, flags), signal);
-    try {
+    return useConnection(connect(config, namespaceOf(config, flags), signal), async (connection) => {
       const applied = await applyManifest(connection.client, objects, connection.namespace);
       changes.resolve(applied);
       return appliedText(applied);
-    } catch (error) {
-      throw toCommandError(error, connection);
-    } finally {
-      await connection.close();
-    }
+    });
   });
 }
 

@@ -50,7 +50,14 @@ export async function withConnection<T>(
   // Before any time limit of the command starts, and before it draws on the terminal.
   await config.signIn(io.signal);
   const namespace = namespaceOf(config, options);
-  const connection = { ...connect(config, namespace, io.signal), where: whereText(options, namespace) };
+  return useConnection({ ...connect(config, namespace, io.signal), where: whereText(options, namespace) }, act);
+}
+
+/** Runs `act`, explains the errors of the API server, and closes the connection. */
+export async function useConnection<T>(
+  connection: Connection,
+  act: (connection: Connection) => Promise<T>,
+): Promise<T> {
   try {
     return await act(connection);
   } catch (error) {
@@ -151,3 +158,13 @@ export function toCommandError(
 /** `-n vision --context prod`. kubectl takes the same flags. */
 export const whereText = ({ kubeconfig, context }: ClusterOptions, namespace: string): string =>
   ['-n', quoted(namespace), ...given('--kubeconfig', kubeconfig), ...given('--context', context)].join(' ');
+
+/** Undefined if the user may not read what was asked for. */
+export async function unlessForbidden<T>(asked: Promise<T>): Promise<T | undefined> {
+  try {
+    return await asked;
+  } catch (error) {
+    if (error instanceof Forbidden) return undefined;
+    throw error;
+  }
+}

@@ -9,3 +9,6 @@ export const printableText = (max: number) =>
     .regex(/^\P{Cc}*$/u);
 
 export const count = z.int().nonnegative();
+
+/** The ranges of chunks that a validator holds. */
+export const chunkRanges = z.array(z.tuple([count, count])).max(64);

@@ -20,7 +20,7 @@ import {
   verifyCertificate,
   votesOf,
 } from '../../trust/index.ts';
-import { count, printableText } from '../pod/shapes.ts';
+import { chunkRanges, count, printableText } from '../pod/shapes.ts';
 import { inputSchema } from './agree-input.ts';
 import { readSetAnswer, setAnswerFields } from './set-answer.ts';
 
@@ -49,18 +49,7 @@ const certificateSchema = z
 /** The used part of `GET /v1/models/<name>/certificate`. Members and quorum are taken from the charter, not from this answer. */
 const answerFields = z.object({
   input: inputSchema.optional(),
-  holders: z
-    .array(
-      z.object({
-        name: printableText(253),
-        chunks: count,
-        ranges: z
-          .array(z.tuple([count, count]))
-          .max(64)
-          .optional(),
-      }),
-    )
-    .max(2000),
+  holders: z.array(z.object({ name: printableText(253), chunks: count, ranges: chunkRanges.optional() })).max(2000),
 });
 
 export const responseSchema = z.union([

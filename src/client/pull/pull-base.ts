@@ -7,7 +7,7 @@ import { extentsOf, layoutOfManifest } from '../../downloads/index.ts';
 import { checkPin, matchesPin } from '../../pretrained/index.ts';
 import { failed, usageError } from '../errors.ts';
 import { fetchJson } from '../pod/exchange.ts';
-import { count } from '../pod/shapes.ts';
+import { chunkRanges } from '../pod/shapes.ts';
 import { BaseFolder } from './base-folder.ts';
 import type { Source } from './fetch-blocks.ts';
 import {
@@ -22,15 +22,7 @@ import {
 import { json, METADATA_FILE } from './model-files.ts';
 import type { Chosen, Pulled, PullOptions } from './pull-version.ts';
 
-const holders = z.array(
-  z.object({
-    name: z.string(),
-    ranges: z
-      .array(z.tuple([count, count]))
-      .max(64)
-      .optional(),
-  }),
-);
+const holders = z.array(z.object({ name: z.string(), ranges: chunkRanges.optional() }));
 const catalog = z.object({ models: z.array(z.object({ uid: z.string(), base: z.object({ holders }).optional() })) });
 
 /** Downloads the files, or checks those that are there. @throws CommandError */

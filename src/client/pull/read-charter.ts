@@ -1,6 +1,6 @@
 /** Reads the charter of a network and checks the authority's signature. */
 import { AUTHORITY_RECORD, CHARTER_FILE, charterName, RECORD_FIELDS } from '../../api/index.ts';
-import { type Client, ConfigMap, Forbidden, Pod } from '../../kube/index.ts';
+import { type Client, ConfigMap, Pod } from '../../kube/index.ts';
 import {
   type Charter,
   decodeSignedCharter,
@@ -9,6 +9,7 @@ import {
   peerIdText,
   type SignedCharter,
 } from '../../membership/index.ts';
+import { unlessForbidden } from '../cluster/connection.ts';
 import { systemNamespace } from '../cluster/find-kubeconfig.ts';
 import { failed, reasonOf, usageError } from '../errors.ts';
 
@@ -87,13 +88,4 @@ async function authorityOf({ client, namespace, pod, authority, signal }: Charte
     `The authority that signs charters is unknown: ConfigMap ${key.namespace}/${key.name} cannot be read, and Pod ${namespace}/${pod} does not name it.`,
     'Give the peer id of the authority with --authority.',
   );
-}
-
-async function unlessForbidden<T>(asked: Promise<T>): Promise<T | undefined> {
-  try {
-    return await asked;
-  } catch (error) {
-    if (error instanceof Forbidden) return undefined;
-    throw error;
-  }
 }
