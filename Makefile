@@ -33,9 +33,10 @@ down: ## Remove everything that `make up`, `make joint` and `make market` create
 build: ## Compile src/ to dist/
 	@tools/build.sh
 
-lint: ## Check style and types
+lint: ## Check style and types, and find unused code
 	@tools/deps.sh
 	@$(NODE) npx biome check .
+	@$(NODE) npx knip
 	@$(NODE) npx tsc -p tsconfig.json --noEmit
 
 test: ## Check types and style, and run the quick tests, which need npm only

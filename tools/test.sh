@@ -13,6 +13,7 @@ export PATH=$bin:$PATH
 
 check "type check" npx tsc -p tsconfig.json --noEmit
 check lint npx biome check .
+check "unused code" npx knip
 # a third worker uses the time in which fleets wait
 VITEST_MAX_WORKERS=3 suite unit scenario
 end_run "$reports"

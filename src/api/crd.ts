@@ -69,4 +69,3 @@ export function customResourceDefinition(name: KindName) {
     },
   };
 }
-export type CustomResourceDefinition = ReturnType<typeof customResourceDefinition>;

@@ -3,23 +3,21 @@
 // Every module may import this one. It imports only base. generate.ts writes crds/ and is not exported.
 export * from './chain.ts';
 export * from './conditions.ts';
-export { type CustomResourceDefinition, customResourceDefinition } from './crd.ts';
+export { customResourceDefinition } from './crd.ts';
 export { KINDS, type Kind, type KindName } from './kinds.ts';
 export { type ListenAddress, listenHost, parseListenAddress } from './listen-address.ts';
-export { FILE_PATH, ObjectMeta, OwnerReference } from './metadata.ts';
+export { FILE_PATH } from './metadata.ts';
 export { type Architecture, type ArchitectureSource, LAYERS, Layers, PRESETS } from './model/architecture.ts';
-export { UNAUDITED_REASONS, Unaudited, unauditedBySpec, WorkStatus, whyUnaudited } from './model/audit.ts';
+export { Unaudited, unauditedBySpec, WorkStatus, whyUnaudited } from './model/audit.ts';
 export type { ClassWeights } from './model/class-weights.ts';
 export * from './model/complete-spec.ts';
 export {
-  BUILTIN_DATA,
   chosenTestRows,
   type DataSource,
   DEFAULT_TEST_ROWS,
   hasOwnProbe,
   type ModelData,
   OwnReading,
-  probeOf,
 } from './model/data.ts';
 export { chosen } from './model/explicit.ts';
 export { conflictsOf } from './model/features.ts';

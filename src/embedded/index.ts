@@ -3,7 +3,6 @@
 // It imports only the modules base and api. The command line starts it.
 import type { ClusterOptions, RunningCluster } from './start-cluster.ts';
 
-export type { Pods } from './pod-access.ts';
 export { removeCluster } from './remove-cluster.ts';
 export type { ClusterOptions, RunningCluster } from './start-cluster.ts';
 

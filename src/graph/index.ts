@@ -2,7 +2,7 @@
 // It imports base, codec, disk, simd and threads. Other modules import only this file. onnxruntime is loaded only when it is asked for.
 
 export { cutBeforeBackward } from './backward-pass.ts';
-export { type Dim, GraphBuilder } from './builder.ts';
+export { GraphBuilder } from './builder.ts';
 export { gradientsOf } from './gradients.ts';
 export {
   type Executor,

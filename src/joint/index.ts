@@ -4,7 +4,7 @@ export * from './agreement.ts';
 export * from './certificates.ts';
 export * from './file.ts';
 export * from './in-the-way.ts';
-export type { SpecPolicy } from './job-limits.ts';
+
 export * from './job-spec.ts';
 export * from './mailbox.ts';
 export * from './merge.ts';

@@ -53,7 +53,3 @@ export function resolveAgreements(
     })),
   };
 }
-
-/** The id of the network in which an authority has signed an agreement; undefined if it has signed none of this merged list. */
-export const idSignedBy = (list: readonly SignedAgreement[], authority: string): string | undefined =>
-  history(list).find((one) => hasSigned(one, authority))?.id;

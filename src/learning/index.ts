@@ -4,7 +4,7 @@
  * this file, and compute.ts in their worker threads. TensorFlow.js is loaded only in the worker.
  */
 
-export type { Auditability, Claimant, ClaimedUpdate, Committed, Repeated } from './audit/types.ts';
+export type { ClaimedUpdate, Repeated } from './audit/types.ts';
 export {
   BackendUnavailableError,
   CheckpointsUnusableError,
@@ -13,10 +13,10 @@ export {
   TrainingDivergedError,
 } from './errors.ts';
 export { OwnerTurns, type SeatView } from './exchange/owner-turns.ts';
-export type { Routing, RoutingOptions, View } from './exchange/routing.ts';
+export type { Routing, View } from './exchange/routing.ts';
 export { type SendPolicy, STEADY, TokenAccount } from './exchange/send-policy.ts';
 export { createRouting } from './exchange/strategies.ts';
-export type { Way } from './exchange/strategy.ts';
+
 export { checkTensors } from './export/complete-graph.ts';
 export { kerasFile } from './export/keras.ts';
 export { onnxFile } from './export/onnx.ts';
@@ -25,13 +25,13 @@ export type { EmbeddingKeeper, EmbeddingPart, EmbeddingPlan, EmbeddingWork } fro
 export { headOf } from './head/predict-with-head.ts';
 export { convertWeights, needsConversion } from './model/convert-weights.ts';
 export { describeModel, descriptionOf, type ModelDescription } from './model/description.ts';
-export { GRAPH_INPUT, type Graph, type GraphLayer, graphOf } from './model/graph.ts';
-export { type LayersModelParts, layersModelOf } from './model/layers-model.ts';
+export { graphOf } from './model/graph.ts';
+export { layersModelOf } from './model/layers-model.ts';
 export { MANIFEST_FILE, pulledField, weightFilesOf } from './model/pulled-files.ts';
 export { sha256OfJson, specSha256Of } from './model/spec-digest.ts';
-export { loadStart, type StartContext } from './model/start-files.ts';
+export { loadStart } from './model/start-files.ts';
 export { vocabularyOf } from './model/topology.ts';
-export { type LearnableModelSpec, maxLossOf } from './spec.ts';
+export { maxLossOf } from './spec.ts';
 export type {
   BackendName,
   BaseModel,
@@ -51,12 +51,11 @@ export type {
   TargetScaling,
   TrainingBackend,
   Updated,
-  ValidatedSnapshot,
 } from './types.ts';
 export { checkData } from './worker/check-data.ts';
-export { type CheckpointOptions, CheckpointStore } from './worker/checkpoint.ts';
+export { CheckpointStore } from './worker/checkpoint.ts';
 export { freeSnapshot } from './worker/free-memory.ts';
 export { createLearner } from './worker/learner.ts';
 export { fromWire, memoryOf } from './worker/protocol.ts';
-export { type OfflineModel, repeatOffline } from './worker/repeat-offline.ts';
+export { repeatOffline } from './worker/repeat-offline.ts';
 export { TrainingThreads } from './worker/sharing.ts';

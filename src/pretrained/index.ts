@@ -6,6 +6,6 @@ export * from './decoder/index.ts';
 export * from './encoder/index.ts';
 export { PretrainedError } from './errors.ts';
 export * from './hub/index.ts';
-export { type CheckpointInfo, inspectCheckpoint } from './inspect.ts';
+export { inspectCheckpoint } from './inspect.ts';
 export * from './lora/index.ts';
 export * from './stages/index.ts';

@@ -13,7 +13,7 @@ export { ModelServer } from './model-server.ts';
 export { type OpenAiRoutesOptions, serveOpenAi } from './openai/routes.ts';
 export { useOf } from './pretrained/pretrained-weights.ts';
 export type { Sign } from './receipts/answer-twice.ts';
-export { type RepeatedVersion, Repeater } from './receipts/repeat-answer.ts';
+export { Repeater } from './receipts/repeat-answer.ts';
 export { signsAlways } from './receipts/signable.ts';
 export { noSuchModel, type RoutesOptions, servePredictions } from './routes.ts';
 export type { Answer, Call, LastWeights, Training, VersionId, VersionStore } from './types.ts';

@@ -5,16 +5,13 @@
 export * from './reputation/evidence.ts';
 export { EvidenceInbox } from './reputation/evidence-inbox.ts';
 export { EvidenceStore } from './reputation/evidence-store.ts';
-export { type EvidenceJson, readEvidence, showEvidence } from './reputation/evidence-text.ts';
+export { readEvidence, showEvidence } from './reputation/evidence-text.ts';
 export { trustInModels } from './reputation/model-trust.ts';
 export {
   aggregate,
   convicted,
   median,
   NEUTRAL,
-  PART_WEIGHTS,
-  type Rating,
-  type Reputation,
 } from './reputation/reputation.ts';
 export { type Interaction, ReputationBook } from './reputation/reputation-book.ts';
 export type { GapCause } from './signer/continuity.ts';
@@ -23,13 +20,13 @@ export { readLastVotes } from './signer/last-votes.ts';
 export * from './signer/protection.ts';
 export * from './signer/protection-errors.ts';
 export { protectionFolder } from './signer/protection-folder.ts';
-export { announcedBy, announceKey, type Rotation } from './signer/rotation.ts';
+export { announcedBy, announceKey } from './signer/rotation.ts';
 export * from './signer/signer.ts';
 export * from './signer/signer-api.ts';
 export * from './signer/signer-client.ts';
-export { type SignerServerOptions, type Signing, signerServer } from './signer/signer-server.ts';
+export { signerServer } from './signer/signer-server.ts';
 export * from './signer/stake-key.ts';
-export type { SignerTerms } from './signer/terms.ts';
+
 export * from './signer/vote-history.ts';
 export * from './votes/certificate.ts';
 export * from './votes/certifier.ts';
@@ -48,12 +45,10 @@ export {
   type SetVote,
   type SignedVote,
   signedVoteSchema,
-  signedVoteV1Schema,
   signedVoteV2Schema,
   type Vote,
   verifyVote,
   voteDigest,
-  votePreimage,
 } from './votes/vote.ts';
 export * from './votes/voting-set.ts';
 export * from './votes/voting-set-exchange.ts';

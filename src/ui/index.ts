@@ -22,8 +22,7 @@ export type { ReadCurves } from './curve-reader.ts';
 export type { FeedOptions } from './feed.ts';
 export type { RunningPage } from './local-page.ts';
 export { linearScale, linePath, px, roundUp, scoreAxisStart, timeTicks } from './page/geometry.ts';
-export type { CurvePoint, ModelCurves } from './page-state.ts';
-export type { Listed, Problem } from './view.ts';
+export type { CurvePoint } from './page-state.ts';
 
 /** Serves the page on loopback until the signal is aborted. @param port 0 for a free one @throws if the port is taken */
 export async function startPage(options: FeedOptions & { readonly port: number }): Promise<RunningPage> {

@@ -56,7 +56,6 @@ export const responseSchema = z.union([
   answerFields.extend({ certificate: certificateSchema }),
   answerFields.extend(setAnswerFields).transform(readSetAnswer),
 ]);
-export type CertificateAnswer = z.output<typeof responseSchema>;
 
 /** What a certificate has to match. */
 export interface Expected {

@@ -1,7 +1,7 @@
 // Schema, defaults, validation and columns of each kind. Built-in kinds use the schemas of Kubernetes from
 // data/kubernetes.json.gz, custom resources those of their CustomResourceDefinitions.
 export { kubernetesResources } from './builtin.ts';
-export { definitionWarnings, resourcesOf } from './custom/custom-resources.ts';
+export { resourcesOf } from './custom/custom-resources.ts';
 export { murmurationDefinitions } from './custom/murmuration-kinds.ts';
 export { openApiOf } from './schemas/openapi.ts';
 export { hasNodePorts, NODE_PORTS, type Service, type ServicePort } from './service.ts';

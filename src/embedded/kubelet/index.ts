@@ -10,7 +10,7 @@ import { registerNode } from './node.ts';
 import type { KubeletOptions } from './options.ts';
 import { Processes } from './processes.ts';
 
-export type { ApiAccess, KubeletOptions, Program } from './options.ts';
+export type { KubeletOptions, Program } from './options.ts';
 
 export type RunningKubelet = Pods & { close(): Promise<void> };
 

@@ -4,7 +4,6 @@ export {
   type AdapterNetwork,
   decoderNetwork,
   encoderNetwork,
-  type LabelledInput,
   type TokenSequence,
 } from './networks.ts';
 export { pipelineSession } from './pipeline-session.ts';

@@ -1,2 +1,2 @@
-export { loadStage, type StageOptions } from './load-stage.ts';
+export { loadStage } from './load-stage.ts';
 export type { Stage, StageSession } from './stage.ts';

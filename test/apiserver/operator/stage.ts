@@ -1,15 +1,7 @@
 import { KubeConfig } from '@kubernetes/client-node';
 import { pino } from 'pino';
 import { FLEET_CONDITIONS, findCondition } from '../../../src/api/index.ts';
-import {
-  Client,
-  type Existing,
-  type Kind,
-  type KubeObject,
-  type ObjectKey,
-  Pod,
-  type Written,
-} from '../../../src/kube/index.ts';
+import { Client, type Existing, type Kind, type KubeObject, type ObjectKey, Pod } from '../../../src/kube/index.ts';
 import { type OperatorOptions, type RunningOperator, startOperator } from '../../../src/operator/index.ts';
 import { ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
 import { limit } from '../../time-limits.ts';
@@ -181,5 +173,4 @@ export async function versions(stage: Stage, kinds: readonly Kind[]): Promise<Re
   return out;
 }
 
-export type { Written };
 export { Pod, ValidatorNode };

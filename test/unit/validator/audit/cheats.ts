@@ -58,19 +58,12 @@ export const noTraining = lazy({ isAnswering: true });
 /** Does not train, and refuses when it is asked. */
 export const silence = lazy({ isAnswering: false });
 
-/** Claims one real update again and again. */
-export const copiedClaims = lazy({ isAnswering: true, end: ({ end }) => end });
-
 /** Trains on the rows that another run would draw. */
 export const otherRows: Cheat = (init) => {
   const learner = createLearner({ ...init, audit: init.audit && { ...init.audit, run: init.audit.run + 1 } });
   const { openClaim } = learner;
   return Object.assign(learner, { openClaim: (claim: Claim) => openClaim(claim) });
 };
-
-/** Trains on a small partition that it does not have. */
-export const otherPartition: Cheat = (init) =>
-  Object.assign(createLearner({ ...init, partition: { index: 0, of: 20 } }), { repartition: async () => undefined });
 
 /** Trains honestly at first. Then it multiplies its last layer by `factor`, and merges nothing more, so that its updates change little. */
 export const scaledWeights =
