@@ -10,4 +10,4 @@ export { MalformedError, unlessMalformed } from './malformed.ts';
 export * from './merkle.ts';
 export { encodeInParts } from './parts.ts';
 export { roundTrip, UNENCODABLE } from './round-trip.ts';
-export { elementsOf, type NamedTensor } from './tensor.ts';
+export { allFinite, elementsOf, type NamedTensor } from './tensor.ts';

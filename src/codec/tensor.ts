@@ -7,3 +7,8 @@ export interface NamedTensor {
 
 /** Number of elements of a shape; a scalar ([]) has one. */
 export const elementsOf = (shape: readonly number[]): number => shape.reduce((product, side) => product * side, 1);
+
+export function allFinite(values: Float32Array): boolean {
+  for (let i = 0; i < values.length; i++) if (!Number.isFinite(values[i])) return false;
+  return true;
+}

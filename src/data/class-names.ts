@@ -1,7 +1,7 @@
 import { DataError } from './errors.ts';
-import { labelOf } from './labels.ts';
-import { folded, plainText } from './names.ts';
+import { folded, plainText, preview } from './names.ts';
 import { looksLikeQuantity, quantityOf } from './quantities.ts';
+import { MAX_CLASSES } from './schema-shape.ts';
 import { caseNotes } from './text/column-names.ts';
 import { escapeInvisible, hasControlCharacter, isGarbled } from './text/control-characters.ts';
 import { type Decimal, numberOf } from './text/values.ts';
@@ -36,8 +36,6 @@ export interface Classes {
   readonly notes: readonly string[];
 }
 
-/** Labels range from 0 to 65535. */
-const MAX_CLASSES = 65_536;
 /** With at least this many rows per class, numbers such as 2 and 4 are treated as labels, not as measurements. */
 const ROWS_PER_CLASS = 5;
 
@@ -111,7 +109,7 @@ export class ClassNames {
     const { areNumbers, classes } = this.#options;
     const numbers = texts.map(numberIn);
     const given = classes ?? countOf(numbers, this.#distinct.size);
-    if (areNumbers === true || numbers.every((value) => Number.isInteger(value) && value >= 0 && value < given)) {
+    if (areNumbers === true || numbers.every((value) => isClassNumber(value, given))) {
       return { classes: given, relabelled: numbers.map((value, i) => this.#checked(value, i, given)), notes: [] };
     }
     return this.#named(texts, numbers, given);
@@ -160,11 +158,15 @@ export class ClassNames {
   }
 
   #checked(value: number, id: number, classes: number): number {
-    if (!Number.isNaN(value)) return labelOf(value, `Row ${this.#rows[id]} of ${this.#options.file}`, { classes });
+    if (isClassNumber(value, classes)) return value;
+    const where = `Row ${this.#rows[id]} of ${this.#options.file}`;
     throw new DataError(
       'LabelOutOfRange',
-      `Row ${this.#rows[id]} of ${this.#options.file} has class "${[...this.#ids.keys()][id]?.slice(0, 100)}", but the labels of the ` +
-        `model's data are numbers from 0 to ${classes - 1}. Use these numbers.`,
+      Number.isNaN(value)
+        ? `${where} has class "${[...this.#ids.keys()][id]?.slice(0, 100)}", but the labels of the ` +
+            `model's data are numbers from 0 to ${classes - 1}. Use these numbers.`
+        : `${where} has label ${value}, but with data.classes ${classes}, labels must be whole numbers ` +
+            `from 0 to ${classes - 1}. Fix the row or data.classes.`,
     );
   }
 
@@ -227,11 +229,10 @@ export class ClassNames {
   #outOfRange(texts: readonly string[], numbers: readonly number[], classes: number): DataError {
     const areNumbers = !numbers.some(Number.isNaN);
     if (areNumbers && this.#options.classes === undefined) return this.#quantity(texts);
-    const wrong = numbers.findIndex((value) => !(Number.isInteger(value) && value >= 0 && value < classes));
+    const wrong = numbers.findIndex((value) => !isClassNumber(value, classes));
     // Nearly all labels are out of range, so this is not a mistake in one row.
     const isQuantity =
-      areNumbers &&
-      numbers.filter((value) => Number.isInteger(value) && value >= 0 && value < classes).length * 2 < numbers.length;
+      areNumbers && numbers.filter((value) => isClassNumber(value, classes)).length * 2 < numbers.length;
     return new DataError(
       'LabelOutOfRange',
       `Row ${this.#rows[wrong]} of ${this.#options.file} has label ${texts[wrong]?.slice(0, 100)}, but with data.classes ${classes}, labels ` +
@@ -270,6 +271,9 @@ function plainLabel(text: string, decimal: Decimal = 'point'): string {
   return Number.isInteger(value) ? String(value) : plain;
 }
 
+const isClassNumber = (value: number, classes: number): boolean =>
+  Number.isInteger(value) && value >= 0 && value < classes;
+
 // Math.max(...numbers) overflows the stack if labels have very many spellings.
 const largest = (numbers: readonly number[]): number => numbers.reduce((a, b) => Math.max(a, b), -Infinity);
 const smallest = (numbers: readonly number[]): number => numbers.reduce((a, b) => Math.min(a, b), Infinity);
@@ -279,8 +283,6 @@ const foldedLabel = (name: string): string => {
   const value = numberIn(name);
   return Number.isNaN(value) ? folded(name) : String(value);
 };
-const preview = (names: readonly string[]): string =>
-  names.slice(0, 8).join(', ').slice(0, 300) + (names.length > 8 ? ', ...' : '');
 
 function knownBy(names: readonly string[], mayBeNumbers: boolean): ReadonlyMap<string, number> {
   const known = new Map<string, number>();

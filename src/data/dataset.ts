@@ -1,6 +1,7 @@
 import type { TaskName } from '../api/index.ts';
+import { defined } from '../base/index.ts';
+import { elementsOf } from '../codec/index.ts';
 import { DataError } from './errors.ts';
-import { readFully } from './files/byte-source.ts';
 import type { DataLimits } from './files/limits.ts';
 import type { OnDataProgress } from './files/progress.ts';
 import { ScratchFile } from './files/scratch-file.ts';
@@ -146,13 +147,12 @@ export class TableBuilder {
       classes: this.#table.task === 'regression' ? 0 : (counted ?? classes),
       labels,
       kind,
-      ...(scale === undefined ? {} : { scale }),
-      ...(schema === undefined ? {} : { schema }),
+      ...defined({ scale, schema }),
       ...(notes === undefined || notes.length === 0 ? {} : { notes }),
       read: (rows) =>
         scratch === undefined
           ? gatherFromMemory(blocks, rowsPerBlock, columns, rows)
-          : gatherFromDisk(scratch.descriptor, rows, columns, kind, this.#table.file),
+          : gatherFromDisk(scratch, rows, columns, kind),
       close: () => scratch?.close(),
     };
   }
@@ -191,7 +191,7 @@ export class TableBuilder {
 
 /** The number of features in a record of this shape. @throws DataError if there are none or too many */
 export function columnsOf(shape: readonly number[], file: string, limits: DataLimits): number {
-  const columns = shape.reduce((product, side) => product * side, 1);
+  const columns = elementsOf(shape);
   if (columns >= 1 && columns <= limits.columns) return columns;
   if (columns < 1) {
     throw new DataError('DataShapeMismatch', `The records of ${file} are empty: their shape is [${shape}].`);
@@ -230,11 +230,10 @@ const bytesOf = (block: Block): Uint8Array => new Uint8Array(block.buffer, block
 
 /** Reads rows from the scratch volume, consecutive ones at once. */
 function gatherFromDisk(
-  descriptor: number,
+  scratch: ScratchFile,
   rows: Int32Array,
   columns: number,
   kind: FeatureKind,
-  file: string,
 ): Float32Array<ArrayBuffer> {
   const features = new Float32Array(rows.length * columns);
   const rowBytes = columns * (kind === 'uint8' ? 1 : 4);
@@ -244,12 +243,7 @@ function gatherFromDisk(
     let run = 1;
     while (run < maxRun && i + run < rows.length && rows[i + run] === first + run) run++;
     const bytes = new Uint8Array(run * rowBytes);
-    if (readFully(descriptor, bytes, first * rowBytes) < bytes.length) {
-      throw new DataError(
-        'DataUnreachable',
-        `The rows of ${file} cannot be read from the scratch volume any more. Restart the pod.`,
-      );
-    }
+    scratch.read(bytes, first * rowBytes);
     features.set(kind === 'uint8' ? bytes : new Float32Array(bytes.buffer), i * columns);
     i += run;
   }

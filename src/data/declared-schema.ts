@@ -1,5 +1,6 @@
 /** Turns `data.schema` into the schema and scaling of a table. They depend on no file, so all validators get the same. Pure. */
 import type { DataSchema, ModelData } from '../api/index.ts';
+import { defined } from '../base/index.ts';
 import { DataError } from './errors.ts';
 import { cellValue, expectedValue } from './features.ts';
 import { plainText } from './names.ts';
@@ -45,8 +46,7 @@ function columnOf(declared: Column, { missingValues, dialect }: Reading): Source
     name,
     kind,
     ...(categories && { categories: distinct(categories, `categories of "${name}"`) }),
-    ...(unit === undefined ? {} : { unit }),
-    ...(missingValues === undefined ? {} : { missingValues }),
+    ...defined({ unit, missingValues }),
     ...(kind === 'date' && dialect?.dates !== undefined ? { dates: dialect.dates } : {}),
     ...(isFar ? { origin: Number(offset) } : {}),
   };

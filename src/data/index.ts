@@ -1,5 +1,5 @@
 // Datasets: sources and file formats, read into rows and a schema, and split for training and testing.
-// It imports base, api and disk. Files are fetched by a function that is passed in. Other modules import only this file.
+// It imports base, api, codec and disk. Files are fetched by a function that is passed in. Other modules import only this file.
 
 export type { Dataset, Labels, ReadContext } from './dataset.ts';
 export { TableBuilder } from './dataset.ts';
@@ -15,7 +15,7 @@ export { redactedUrl } from './files/shown-address.ts';
 export { sha256OfData } from './full-digest.ts';
 export { decodePhoto } from './images/photo.ts';
 export { cubic, type Resampling, resampled } from './images/resample.ts';
-export { type Cell, featuresOf, type Instance, isToken, overflowMessage } from './instances.ts';
+export { type Cell, featuresOf, type Instance, isToken, MAX_INSTANCES, overflowMessage } from './instances.ts';
 export { concatTables, memoryTable } from './joined-tables.ts';
 export { concatLabels, labelsAt } from './label-arrays.ts';
 export { misfitsOf } from './own/misfits.ts';

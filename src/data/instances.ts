@@ -6,7 +6,7 @@ import type { SourceColumn, TableSchema } from './schema.ts';
 import { isMissing } from './text/values.ts';
 
 /** Maximum number of records in one call of `predict`. */
-const MAX_INSTANCES = 4096;
+export const MAX_INSTANCES = 4096;
 
 /** One value of a record for `predict`. */
 export type Cell = number | string | boolean | null;

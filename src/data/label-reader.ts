@@ -1,5 +1,6 @@
 /** Chooses how labels are read: as classes, or as the quantities of a regression. */
 import type { TaskName } from '../api/index.ts';
+import { defined } from '../base/index.ts';
 import { ClassNames, type ClassOptions } from './class-names.ts';
 import { Quantities } from './quantities.ts';
 import type { TableSchema } from './schema.ts';
@@ -57,7 +58,5 @@ export function labelReader(
 export const labelSchema = ({
   names,
   unit,
-}: Pick<ReadLabels, 'names' | 'unit'>): Pick<TableSchema, 'classes' | 'labelUnit'> => ({
-  ...(names === undefined ? {} : { classes: names }),
-  ...(unit === undefined ? {} : { labelUnit: unit }),
-});
+}: Pick<ReadLabels, 'names' | 'unit'>): Pick<TableSchema, 'classes' | 'labelUnit'> =>
+  defined({ classes: names, labelUnit: unit });

@@ -23,8 +23,11 @@ export const plainText = (text: string): string =>
 export const folded = (name: string): string => normalized(plainText(name), 'NFKC').toLowerCase();
 
 /** The first names of a list, for a message. */
-export const listed = (names: readonly string[]): string =>
-  names.slice(0, 8).join(', ').slice(0, 200) + (names.length > 8 ? ', ...' : '');
+export const listed = (names: readonly string[], maxLength = 200): string =>
+  names.slice(0, 8).join(', ').slice(0, maxLength) + (names.length > 8 ? ', ...' : '');
+
+/** Like `listed`, with room for longer names. */
+export const preview = (names: readonly string[]): string => listed(names, 300);
 
 /** Index of a name: an exact match, or else the only name that is equal after `fold`. -1 if there is none. */
 export function indexOfName(names: readonly string[], wanted: string, fold = folded): number {

@@ -5,7 +5,8 @@ import type { TableSchema } from './schema.ts';
 const text = z.string().max(64 * 1024);
 const MAX_COLUMNS = 1_000_000;
 const MAX_CATEGORIES = 65_536;
-const MAX_CLASSES = 65_536;
+/** Labels range from 0 to 65535. */
+export const MAX_CLASSES = 65_536;
 const MAX_IMAGE_SIDE = 65_536;
 
 /** Numbers of a table are converted to float32, where larger ones would be infinite. */

@@ -1,10 +1,9 @@
 import { z } from 'zod';
 import { errorMessage, isRecord } from '../base/index.ts';
-import { BadInputError, type Instance } from '../data/index.ts';
+import { BadInputError, type Instance, MAX_INSTANCES } from '../data/index.ts';
 import type { ModelDescription } from '../learning/index.ts';
 import { flattened } from './tensors.ts';
 
-const MAX_INSTANCES = 4096;
 const ROW = '[number, ...]';
 
 const Request = z.object({

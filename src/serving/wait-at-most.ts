@@ -1,4 +1,4 @@
-import { type Clock, deadline } from '../base/index.ts';
+import { aborted, type Clock, deadline } from '../base/index.ts';
 
 /** The result of `work`, or undefined after `ms` or when `signal` is aborted. The work goes on. */
 export async function waitAtMost<T>(
@@ -7,9 +7,6 @@ export async function waitAtMost<T>(
   clock: Clock,
   signal?: AbortSignal,
 ): Promise<T | undefined> {
-  const { promise, resolve } = Promise.withResolvers<undefined>();
   const limit = deadline(clock, [signal], ms);
-  if (limit.signal.aborted) resolve(undefined);
-  limit.signal.addEventListener('abort', () => resolve(undefined));
-  return Promise.race([work, promise]).finally(limit.done);
+  return Promise.race([work, aborted(limit.signal).then(() => undefined)]).finally(limit.done);
 }

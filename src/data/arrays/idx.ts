@@ -37,19 +37,15 @@ export const arrayIn =
   (source: ByteSource, context: ReadContext): OpenArray =>
   async (use) => {
     const { name } = source;
-    const reader = new ByteReader(unpacked(source, context.limits));
-    try {
-      const head = Buffer.from(await reader.take(4));
-      const element = isIdx(head) ? numbersOf(TYPES[head[2] ?? 0] ?? '', false) : undefined;
-      if (element === undefined) {
-        throw new DataError('DataFormatUnknown', `${name} is not an IDX file, the format of MNIST. Fix data.format.`);
-      }
-      const dimensions = head[3] ?? 0;
-      const sides = await reader.take(4 * dimensions);
-      if (sides.length < 4 * dimensions) throw truncated(name);
-      const shape = Array.from({ length: dimensions }, (_, i) => sides.readUInt32BE(4 * i));
-      return await use({ reader, shape, isFortranOrder: false, element, name });
-    } finally {
-      await reader.close();
+    await using reader = new ByteReader(unpacked(source, context.limits));
+    const head = Buffer.from(await reader.take(4));
+    const element = isIdx(head) ? numbersOf(TYPES[head[2] ?? 0] ?? '', false) : undefined;
+    if (element === undefined) {
+      throw new DataError('DataFormatUnknown', `${name} is not an IDX file, the format of MNIST. Fix data.format.`);
     }
+    const dimensions = head[3] ?? 0;
+    const sides = await reader.take(4 * dimensions);
+    if (sides.length < 4 * dimensions) throw truncated(name);
+    const shape = Array.from({ length: dimensions }, (_, i) => sides.readUInt32BE(4 * i));
+    return await use({ reader, shape, isFortranOrder: false, element, name });
   };

@@ -38,17 +38,16 @@ export async function readNpz(source: ByteSource, wanted: NpzOptions, context: R
  * @throws DataError
  */
 export function readNpy(source: ByteSource, wanted: NpzOptions, context: ReadContext): Promise<Dataset> {
-  const { name } = source;
-  const open: OpenArray = async (use) => {
-    const reader = new ByteReader(unpacked(source, context.limits));
-    try {
-      return await use({ reader, ...(await readNpyHeader(reader, name)), name });
-    } finally {
-      await reader.close();
-    }
-  };
-  return readSingle(open, name, wanted, context);
+  return readSingle(npyArray(source, context), source.name, wanted, context);
 }
+
+/** The array of a file from `numpy.save`. */
+export const npyArray =
+  (source: ByteSource, { limits }: ReadContext): OpenArray =>
+  async (use) => {
+    await using reader = new ByteReader(unpacked(source, limits));
+    return await use({ reader, ...(await readNpyHeader(reader, source.name)), name: source.name });
+  };
 
 async function readSingle(open: OpenArray, name: string, wanted: NpzOptions, context: ReadContext): Promise<Dataset> {
   const { label = 'last' } = wanted;
@@ -85,12 +84,8 @@ export const arrayIn =
     for await (const entry of zipEntries(source, context.limits)) {
       if (entry.path !== `${wanted}.npy`) continue;
       const name = `array ${wanted} of ${source.name}`;
-      const reader = new ByteReader(entry.bytes());
-      try {
-        return await use({ reader, ...(await readNpyHeader(reader, name)), name });
-      } finally {
-        await reader.close();
-      }
+      await using reader = new ByteReader(entry.bytes());
+      return await use({ reader, ...(await readNpyHeader(reader, name)), name });
     }
     throw new DataError('DataMalformed', `${source.name} has no array "${wanted}".`);
   };

@@ -1,3 +1,4 @@
+import { elementsOf } from '../../codec/index.ts';
 import { ColumnRanges } from '../column-ranges.ts';
 import { columnsOf, type Dataset, type ReadContext, TableBuilder } from '../dataset.ts';
 import { DataError } from '../errors.ts';
@@ -126,7 +127,7 @@ function layoutOf(
   const own = 'column' in labels ? [width - 1] : sides.length === 0 ? [1] : sides;
   const columns = columnsOf(own, name, context.limits);
   const shape = wanted.shape ?? own;
-  if (shape.reduce((product, side) => product * side, 1) !== columns) {
+  if (elementsOf(shape) !== columns) {
     throw new DataError(
       'DataShapeMismatch',
       `The records of ${name} have shape [${own.join(', ')}], but data.shape is [${shape.join(', ')}]. ` +

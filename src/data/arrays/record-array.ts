@@ -1,3 +1,4 @@
+import { elementsOf } from '../../codec/index.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { ByteReader, ByteSource } from '../files/byte-source.ts';
@@ -26,7 +27,7 @@ const TRANSPOSE_BYTES = 32 * 1024 * 1024;
 /** Calls `use` for each row, with its elements in C order. @throws DataError if the array is shorter or longer than its header says */
 export async function eachRow(array: RecordArray, context: ReadContext, use: Use): Promise<void> {
   const [rows = 0, ...sides] = array.shape;
-  const columns = sides.reduce((product, side) => product * side, 1);
+  const columns = elementsOf(sides);
   if (array.isFortranOrder && columns > 1 && rows > 1) return eachTransposed(array, rows, sides, context, use);
   const { reader, element, name } = array;
   const maxRows = Math.max(1, Math.floor(READ_BYTES / (columns * element.bytes)));
@@ -50,7 +51,7 @@ async function eachTransposed(
 ): Promise<void> {
   const { bytes: size } = array.element;
   const places = cOrderIndexes(sides);
-  const file = await unpackedFile(array.name, elementsOf(array, rows * places.length), context);
+  const file = await unpackedFile(array.name, storedBytes(array, rows * places.length), context);
   try {
     const maxRows = Math.max(1, Math.floor(TRANSPOSE_BYTES / (places.length * size)));
     const transposed = Buffer.alloc(Math.min(maxRows, rows) * places.length * size);
@@ -70,7 +71,7 @@ async function eachTransposed(
 
 /** For each element of a record in Fortran order, its index in C order. */
 function cOrderIndexes(sides: readonly number[]): Uint32Array {
-  const places = new Uint32Array(sides.reduce((product, side) => product * side, 1));
+  const places = new Uint32Array(elementsOf(sides));
   for (let i = 0; i < places.length; i++) {
     let [rest, step, place] = [i, places.length, 0];
     for (const side of sides) {
@@ -96,7 +97,7 @@ function scatter(piece: Buffer, into: Buffer, place: number, columns: number, si
   }
 }
 
-async function* elementsOf(array: RecordArray, count: number): AsyncGenerator<Buffer> {
+async function* storedBytes(array: RecordArray, count: number): AsyncGenerator<Buffer> {
   for (let left = count * array.element.bytes; left > 0; ) {
     const part = await array.reader.take(Math.min(left, READ_BYTES));
     if (part.length === 0) throw truncated(array.name);

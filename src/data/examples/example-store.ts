@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Dataset, ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
-import { readFully } from '../files/byte-source.ts';
 import { sizeText } from '../files/limits.ts';
 import { ScratchFile } from '../files/scratch-file.ts';
 import type { RawExamples } from './types.ts';
@@ -69,12 +68,7 @@ export class ExampleStore {
     const [start, end] = [this.#ends[row - 1] ?? 0, this.#ends[row]];
     if (end === undefined) throw new RangeError(`${this.#name} has no example ${row}.`);
     const bytes = Buffer.alloc(end - start);
-    if (readFully(this.#file.descriptor, bytes, start) < bytes.length) {
-      throw new DataError(
-        'DataUnreachable',
-        `The rows of ${this.#name} cannot be read from the scratch volume any more. Restart the pod.`,
-      );
-    }
+    this.#file.read(bytes, start);
     const split = 2 + bytes.readUInt16LE();
     return { place: bytes.toString('utf8', 2, split), content: bytes.subarray(split) };
   }

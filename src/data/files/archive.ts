@@ -9,10 +9,6 @@ export async function* archiveEntries(source: ByteSource, { limits }: ReadContex
     yield* zipEntries(source, limits);
     return;
   }
-  const reader = new ByteReader(unpacked(source, limits));
-  try {
-    yield* tarEntries(reader, source.name, limits);
-  } finally {
-    await reader.close();
-  }
+  await using reader = new ByteReader(unpacked(source, limits));
+  yield* tarEntries(reader, source.name, limits);
 }

@@ -1,5 +1,6 @@
 import type { Dataset, ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
+import { preview } from '../names.ts';
 import { headOf } from '../text/records.ts';
 import { readSeparateLabels, type SeparateLabels, withClassNames } from '../text/separate-labels.ts';
 import { archiveEntries } from './archive.ts';
@@ -50,7 +51,7 @@ export async function readArchivedTable<T extends Pick<Dataset, 'notes'>>(
   return inArchive(source, path, context, async (file) => {
     const table = await read(file, companions);
     if (left.length === 0) return table;
-    const note = `The table is ${path} in ${source.name}. Not used: ${listed(left)}.`;
+    const note = `The table is ${path} in ${source.name}. Not used: ${preview(left)}.`;
     return { ...table, notes: [note, ...(table.notes ?? [])] };
   });
 }
@@ -123,9 +124,6 @@ function chosen(names: readonly string[], file: string): { readonly path: string
   if (second === undefined) return { path, left: names.filter((name) => name !== path) };
   throw new DataError(
     'DataMalformed',
-    `${file} has ${best.length} tables: ${listed(best)}. Use an archive with only the table to learn from.`,
+    `${file} has ${best.length} tables: ${preview(best)}. Use an archive with only the table to learn from.`,
   );
 }
-
-const listed = (names: readonly string[]): string =>
-  names.slice(0, 8).join(', ').slice(0, 300) + (names.length > 8 ? ', ...' : '');

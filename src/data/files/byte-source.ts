@@ -137,7 +137,7 @@ export function unpackedTooLarge(name: string, limit: number): DataError {
 }
 
 /** Reads a stream in pieces of given sizes, for binary formats. */
-export class ByteReader {
+export class ByteReader implements AsyncDisposable {
   readonly #parts: AsyncIterator<Buffer>;
   #rest: Buffer = Buffer.alloc(0);
 
@@ -171,7 +171,7 @@ export class ByteReader {
   }
 
   /** Closes the stream without reading the rest. */
-  async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await this.#parts.return?.(undefined);
   }
 

@@ -128,27 +128,20 @@ async function containerOf(source: ByteSource, context: ReadContext): Promise<Co
   if (isZip(stored)) return (await isWorkbook(source, context)) ? 'xlsx' : 'zip';
   // A table can start with a column PAR1.
   if (stored.toString('latin1', 0, 4) === 'PAR1' && !isText(stored)) return 'parquet';
-  const reader = new ByteReader(unpacked(source, context.limits));
-  try {
-    const head = await reader.take(HEAD_BYTES);
-    if (isNpy(head) && !isGzip(source)) return 'npy';
-    if (isTar(head)) return 'tar';
-    if (isIdx(head)) return 'idx';
-    const hasText = isText(head);
-    if (hasText && isJson(head)) return 'jsonl';
-    const hasComments = hasText && /^\s*%/.test(head.toString());
-    const foreign = foreignFormat(
-      hasComments ? Buffer.concat([head, await reader.take(COMMENT_BYTES)]) : head,
-      hasText,
-    );
-    if (foreign !== undefined) throw unsupported(source.name, foreign);
-    if (hasText) return 'text';
-    const stray = strayCharacter(head, source.name);
-    if (stray !== undefined) throw stray;
-    return 'unknown';
-  } finally {
-    await reader.close();
-  }
+  await using reader = new ByteReader(unpacked(source, context.limits));
+  const head = await reader.take(HEAD_BYTES);
+  if (isNpy(head) && !isGzip(source)) return 'npy';
+  if (isTar(head)) return 'tar';
+  if (isIdx(head)) return 'idx';
+  const hasText = isText(head);
+  if (hasText && isJson(head)) return 'jsonl';
+  const hasComments = hasText && /^\s*%/.test(head.toString());
+  const foreign = foreignFormat(hasComments ? Buffer.concat([head, await reader.take(COMMENT_BYTES)]) : head, hasText);
+  if (foreign !== undefined) throw unsupported(source.name, foreign);
+  if (hasText) return 'text';
+  const stray = strayCharacter(head, source.name);
+  if (stray !== undefined) throw stray;
+  return 'unknown';
 }
 
 async function formatOfArchive(

@@ -1,7 +1,9 @@
 import { closeSync, openSync, unlinkSync, writeSync } from 'node:fs';
 import path from 'node:path';
 import { errorMessage } from '../../base/index.ts';
+import { isVolumeFull } from '../../disk/index.ts';
 import { DataError } from '../errors.ts';
+import { readFully } from './byte-source.ts';
 
 /** A temporary file that is unlinked while open, so that its space is freed even if the process is killed. */
 export class ScratchFile {
@@ -40,6 +42,15 @@ export class ScratchFile {
     }
   }
 
+  /** Fills `into` with the bytes at `position`. @throws DataError if they are gone */
+  read(into: Uint8Array, position: number): void {
+    if (readFully(this.descriptor, into, position) === into.length) return;
+    throw new DataError(
+      'DataUnreachable',
+      `The rows of ${this.#forFile} cannot be read from the scratch volume any more. Restart the pod.`,
+    );
+  }
+
   close(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
@@ -49,8 +60,7 @@ export class ScratchFile {
 
 function scratchError(error: unknown, folder: string, file: string): DataError {
   const why = errorMessage(error);
-  const isFull = error instanceof Error && 'code' in error && (error.code === 'ENOSPC' || error.code === 'EDQUOT');
-  return isFull
+  return isVolumeFull(error)
     ? new DataError(
         'DataTooLarge',
         `${folder} is too small for the rows of ${file}. Use fewer rows, or mount a larger volume there (podTemplate).`,

@@ -1,4 +1,5 @@
 /** Finds the files in an archive that belong to a table whose labels and names are in separate files, as in UCI's human activity data. Pure. */
+import { defined } from '../../base/index.ts';
 
 /** Paths of the files that together are one table. */
 export interface SplitTable {
@@ -31,11 +32,7 @@ export function splitTableIn(paths: readonly string[]): SplitTable | undefined {
   const { folder, ...split } = first;
   const columns = nearest(paths, folder, COLUMNS);
   const classes = nearest(paths, folder, CLASSES);
-  return {
-    ...split,
-    ...(columns === undefined ? {} : { columns }),
-    ...(classes === undefined ? {} : { classes }),
-  };
+  return defined({ ...split, columns, classes });
 }
 
 /** A file in a folder, or else in its parent. */

@@ -40,9 +40,7 @@ export async function* zipEntries(source: ByteSource, limits: DataLimits): Async
   let total = 0;
   const zip = await opened(source);
   try {
-    for (;;) {
-      const entry = await nextEntry(zip);
-      if (entry === undefined) return;
+    for await (const entry of zip.eachEntry()) {
       total += entry.uncompressedSize;
       if (total > limit) throw unpackedTooLarge(source.name, limit);
       if (entry.isEncrypted()) {
@@ -83,20 +81,6 @@ async function opened(source: ByteSource): Promise<ZipFile> {
   } catch (error) {
     throw broken(error, source.name);
   }
-}
-
-function nextEntry(zip: ZipFile): Promise<Entry | undefined> {
-  return new Promise((resolve, reject) => {
-    const settle = (act: () => void) => () => {
-      zip.off('entry', onEntry).off('end', onEnd).off('error', onError);
-      act();
-    };
-    const onEntry = (entry: Entry) => settle(() => resolve(entry))();
-    const onEnd = settle(() => resolve(undefined));
-    const onError = (error: Error) => settle(() => reject(error))();
-    zip.on('entry', onEntry).on('end', onEnd).on('error', onError);
-    zip.readEntry();
-  });
 }
 
 async function* bytesOf(zip: ZipFile, entry: Entry, { name: file, onRead }: ByteSource): AsyncGenerator<Buffer> {

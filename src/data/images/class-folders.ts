@@ -1,7 +1,8 @@
 import { DataError } from '../errors.ts';
 import { categoryOf } from '../features.ts';
+import type { LabelOptions } from '../label-reader.ts';
 import { listed } from '../names.ts';
-import type { TableSchema } from '../schema.ts';
+import { MAX_CLASSES } from '../schema-shape.ts';
 
 /** A folder that may hold images of a class. */
 export interface Folder {
@@ -19,19 +20,12 @@ export interface FolderClasses {
   readonly names?: readonly string[];
 }
 
-/** What is known about the classes before folders are read. */
-interface KnownClasses {
-  readonly classes?: number | undefined;
-  readonly schema?: TableSchema | undefined;
-}
-
 const NUMBER = /^(0|[1-9][0-9]{0,5})$/;
-const MAX_CLASSES = 65_536;
 
 /** Finds the class of each folder of images: by the class names of the model, by its number, or by the order of the folder names. */
 export class ClassFolders {
   readonly #file: string;
-  readonly #known: KnownClasses;
+  readonly #known: LabelOptions;
   /** In the order in which they were read. */
   readonly #folders = new Map<string, number>();
   /** Folders that contain other folders. */
@@ -40,7 +34,7 @@ export class ClassFolders {
   readonly #used = new Set<string>();
 
   /** @param file the archive or folder that contains them, for messages */
-  constructor(file: string, known: KnownClasses) {
+  constructor(file: string, known: LabelOptions) {
     this.#file = file;
     this.#known = known;
   }

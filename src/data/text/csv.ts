@@ -1,3 +1,5 @@
+import { defined } from '../../base/index.ts';
+import { elementsOf } from '../../codec/index.ts';
 import { columnsOf, type Dataset, type ReadContext, TableBuilder } from '../dataset.ts';
 import { DataError, NoRowsError } from '../errors.ts';
 import { featuresIn } from '../features.ts';
@@ -77,15 +79,10 @@ interface Opened {
 }
 
 /**
- * Reads a text table, plain or gzipped. Its format and columns are detected from the first rows, unless the spec sets them. Tables of
- * numbers are read once, others twice. In messages, "row" is the number of a line of the file.
+ * Reads a table of any format. Its columns are detected from the first rows, unless the spec sets them. Tables of numbers are read
+ * once, others twice. In messages about a text table, "row" is the number of a line of the file.
  * @throws DataError that names all problems, each with its first rows and the fix
  */
-export async function readCsv(source: ByteSource, wanted: CsvOptions, context: ReadContext): Promise<Dataset> {
-  return readCells(await openCsv(source, wanted.dialect, context), wanted, context);
-}
-
-/** Reads a table of any format. @throws DataError that names the row and the fix */
 export async function readCells(source: CellTable, wanted: CsvOptions, context: ReadContext): Promise<Dataset> {
   const opened = openedTable(source, wanted, context);
   if (opened.layout.sample.length === 0) throw await noRows(opened);
@@ -235,7 +232,7 @@ async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise
     throw new DataError(
       'DataShapeMismatch',
       `${file} has ${count} feature columns, but data.shape [${arranged.join(', ')}] needs ` +
-        `${arranged.reduce((product, side) => product * side, 1)}. Set data.shape to the shape of a record, or remove it.`,
+        `${elementsOf(arranged)}. Set data.shape to the shape of a record, or remove it.`,
     );
   }
   const { task, classes } = wanted;
@@ -274,10 +271,11 @@ async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise
 function finished({ source, layout, wanted }: Opened, columns: readonly SourceColumn[], writer: RowWriter): Dataset {
   const label = layout.names?.[layout.labelAt] || wanted.schema?.label;
   const labelAt = wanted.schema === undefined ? labelPlace(layout) : wanted.schema.labelAt;
-  const table = writer.finish(
-    { columns, ...(label === undefined ? {} : { label }), ...(labelAt === undefined ? {} : { labelAt }) },
-    [...source.notes, ...timeUnitNotes(source), ...layout.notes],
-  );
+  const table = writer.finish({ columns, ...defined({ label, labelAt }) }, [
+    ...source.notes,
+    ...timeUnitNotes(source),
+    ...layout.notes,
+  ]);
   if (wanted.schema !== undefined) return table;
   const nameOf = (i: number): string => nameOfColumn(layout.names, layout.features[i] as number);
   const whole = layout.sample.filter(({ cells }) => cells.length >= layout.width);

@@ -25,14 +25,7 @@ export interface Head {
 
 /** Reads the first lines of a table. @throws DataError if the file cannot be unpacked, or its encoding is unknown */
 export async function headOf(source: ByteSource, context: ReadContext, encoding?: string): Promise<Head> {
-  const reader = new ByteReader(unpacked(source, context.limits));
-  const form = await (async () => {
-    try {
-      return formOf(await reader.take(HEAD_BYTES), known(encoding, source.name));
-    } finally {
-      await reader.close();
-    }
-  })();
+  const form = await detectForm(source, context, encoding);
   const lines: { text: string; row: number }[] = [];
   let bytes = 0;
   reading: for await (const batch of linesOf(source, form, context)) {
@@ -45,6 +38,11 @@ export async function headOf(source: ByteSource, context: ReadContext, encoding?
     }
   }
   return { form, lines };
+}
+
+async function detectForm(source: ByteSource, { limits }: ReadContext, encoding?: string): Promise<Head['form']> {
+  await using reader = new ByteReader(unpacked(source, limits));
+  return formOf(await reader.take(HEAD_BYTES), known(encoding, source.name));
 }
 
 function known(encoding: string | undefined, file: string): string | undefined {

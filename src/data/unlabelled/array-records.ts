@@ -1,4 +1,6 @@
 /** Converts the records of NumPy and IDX arrays to instances. */
+
+import { elementsOf } from '../../codec/index.ts';
 import type { OpenArray } from '../arrays/read-records.ts';
 import { eachRow } from '../arrays/record-array.ts';
 import type { ReadContext } from '../dataset.ts';
@@ -54,8 +56,6 @@ export async function* arrayRecords(
   }
 }
 
-const sizeOf = (sides: readonly number[]): number => sides.reduce((product, side) => product * side, 1);
-
 /** The shape with the records as its first dimension, and the place of the label; behind the record if there is none. */
 function layoutOf(
   shape: readonly number[],
@@ -67,7 +67,7 @@ function layoutOf(
   const long = (all: readonly number[]): readonly number[] => all.filter((side) => side > 1);
   // [3, 32, 32] has as many numbers as [32, 32, 3], but in another order.
   const fits = (record: readonly number[]): boolean =>
-    sizeOf(record) === count &&
+    elementsOf(record) === count &&
     (long(record).length < 2 ||
       long(options.shape ?? []).length !== long(record).length ||
       long(options.shape ?? []).join() === long(record).join());

@@ -3,14 +3,13 @@
 import { tmpdir } from 'node:os';
 import { recordsName } from '../arrays/array-names.ts';
 import { arrayIn as idxArray } from '../arrays/idx.ts';
-import { readNpyHeader } from '../arrays/npy.ts';
-import { namesIn, arrayIn as npzArray } from '../arrays/npz.ts';
+import { namesIn, npyArray, arrayIn as npzArray } from '../arrays/npz.ts';
 import type { OpenArray } from '../arrays/read-records.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { archiveEntries } from '../files/archive.ts';
 import { mayBeTable } from '../files/archived-table.ts';
-import { ByteReader, type ByteSource, unpacked } from '../files/byte-source.ts';
+import { type ByteSource, unpacked } from '../files/byte-source.ts';
 import type { DataBytes } from '../files/data-file.ts';
 import { formatOf, type TableFormat, tableFormatOf } from '../files/file-format.ts';
 import { DEFAULT_DATA_LIMITS } from '../files/limits.ts';
@@ -149,17 +148,6 @@ function testTables(tables: readonly string[]): readonly string[] {
   const tests = tables.filter((path) => /(^|\/)(x[-_ ]?)?test[^/]*$/i.test(path));
   return tests.length > 0 ? tests : tables;
 }
-
-const npyArray =
-  (source: ByteSource, { limits }: ReadContext): OpenArray =>
-  async (use) => {
-    const reader = new ByteReader(unpacked(source, limits));
-    try {
-      return await use({ reader, ...(await readNpyHeader(reader, source.name)), name: source.name });
-    } finally {
-      await reader.close();
-    }
-  };
 
 /** The only table of an archive, or else the only one with `test` in its name. */
 async function* archivedRecords<T>(

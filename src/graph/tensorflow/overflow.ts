@@ -1,4 +1,5 @@
 import type * as Core from '@tensorflow/tfjs-core';
+import { allFinite } from '../../codec/index.ts';
 import type { Operators } from './operators.ts';
 import type { WasmKernels } from './wasm-kernels.ts';
 
@@ -45,9 +46,4 @@ export class OverflowWatch {
   #check(tensor: Core.Tensor): void {
     this.#hasOverflowed ||= !allFinite(this.#kernels.view(tensor));
   }
-}
-
-function allFinite(values: Float32Array): boolean {
-  for (let i = 0; i < values.length; i++) if (!Number.isFinite(values[i])) return false;
-  return true;
 }

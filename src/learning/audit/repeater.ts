@@ -1,8 +1,9 @@
 import type { Claim } from '../../audit/index.ts';
+import { allFinite } from '../../codec/index.ts';
 import { encodeFrame, MAX_AGE } from '../exchange/frame.ts';
 import { packingOf } from '../exchange/strategies.ts';
 import { rangeOf } from '../exchange/strategy.ts';
-import { allFinite, type Layout } from '../model/weight-layout.ts';
+import type { Layout } from '../model/weight-layout.ts';
 import type { LearnableModelSpec } from '../spec.ts';
 import type { AuditedRows } from './audited-rows.ts';
 import { fastDigest, readState, type Start, stateBytesOf } from './start-state.ts';

@@ -1,4 +1,4 @@
-import { mergeInto } from '../model/weight-layout.ts';
+import { mergeInto, normOf } from '../model/weight-layout.ts';
 import type { Judge, Judgement } from './guard.ts';
 
 /** Judging may take this share of the work of training. */
@@ -62,7 +62,7 @@ export class BudgetGuard implements Judge {
   ): Judgement {
     const { work, compare, tolerance } = this.#options;
     const distances = this.#distances(own, received);
-    const distance = Math.hypot(...distances) / Math.sqrt(own.reduce((sum, x) => sum + x * x, 0));
+    const distance = Math.hypot(...distances) / normOf(own);
     const isNear = distances.every((one, part) => one <= NEAR_ROUNDS * (this.#strides?.[part] ?? 0));
     const isPlausible = isNear && isFromNeighbour && !this.#probation.has(sender);
     const strength = isWhole ? 1 : trust;

@@ -1,6 +1,7 @@
 /** Rewrites the few layers of a graph that Keras 3 does not take as they are. */
+
+import { elementsOf } from '../../codec/index.ts';
 import { ModelError } from '../../data/index.ts';
-import { product } from '../model/graph-layer.ts';
 import type { WeightedLayer } from './complete-graph.ts';
 
 /** The hard sigmoid of Keras 2 at x is that of Keras 3 at 1.2 x. */
@@ -34,7 +35,7 @@ function withEndOfMask(layer: WeightedLayer): readonly WeightedLayer[] {
   const [masked, flat] = [`${name}_masked`, `${name}_flat`];
   return [
     { ...layer, name: masked },
-    { name: flat, className: 'Flatten', config: {}, inputs: [masked], shape: [product(shape)], weights: [] },
+    { name: flat, className: 'Flatten', config: {}, inputs: [masked], shape: [elementsOf(shape)], weights: [] },
     { name, className: 'Reshape', config: { target_shape: [...shape] }, inputs: [flat], shape, weights: [] },
   ];
 }

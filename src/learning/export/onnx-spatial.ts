@@ -1,7 +1,8 @@
 /** Convolutions, pooling and padding in ONNX, whose operators have the channels first. */
 
+import { elementsOf } from '../../codec/index.ts';
 import type { OnnxNode } from '../../graph/index.ts';
-import { product, type Shape } from '../model/graph-layer.ts';
+import type { Shape } from '../model/graph-layer.ts';
 import type { WeightedLayer } from './complete-graph.ts';
 import type { OnnxBuilder } from './onnx-builder.ts';
 import { activate, type Converter, maskOf, valuesOf, weight } from './onnx-layer.ts';
@@ -42,7 +43,7 @@ function kernelOf(onnx: OnnxBuilder, layer: WeightedLayer, name: string): string
   const { shape, data } = layer.weights.find((one) => one.name === name) as WeightedLayer['weights'][number];
   const window = shape.slice(0, -2);
   const inputs = name === 'depthwise_kernel' ? 1 : (shape.at(-2) ?? 1);
-  const [places, filters] = [product(window), product(shape.slice(-2)) / inputs];
+  const [places, filters] = [elementsOf(window), elementsOf(shape.slice(-2)) / inputs];
   const reordered = data.map((_, i) => {
     const [place, input, filter] = [i % places, Math.floor(i / places) % inputs, Math.floor(i / (places * inputs))];
     return data[(place * inputs + input) * filters + filter] as number;

@@ -3,7 +3,7 @@ import { isObject, type Json, snakeCase } from './layer-json.ts';
 /** How to read one argument of a layer. */
 export interface Argument {
   /** The value if the argument is absent or null. Without one it is required. */
-  readonly fallback?: Json;
+  readonly fallback?: Json | undefined;
   /** The normal form of a value; undefined if it is not supported. */
   read(value: Json, isKeras3: boolean): Json | undefined;
   /** Completes "... but must be". */
@@ -26,7 +26,7 @@ export function decimal(expected: string, holds: (value: number) => boolean, fal
     const found = numberOf(value);
     return found !== undefined && holds(found) ? found : undefined;
   };
-  return { read, expected, ...(fallback === undefined ? {} : { fallback }) };
+  return { read, expected, fallback };
 }
 
 export const anyNumber = (fallback?: number): Argument => decimal('a number', () => true, fallback);
@@ -38,14 +38,14 @@ export const whole = (fallback: number | null): Argument => decimal('a whole num
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) > 0;
 
 export const count = (fallback?: number): Argument => ({
-  ...(fallback === undefined ? {} : { fallback }),
+  fallback,
   read: (value) => (isCount(value) ? value : undefined),
   expected: 'a whole number above zero',
 });
 
 /** One size for each of `rank` dimensions, or one for all. */
 export const sizes = (rank: number, fallback?: number | null): Argument => ({
-  ...(fallback === undefined ? {} : { fallback: fallback === null ? null : new Array(rank).fill(fallback) }),
+  fallback: typeof fallback === 'number' ? new Array(rank).fill(fallback) : fallback,
   read(value) {
     const list = Array.isArray(value) ? value : new Array<Json>(rank).fill(value);
     return list.length === rank && list.every(isCount) ? list : undefined;

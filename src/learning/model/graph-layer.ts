@@ -7,8 +7,6 @@ export const GRAPH_INPUT = 'input';
 /** Sides of a tensor. Those of inputs and outputs are without the batch dimension. */
 export type Shape = readonly number[];
 
-export const product = (shape: Shape): number => shape.reduce((all, side) => all * side, 1);
-
 /** A weight of a layer. In a version, its tensor is called `${layer.name}/${name}`. */
 export interface LayerWeight {
   readonly name: string;

@@ -1,4 +1,5 @@
-import { type Objections, product, type Shape } from './graph-layer.ts';
+import { elementsOf } from '../../codec/index.ts';
+import type { Objections, Shape } from './graph-layer.ts';
 import { shown } from './layer-json.ts';
 import type { SourceModel } from './topology.ts';
 
@@ -39,11 +40,11 @@ function declaredShape(model: SourceModel, record: RecordShape, objections: Obje
   const sides = Array.isArray(batched) ? batched.slice(1) : (input_shape ?? shape);
   if (!Array.isArray(sides)) return undefined;
   const actual = record.shape ?? [record.columns];
-  const known = product(sides.flatMap((side) => (side === null ? [] : [Number(side)])));
+  const known = elementsOf(sides.flatMap((side) => (side === null ? [] : [Number(side)])));
   const isOneOpen = sides.filter((side) => side === null).length === 1;
   const filled = sides.map((side, i) => Number(side ?? (isOneOpen ? record.columns / known : actual[i])));
   const isWhole = filled.length <= 4 && filled.every((side) => Number.isSafeInteger(side) && side > 0);
-  if (isWhole && product(filled) === record.columns && !isRearranged(filled, actual)) return filled;
+  if (isWhole && elementsOf(filled) === record.columns && !isRearranged(filled, actual)) return filled;
   objections.raise(
     `${first?.label} takes records of shape ${shown(sides)}, but those of the data have the shape ${shown(actual)}`,
     'Change the input of the model, or data.shape. "murmur data" shows the number of features.',

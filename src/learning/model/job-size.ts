@@ -1,5 +1,6 @@
+import { elementsOf } from '../../codec/index.ts';
 import { ModelError } from '../../data/index.ts';
-import { type GraphLayer, product } from './graph-layer.ts';
+import type { GraphLayer } from './graph-layer.ts';
 
 /** Values that the layers of a job's model may compute for one batch: 128 MiB as float32. */
 const MAX_BATCH_VALUES = 32 * 1024 * 1024;
@@ -17,7 +18,8 @@ export interface ModelSize {
 }
 
 export function sizeOf(layers: readonly GraphLayer[], batchSize: number): ModelSize {
-  const sum = (parts: readonly Pick<GraphLayer, 'shape'>[]) => parts.reduce((all, one) => all + product(one.shape), 0);
+  const sum = (parts: readonly Pick<GraphLayer, 'shape'>[]) =>
+    parts.reduce((all, one) => all + elementsOf(one.shape), 0);
   return { weights: sum(layers.flatMap(({ weights }) => weights)), batchValues: batchSize * sum(layers) };
 }
 

@@ -1,5 +1,6 @@
+import { elementsOf } from '../../codec/index.ts';
 import { ModelError } from '../../data/index.ts';
-import { cannotBuild, type GraphLayer, type LayerWeight, product, type Shape } from './graph-layer.ts';
+import { cannotBuild, type GraphLayer, type LayerWeight, type Shape } from './graph-layer.ts';
 import { shown } from './layer-json.ts';
 
 /** Maximum number of weights in a model: 192 MiB as float32. */
@@ -16,7 +17,7 @@ type Sizes = Pick<GraphLayer, 'shape' | 'weights'>;
 export function checkWeights(layers: readonly GraphLayer[]): void {
   let total = 0;
   for (const { weights, label } of layers) {
-    for (const { shape } of weights) total += product(shape);
+    for (const { shape } of weights) total += elementsOf(shape);
     if (total <= MAX_WEIGHTS) continue;
     throw new ModelError(
       `The architecture has ${total.toExponential(1)} weights up to ${label}, but the limit is ${MAX_WEIGHTS}. Make the layers smaller.`,
@@ -26,7 +27,7 @@ export function checkWeights(layers: readonly GraphLayer[]): void {
 
 /** Checks that a tensor that a layer computes fits into memory. @throws ModelError */
 export function checkActivations({ label }: Layer, shape: Shape): void {
-  if (product(shape) <= MAX_ACTIVATIONS) return;
+  if (elementsOf(shape) <= MAX_ACTIVATIONS) return;
   throw new ModelError(
     `In the architecture, ${label} has an output of shape [${shape.join(', ')}], but the limit is ${MAX_ACTIVATIONS} numbers. Make the layers smaller.`,
   );
@@ -50,7 +51,7 @@ export function sizesOf(layer: Layer, inputs: readonly Shape[]): Sizes {
       return { shape: [...shape, table[1]], weights: [{ name: 'embeddings', shape: table }] };
     }
     case 'Flatten':
-      return { shape: [product(shape)], weights: [] };
+      return { shape: [elementsOf(shape)], weights: [] };
     case 'Reshape':
       return { shape: reshaped(layer, shape), weights: [] };
     case 'BatchNormalization':
@@ -89,9 +90,9 @@ function merged(layer: Layer, inputs: readonly Shape[]): Shape {
 
 function reshaped(layer: Layer, shape: Shape): Shape {
   const target = layer.config.target_shape as number[];
-  const known = product(target.filter((side) => side > 0));
-  const sides = target.map((side) => (side > 0 ? side : Math.floor(product(shape) / known)));
-  if (product(sides) === product(shape) && target.filter((side) => side < 0).length <= 1) return sides;
+  const known = elementsOf(target.filter((side) => side > 0));
+  const sides = target.map((side) => (side > 0 ? side : Math.floor(elementsOf(shape) / known)));
+  if (elementsOf(sides) === elementsOf(shape) && target.filter((side) => side < 0).length <= 1) return sides;
   throw misfit(layer, shape, `as many numbers as its target_shape ${shown(target)}`);
 }
 

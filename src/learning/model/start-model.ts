@@ -1,36 +1,30 @@
 import { z } from 'zod';
 import type { Architecture } from '../../api/index.ts';
+import { elementsOf } from '../../codec/index.ts';
 import { ModelError } from '../../data/index.ts';
 import type { NamedTensor, StartModel, TargetScaling } from '../types.ts';
-import { product } from './graph-layer.ts';
 import { inSnakeCase, type JsonObject } from './layer-json.ts';
 import { jsonOf } from './start-json.ts';
 import { callOf, type GivenLayer, kerasModel, layersOfModel } from './topology.ts';
 import { fromTensors, type Layout } from './weight-layout.ts';
 
+const weightSchema = z.object({
+  name: z.string().max(512),
+  shape: z
+    .array(
+      z
+        .int()
+        .min(0)
+        .max(2 ** 31),
+    )
+    .max(8),
+  dtype: z.string().max(32),
+  quantization: z.unknown().optional(),
+});
+
 const fileSchema = z.object({
   modelTopology: z.union([kerasModel, z.object({ model_config: kerasModel }).transform((it) => it.model_config)]),
-  weightsManifest: z.array(
-    z.object({
-      weights: z
-        .array(
-          z.object({
-            name: z.string().max(512),
-            shape: z
-              .array(
-                z
-                  .int()
-                  .min(0)
-                  .max(2 ** 31),
-              )
-              .max(8),
-            dtype: z.string().max(32),
-            quantization: z.unknown().optional(),
-          }),
-        )
-        .max(1024),
-    }),
-  ),
+  weightsManifest: z.array(z.object({ weights: z.array(weightSchema).max(1024) })),
 });
 
 /** A model whose training is continued: its layers in the format of a spec, and its weights. */
@@ -99,7 +93,7 @@ function layersOf(
 ): { readonly layers: readonly GivenLayer[]; readonly names: readonly (string | undefined)[] } {
   const [first] = own;
   const sides = inputSides(configOf(first), columns);
-  if (product(sides) !== columns) {
+  if (elementsOf(sides) !== columns) {
     throw new ModelError(
       `The model of architecture.from takes records of shape [${sides.join(', ')}], but those of the data have ${columns} numbers. Use data of this shape.`,
     );
@@ -137,7 +131,7 @@ function inputSides(config: JsonObject, columns: number): readonly number[] {
   const shape = config.batch_input_shape ?? config.batch_shape;
   const given = Array.isArray(shape) ? shape.slice(1) : [];
   const sides: readonly unknown[] = given.map(
-    (side) => side ?? columns / product(given.map((one) => Number(one ?? 1))),
+    (side) => side ?? columns / elementsOf(given.map((one) => Number(one ?? 1))),
   );
   if (sides.length > 0 && sides.length <= 4 && sides.every((side) => Number.isSafeInteger(side) && Number(side) > 0)) {
     return sides as readonly number[];
@@ -147,12 +141,7 @@ function inputSides(config: JsonObject, columns: number): readonly number[] {
 
 /** The tensors by index of their layer and own name: `1/kernel`. */
 function tensorsOf(
-  specs: readonly {
-    readonly name: string;
-    readonly shape: readonly number[];
-    readonly dtype: string;
-    readonly quantization?: unknown;
-  }[],
+  specs: readonly z.output<typeof weightSchema>[],
   bytes: Uint8Array,
   names: readonly (string | undefined)[],
 ): ReadonlyMap<string, NamedTensor> {
@@ -164,7 +153,7 @@ function tensorsOf(
         `weight ${name.slice(0, 80)} is ${quantization === undefined ? dtype : 'quantised'}, not float32`,
       );
     }
-    const size = product(shape) * Float32Array.BYTES_PER_ELEMENT;
+    const size = elementsOf(shape) * Float32Array.BYTES_PER_ELEMENT;
     if (!(at + size <= bytes.length))
       throw invalidModel(`the files with weights are too short: they end within weight ${name.slice(0, 80)}`);
     const own = ownName(name, names);

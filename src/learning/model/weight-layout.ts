@@ -1,5 +1,8 @@
+import { allFinite, elementsOf } from '../../codec/index.ts';
 import { ModelError } from '../../data/index.ts';
 import type { NamedTensor } from '../types.ts';
+
+type NamedShape = Pick<NamedTensor, 'name' | 'shape'>;
 
 /** Position of a tensor in a model's flat weights. */
 export interface Slot {
@@ -15,11 +18,11 @@ export interface Layout {
   readonly size: number;
 }
 
-export function layoutOf(tensors: readonly { readonly name: string; readonly shape: readonly number[] }[]): Layout {
+export function layoutOf(tensors: readonly NamedShape[]): Layout {
   const slots: Slot[] = [];
   let offset = 0;
   for (const { name, shape } of tensors) {
-    const length = shape.reduce((product, side) => product * side, 1);
+    const length = elementsOf(shape);
     slots.push({ name, shape, offset, length });
     offset += length;
   }
@@ -81,20 +84,12 @@ export function mergeInto(own: Float32Array, received: Float32Array, share: numb
   }
 }
 
-export function sameTensor(
-  a: { readonly name: string; readonly shape: readonly number[] },
-  b: { readonly name: string; readonly shape: readonly number[] },
-): boolean {
+export function sameTensor(a: NamedShape, b: NamedShape): boolean {
   return a.name === b.name && a.shape.length === b.shape.length && a.shape.every((side, i) => side === b.shape[i]);
 }
 
-export function describe(tensor: { readonly name: string; readonly shape: readonly number[] } | undefined): string {
+export function describe(tensor: NamedShape | undefined): string {
   return tensor === undefined ? 'missing' : `${tensor.name.slice(0, 64)} [${tensor.shape.slice(0, 8).join(', ')}]`;
-}
-
-export function allFinite(values: Float32Array): boolean {
-  for (let i = 0; i < values.length; i++) if (!Number.isFinite(values[i])) return false;
-  return true;
 }
 
 /** The Euclidean norm. */

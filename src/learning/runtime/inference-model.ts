@@ -1,7 +1,8 @@
 import { ModelSpec } from '../../api/index.ts';
+import { allFinite } from '../../codec/index.ts';
 import { applyScaling, givenScaling, ModelError, originsOf, type Scaling } from '../../data/index.ts';
 import type { ModelDescription } from '../model/description.ts';
-import { allFinite, fromTensors } from '../model/weight-layout.ts';
+import { fromTensors } from '../model/weight-layout.ts';
 import { taskOf } from '../task/tasks.ts';
 import type { NamedTensor } from '../types.ts';
 import { CompiledModel } from './compiled-model.ts';

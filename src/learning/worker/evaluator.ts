@@ -1,5 +1,5 @@
+import { allFinite } from '../../codec/index.ts';
 import type { Sample } from '../../data/index.ts';
-import { allFinite } from '../model/weight-layout.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
 import type { Meter } from '../task/task.ts';
 import type { Evaluation } from '../types.ts';

@@ -1,3 +1,4 @@
+import { allFinite } from '../../codec/index.ts';
 import {
   applyScaling,
   BadInputError,
@@ -7,7 +8,6 @@ import {
   overflowMessage,
 } from '../../data/index.ts';
 import { TrainingDivergedError } from '../errors.ts';
-import { allFinite } from '../model/weight-layout.ts';
 import type { ModelInit } from '../types.ts';
 import { divergedMessage } from './diverged-message.ts';
 import type { EngineRows } from './engine-rows.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Checkpoint } from '../checkpoint/index.ts';
-import { activationOf, type BlockLayout, blocks } from './block.ts';
+import { type BlockLayout, blocks, sizesOf } from './block.ts';
 import type { TextNetwork } from './family.ts';
 import { epsilon, layerCount, requireSettings, size } from './settings.ts';
 
@@ -32,14 +32,7 @@ export function bert(checkpoint: Checkpoint): TextNetwork {
     add_cross_attention: false,
   });
   const { hidden_size: size, vocab_size: vocabulary, max_position_embeddings: maxTokens } = config;
-  const sizes = {
-    size,
-    heads: config.num_attention_heads,
-    layers: config.num_hidden_layers,
-    inner: config.intermediate_size,
-    epsilon: config.layer_norm_eps,
-    activation: activationOf('hidden_act', config.hidden_act),
-  };
+  const sizes = sizesOf(config);
   return {
     modality: 'text',
     prefix: 'bert',

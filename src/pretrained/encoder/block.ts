@@ -34,6 +34,18 @@ export interface Sizes {
   readonly activation: Activation;
 }
 
+type SizeKey = 'hidden_size' | 'num_attention_heads' | 'num_hidden_layers' | 'intermediate_size' | 'layer_norm_eps';
+
+/** The sizes in a config.json that names them as BERT does. @throws PretrainedError */
+export const sizesOf = (config: Record<SizeKey, number> & { readonly hidden_act: string }): Sizes => ({
+  size: config.hidden_size,
+  heads: config.num_attention_heads,
+  layers: config.num_hidden_layers,
+  inner: config.intermediate_size,
+  epsilon: config.layer_norm_eps,
+  activation: activationOf('hidden_act', config.hidden_act),
+});
+
 /** How a family arranges its blocks, and what it calls their modules. */
 export interface BlockLayout {
   /** The list of blocks. */

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { cubic } from '../../data/index.ts';
 import { readFloats, type StoredTensor, type Tensor } from '../../graph/index.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
-import { activationOf, type BlockLayout, blocks } from './block.ts';
+import { type BlockLayout, blocks, sizesOf } from './block.ts';
 import type { Grid, ImageNetwork } from './family.ts';
 import { epsilon, requireSettings, size } from './settings.ts';
 import { embedPatches, storedAttention, VIT_LAYOUT, vitSchema } from './vit.ts';
@@ -26,14 +26,7 @@ export function dinov2(checkpoint: Checkpoint): ImageNetwork {
   requireSettings('config.json', config, { num_channels: 3, use_swiglu_ffn: false });
   const { hidden_size: size, patch_size: patchSize } = config;
   const side = Math.floor(config.image_size / patchSize);
-  const sizes = {
-    size,
-    heads: config.num_attention_heads,
-    layers: config.num_hidden_layers,
-    inner: Math.floor(size * config.mlp_ratio),
-    epsilon: config.layer_norm_eps,
-    activation: activationOf('hidden_act', config.hidden_act),
-  };
+  const sizes = sizesOf({ ...config, intermediate_size: Math.floor(size * config.mlp_ratio) });
   return {
     modality: 'image',
     prefix: 'dinov2',

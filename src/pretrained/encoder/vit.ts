@@ -3,7 +3,7 @@ import type { Value } from '../../graph/index.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
 import type { Layers } from '../checkpoint/layers.ts';
 import { malformed } from '../errors.ts';
-import { activationOf, type BlockLayout, blocks } from './block.ts';
+import { type BlockLayout, blocks, sizesOf } from './block.ts';
 import type { ImageNetwork } from './family.ts';
 import { epsilon, layerCount, requireSettings, size } from './settings.ts';
 
@@ -56,14 +56,7 @@ export function vit(checkpoint: Checkpoint): ImageNetwork {
   requireSettings('config.json', config, { num_channels: 3 });
   const { hidden_size: size, patch_size: patchSize } = config;
   const side = Math.floor(config.image_size / patchSize);
-  const sizes = {
-    size,
-    heads: config.num_attention_heads,
-    layers: config.num_hidden_layers,
-    inner: config.intermediate_size,
-    epsilon: config.layer_norm_eps,
-    activation: activationOf('hidden_act', config.hidden_act),
-  };
+  const sizes = sizesOf(config);
   return {
     modality: 'image',
     prefix: 'vit',

@@ -7,7 +7,7 @@ import { memorySource } from '../../../src/data/files/byte-source.ts';
 import type { DataFile } from '../../../src/data/files/data-file.ts';
 import { DEFAULT_DATA_LIMITS } from '../../../src/data/files/limits.ts';
 import type { PartitionSlot } from '../../../src/data/split.ts';
-import { readCsv } from '../../../src/data/text/csv.ts';
+import { openCsv, readCells } from '../../../src/data/text/csv.ts';
 import { type Backend, loadBackend } from '../../../src/learning/runtime/tensorflow/backend.ts';
 import type { LearnableModelSpec } from '../../../src/learning/spec.ts';
 import type { BackendName, ModelInput, Snapshot, StartModel } from '../../../src/learning/types.ts';
@@ -17,12 +17,11 @@ import { Engine } from '../../../src/learning/worker/engine.ts';
 export const DIGITS = readFileSync(new URL('../../../data/digits.csv.gz', import.meta.url));
 export const SPAMBASE = readFileSync(new URL('../../../data/spambase.csv.gz', import.meta.url));
 
-export const digits = (): Promise<Dataset> =>
-  readCsv(
-    memorySource('digits.csv.gz', DIGITS),
-    { label: 'last', classes: 10 },
-    { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() },
-  );
+export async function digits(): Promise<Dataset> {
+  const context = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };
+  const table = await openCsv(memorySource('digits.csv.gz', DIGITS), undefined, context);
+  return readCells(table, { label: 'last', classes: 10 }, context);
+}
 
 /** All features of a table, row by row. */
 export const featuresOf = (table: Dataset): Float32Array =>

@@ -1,6 +1,7 @@
+import { allFinite } from '../../../codec/index.ts';
 import type { Labels } from '../../../data/index.ts';
 import { createMemory, loadMultiplyAdd, ROWS, type WasmMemory } from '../../../simd/index.ts';
-import { allFinite, mergeInto } from '../../model/weight-layout.ts';
+import { mergeInto } from '../../model/weight-layout.ts';
 import type { MomentumOptions } from '../momentum.ts';
 import { STATELESS } from '../optimizer-state.ts';
 import { type ClippingTrainer, clipFactor, type Trainer } from '../trainer.ts';

@@ -1,5 +1,6 @@
 import type { Tensor } from '@tensorflow/tfjs-core';
-import { type GraphLayer, product, type Shape } from '../../model/graph-layer.ts';
+import { elementsOf } from '../../../codec/index.ts';
+import type { GraphLayer, Shape } from '../../model/graph-layer.ts';
 import { type WeightOption, weightOption } from '../../model/weight-options.ts';
 import type { Backend } from './backend.ts';
 
@@ -62,7 +63,7 @@ export class InitialWeights {
 }
 
 function varianceScaling(core: Core, config: WeightOption['config'], shape: number[], seed: number): Tensor {
-  const window = product(shape.slice(0, -2));
+  const window = elementsOf(shape.slice(0, -2));
   const fanOut = window * (shape.at(-1) ?? 1);
   const fanIn = shape.length < 2 ? fanOut : window * (shape.at(-2) ?? 1);
   const fan = { fan_in: fanIn, fan_out: fanOut }[String(config.mode)] ?? (fanIn + fanOut) / 2;
@@ -82,7 +83,7 @@ function varianceScaling(core: Core, config: WeightOption['config'], shape: numb
 
 /** A random matrix with orthonormal rows or columns, by Gram-Schmidt. The QR decomposition of TensorFlow.js is far slower. */
 function orthogonal(core: Core, shape: number[], seed: number): Tensor {
-  const [rows, columns] = [product(shape.slice(0, -1)), shape.at(-1) ?? 1];
+  const [rows, columns] = [elementsOf(shape.slice(0, -1)), shape.at(-1) ?? 1];
   const [count, length] = [Math.min(rows, columns), Math.max(rows, columns)];
   const values = Float32Array.from(core.randomNormal([count, length], 0, 1, 'float32', seed).dataSync());
   const vectors = Array.from({ length: count }, (_, i) => values.subarray(i * length, (i + 1) * length));

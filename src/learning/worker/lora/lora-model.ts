@@ -1,8 +1,9 @@
 import type { LoraSettings } from '../../../api/index.ts';
 import type { Random } from '../../../base/index.ts';
+import { allFinite } from '../../../codec/index.ts';
 import type { Labels } from '../../../data/index.ts';
 import { type AdapterNetwork, type AdapterSession, isAdapterTensor } from '../../../pretrained/index.ts';
-import { allFinite, type Layout, layoutOf, mergeInto } from '../../model/weight-layout.ts';
+import { type Layout, layoutOf, mergeInto } from '../../model/weight-layout.ts';
 import type { Compiled } from '../../runtime/compiled-model.ts';
 import { rateAt } from '../../runtime/learning-rate.ts';
 import type { Task } from '../../task/task.ts';

@@ -5,12 +5,15 @@ import { describe, expect, it } from 'vitest';
 import { DataError } from '../../../../src/data/errors.ts';
 import { memorySource } from '../../../../src/data/files/byte-source.ts';
 import { DEFAULT_DATA_LIMITS } from '../../../../src/data/files/limits.ts';
-import { type CsvOptions, readCsv } from '../../../../src/data/text/csv.ts';
+import { type CsvOptions, openCsv, readCells } from '../../../../src/data/text/csv.ts';
 import { featuresOf } from '../../learning/fleet.ts';
 
 const shape: CsvOptions = { label: 'last', classes: 3 };
-const parse = (content: Uint8Array, changes: object = {}, limits = DEFAULT_DATA_LIMITS) =>
-  readCsv(memorySource('train.csv', content), { ...shape, ...changes }, { limits, scratch: tmpdir() });
+async function parse(content: Uint8Array, changes: object = {}, limits = DEFAULT_DATA_LIMITS) {
+  const wanted = { ...shape, ...changes };
+  const context = { limits, scratch: tmpdir() };
+  return readCells(await openCsv(memorySource('train.csv', content), wanted.dialect, context), wanted, context);
+}
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 async function problemOf(
@@ -23,7 +26,7 @@ async function problemOf(
   throw new Error(`expected a DataError, got ${String(problem)}`);
 }
 
-describe('readCsv', () => {
+describe('a text table', () => {
   it('reads a table without a header', async () => {
     const table = await parse(bytes('1,2.5,0\n-3,4e1,2\n'));
     expect(table).toMatchObject({ rows: 2, columns: 2, classes: 3 });
