@@ -24,12 +24,3 @@ export const deploymentFileSchema: z.ZodType<DeploymentFile> = z.object({
   endpoints: z.array(z.string().max(512)).max(256),
   transactions: z.array(hashSchema).max(16),
 });
-
-/** The JSON in the text of a Journal; undefined if it is missing or damaged. */
-export function parseSaved<T>(schema: z.ZodType<T>, text: string | undefined): T | undefined {
-  try {
-    return schema.parse(JSON.parse(text ?? ''));
-  } catch {
-    return undefined;
-  }
-}

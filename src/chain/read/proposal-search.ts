@@ -2,6 +2,7 @@
 
 import { keccak256, stringToHex } from 'viem/utils';
 import { z } from 'zod';
+import { jsonIfValid } from '../../codec/index.ts';
 import { decodeEvent, encodeValues, methodOf } from '../abi.ts';
 import type { ProposalOptions } from '../chain.ts';
 import { hasOldLogs } from '../probe.ts';
@@ -9,7 +10,7 @@ import { range } from '../rpc/batches.ts';
 import { blockAt, bytes, findBlock, firstBlockFrom, type Log, logsIn } from '../rpc/blocks.ts';
 import { ifRefused } from '../rpc/endpoint.ts';
 import { Searched, searchLogs } from '../rpc/log-search.ts';
-import { addressSchema, parseSaved } from '../schemas.ts';
+import { addressSchema } from '../schemas.ts';
 import type { Reader } from './reader.ts';
 import * as record from './records.ts';
 import type { Setup } from './setup.ts';
@@ -100,7 +101,7 @@ async function searchBlocks(reader: Reader, setup: Setup, { cursor, onGap }: Pro
   const { rpc } = reader;
   const [from, to] = [setup.deployedIn, reader.block.number];
   const of = `${setup.deployment.chainId}/${setup.addresses.governance}/${setup.genesis}`;
-  const saved = parseSaved(cursorSchema.extend({ of: z.literal(of) }), await cursor?.load());
+  const saved = jsonIfValid(await cursor?.load(), cursorSchema.extend({ of: z.literal(of) }));
   const [searched, blocks] = [new Searched(saved?.searched), saved?.blocks ?? []];
   const final = (await findBlock(rpc, 'finalized').catch(ifRefused(null)))?.number ?? 0;
   // Logs that were dropped can look like blocks without proposals.

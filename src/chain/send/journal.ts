@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { hashSchema, parseSaved } from '../schemas.ts';
+import { jsonIfValid } from '../../codec/index.ts';
+import { hashSchema } from '../schemas.ts';
 
 const amount = z
   .string()
@@ -34,6 +35,6 @@ export const writeJournal = (of: string, entries: readonly Entry[]): string =>
 
 /** A journal that is damaged or belongs to another account counts as empty. That is safe, since each call is first tried on the chain. */
 export function readJournal(of: string, text: string | undefined): readonly Entry[] {
-  const journal = parseSaved(journalSchema, text);
+  const journal = jsonIfValid(text, journalSchema);
   return journal?.of === of ? journal.entries : [];
 }

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type Clock, oneAtATime } from '../../base/index.ts';
+import { type Clock, defined, oneAtATime } from '../../base/index.ts';
 import { decodeEvent } from '../abi.ts';
 import { type Call, callId } from '../calls.ts';
 import type { Journal, Outcome, Receipt, Sender, SenderOptions } from '../chain.ts';
@@ -101,8 +101,7 @@ export class JournalSender implements Sender {
       block: mined.blockNumber,
       gasUsed: mined.gasUsed,
       fee: mined.gasUsed * (mined.effectiveGasPrice ?? 0n),
-      ...(job === undefined ? {} : { job }),
-      ...(proposal === undefined ? {} : { proposal }),
+      ...defined({ job, proposal }),
     };
   }
 

@@ -1,12 +1,6 @@
 import { z } from 'zod';
-import {
-  type Address,
-  addressSchema,
-  type Call,
-  type ChainJob,
-  type ChainView,
-  parseSaved,
-} from '../../chain/index.ts';
+import { type Address, addressSchema, type Call, type ChainJob, type ChainView } from '../../chain/index.ts';
+import { jsonIfValid } from '../../codec/index.ts';
 
 /** Losses are kept so that each is reported once. */
 const MAX_LOSSES = 1000;
@@ -32,7 +26,7 @@ export type BondRecord = z.output<typeof bondsSchema>;
 export const NO_BONDS: BondRecord = { jobs: [], losses: [] };
 
 /** A damaged record counts as empty. The next view has the bonds that are still at stake. */
-export const readBonds = (text: string | undefined): BondRecord => parseSaved(bondsSchema, text) ?? NO_BONDS;
+export const readBonds = (text: string | undefined): BondRecord => jsonIfValid(text, bondsSchema) ?? NO_BONDS;
 
 const bondsIn = ({ id: job, bonds, storage }: ChainJob, ours: ReadonlySet<Address>) =>
   [

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Address, ChainView } from '../../chain/index.ts';
-import { parseSaved } from '../../chain/index.ts';
+import { jsonIfValid } from '../../codec/index.ts';
 
 /** Jobs that are listed one by one have at most this many entries together. */
 const MAX_ENTRIES = 2000;
@@ -19,7 +19,7 @@ export type Earnings = z.output<typeof earningsSchema>;
 export const NO_EARNINGS: Earnings = { from: 0, earlier: {}, jobs: {} };
 
 /** A damaged record counts as empty. It only serves the status. */
-export const readEarnings = (text: string | undefined): Earnings => parseSaved(earningsSchema, text) ?? NO_EARNINGS;
+export const readEarnings = (text: string | undefined): Earnings => jsonIfValid(text, earningsSchema) ?? NO_EARNINGS;
 
 /** Adds what a view says of the pay of our keys. */
 export function withPay(before: Earnings, { jobs }: ChainView, ours: ReadonlySet<Address>): Earnings {

@@ -80,9 +80,7 @@ export function fleetMetrics(gauges: Gauges) {
     },
     /** Removes the series of a network without validators and models. */
     forgetNetwork(namespace: string, network: string): void {
-      charterSeq.remove({ namespace, network });
-      members.remove({ namespace, network });
-      atZero.remove({ namespace, network });
+      for (const one of [charterSeq, members, atZero]) one.remove({ namespace, network });
       shardsAtZero.set({ namespace, network }, []);
     },
   };

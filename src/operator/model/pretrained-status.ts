@@ -1,4 +1,5 @@
 import { type PretrainedPin, type PretrainedStatus, pinOf, REASONS } from '../../api/index.ts';
+import { defined } from '../../base/index.ts';
 import { type FindMajority, majorityAmong } from './majority.ts';
 import { type RecentReport, type Reported, recentReports } from './world.ts';
 
@@ -25,12 +26,7 @@ export function pretrainedStatus(world: Reported): PretrainedStatus | undefined 
   if (pin === undefined) return undefined;
   const chat = status?.pretrained?.chat ?? majority(({ pretrained }) => pretrained?.chat)?.claim;
   const download = downloadOf(reports);
-  return {
-    ...pin,
-    ...(base === undefined ? {} : { base }),
-    ...(chat === undefined ? {} : { chat }),
-    ...(download === undefined ? {} : { download }),
-  };
+  return { ...pin, ...defined({ base, chat, download }) };
 }
 
 /** A hub keeps its commits, but files that were replaced in a claim before any validator had stored them are gone. */

@@ -1,4 +1,5 @@
 import { METRIC_NAMES, type Metrics, type ModelStatus, type ServingPolicy, shortCid } from '../../api/index.ts';
+import { defined } from '../../base/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import { median } from '../../trust/index.ts';
 import type { FindMajority } from './majority.ts';
@@ -29,10 +30,7 @@ export function servedStatus(world: ServedWorld): ServedStatus {
   const best = majority(({ best, certified }) => (best === undefined ? certified && 'none' : identityOf(best)))?.claim;
   const bestVersion = best === 'none' ? undefined : withMetrics(world, best ?? before?.bestVersion);
   const servedVersion = policy.kind === 'latest' ? undefined : withMetrics(world, servedOf(world, newest));
-  return {
-    ...(servedVersion === undefined ? {} : { servedVersion }),
-    ...(bestVersion === undefined ? {} : { bestVersion }),
-  };
+  return defined({ servedVersion, bestVersion });
 }
 
 /** A Model without data has one version, which answers. */

@@ -10,6 +10,7 @@ import {
   serviceName,
   servingPolicyOf,
 } from '../../api/index.ts';
+import { defined } from '../../base/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import { faultTolerance } from '../../trust/index.ts';
 import { updateConditions } from '../reconcile/conditions.ts';
@@ -82,17 +83,17 @@ export function modelStatus(
   const total = shardCountOf(model, shards);
   const ready = versions.version === undefined ? 0 : shards.filter((shard) => isReplicated(world, shard)).length;
   return {
-    ...(generation === undefined ? {} : { observedGeneration: generation }),
+    ...defined({ observedGeneration: generation }),
     ready: readyText(conditions.find(({ type }) => type === 'Ready')),
     conditions,
-    ...(agreedUid === undefined ? {} : { agreedUid }),
+    ...defined({ agreedUid }),
     ...versions,
     ...served,
     ...Object.fromEntries(parts.flatMap((part) => Object.entries(part.status ?? {}))),
     serving: { policy: policy.kind, defaultVersion, ...address },
     ...defaultedStatus(model),
     ...(warnings.length === 0 ? {} : { warnings: warnings }),
-    ...(pretrained === undefined ? {} : { pretrained }),
+    ...defined({ pretrained }),
     ...(isTrained
       ? {
           ...toleranceOf(world),
@@ -171,13 +172,12 @@ function numbers(
 ): Partial<ModelStatus> {
   const all = reports.map(({ report }) => report);
   const now = convergence(all);
-  const kept = {
+  return defined({
     updates: now.updates ?? before?.updates,
     accuracy: formatMeasurement(now.accuracy) ?? before?.accuracy,
     loss: formatMeasurement(now.loss) ?? before?.loss,
     metrics: formatMetrics(worstMetrics(all)) ?? before?.metrics,
     alone: learning.baseline === true ? (formatMetrics(aloneMetrics(all)) ?? before?.alone) : undefined,
     divergence: formatMeasurement(now.divergence) ?? before?.divergence,
-  };
-  return Object.fromEntries(Object.entries(kept).filter(([, value]) => value !== undefined));
+  });
 }

@@ -1,5 +1,5 @@
 import { judgeTarget, type ModelStatus, type Target, type TargetState } from '../../api/index.ts';
-import { durationText } from '../../base/index.ts';
+import { defined, durationText } from '../../base/index.ts';
 import type { Model } from '../kinds.ts';
 import { timeText } from '../reconcile/time-text.ts';
 import { type Point, timeLeft } from './learning-curve.ts';
@@ -44,11 +44,9 @@ export function targetProgress(target: Target, { before, started, values, curve,
     metric,
     value,
     reached: standing.reached,
-    ...(reachedAt === undefined ? {} : { reachedAt }),
-    ...(taken === undefined ? {} : { secondsTaken: taken }),
-    ...(left === undefined ? {} : { secondsLeft: left }),
+    ...defined({ reachedAt, secondsTaken: taken, secondsLeft: left }),
     ...(standing.shortSince === undefined ? {} : { shortSince: timeText(standing.shortSince) }),
-    ...(summary === undefined ? {} : { summary }),
+    ...defined({ summary }),
   };
 }
 

@@ -163,9 +163,7 @@ async function reconcileNode(context: ReconcileContext, deps: NodeDependencies):
       const now = await observeNode(context, deps, refused);
       return now === undefined ? {} : finish(context, now, deps, true);
     }
-    for (const action of actions) {
-      if (action.do === 'finalizer' && !action.present) return {};
-    }
+    if (actions.some((action) => action.do === 'finalizer' && !action.present)) return {};
   }
   throw new Error(
     `ValidatorNode ${context.key.name} still needs changes after ${MAX_ROUNDS} rounds: its plan does not converge`,

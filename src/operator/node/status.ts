@@ -6,6 +6,7 @@ import {
   readyText,
   type ValidatorNodeStatus,
 } from '../../api/index.ts';
+import { defined } from '../../base/index.ts';
 import { BUDGET_SPENT, EARLY_STOPPED, JOB_PAUSED } from '../model/improving.ts';
 import { isFresh, type ReceivedReport, STUCK_MS } from '../network/received-report.ts';
 import {
@@ -73,13 +74,12 @@ export function nodeStatus(
   ];
   const conditions = updateConditions(before?.conditions, desiredConditions, node.metadata.generation, now);
   const chunks = received === undefined ? before?.chunks : countChunks(world.holding, received.report);
-  const report = received?.report;
   const release = releaseOf(validatorImage(pod));
   return {
     observedGeneration: node.metadata.generation,
     ready: readyText(conditions.find(({ type }) => type === 'Ready')),
     conditions,
-    ...(peerId === undefined ? {} : { peerId }),
+    ...defined({ peerId }),
     ...(publicKey === undefined
       ? {}
       : {
@@ -91,16 +91,12 @@ export function nodeStatus(
           },
         }),
     ...podOf(world),
-    ...(release === undefined ? {} : { version: release }),
+    ...defined({ version: release }),
     ...(world.volume === undefined ? {} : { volumeSize: sizeOf(world.volume) }),
     // Numbers of the last report stay until there is a new one, also when the operator restarts.
-    ...(report === undefined
-      ? previousMeasurements(before)
-      : reportedMeasurements(world, received as ReceivedReport, models)),
+    ...(received === undefined ? previousMeasurements(before) : reportedMeasurements(world, received, models)),
     ...(pod === undefined && mustStop(node) ? { peers: 0 } : {}),
-    ...(chunks === undefined ? {} : { chunks }),
-    ...(evidence === undefined ? {} : { evidence }),
-    ...(conviction === undefined ? {} : { conviction }),
+    ...defined({ chunks, evidence, conviction }),
   };
 }
 
@@ -123,8 +119,7 @@ function previousMeasurements(before: ValidatorNodeStatus | undefined): Partial<
   if (before === undefined) return {};
   const { backend, peers, updates, reputation, volumeUsed } = before;
   const models = before.models?.map(({ loading: _, ...measured }) => measured);
-  const kept = { backend, peers, updates, models, reputation, volumeUsed };
-  return Object.fromEntries(Object.entries(kept).filter(([, value]) => value !== undefined));
+  return defined({ backend, peers, updates, models, reputation, volumeUsed });
 }
 
 function reportedMeasurements(
@@ -140,15 +135,7 @@ function reportedMeasurements(
       if (name === undefined) return [];
       const [loss, accuracy] = [formatMeasurement(model.loss), formatMeasurement(model.accuracy)];
       const loading = isFresh(received, now) && model.problem === undefined ? model.loading : undefined;
-      return [
-        {
-          name,
-          age: model.age,
-          ...(loss === undefined ? {} : { loss }),
-          ...(accuracy === undefined ? {} : { accuracy }),
-          ...(loading === undefined ? {} : { loading }),
-        },
-      ];
+      return [defined({ name, age: model.age, loss, accuracy, loading })];
     })
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   return {
@@ -268,7 +255,7 @@ function waitingForData({ received, now }: NodeWorld): DesiredCondition | undefi
 
 function shardsHeldCondition(world: NodeWorld): DesiredCondition {
   const { received, now, holding } = world;
-  if (!isFresh(received, now)) return withoutReports(world, 'ShardsHeld', 'The validator is not reporting.');
+  if (!isFresh(received, now)) return withoutReports(world, 'ShardsHeld');
   const missing = holding.filter((shard) => countChunks([shard], received.report).held < (shard.status?.chunks ?? 0));
   if (missing.length === 0)
     return trueCondition('ShardsHeld', REASONS.Reconciled, 'The validator holds every chunk assigned to it.');
@@ -287,7 +274,7 @@ function shardsHeldCondition(world: NodeWorld): DesiredCondition {
 
 function learningCondition(world: NodeWorld, paused: PausedModels): DesiredCondition {
   const { received, now } = world;
-  if (!isFresh(received, now)) return withoutReports(world, 'Learning', 'The validator is not reporting.');
+  if (!isFresh(received, now)) return withoutReports(world, 'Learning');
   const models = received.report.models.filter(({ uid }) => paused.get(uid) !== 'NoData');
   if (paused.size > 0 && [...paused.values()].every((why) => why === 'NoData'))
     return falseCondition('Learning', REASONS.Reconciled, 'No Model in this network has data to train on.');
@@ -331,7 +318,7 @@ function learningCondition(world: NodeWorld, paused: PausedModels): DesiredCondi
 /** Checkpoint errors do not stop the training, so Ready does not depend on this condition. */
 function checkpointedCondition(world: NodeWorld): DesiredCondition {
   const { received, now } = world;
-  if (!isFresh(received, now)) return withoutReports(world, 'Checkpointed', 'The validator is not reporting.');
+  if (!isFresh(received, now)) return withoutReports(world, 'Checkpointed');
   const problem = received.report.problems.find(
     ({ reason }) => reason === REASONS.CheckpointFailed || reason === REASONS.CheckpointUnusable,
   );
@@ -344,7 +331,7 @@ function checkpointedCondition(world: NodeWorld): DesiredCondition {
  * A condition that depends on reports, while there are none. It keeps its status until the operator has listened for long
  * enough.
  */
-function withoutReports(world: NodeWorld, type: string, message: string): DesiredCondition {
+function withoutReports(world: NodeWorld, type: string): DesiredCondition {
   if (!world.listening) return unchangedCondition(world.node, type);
-  return unknownCondition(type, REASONS.NoReports, message);
+  return unknownCondition(type, REASONS.NoReports, 'The validator is not reporting.');
 }

@@ -7,24 +7,13 @@ const MAX_MESSAGE_LENGTH = 4096;
 /** A condition without times and generation. */
 export type DesiredCondition = Omit<Verdict, 'observedGeneration' | 'reason'> & { readonly reason: Reason };
 
-export const trueCondition = (type: string, reason: Reason, message: string): DesiredCondition => ({
-  type,
-  status: 'True',
-  reason,
-  message,
-});
-export const falseCondition = (type: string, reason: Reason, message: string): DesiredCondition => ({
-  type,
-  status: 'False',
-  reason,
-  message,
-});
-export const unknownCondition = (type: string, reason: Reason, message: string): DesiredCondition => ({
-  type,
-  status: 'Unknown',
-  reason,
-  message,
-});
+const withStatus =
+  (status: DesiredCondition['status']) =>
+  (type: string, reason: Reason, message: string): DesiredCondition => ({ type, status, reason, message });
+
+export const trueCondition = withStatus('True');
+export const falseCondition = withStatus('False');
+export const unknownCondition = withStatus('Unknown');
 
 /** Messages quote the specs and files of buyers and other owners. Those must neither steer a terminal nor make a status invalid. */
 const shown = (message: string): string =>

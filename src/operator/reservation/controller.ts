@@ -1,4 +1,5 @@
 import { ANNOTATIONS, REASONS, reservationName } from '../../api/index.ts';
+import { defined } from '../../base/index.ts';
 import {
   Controller,
   controllerOf,
@@ -144,9 +145,7 @@ async function writeStatus(
         : { ...lost, type: 'Ready' };
   const { podUid, nodeName } = node?.status ?? reservation.status ?? {};
   await context.setStatus(reservation, {
-    ...(generation === undefined ? {} : { observedGeneration: generation }),
-    ...(podUid === undefined ? {} : { podUid }),
-    ...(nodeName === undefined ? {} : { nodeName }),
+    ...defined({ observedGeneration: generation, podUid, nodeName }),
     conditions: updateConditions(reservation.status?.conditions, [ready, ...kstatusOf(ready)], generation, deps.now()),
   });
 }

@@ -63,12 +63,7 @@ export function shardController(deps: Dependencies): Controller<ConfigMap> {
       ],
       {
         ...watched.models,
-        on: (model) => [
-          relevant.version(model),
-          model.status?.lostVersion,
-          model.status?.pretrained?.base,
-          retainedCids(model),
-        ],
+        on: (model) => [relevant.version(model), model.status?.lostVersion, retainedCids(model)],
       },
     )
     .watches(ValidatorNode, ({ metadata, spec }) => [networkKey(metadata.namespace, spec.network)], {

@@ -1,4 +1,5 @@
 import { findCondition, type ModelShardStatus, REASONS, readyText } from '../../api/index.ts';
+import { defined } from '../../base/index.ts';
 import { memoryText } from '../../pipeline/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
 import {
@@ -106,8 +107,7 @@ export function shardStatus(world: ShardWorld): ModelShardStatus {
       : { stage: before.stage }),
     holders: [...holders],
     availableReplicas: available,
-    ...(replicatedCid === undefined ? {} : { replicatedCid }),
-    ...(repair === undefined ? {} : { repair }),
+    ...defined({ replicatedCid, repair }),
   };
 }
 

@@ -1,4 +1,4 @@
-import { once } from 'node:events';
+import { aborted } from '../../base/index.ts';
 import type { Caches, Existing, Kind, KubeObject } from '../../kube/index.ts';
 import { Model, ModelShard, ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import type { OperatorMetrics } from '../metrics.ts';
@@ -18,7 +18,7 @@ export async function forgetMetrics(caches: Caches, metrics: OperatorMetrics, te
   whenGone(Model, (model) => metrics.forgetModel(model));
   whenGone(ModelShard, (shard) => metrics.forgetShard(shard));
   whenGone(ValidatorFleet, (fleet) => metrics.forgetFleet(fleet));
-  if (!term.aborted) await once(term, 'abort');
+  await aborted(term);
   for (const stop of undo) stop();
   metrics.gauges.reset();
 }

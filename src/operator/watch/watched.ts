@@ -42,8 +42,8 @@ export const watched = {
   nodes: {
     trim: trimNode,
     indexes: {
-      network: (node) => [networkIndex(node.metadata.namespace, node.spec.network)],
-      running: (node) => (mustStop(node) ? [] : [networkIndex(node.metadata.namespace, node.spec.network)]),
+      network: (node) => [objectIndex(node.metadata.namespace, node.spec.network)],
+      running: (node) => (mustStop(node) ? [] : [objectIndex(node.metadata.namespace, node.spec.network)]),
       peerId: (node) =>
         node.status?.peerId === undefined ? [] : [`${node.metadata.namespace ?? ''}/${node.status.peerId}`],
       publicKey: (node) => (node.status?.stake?.publicKey === undefined ? [] : [node.status.stake.publicKey]),
@@ -51,7 +51,7 @@ export const watched = {
   } satisfies WatchDeclaration<ValidatorNode>,
   fleets: { trim: trimFleet } satisfies WatchDeclaration<ValidatorFleet>,
   models: {
-    indexes: { network: (model) => [networkIndex(model.metadata.namespace, model.spec.network)] },
+    indexes: { network: (model) => [objectIndex(model.metadata.namespace, model.spec.network)] },
   } satisfies WatchDeclaration<Model>,
   shards: {
     indexes: {
@@ -84,7 +84,7 @@ export const watched = {
   users: {
     selector: { labels: USER_ENTRY_LABELS },
     trim: trimUser,
-    indexes: { network: ({ metadata }) => [networkIndex(metadata.namespace, metadata.labels?.[LABELS.network] ?? '')] },
+    indexes: { network: ({ metadata }) => [objectIndex(metadata.namespace, metadata.labels?.[LABELS.network] ?? '')] },
   } satisfies WatchDeclaration<ConfigMap>,
   charters: { selector: { labels: charterLabels } } satisfies WatchDeclaration<ConfigMap>,
   /** Optional: the chart can be upgraded without its CRDs. */
@@ -164,20 +164,19 @@ export const relevant = {
   ],
 };
 
-const networkIndex = (namespace: string | undefined, network: string): string => `${namespace ?? ''}/${network}`;
-const objectIndex = networkIndex;
+const objectIndex = (namespace: string | undefined, name: string): string => `${namespace ?? ''}/${name}`;
 
 /** Lookups in the caches. */
 export const lookup = {
   nodesOf: (stores: Stores, namespace: string, network: string) =>
-    stores.of(ValidatorNode).byIndex('network', networkIndex(namespace, network)),
+    stores.of(ValidatorNode).byIndex('network', objectIndex(namespace, network)),
   /** Number of validators of a network, without those of fleets that are scaled to zero. */
   runningCount: (stores: Stores, namespace: string, network: string) =>
-    stores.of(ValidatorNode).countByIndex('running', networkIndex(namespace, network)),
+    stores.of(ValidatorNode).countByIndex('running', objectIndex(namespace, network)),
   modelsOf: (stores: Stores, namespace: string, network: string) =>
-    stores.of(Model).byIndex('network', networkIndex(namespace, network)),
+    stores.of(Model).byIndex('network', objectIndex(namespace, network)),
   usersOf: (stores: Stores, namespace: string, network: string) =>
-    stores.of(ConfigMap, watched.users.selector).byIndex('network', networkIndex(namespace, network)),
+    stores.of(ConfigMap, watched.users.selector).byIndex('network', objectIndex(namespace, network)),
   network: (stores: Stores, namespace: string, name: string) => stores.of(Network).get({ namespace, name }),
   shardsOf: (stores: Stores, namespace: string, model: string) =>
     stores.of(ModelShard).byIndex('model', objectIndex(namespace, model)),

@@ -8,6 +8,7 @@ import {
   REASONS,
   type ValidatorFleetStatus,
 } from '../../../api/index.ts';
+import { defined } from '../../../base/index.ts';
 import type { Model } from '../../kinds.ts';
 import { effectiveSpec } from '../../model/default-version.ts';
 import { isFresh, modelReport } from '../../network/received-report.ts';
@@ -65,10 +66,7 @@ export function measurementsOf(models: readonly Model[]): ModelMeasurements {
       return {
         model: metadata.name,
         generation: metadata.generation ?? 0,
-        ...(accuracy === undefined ? {} : { accuracy }),
-        ...(r2 === undefined ? {} : { r2 }),
-        ...(divergence === undefined ? {} : { divergence }),
-        ...(uncertified === undefined ? {} : { uncertified }),
+        ...defined({ accuracy, r2, divergence, uncertified }),
       };
     });
 }

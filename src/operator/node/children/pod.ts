@@ -8,7 +8,7 @@ import { canonical, digestOf } from '../../reconcile/digest.ts';
 import { type DataVolume, dataVolumes, type ModelFiles } from './data-volumes.ts';
 import { keySecretName } from './key-secret.ts';
 import { withPullSecrets } from './pull-secrets.ts';
-import { withSignerContext } from './signer-context.ts';
+import { changeSigner, withSignerContext } from './signer-context.ts';
 import { strategicMerge } from './strategic-merge.ts';
 import { userIds, withoutUserIds } from './user-ids.ts';
 
@@ -123,20 +123,18 @@ function withSignerLimit(spec: PodSpec): PodSpec {
   const containers: readonly (Container | null)[] = Array.isArray(spec.containers) ? spec.containers : [];
   const isLimited = containers.some((one) => one?.name === 'validator' && one.resources?.limits?.cpu);
   if (!isLimited) return spec;
-  const initContainers = spec.initContainers?.map((one) =>
-    one.name === 'signer'
-      ? { ...one, resources: { ...one.resources, limits: { cpu: SIGNER_CPU, ...one.resources?.limits } } }
-      : one,
-  );
-  return { ...spec, ...(initContainers === undefined ? {} : { initContainers }) };
+  return changeSigner(spec, (signer) => ({
+    ...signer,
+    resources: { ...signer.resources, limits: { cpu: SIGNER_CPU, ...signer.resources?.limits } },
+  }));
 }
 
 /** Tells the signer which key is reserved for it. Like the annotation, this is not part of the hash. */
 function withStakeKey(spec: PodSpec, value: string): PodSpec {
-  const initContainers = spec.initContainers?.map((one) =>
-    one.name === 'signer' ? { ...one, env: [...(one.env ?? []), { name: STAKE_KEY_VARIABLE, value }] } : one,
-  );
-  return { ...spec, ...(initContainers === undefined ? {} : { initContainers }) };
+  return changeSigner(spec, (signer) => ({
+    ...signer,
+    env: [...(signer.env ?? []), { name: STAKE_KEY_VARIABLE, value }],
+  }));
 }
 
 /** The public key that the pod's signer was started for; undefined for a pod of release 0.1.0. */

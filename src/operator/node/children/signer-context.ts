@@ -2,6 +2,13 @@ import { FILES, MOUNTS, SIGNER_VARIABLES } from '../../../api/index.ts';
 import type { Pod } from '../../../kube/index.ts';
 
 type PodSpec = NonNullable<Pod['spec']>;
+type Container = PodSpec['containers'][number];
+
+/** The pod with a change to the container of its signer. */
+export function changeSigner(spec: PodSpec, change: (signer: Container) => Container): PodSpec {
+  const initContainers = spec.initContainers?.map((one) => (one.name === 'signer' ? change(one) : one));
+  return initContainers === undefined ? spec : { ...spec, initContainers };
+}
 
 /** What a signer must not learn from its validator. */
 export interface SignerContext {
@@ -25,27 +32,20 @@ export function withSignerContext(spec: PodSpec, { authority, network, volume }:
     { name: SIGNER_VARIABLES.pod, valueFrom: { fieldRef: { apiVersion: 'v1', fieldPath: 'metadata.uid' } } },
     ...(volume === undefined ? [] : [{ name: SIGNER_VARIABLES.volume, value: volume }]),
   ];
-  const initContainers = spec.initContainers?.map((one) =>
-    one.name === 'signer'
-      ? {
-          ...one,
-          env: [...(one.env ?? []), ...env],
-          volumeMounts: [
-            ...(one.volumeMounts ?? []).filter(({ mountPath }) => mountPath !== MOUNTS.charter),
-            { name: 'charter', mountPath: MOUNTS.charter, readOnly: true },
-          ],
-        }
-      : one,
-  );
-  return { ...spec, ...(initContainers === undefined ? {} : { initContainers }) };
+  return changeSigner(spec, (signer) => ({
+    ...signer,
+    env: [...(signer.env ?? []), ...env],
+    volumeMounts: [
+      ...(signer.volumeMounts ?? []).filter(({ mountPath }) => mountPath !== MOUNTS.charter),
+      { name: 'charter', mountPath: MOUNTS.charter, readOnly: true },
+    ],
+  }));
 }
 
 /** A pod without the context of its signer, which pods of earlier releases lack and which never replaces one. */
 export function withoutSignerContext(spec: PodSpec): PodSpec {
   const added: readonly string[] = Object.values(SIGNER_VARIABLES);
-  const initContainers = spec.initContainers?.map((one) => {
-    if (one.name !== 'signer') return one;
-    const { env = [], volumeMounts = [], ...rest } = one;
+  return changeSigner(spec, ({ env = [], volumeMounts = [], ...rest }) => {
     const own = env.filter(({ name }) => !added.includes(name));
     return {
       ...rest,
@@ -53,5 +53,4 @@ export function withoutSignerContext(spec: PodSpec): PodSpec {
       volumeMounts: volumeMounts.filter(({ mountPath }) => mountPath !== MOUNTS.charter),
     };
   });
-  return { ...spec, ...(initContainers === undefined ? {} : { initContainers }) };
 }
