@@ -166,8 +166,9 @@ export function readableModels(entries: z.output<typeof modelsSchema>): {
   const models: CharterModel[] = [];
   const unreadable: UnreadableModel[] = [];
   for (const { spec: envelope, requires, ...entry } of entries) {
-    const { spec, problem } = readSpec(envelope.v3 ?? envelope.v2 ?? envelope, requires);
-    if (spec === undefined) unreadable.push({ ...entry, message: problem });
+    const rawSpec = envelope.v3 ?? envelope.v2 ?? envelope;
+    const { spec, problem } = readSpec(rawSpec, requires);
+    if (spec === undefined) unreadable.push({ ...entry, rawSpec, message: problem });
     else models.push({ ...entry, spec });
   }
   return { models, unreadable };

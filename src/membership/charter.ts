@@ -130,6 +130,8 @@ export interface Placement {
 
 /** A model whose spec this version cannot read, because a newer operator wrote it. */
 export interface UnreadableModel extends Omit<CharterModel, 'spec'> {
+  /** As it was written, for the operator to pass on. Never train it. */
+  readonly rawSpec: unknown;
   /** Names the field. */
   readonly message: string;
 }

@@ -29,6 +29,8 @@ export interface MatchOptions {
   readonly isJoint?: boolean;
   /** Addresses of our stake keys. Results that they hold for pay are kept. */
   readonly ourKeys?: readonly Address[];
+  /** The spec of a job that a newer release has accepted, and this one cannot read. */
+  readonly newerSpecOf?: (job: ChainJob) => ModelSpec | undefined;
   /** Jobs that have a Model here. It is kept even if the job has lost its place, since its work can still be paid. */
   readonly present?: ReadonlySet<number>;
   /** Those of them that have not begun to train for a long time. They leave their place to others. */
@@ -58,7 +60,7 @@ export function matchJobs(options: MatchOptions): Match[] {
   const kept = new Set(keptModels(placed, options));
   return view.jobs.map((job) => {
     const hasModel = placed.has(job.id) || kept.has(job);
-    const spec = hasModel ? specOfJob(job) : undefined;
+    const spec = hasModel ? (specOfJob(job) ?? options.newerSpecOf?.(job)) : undefined;
     const model = spec && { name: jobModelName(job.id), uid: jobUid(job.id, scopeOf(view)), spec };
     return { job, ...phaseOf(job, placed.has(job.id), model !== undefined, options), ...(model && { model }) };
   });

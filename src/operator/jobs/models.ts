@@ -1,4 +1,4 @@
-import { ANNOTATIONS, API_VERSION, type ModelSpec } from '../../api/index.ts';
+import { ANNOTATIONS, API_VERSION, type ModelSpec, readSpec } from '../../api/index.ts';
 import { withLocalFields } from '../../joint/index.ts';
 import { type Existing, keyOf, mergePatchOf } from '../../kube/index.ts';
 import { Model } from '../kinds.ts';
@@ -61,6 +61,8 @@ export function planJobModels(
   isTaken: (model: JobModel) => boolean,
 ): readonly Action[] {
   const writes = wanted.flatMap((one): readonly Action[] => {
+    // The API server would drop the fields of a newer release.
+    if (readSpec(one.spec).problem !== undefined) return [];
     const model = models.find((candidate) => isModelOf(candidate, one));
     if (model === undefined)
       return isTaken(one) ? [] : [{ do: 'create', kind: Model, object: buildJobModel(one, network) }];

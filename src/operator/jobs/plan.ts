@@ -1,4 +1,4 @@
-import { type Accepts, modelUid } from '../../api/index.ts';
+import { type Accepts, modelUid, readSpec } from '../../api/index.ts';
 import type { Address, ChainView } from '../../chain/index.ts';
 import type { Existing } from '../../kube/index.ts';
 import type { Charter, CharterJob, CharterModel } from '../../membership/index.ts';
@@ -50,12 +50,18 @@ export function planJobs(world: JobsWorld): JobsPlan {
     const object = model && liveOf(model);
     return network.quorum === undefined ? object && modelUid(object) : model?.uid;
   };
-  const matched = view === undefined ? [] : matchJobs({ ...world, view, isJoint, ...progressOf(world, scope) });
+  const recordedSpec = (uid: string | undefined) => recorded?.models.find((model) => model.uid === uid)?.spec;
+  const newerSpecOf = ({ id }: { readonly id: number }) => {
+    const spec = recordedSpec(before.find((job) => job.id === id)?.model);
+    return readSpec(spec).problem === undefined ? undefined : spec;
+  };
+  const matched =
+    view === undefined ? [] : matchJobs({ ...world, view, isJoint, newerSpecOf, ...progressOf(world, scope) });
   const listed = view === undefined ? before : charterJobs(matched, { view, accepts, uidOf, recorded: before });
   const byId = new Map(matched.map((match) => [match.job.id, match]));
   const wantedBy = ({ id, model: uid }: CharterJob): JobModel | undefined => {
     if (byId.has(id)) return byId.get(id)?.model;
-    const spec = recorded?.models.find((model) => model.uid === uid)?.spec;
+    const spec = recordedSpec(uid);
     return spec && { name: jobModelName(id), uid: jobUid(id, scope), spec };
   };
   const applicants = listed.map((entry): Applicant => {

@@ -10,6 +10,7 @@ import {
 } from '../../membership/index.ts';
 import { encodeVotingSet, type VotingSet, votingSetWith } from '../../trust/index.ts';
 import { managed, names } from '../labels.ts';
+import { withNewerModels } from './newer-models.ts';
 import type { PublishedCharter } from './overlays.ts';
 import { contentDigest } from './plan.ts';
 
@@ -92,7 +93,7 @@ async function read(
   if (file === undefined) return { seq, ...unreadable };
   try {
     const signed = decodeSignedCharter(Buffer.from(file, 'base64'));
-    const charter = await openCharter(signed, expected);
+    const charter = withNewerModels(await openCharter(signed, expected));
     return {
       seq: Math.max(seq, charter.seq),
       signed,

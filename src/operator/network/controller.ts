@@ -146,15 +146,10 @@ interface CurrentCharter extends PublishedCharter {
   readonly isVotingChanging: boolean;
 }
 
-/**
- * What the last charter says of its models, also of those that only a newer release can read. After a restore from a backup, peers have a newer
- * charter than the recorded one, and its voting sets must stay.
- */
+/** After a restore from a backup, peers have a newer charter than the recorded one, and its voting sets must stay. */
 function lastCharter({ charter, sets }: CharterRecord, peerCharter: Charter | undefined): NetworkWorld['recorded'] {
   const last = peerCharter !== undefined && peerCharter.seq > (charter?.seq ?? 0) ? peerCharter : charter;
-  if (last === undefined) return undefined;
-  const { models, unreadable = [] } = last;
-  return { ...last, models: [...models, ...unreadable], sets };
+  return last && { ...last, sets };
 }
 
 /** Validators that are new in the recorded charter can get their pods now, and those with another vote show it. */

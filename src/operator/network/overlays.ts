@@ -7,6 +7,7 @@ import { answerVotingSet, VOTING_SET_LIMITS, VOTING_SET_PROTOCOL, type VotingSet
 import type { Authority } from './authority-keeper.ts';
 import { networkKey } from './network-key.ts';
 import type { Stakes } from './network-reports.ts';
+import { withNewerModels } from './newer-models.ts';
 import type { ValidatorReports } from './validator-reports.ts';
 
 /** Time between two attempts to connect to validators. */
@@ -197,7 +198,7 @@ export class Overlays {
     overlay.onCharter((charter) => {
       if (charter.seq <= joined.peerSeq) return;
       joined.peerSeq = charter.seq;
-      joined.peerCharter = charter;
+      joined.peerCharter = withNewerModels(charter);
       const [namespace = '', name = ''] = network.split('/');
       reports.networks.wake(networkKey(namespace, name));
     });

@@ -11,7 +11,7 @@ export type CharterContent = Pick<Charter, 'members' | 'models' | 'placements' |
 export interface EarlierModels {
   /** Those of the recorded charter. */
   readonly recorded: readonly CharterModel[];
-  /** Those of the newest charter that anybody has, also if only a newer release can read their specs. */
+  /** Those of the newest charter that anybody has. */
   readonly newest: readonly Partial<CharterModel>[];
 }
 

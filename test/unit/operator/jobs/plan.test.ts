@@ -41,6 +41,17 @@ describe('the plan for jobs', () => {
     expect(plan(world)).toMatchObject({ actions: [], work: [{ id: 1, model: 'made', isPaused: false }], models: [{}] });
   });
 
+  it('keeps the Model of a job that only a newer release can read, and does not write it', () => {
+    const world = running();
+    const models = world.recorded.models.map((one) => ({ ...one, spec: { ...one.spec, future: 1 } }));
+    const newer = { ...job(1, 600), spec: Buffer.from('{"future":1}') };
+    for (const seen of [viewOf([newer]), viewOf([]), undefined])
+      expect(plan({ ...world, view: seen, recorded: { ...world.recorded, models } })).toMatchObject({
+        actions: [],
+        models: [{ spec: { future: 1 } }],
+      });
+  });
+
   it('gives all owners one uid, and keeps the model in the charter while its Model is created again', () => {
     const [a, b] = ['a', 'b'].map((name) => running({ network: { namespace: name, name, quorum: '3/4' } }));
     expect(a!.recorded.chain.work).toEqual(b!.recorded.chain.work);

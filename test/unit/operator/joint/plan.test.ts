@@ -8,6 +8,7 @@ import {
   type SignedAgreement,
 } from '../../../../src/joint/index.ts';
 import type { Charter, Member } from '../../../../src/membership/index.ts';
+import { generateIdentity, signCharter } from '../../../../src/membership/index.ts';
 import { jointPart, jointValidators } from '../../../../src/operator/joint/charter.ts';
 import { buildModel } from '../../../../src/operator/joint/children/model.ts';
 import { HAND_OVER_MS } from '../../../../src/operator/joint/hand-over.ts';
@@ -21,6 +22,7 @@ import { jointStatus } from '../../../../src/operator/joint/status.ts';
 import { modelsOf, notAgreed, type TermsWorld, termsOf } from '../../../../src/operator/joint/terms.ts';
 import { updateRecord } from '../../../../src/operator/joint/update-record.ts';
 import type { JointWorld } from '../../../../src/operator/joint/world.ts';
+import { buildRecord, readRecord } from '../../../../src/operator/network/charter-record.ts';
 import { NetworkReports } from '../../../../src/operator/network/network-reports.ts';
 import { charterContent } from '../../../../src/operator/network/plan.ts';
 import { agreementOf, DIGITS, signedBy, type TestOwner, testOwner } from './other-owners.ts';
@@ -279,6 +281,27 @@ describe('the terms of a charter', () => {
     const without = await signedBy(successor(agreementOf([b.card, c.card], { number: 3 })), a, b, c);
     const terms = termsOf(termsWorld(world({ list: [first, without] }), charter));
     expect(terms).toMatchObject({ joint: { blocked: ['b', 'c'] }, models: [{ uid: DIGITS.uid }], hasLeft: true });
+  });
+
+  it('stay without a Network after a rollback, with the whole spec of a newer release', async () => {
+    const last = charterOf(world());
+    const models = last.models.map((one) => ({
+      ...one,
+      spec: { ...one.spec, learning: { ...one.spec.learning, future: 1 } },
+    }));
+    const charter = { ...last, members: last.members.slice(1), models };
+    const { key, peerId } = await generateIdentity();
+    const stored = buildRecord(
+      'garden',
+      'ward',
+      { charter, signed: await signCharter(charter, key), sets: new Map() },
+      undefined,
+    );
+    const read = (await readRecord(stored, { authority: peerId, network: charter.network })).charter;
+    expect(termsOf({ ...termsWorld(world({ list: [] }), read), spec: undefined })?.models).toMatchObject([
+      { spec: { learning: { future: 1 } } },
+    ]);
+    expect(contentOf(world(), [], read?.models).models).toEqual(models);
   });
 
   it('stay without any model while the network has a chain and a Network', () => {

@@ -130,7 +130,9 @@ it('reports the certified version of each model first, then the newest versions,
   expect(made).toMatchObject({ votes: 2, closed: [{ uid: 'uid-1', from: 800 }] });
   expect(decodeReport(encodeFitting(made)).problems).toHaveLength(16);
 
-  const unreadable = () => [{ uid: 'new', name: 'new', generation: 3, probeSeed: 1, message: 'later is unknown' }];
+  const unreadable = () => [
+    { uid: 'new', name: 'new', generation: 3, probeSeed: 1, rawSpec: {}, message: 'later is unknown' },
+  ];
   expect((await composeReport({ ...parts, unreadable }, (all) => all)).models.at(-1)).toMatchObject({
     generation: 3,
     problem: { reason: 'ValidatorsOutdated', message: 'later is unknown. Upgrade the validator, or remove the field.' },

@@ -49,7 +49,10 @@ it('rows are kept while their Model is unreadable, and deleted with it', async (
   await (await openUser(overlay, 'data')).round(signal);
   const { rows } = stage.birds[0]!;
   const charter = { ...overlay.charter!, models: [] };
-  await rows.sweep({ ...charter, unreadable: [{ ...stage.model, message: 'it has a field of a later release' }] });
+  await rows.sweep({
+    ...charter,
+    unreadable: [{ ...stage.model, rawSpec: {}, message: 'it has a field of a later release' }],
+  });
   expect(stage.userRows()[0]).toBeGreaterThan(0);
   await rows.sweep(charter);
   expect(stage.userRows()).toEqual([0]);
