@@ -104,3 +104,9 @@ export const reservationName = (publicKey: string): string =>
 
 /** A CID shortened for a column: `bafk…q3e`. */
 export const shortCid = (cid: string): string => (cid.length <= 9 ? cid : `${cid.slice(0, 4)}…${cid.slice(-3)}`);
+
+/** The Secrets that the operator creates for the keys of a validator. */
+export const KEY_SECRET_NAMES = {
+  identity: (node: string): string => `${node}-identity`,
+  stake: (node: string): string => `${node}-stake`,
+} as const;

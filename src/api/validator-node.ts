@@ -5,7 +5,7 @@ import { ready, statusBase } from './conditions.ts';
 import { annotations, filePath, label, labels, localRef, object, objectName, plainName } from './metadata.ts';
 import { WorkStatus } from './model/audit.ts';
 import { OwnReading } from './model/data.ts';
-import { DEFAULT_NETWORK, NAME_MAX } from './names.ts';
+import { DEFAULT_NETWORK, KEY_SECRET_NAMES, NAME_MAX } from './names.ts';
 import { amounts, size } from './quantity.ts';
 import { atMostOne, exactlyOne, immutable, integer, pick, type Transition, text, withRules } from './rules.ts';
 
@@ -380,3 +380,15 @@ export const ValidatorNode = object(
 );
 export type ValidatorNode = z.output<typeof ValidatorNode>;
 export type ValidatorNodeStatus = z.output<typeof nodeStatus>;
+
+/** The part of a ValidatorNode from which the names of its Secrets follow. */
+interface KeyOwner {
+  readonly metadata: { readonly name: string };
+  readonly spec: Pick<ValidatorNode['spec'], 'identity' | 'stake'>;
+}
+
+/** Name of the Secret with a validator's key: the one in the spec, or else the one that the operator creates. */
+export function keySecretName(node: KeyOwner, which: keyof typeof KEY_SECRET_NAMES): string {
+  const ref = which === 'identity' ? node.spec.identity.secretRef : node.spec.stake.keySecretRef;
+  return ref?.name ?? KEY_SECRET_NAMES[which](node.metadata.name);
+}

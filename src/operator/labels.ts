@@ -1,4 +1,4 @@
-import { agreementsName, charterName, LABELS } from '../api/index.ts';
+import { agreementsName, charterName, KEY_SECRET_NAMES, LABELS } from '../api/index.ts';
 import type { ValidatorNode } from './kinds.ts';
 
 /** Value of `app.kubernetes.io/managed-by` on everything that the operator creates. */
@@ -76,8 +76,7 @@ export function retainedLabels(node: ValidatorNode): Readonly<Record<string, str
 
 /** Names of the objects of one validator. */
 export const names = {
-  identity: (node: string): string => `${node}-identity`,
-  stake: (node: string): string => `${node}-stake`,
+  ...KEY_SECRET_NAMES,
   volume: (node: string): string => `${node}-data`,
   charter: charterName,
   agreements: agreementsName,

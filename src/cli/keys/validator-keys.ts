@@ -1,9 +1,8 @@
 /** Finds the keys of a validator and the Secrets that contain them. */
-import { KEY_FILE, type ValidatorNode } from '../../api/index.ts';
+import { KEY_FILE, keySecretName, type ValidatorNode } from '../../api/index.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
 import { failed } from '../../client/errors.ts';
 import { type Client, type Existing, Secret } from '../../kube/index.ts';
-import { keySecretName } from '../../operator/index.ts';
 import { stakePublicKey } from '../../trust/index.ts';
 import { type KeyKind, storedKey, type ValidatorKey } from './formats.ts';
 

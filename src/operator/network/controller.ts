@@ -1,4 +1,4 @@
-import { FIELD_MANAGER } from '../../api/index.ts';
+import { FIELD_MANAGER, keySecretName } from '../../api/index.ts';
 import {
   AlreadyExists,
   ConfigMap,
@@ -15,7 +15,7 @@ import { type Charter, localMembers, signCharter, untilRenewal } from '../../mem
 import type { Dependencies } from '../dependencies.ts';
 import type { Feature } from '../feature.ts';
 import { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
-import { isOwnKey, keySecretName } from '../node/children/key-secret.ts';
+import { isOwnKey } from '../node/children/key-secret.ts';
 import { areAllStopped } from '../node/stopped.ts';
 import { perform } from '../reconcile/perform.ts';
 import { throttled } from '../reconcile/throttle.ts';

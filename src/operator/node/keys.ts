@@ -1,7 +1,7 @@
-import { KEY_FILE } from '../../api/index.ts';
+import { KEY_FILE, keySecretName } from '../../api/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import type { KeyKind } from '../reconcile/action.ts';
-import { isUserProvidedKey, keySecretName } from './children/key-secret.ts';
+import { isUserProvidedKey } from './children/key-secret.ts';
 import { DELETION_WARNING } from './deletion-warning.ts';
 
 /** What is known about the Secret of a key. It never contains the key itself. */

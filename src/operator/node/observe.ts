@@ -1,4 +1,4 @@
-import { KEY_FILE, LABELS, ROTATION_FILE, reservationName } from '../../api/index.ts';
+import { KEY_FILE, keySecretName, LABELS, ROTATION_FILE, reservationName } from '../../api/index.ts';
 import { errorMessage } from '../../base/index.ts';
 import {
   type Existing,
@@ -20,7 +20,7 @@ import type { KeyKind } from '../reconcile/action.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { candidatesOf } from '../shard/candidates.ts';
 import { lookup } from '../watch/watched.ts';
-import { isUserProvidedKey, keySecretName } from './children/key-secret.ts';
+import { isUserProvidedKey } from './children/key-secret.ts';
 import { confirmedBy, forceDeletedPod } from './force-deleted-pod.ts';
 import { keyHolder } from './key-holder.ts';
 import type { KeySecret } from './keys.ts';

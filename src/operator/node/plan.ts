@@ -1,4 +1,4 @@
-import { ANNOTATIONS, FINALIZER } from '../../api/index.ts';
+import { ANNOTATIONS, FINALIZER, keySecretName } from '../../api/index.ts';
 import { parseQuantity, sameQuantity } from '../../base/index.ts';
 import {
   controllerOf,
@@ -15,7 +15,7 @@ import { APP_NAME, convictedLabels, INSTANCE, REPLACE_POD } from '../labels.ts';
 import { isConvicted } from '../network/weights.ts';
 import type { Action, KeyKind } from '../reconcile/action.ts';
 import { deletion } from '../reconcile/action.ts';
-import { buildKeySecret, isUserProvidedKey, keySecretName } from './children/key-secret.ts';
+import { buildKeySecret, isUserProvidedKey } from './children/key-secret.ts';
 import { buildPod, peerIdOf, plannedPodHash, podHashOf, stakeKeyOf } from './children/pod.ts';
 import { lacksPullSecret } from './children/pull-secrets.ts';
 import { buildReservation, isReservedFor, revokedAt } from './children/reservation.ts';

@@ -1,4 +1,4 @@
-import { ANNOTATIONS, REASONS, reservationName } from '../../api/index.ts';
+import { ANNOTATIONS, keySecretName, REASONS, reservationName } from '../../api/index.ts';
 import { defined } from '../../base/index.ts';
 import {
   Controller,
@@ -11,7 +11,6 @@ import {
 } from '../../kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { StakeKeyReservation, ValidatorNode } from '../kinds.ts';
-import { keySecretName } from '../node/children/key-secret.ts';
 import { stakeKeyOf } from '../node/children/pod.ts';
 import { revokedAt } from '../node/children/reservation.ts';
 import {

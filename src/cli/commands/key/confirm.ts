@@ -1,8 +1,7 @@
-import { CONFIRMATION_FILE } from '../../../api/index.ts';
+import { CONFIRMATION_FILE, keySecretName } from '../../../api/index.ts';
 import { withConnection } from '../../../client/cluster/connection.ts';
 import { failed } from '../../../client/errors.ts';
 import { NotFound, Secret } from '../../../kube/index.ts';
-import { keySecretName } from '../../../operator/index.ts';
 import { agree } from '../../chain/transact.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';

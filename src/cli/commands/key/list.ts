@@ -1,8 +1,8 @@
 import type { ValidatorNode } from '../../../api/index.ts';
+import { keySecretName } from '../../../api/index.ts';
 import { compareNames } from '../../../base/index.ts';
 import { withConnection } from '../../../client/cluster/connection.ts';
 import { listedKinds } from '../../../client/cluster/list.ts';
-import { keySecretName } from '../../../operator/index.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { addressOf, type KeyKind, keyKinds } from '../../keys/formats.ts';

@@ -3,18 +3,6 @@ import type { ValidatorNode } from '../../kinds.ts';
 import { MADE_FOR, names, retainedLabels } from '../../labels.ts';
 import type { KeyKind } from '../../reconcile/action.ts';
 
-/** The part of a ValidatorNode from which the names of its Secrets follow. */
-interface KeyOwner {
-  readonly metadata: { readonly name: string };
-  readonly spec: Pick<ValidatorNode['spec'], 'identity' | 'stake'>;
-}
-
-/** Name of the Secret with a validator's key: the one in the spec, or else the one that the operator creates. */
-export function keySecretName(node: KeyOwner, which: KeyKind): string {
-  const ref = which === 'identity' ? node.spec.identity.secretRef : node.spec.stake.keySecretRef;
-  return ref?.name ?? names[which](node.metadata.name);
-}
-
 /** Whether the user provides the key. Then the operator neither creates nor deletes the Secret. */
 export function isUserProvidedKey(node: ValidatorNode, which: KeyKind): boolean {
   return (which === 'identity' ? node.spec.identity.secretRef : node.spec.stake.keySecretRef) !== undefined;

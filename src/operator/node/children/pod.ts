@@ -1,4 +1,4 @@
-import { ANNOTATIONS, FILES, MOUNTS, PORTS, STAKE_KEY_VARIABLE } from '../../../api/index.ts';
+import { ANNOTATIONS, FILES, keySecretName, MOUNTS, PORTS, STAKE_KEY_VARIABLE } from '../../../api/index.ts';
 import { parseQuantity } from '../../../base/index.ts';
 import { ownerReference, type Pod } from '../../../kube/index.ts';
 import type { ValidatorNode } from '../../kinds.ts';
@@ -6,7 +6,6 @@ import { convictedLabels, names, PEER_ID, STAKE_KEY, validatorLabels } from '../
 import { isConvicted } from '../../network/weights.ts';
 import { canonical, digestOf } from '../../reconcile/digest.ts';
 import { type DataVolume, dataVolumes, type ModelFiles } from './data-volumes.ts';
-import { keySecretName } from './key-secret.ts';
 import { withPullSecrets } from './pull-secrets.ts';
 import { changeSigner, withSignerContext } from './signer-context.ts';
 import { strategicMerge } from './strategic-merge.ts';

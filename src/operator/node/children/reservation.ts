@@ -1,7 +1,6 @@
-import { ANNOTATIONS, API_VERSION, reservationName } from '../../../api/index.ts';
+import { ANNOTATIONS, API_VERSION, keySecretName, reservationName } from '../../../api/index.ts';
 import type { StakeKeyReservation, ValidatorNode } from '../../kinds.ts';
 import { managed, STAKE_SECRET } from '../../labels.ts';
-import { keySecretName } from './key-secret.ts';
 
 /** The lock on a stake key. It is created before any pod that could sign with the key. @param publicKey lower-case hex */
 export function buildReservation(node: ValidatorNode, publicKey: string): StakeKeyReservation {
