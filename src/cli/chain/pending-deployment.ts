@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import { z } from 'zod';
 import { type DeployProgress, hashSchema } from '../../chain/index.ts';
 import { failed } from '../../client/errors.ts';
+import { jsonIfValid } from '../../codec/index.ts';
 import { readIfThere, realDisk, removeIfThere } from '../../disk/index.ts';
 import type { Io } from '../io.ts';
 import { writeJson } from './deployment-file.ts';
@@ -30,7 +31,7 @@ export async function pendingDeployment(out: string, given: unknown, io: Io): Pr
   const text = JSON.stringify(given, (_, value) => (typeof value === 'bigint' ? String(value) : value));
   const settings = createHash('sha256').update(text).digest('hex');
   const stored = await readIfThere(realDisk, path);
-  const record = stored && recordIn(stored);
+  const record = jsonIfValid(stored, recordSchema);
   if (stored !== undefined && record?.settings !== settings) {
     throw failed(
       `${name} records a deployment that was interrupted, with another chain, wallet, flags, validators or release.`,
@@ -43,13 +44,4 @@ export async function pendingDeployment(out: string, given: unknown, io: Io): Pr
     saver: (network) => (progress) => writeJson(name, { settings, network, progress }, io),
     remove: () => removeIfThere(realDisk, path),
   };
-}
-
-function recordIn(bytes: Uint8Array): z.output<typeof recordSchema> | undefined {
-  try {
-    return recordSchema.safeParse(JSON.parse(Buffer.from(bytes).toString())).data;
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
 }

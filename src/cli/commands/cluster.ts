@@ -1,6 +1,5 @@
-import { once } from 'node:events';
 import { mkdir, rm } from 'node:fs/promises';
-import { systemClock } from '../../base/index.ts';
+import { aborted, systemClock } from '../../base/index.ts';
 import { failed } from '../../client/errors.ts';
 import { clusterPaths } from '../cluster/embedded-paths.ts';
 import { fileLog } from '../cluster/file-log.ts';
@@ -47,7 +46,7 @@ export async function cluster({ name, debug }: ClusterCommandFlags, io: Io): Pro
   await writeKubeconfig(place, running);
   await rewrite(place, { ...record, server: running.server });
   log.info({ server: running.server, kubeconfig: place.kubeconfig }, 'the cluster is running');
-  if (!io.signal.aborted) await once(io.signal, 'abort');
+  await aborted(io.signal);
   await running.stop();
   await rm(place.record, { force: true });
 }

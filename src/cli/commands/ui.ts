@@ -1,4 +1,4 @@
-import { systemClock } from '../../base/index.ts';
+import { aborted, systemClock } from '../../base/index.ts';
 import { withConnection } from '../../client/cluster/connection.ts';
 import { failed, reasonOf, usageError } from '../../client/errors.ts';
 import { startPage } from '../../ui/index.ts';
@@ -34,9 +34,7 @@ export async function ui(flags: UiFlags, io: Io): Promise<void> {
     });
     io.out.write(`${page.url}\n`);
     io.err.write('Open this address in a browser on this machine. Press Ctrl-C to stop.\n');
-    if (!io.signal.aborted) {
-      await new Promise((resolve) => io.signal.addEventListener('abort', resolve, { once: true }));
-    }
+    await aborted(io.signal);
     await page.close();
   });
 }

@@ -18,7 +18,6 @@ export interface Definition extends KubeObject {
 }
 
 export interface StorageClass extends KubeObject {
-  readonly provisioner?: string;
   readonly allowVolumeExpansion?: boolean;
 }
 

@@ -25,7 +25,7 @@ import {
   type WorkStatus,
   whyUnaudited,
 } from '../../api/index.ts';
-import { compareNames } from '../../base/index.ts';
+import { compareNames, defined } from '../../base/index.ts';
 import type { Listed } from '../../client/cluster/list.ts';
 import { type ChainLine, chainLines } from './chain-line.ts';
 import { type NetworkLine, networkLine } from './network-line.ts';
@@ -219,60 +219,51 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
   const warnings = [...(model.status?.warnings ?? []), ...heldOutWarnings(model)];
   const isStopped = isCurrent && improving === 'False' && model.spec.learning.earlyStopping !== undefined;
   const { servedVersion: served, serving } = status ?? {};
-  return {
+  return defined({
     ...objectKeyOf(model),
     network: model.spec.network,
     ready: isCurrent && isReady(model),
     converged: converged?.status === 'True',
     task: model.spec.task ?? 'classification',
-    ...optionalField('builtinData', model.spec.data?.source.builtin),
-    ...optionalField('pretrained', pretrainedLine(model)),
-    ...optionalField('servingOnly', model.spec.data === undefined || undefined),
+    builtinData: model.spec.data?.source.builtin,
+    pretrained: pretrainedLine(model),
+    servingOnly: model.spec.data === undefined || undefined,
     mainMetric: mainMetricOf(model.spec),
     metrics: trainingMetricsOf(model),
-    ...optionalField('alone', status?.alone && parseMetrics(status.alone)),
-    ...optionalField('improving', improving === 'Unknown' ? undefined : improving === 'True'),
-    ...optionalField('earlyStopped', isStopped || undefined),
-    ...optionalField('privacy', privacyOf(model)),
-    ...optionalField(
-      'budgetSpent',
-      findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.PrivacyBudgetSpent || undefined,
-    ),
-    ...optionalField(
-      'servedVersion',
-      served && {
-        cid: served.cid,
-        short: served.short,
-        updates: served.updates,
-        metrics: parseMetrics(served.metrics),
-      },
-    ),
-    ...optionalField('serving', serving && { policy: serving.policy, ...optionalField('url', serving.url) }),
-    ...optionalField('unaudited', whyUnaudited(model)),
-    ...optionalField('warnings', warnings.length === 0 ? undefined : warnings),
-    ...optionalField(
-      'scaledToZero',
-      findCondition(model, MODEL_CONDITIONS.Ready)?.reason === REASONS.ScaledToZero || undefined,
-    ),
-    ...optionalField('convergedAfter', convergedAfter(model, converged)),
-    ...optionalField('timeToTarget', milliseconds(status?.target?.secondsTaken)),
-    ...optionalField('timeLeft', milliseconds(status?.target?.secondsLeft)),
-    ...optionalField('target', target && { metric: target.metric, value: Number(target.value) }),
-    ...optionalField('accuracy', number(status?.accuracy)),
-    ...optionalField('loss', number(status?.loss)),
-    ...optionalField('divergence', number(status?.divergence)),
-    ...optionalField('updates', status?.updates),
-    ...optionalField('version', versionOf(model)),
-    ...optionalField('faultTolerance', status?.faultTolerance),
+    alone: status?.alone && parseMetrics(status.alone),
+    improving: improving === 'Unknown' ? undefined : improving === 'True',
+    earlyStopped: isStopped || undefined,
+    privacy: privacyOf(model),
+    budgetSpent: findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.PrivacyBudgetSpent || undefined,
+    servedVersion: served && {
+      cid: served.cid,
+      short: served.short,
+      updates: served.updates,
+      metrics: parseMetrics(served.metrics),
+    },
+    serving: serving && defined({ policy: serving.policy, url: serving.url }),
+    unaudited: whyUnaudited(model),
+    warnings: warnings.length === 0 ? undefined : warnings,
+    scaledToZero: findCondition(model, MODEL_CONDITIONS.Ready)?.reason === REASONS.ScaledToZero || undefined,
+    convergedAfter: convergedAfter(model, converged),
+    timeToTarget: milliseconds(status?.target?.secondsTaken),
+    timeLeft: milliseconds(status?.target?.secondsLeft),
+    target: target && { metric: target.metric, value: Number(target.value) },
+    accuracy: number(status?.accuracy),
+    loss: number(status?.loss),
+    divergence: number(status?.divergence),
+    updates: status?.updates,
+    version: versionOf(model),
+    faultTolerance: status?.faultTolerance,
     shards: shardsOf(model, shards),
-  };
+  });
 }
 
 function versionOf(model: Model): ModelLine['version'] {
   const version = model.status?.version;
   if (version === undefined) return undefined;
   const { cid, short, age, certifiedBy, bytes, chunks } = version;
-  return { cid, short, updates: age, ...optionalField('certifiedBy', certifiedBy), bytes, chunks };
+  return defined({ cid, short, updates: age, certifiedBy, bytes, chunks });
 }
 
 /** Taken from the Model's status, which includes shards that do not exist yet; counted from the shards if it has none. */
@@ -298,24 +289,24 @@ function validatorLine(node: ValidatorNode): ValidatorLine {
   const model = status?.models?.[0];
   const ready = findCondition(node, NODE_CONDITIONS.Ready);
   const chunks = status?.chunks;
-  return {
+  return defined({
     ...objectKeyOf(node),
     network: node.spec.network,
     ready: isReady(node),
     readyText: ready === undefined ? 'no: not seen yet' : readyText(ready),
-    ...optionalField('loading', status?.models?.find(({ loading }) => loading !== undefined)?.loading),
-    ...optionalField('podName', status?.podName),
-    ...optionalField('nodeName', status?.nodeName),
-    ...optionalField('peerId', status?.peerId),
-    ...optionalField('backend', status?.backend),
-    ...optionalField('peers', status?.peers),
-    ...optionalField('chunks', chunks && { held: chunks.held, assigned: chunks.assigned, bytes: chunks.bytes }),
-    ...optionalField('updates', status?.updates ?? model?.age),
-    ...optionalField('loss', number(model?.loss)),
-    ...optionalField('accuracy', number(model?.accuracy)),
-    ...optionalField('reputation', number(status?.reputation?.score)),
-    ...optionalField('work', status?.work),
-  };
+    loading: status?.models?.find(({ loading }) => loading !== undefined)?.loading,
+    podName: status?.podName,
+    nodeName: status?.nodeName,
+    peerId: status?.peerId,
+    backend: status?.backend,
+    peers: status?.peers,
+    chunks: chunks && { held: chunks.held, assigned: chunks.assigned, bytes: chunks.bytes },
+    updates: status?.updates ?? model?.age,
+    loss: number(model?.loss),
+    accuracy: number(model?.accuracy),
+    reputation: number(status?.reputation?.score),
+    work: status?.work,
+  });
 }
 
 const isReady = (object: Conditioned): boolean => findCondition(object, NODE_CONDITIONS.Ready)?.status === 'True';
@@ -340,8 +331,3 @@ function number(text: string | undefined): number | undefined {
 
 const milliseconds = (seconds: number | undefined): number | undefined =>
   seconds === undefined ? undefined : seconds * 1000;
-
-/** An object with the field, or an empty one if the value is undefined. */
-function optionalField<K extends string, V>(key: K, value: V | undefined): { readonly [P in K]?: V } {
-  return value === undefined ? {} : ({ [key]: value } as { readonly [P in K]: V });
-}

@@ -1,5 +1,6 @@
 /** What the status of a fleet says about its upgrade. Pure. */
 import { findCondition, type ValidatorFleet, type ValidatorFleetStatus } from '../../api/index.ts';
+import { defined } from '../../base/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
 
 type Revision = NonNullable<ValidatorFleetStatus['revisions']>[number];
@@ -36,12 +37,7 @@ export function fleetUpgrade({ metadata, spec, status }: ValidatorFleet): FleetU
     paused: spec.updateStrategy.paused === true,
     desiredReplicas: spec.replicas,
     updatedReplicas: status?.updatedReplicas ?? 0,
-    ...(phase === undefined ? {} : { phase }),
-    ...(since === undefined ? {} : { since }),
-    ...(from === undefined ? {} : { from }),
-    ...(to === undefined ? {} : { to }),
-    ...(regression === undefined ? {} : { regression }),
-    ...(open === undefined ? {} : { message: open.message }),
+    ...defined({ phase, since, from, to, regression, message: open?.message }),
     revisions: (status?.revisions ?? [])
       .map(({ number, image, since: at, hash }) => ({ number, image, since: at, hash }))
       .reverse(),

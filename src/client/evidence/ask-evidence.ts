@@ -1,7 +1,7 @@
 /** Collects evidence from the validators of a namespace. Double votes are verified here, so one honest validator is enough. */
 import { z } from 'zod';
 import { ACCUSATION_REASONS } from '../../audit/index.ts';
-import { MalformedError } from '../../codec/index.ts';
+import { unlessMalformed } from '../../codec/index.ts';
 import { count, peerIdText, stakeKeyText, uidText, wireNameText } from '../../membership/index.ts';
 import { type Evidence, evidenceId, readEvidence } from '../../trust/index.ts';
 import { withSource } from '../errors.ts';
@@ -61,19 +61,10 @@ export async function askEvidence(
         if (said !== undefined) convictions.push({ ...said, pod });
       }
       for (const shown of response.value.evidence) {
-        const valid = verified(shown);
+        const valid = unlessMalformed(() => readEvidence(shown));
         if (valid !== undefined) evidence.set(evidenceId(valid), valid);
       }
     }
   }
   return { evidence, convictions, asked, refusals };
-}
-
-function verified(shown: unknown): Evidence | undefined {
-  try {
-    return readEvidence(shown);
-  } catch (error) {
-    if (error instanceof MalformedError) return undefined;
-    throw error;
-  }
 }

@@ -1,10 +1,10 @@
 /** Gets an accusation from validators, and gives evidence to them. */
 import { z } from 'zod';
 import { MAX_ACCUSATION_BYTES } from '../../audit/index.ts';
-import { MalformedError } from '../../codec/index.ts';
+import { jsonIfValid, unlessMalformed } from '../../codec/index.ts';
 import { failed, reasonOf, withSource } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
-import { exchange, keyHeaders, type Pod, type PodRequest, parseJson, printable, refusalOf } from '../pod/exchange.ts';
+import { exchange, keyHeaders, type Pod, type PodRequest, printable, refusalOf } from '../pod/exchange.ts';
 import { type AnyEvidence, evidenceJson, type SignedAccusation, signedAccusation } from './read-evidence.ts';
 
 /** Longer than a validator checks. */
@@ -41,7 +41,7 @@ export async function fetchAccusation(
   const refusals: string[] = [];
   for (const pod of pods) {
     const answer = await ask({ ...where, pod }, request, io);
-    const found = typeof answer === 'string' ? undefined : signedOrNot(answer);
+    const found = typeof answer === 'string' ? undefined : unlessMalformed(() => signedAccusation(answer));
     if (found?.id === id) return found;
     refusals.push(withSource(pod, typeof answer === 'string' ? answer : 'it has sent something else'));
   }
@@ -49,15 +49,6 @@ export async function fetchAccusation(
     `No validator has sent evidence ${id}: ${refusals.join('; ') || 'none keeps it, since it is too large'}.`,
     'See what else they have: murmur evidence list',
   );
-}
-
-function signedOrNot(bytes: Uint8Array): SignedAccusation | undefined {
-  try {
-    return signedAccusation(bytes);
-  } catch (error) {
-    if (error instanceof MalformedError) return undefined;
-    throw error;
-  }
 }
 
 const judgementSchema = z.object({ finding: z.enum(['proven', 'refuted', 'undecided']), why: z.string().max(500) });
@@ -81,7 +72,7 @@ export async function submitTo(
   const submissions: Submission[] = [];
   for (const pod of pods) {
     const answer = await ask({ ...where, pod }, request, io);
-    const said = typeof answer === 'string' ? undefined : judgementSchema.safeParse(parseJson(answer)).data;
+    const said = typeof answer === 'string' ? undefined : jsonIfValid(answer, judgementSchema);
     const why = said?.why ?? (typeof answer === 'string' ? answer : 'Its answer has an unexpected format.');
     submissions.push({ pod, finding: said?.finding ?? 'undecided', why: printable(why) });
   }

@@ -3,6 +3,7 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { MAX_MANIFEST_BYTES, manifestCid } from '../../chunks/index.ts';
+import { jsonIfValid } from '../../codec/index.ts';
 import { errorCode } from '../../disk/index.ts';
 import { CommandError, fileReason, usageError } from '../errors.ts';
 import { missingIn, type PulledFile, Shards } from '../pull/folder.ts';
@@ -48,7 +49,7 @@ export async function readNotes(folder: string, shown: string): Promise<PulledNo
     readUpTo(join(folder, name), maxBytes).catch((error: unknown) => {
       throw notPulled(fileReason(error));
     });
-  const metadata = metadataSchema.safeParse(jsonOf(await read(METADATA_FILE, MAX_JSON_BYTES))).data;
+  const metadata = jsonIfValid(await read(METADATA_FILE, MAX_JSON_BYTES), metadataSchema);
   if (metadata === undefined) throw notPulled(`its ${METADATA_FILE} is missing or not valid`);
   const manifestBlock = await read(MANIFEST_FILE, MAX_MANIFEST_BYTES);
   if (manifestBlock === undefined) throw notPulled(`its ${MANIFEST_FILE} is missing or not valid`);
@@ -133,12 +134,4 @@ async function sizeOf(file: string): Promise<number | undefined> {
 async function readUpTo(file: string, maxBytes: number): Promise<Buffer | undefined> {
   const size = await sizeOf(file);
   return size === undefined || size > maxBytes ? undefined : readFile(file);
-}
-
-function jsonOf(bytes: Buffer | undefined): unknown {
-  try {
-    return JSON.parse(bytes?.toString() ?? '');
-  } catch {
-    return undefined; // the caller says so
-  }
 }

@@ -1,6 +1,7 @@
 /** Searches the models of one network by asking one of its validators. */
 import { z } from 'zod';
 import { type Metrics, shortCid } from '../../api/index.ts';
+import { defined } from '../../base/index.ts';
 import { withSource } from '../errors.ts';
 import { fetchJson, type Pod } from '../pod/exchange.ts';
 import { count, printableText } from '../pod/shapes.ts';
@@ -97,20 +98,18 @@ export async function searchNetwork(
         architecture,
         labels,
         updates: age,
-        ...(accuracy === undefined ? {} : { accuracy }),
-        ...(certified === undefined
-          ? {}
-          : {
-              version: {
-                cid: certified.cid,
-                short: shortCid(certified.cid),
-                updates: certified.age,
-                certifiedBy: certified.voters,
-                ...(certified.at === undefined ? {} : { certifiedAt: certified.at }),
-                ...(certified.bytes === undefined ? {} : { bytes: certified.bytes }),
-                ...(certified.chunks === undefined ? {} : { chunks: certified.chunks }),
-              },
-            }),
+        ...defined({ accuracy }),
+        ...(certified && {
+          version: defined({
+            cid: certified.cid,
+            short: shortCid(certified.cid),
+            updates: certified.age,
+            certifiedBy: certified.voters,
+            certifiedAt: certified.at,
+            bytes: certified.bytes,
+            chunks: certified.chunks,
+          }),
+        }),
         ...(base && { base: { ...base, short: shortCid(base.cid) } }),
         holders,
       }),
