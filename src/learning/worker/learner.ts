@@ -1,4 +1,5 @@
 import { toError, untilAborted } from '../../base/index.ts';
+import { ModelError } from '../../data/index.ts';
 import { batched } from '../../threads/index.ts';
 import { LearnerMovedError, LearnerStoppedError } from '../errors.ts';
 import type { Learner, LearnerInit, TrainingBackend } from '../types.ts';
@@ -67,6 +68,7 @@ class WorkerClient implements Omit<Learner, Operation>, Tenant {
     (requests: Request[]) => untilAborted(this.#run(requests), this.#stopped.signal),
     queueMicrotask,
   );
+  readonly #hasTakenThread = Promise.withResolvers<void>();
   #thread: TrainingThread | undefined;
   #left: Promise<void> | undefined;
   #mustMove = false;
@@ -108,17 +110,18 @@ class WorkerClient implements Omit<Learner, Operation>, Tenant {
 
   async call(request: Request): Promise<unknown> {
     // Other calls still work, so that the weights can be saved.
-    if (this.#mustMove && request.operation === 'update')
+    if (this.#mustMove && ['update', 'evaluate'].includes(request.operation))
       throw new LearnerMovedError(`Model ${this.name} is too busy to share a training thread, and gets its own.`);
     const answer = await this.#send(request);
     this.#init.spent?.(request.operation, answer.cpuSeconds);
-    if (this.#thread?.isOpen === true && this.#isBusyAfter(answer.cpuSeconds)) this.#outgrow(this.#thread);
+    if (this.#thread?.isOpen === true && this.#isBusyAfter(answer.cpuSeconds)) this.#outgrow(this.#thread.size === 1);
     if ('error' in answer) throw fromWire(answer.error);
     return answer.result;
   }
 
   onNotice(notice: Notice): void {
     if ('log' in notice) this.#init.log(...notice.log);
+    else if ('isLarge' in notice) this.#outgrow(true);
     else {
       this.#activity = `read ${notice.progress.file}`;
       this.#init.onProgress?.(notice.progress);
@@ -136,7 +139,12 @@ class WorkerClient implements Omit<Learner, Operation>, Tenant {
   async #place(options: WorkerOptions, mayShare: boolean): Promise<TrainingThread> {
     const { signal } = this.#stopped;
     if (mayShare) {
-      await this.#threads.share(options.backend, signal, (thread) => this.#start(thread, options));
+      let starting: Promise<void> | undefined;
+      await this.#threads.share(options.backend, signal, (thread) => {
+        starting = this.#start(thread, options);
+        return Promise.race([starting, this.#hasTakenThread.promise]);
+      });
+      await starting;
       if (this.#thread !== undefined && !this.#mustMove) return this.#thread;
       await this.#thread?.leave(this);
       this.#mustMove = false;
@@ -153,7 +161,7 @@ class WorkerClient implements Omit<Learner, Operation>, Tenant {
     thread.join(this);
     const ports = [options.keeperPort, options.pipelinePort?.port].filter((port) => port !== undefined);
     try {
-      const { facts, isLarge } = await thread.call<Started>(
+      const facts = await thread.call<Started>(
         { kind: 'start', learner: this.id, options },
         {
           // Otherwise another thread may need the weights.
@@ -163,17 +171,21 @@ class WorkerClient implements Omit<Learner, Operation>, Tenant {
         },
       );
       Object.assign(this, facts);
-      if (isLarge) this.#outgrow(thread, facts !== undefined);
+      if (facts === undefined) this.#outgrow(false);
     } catch (error) {
+      // Its retries must not burden others. Wrong data cost little, and may be those of many models at once.
+      if (error instanceof ModelError && options.resume === undefined) this.#threads.isolate(this.#init.model);
       // At once, so that nobody joins a thread in which only this start has run.
       this.#end(toError(error));
     }
   }
 
-  #outgrow(thread: TrainingThread, isAlone = thread.size === 1): void {
+  #outgrow(isAlone: boolean): void {
     this.#threads.isolate(this.#init.model);
-    if (isAlone) thread.isTaken = true;
-    else this.#mustMove = true;
+    this.#mustMove = !isAlone;
+    if (!isAlone || this.#thread === undefined) return;
+    this.#thread.isTaken = true;
+    this.#hasTakenThread.resolve();
   }
 
   async #run(requests: readonly Request[]): Promise<readonly Answer[]> {

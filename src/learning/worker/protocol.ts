@@ -64,15 +64,14 @@ export type Command = { readonly learner: number } & (
   | { readonly kind: 'close' }
 );
 
-export interface Started {
-  readonly isLarge: boolean;
-  /** Absent if it was not started, because it is large and the worker has other models. */
-  readonly facts?: Omit<Learner, Operation | 'ready' | 'close'>;
-}
+/** Undefined if the model was not started, because it is large and the worker has others. */
+export type Started = Omit<Learner, Operation | 'ready' | 'close'> | undefined;
 
 export type Answer = { readonly cpuSeconds: number } & ({ readonly result: unknown } | { readonly error: WireError });
 
 export type Notice =
+  /** The start goes on, since the worker has no other model. */
+  | { readonly learner: number; readonly isLarge: true }
   | { readonly learner: number; readonly log: Parameters<LearnerLog> }
   | { readonly learner: number; readonly progress: DataProgress };
 

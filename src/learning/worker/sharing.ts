@@ -34,10 +34,10 @@ export class TrainingThreads {
   }
 
   /** What is known before the data are read. The worker checks the rest. */
-  mayShare({ model, maxWeights, data, ownData, resume }: LearnerInit): boolean {
+  mayShare({ model, limits, data, ownData, resume }: LearnerInit): boolean {
     const { architecture, learning } = model.spec;
-    // The fault of another model must cost no stake and no privacy budget. `maxWeights` marks the job of a stranger.
-    if ((architecture.pretrained ?? learning.audit ?? learning.privacy ?? maxWeights) !== undefined) return false;
+    // The fault of another model must cost no stake and no privacy budget. `limits` mark the job of a stranger.
+    if ((architecture.pretrained ?? learning.audit ?? learning.privacy ?? limits) !== undefined) return false;
     if (this.#isolated.has(keyOf(model)) || bytesOf(data) + bytesOf(ownData) > SMALL.fileBytes) return false;
     return (resume?.tensors ?? []).reduce((sum, tensor) => sum + tensor.data.length, 0) <= SMALL.weights;
   }

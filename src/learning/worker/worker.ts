@@ -33,7 +33,7 @@ serve(
   (result) => (Array.isArray(result) ? result.flatMap((one) => memoryOf('result' in one && one.result)) : []),
 );
 
-async function handle(command: Command): Promise<Started | Answer[] | undefined> {
+async function handle(command: Command): Promise<Started | Answer[]> {
   if (command.kind === 'start') return start(command.learner, command.options);
   if (command.kind === 'run') return command.requests.map((one) => answer(engines.get(command.learner) as Engine, one));
   engines.get(command.learner)?.dispose();
@@ -49,6 +49,7 @@ async function start(learner: number, init: WorkerOptions): Promise<Started> {
   const checkSize = (fits: boolean): void => {
     isLarge ||= !fits;
     if (isLarge && engines.size > 0) throw new RangeError('The model is too large to share a thread.');
+    if (isLarge) notify<Notice>({ learner, isLarge });
   };
   const load = () => (backend ??= trainingBackend(spec, init.backend, (name) => loadBackend(name, log)));
   const engine = await Engine.create(load, {
@@ -65,10 +66,11 @@ async function start(learner: number, init: WorkerOptions): Promise<Started> {
       checkSize(cpuSeconds() - began <= SMALL.cpuSeconds);
     }),
   }).catch((error: unknown) => {
+    exitIfTrapped(error);
     // Readers wrap the error of `checkSize` in their own.
     if (!isLarge || engines.size === 0) throw error;
   });
-  if (engine === undefined) return { isLarge };
+  if (engine === undefined) return undefined;
   engines.set(learner, engine);
   init.keeperPort?.close();
   log('debug', 'runtime selected', { model, runtime: engine.runtime });
@@ -78,21 +80,25 @@ async function start(learner: number, init: WorkerOptions): Promise<Started> {
   for (const field of Object.keys(init)) Reflect.deleteProperty(init, field);
   const { maxMessageBytes, input, misfits, audit, split, maxStateBytes } = engine;
   collectGarbage(maxMessageBytes);
-  return { isLarge, facts: { backend: engine.backend, maxMessageBytes, input, misfits, audit, split, maxStateBytes } };
+  return { backend: engine.backend, maxMessageBytes, input, misfits, audit, split, maxStateBytes };
 }
 
 function answer(engine: Engine, request: Request): Answer {
   const before = cpuSeconds();
   try {
     return { result: perform(engine, request), cpuSeconds: cpuSeconds() - before };
-  } catch (thrown) {
-    const error = toWire(thrown);
-    // A trap of WebAssembly may have damaged the tensors of other models. In a worker, `exit` ends only the thread.
-    if (error.name === 'RuntimeError' && engines.size > 1) process.exit(1);
-    return { error, cpuSeconds: cpuSeconds() - before };
+  } catch (error) {
+    exitIfTrapped(error, engines.size - 1);
+    return { error: toWire(error), cpuSeconds: cpuSeconds() - before };
   } finally {
     collectGarbage(engine.maxMessageBytes);
   }
+}
+
+/** A trap of WebAssembly may have damaged the tensors of other models. In a worker, `exit` ends only the thread. */
+function exitIfTrapped(error: unknown, others = engines.size): void {
+  for (let one = error; one instanceof Error && others > 0; one = one.cause)
+    if (one.name === 'RuntimeError') process.exit(1);
 }
 
 function perform(engine: Operations, request: Request): unknown {

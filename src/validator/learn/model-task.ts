@@ -5,6 +5,7 @@ import {
   type LearnerInit,
   LearnerMovedError,
   LearnerStoppedError,
+  type Snapshot,
   TrainingDivergedError,
 } from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
@@ -57,6 +58,8 @@ export class ModelTask {
   #origin: Origin | undefined;
   /** Whether the checkpoint did not fit the model as its spec and data are now. */
   hasDiscardedWeights = false;
+  /** The weights of a learner that moves to another thread, if no checkpoint could be written. */
+  #unsaved: Snapshot | undefined;
   #learner: Learner | undefined;
   #last: LastWeights | undefined;
   /** False once it was stopped for good. */
@@ -185,7 +188,7 @@ export class ModelTask {
         log: this.#log,
         onProgress,
         createLearner: (init) => this.#createLearner({ ...init, split: this.split?.basis(init.resume?.age) }),
-        resume: () => checkpoints.load(),
+        resume: async () => structuredClone(this.#unsaved) ?? checkpoints.load(),
         onUnusable: (error) => checkpoints.reportUnusable(error),
       },
       signal,
@@ -210,6 +213,7 @@ export class ModelTask {
       this.#learner = learner;
       this.#loop = loop;
       this.#last = undefined;
+      this.#unsaved = undefined;
       this.#progress.started();
       for (const hooks of options.hooks ?? []) await this.withLearner(() => hooks.loaded?.(model, learner));
       if (!isSame(slot, this.#partition)) await this.#applyPartition(); // the fleet changed while it was loaded
@@ -217,7 +221,8 @@ export class ModelTask {
     } catch (error) {
       isSound = !(error instanceof TrainingDivergedError);
       // This fails if its thread has stopped. The last checkpoint is used then.
-      if (error instanceof LearnerMovedError) await checkpoints.save(learner).catch(() => false);
+      if (error instanceof LearnerMovedError && !(await checkpoints.save(learner).catch(() => true)))
+        this.#unsaved = await learner.snapshot();
       throw error;
     } finally {
       ended.abort();

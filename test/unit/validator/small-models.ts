@@ -13,11 +13,13 @@ export function smallModels(count: number, waitMilliseconds: number): TrainingMo
 
 /** Waits until each model has a certified version and answers. */
 export async function answering(url: string, models: readonly TrainingModel[]): Promise<void> {
+  await eventually('certified versions', 300, async () => {
+    const { models: seen } = (await (await fetch(`${url}/status`)).json()) as { models: TrainingModel[] };
+    return seen.filter(({ certified }) => certified !== undefined).length === models.length || undefined;
+  });
   const body = JSON.stringify({ instances: [Array(64).fill(0)] });
   for (const { name } of models)
     await eventually(`an answer of ${name}`, 120, async () => {
-      const { models: seen } = (await (await fetch(`${url}/status`)).json()) as { models: TrainingModel[] };
-      if (seen.find((one) => one.name === name)?.certified === undefined) return undefined;
       const headers = { 'content-type': 'application/json' };
       const answer = await fetch(`${url}/v1/models/${name}:predict`, { method: 'POST', headers, body });
       return ((await answer.json()) as { predictions?: unknown }).predictions;

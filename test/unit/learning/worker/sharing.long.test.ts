@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest';
+import { DEFAULT_DATA_LIMITS } from '../../../../src/data/index.ts';
 import {
   createLearner,
   type Learner,
@@ -55,7 +56,7 @@ async function trained(learner: Learner) {
 }
 
 it('trains models in turns as it would alone, and frees their memory', async () => {
-  const { start, running } = setUp();
+  const { start, running, threads } = setUp();
   // TensorFlow.js computes tanh, with one memory for all models.
   const init = initOf('a', dense(8, 'tanh'));
   const first = await start(init);
@@ -67,6 +68,9 @@ it('trains models in turns as it would alone, and frees their memory', async () 
   await expect(start({ ...initOf('d'), data: Buffer.from('1,2,0\n1,0\n') })).rejects.toMatchObject({
     name: 'DataError',
   });
+  const wrong = initOf('e', dense(4, 'unknown'));
+  await expect(start(wrong)).rejects.toMatchObject({ name: 'ModelError' });
+  expect([initOf('d'), wrong].map((one) => threads.mayShare(one))).toEqual([true, false]);
   expect(running.size).toBe(1);
   expect(await first.predict([['tensors']])).not.toEqual(tensors);
   for (const other of await Promise.all(starting)) await other.close();
@@ -91,6 +95,7 @@ it('moves a model that has become busy, and lets it save its weights', async () 
   const [quiet, busy] = [await start(initOf('quiet')), await start(initOf('busy'))];
   await busy.update();
   await busy.predict([['toils']]);
+  await expect(busy.evaluate()).rejects.toBeInstanceOf(LearnerMovedError);
   await expect(busy.update()).rejects.toBeInstanceOf(LearnerMovedError);
   expect([(await busy.snapshot()).age, (await quiet.update()).age]).toEqual([10, 10]);
   expect(['quiet', 'busy'].map((name) => threads.mayShare(initOf(name)))).toEqual([true, false]);
@@ -117,7 +122,7 @@ it('shares no thread with audits, privacy, jobs or large files', () => {
   const spec = digitsSpec();
   const inits = [
     ...['audit', 'privacy'].map((field) => initOf('a', { ...spec, learning: { ...spec.learning, [field]: {} } })),
-    { ...initOf('a'), maxWeights: 1000 },
+    { ...initOf('a'), limits: DEFAULT_DATA_LIMITS },
     { ...initOf('a'), ownData: { descriptor: 0, size: 5e6 } },
     { ...initOf('a'), data: { folder: 'images' } },
   ];

@@ -8,11 +8,13 @@ import { DIGITS, digitsSpec } from '../fleet.ts';
 
 /** Stands for the training thread: reports what the test has it report. */
 let thread: EventEmitter & WorkerHandle;
+let another: () => unknown;
+let started: number;
 let learnerId: number;
 
 const minute = 60_000;
 const say = (message: object): void => void thread.emit('message', message);
-const READY = { id: 0, result: { isLarge: false, facts: {} } };
+const READY = { id: 0, result: {} };
 const progress = (bytes: number): DataProgress => ({ file: 'large.csv', step: 'reading', bytes, of: 3.9e9 });
 
 async function start(onProgress?: (progress: DataProgress) => void) {
@@ -22,7 +24,13 @@ async function start(onProgress?: (progress: DataProgress) => void) {
   };
   thread = Object.assign(new EventEmitter(), { postMessage, terminate: async () => 0 });
   const init = { model, partition: { index: 0, of: 1 }, data: DIGITS, log: () => undefined, onProgress };
-  const learner = createLearner(init, new TrainingThreads(undefined, () => thread));
+  started = 0;
+  const threads = new TrainingThreads(undefined, () => {
+    started++;
+    return thread;
+  });
+  another = () => createLearner({ ...init, model: { ...model, uid: 'uid-2' } }, threads);
+  const learner = createLearner(init, threads);
   await vi.advanceTimersByTimeAsync(0);
   return learner;
 }
@@ -64,4 +72,14 @@ it('ends a call that takes too long once the learner is ready', async () => {
   say(READY);
   await vi.advanceTimersByTimeAsync(minute);
   await update;
+});
+
+it('lets the next model start as soon as the first turns out to be large', async () => {
+  await start();
+  another();
+  await vi.advanceTimersByTimeAsync(0);
+  expect(started).toBe(1);
+  say({ notice: { learner: learnerId, isLarge: true } });
+  await vi.advanceTimersByTimeAsync(0);
+  expect(started).toBe(2);
 });

@@ -544,6 +544,24 @@ it.each([true, false])('moves to another thread without a problem; the old one r
   expect([moving.progress.problem, saved.length]).toEqual([undefined, runs ? 1 : 0]);
 });
 
+it('keeps its weights when it moves while no checkpoint can be written', async () => {
+  const resumed = Promise.withResolvers<Snapshot | undefined>();
+  const evaluate = () => Promise.reject(new LearnerMovedError('moved'));
+  let made = 0;
+  task({
+    checkpoints: () => ({ save: () => Promise.reject(new Error('full')), load: async () => undefined }),
+    createLearner: (init) => {
+      if (++made === 2) resumed.resolve(init.resume);
+      return { ...fakeLearner(init, 4, []), evaluate, snapshot: async () => weights(70, 4) };
+    },
+    sleep: (milliseconds, signal) =>
+      made === 1 && milliseconds === 2000
+        ? Promise.resolve()
+        : new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(signal.reason))),
+  }).task.start();
+  expect(await resumed.promise).toEqual(weights(70, 4));
+});
+
 it('measures accuracy every two seconds, and for at most a twentieth of the time where that takes long', async () => {
   const took = [10, 5_000, 10];
   const waits: number[] = [];
