@@ -97,7 +97,7 @@ describe('the package, installed into an empty folder', () => {
     const files = [...(await types('user', 'index.d.ts')).matchAll(/^export \* from '\.\/(.*)\.[jt]s'/gm)];
     const texts = await Promise.all([
       ...files.map(([, name]) => types('user', `${name}.d.ts`)),
-      types('cli', 'user', 'connect.d.ts'),
+      types('client', 'user', 'connect.d.ts'),
     ]);
     const names = texts
       .flatMap((text) => [...text.matchAll(/^import (?:type )?\{([^}]*)\} from '\.\.\//gm)])
