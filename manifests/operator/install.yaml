@@ -2073,9 +2073,28 @@ spec:
                           required:
                             - claimName
                             - path
+                        upload:
+                          description: A file or folder that murmur train sends to the validators. They keep it while a Model names it.
+                          type: object
+                          properties:
+                            cid:
+                              type: string
+                              maxLength: 59
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$')
+                                  message: data.source.upload.cid must be the CID that murmur train --dry-run prints.
+                              description: CID of the data. Validators accept only bytes that match it.
+                            file:
+                              type: string
+                              minLength: 1
+                              maxLength: 255
+                              description: Name of the file or folder that was sent.
+                          required:
+                            - cid
+                            - file
                       x-kubernetes-validations:
-                        - rule: "(has(self.builtin) ? 1 : 0) + (has(self.url) ? 1 : 0) + (has(self.configMap) ? 1 : 0) + (has(self.claim) ? 1 : 0) <= 1"
-                          message: data.source must set exactly one of builtin, url, configMap and claim.
+                        - rule: "(has(self.builtin) ? 1 : 0) + (has(self.url) ? 1 : 0) + (has(self.configMap) ? 1 : 0) + (has(self.claim) ? 1 : 0) + (has(self.upload) ? 1 : 0) <= 1"
+                          message: data.source must set exactly one of builtin, url, configMap, claim and upload.
                     sha256:
                       description: SHA-256 of the file as stored. A file with another digest is refused.
                       type: string
@@ -2399,13 +2418,13 @@ spec:
                           message: "data.users.maxRowsPerUser must not be more than data.users.maxRows: lower it, or raise maxRows."
                           fieldPath: .maxRowsPerUser
                   x-kubernetes-validations:
-                    - rule: (has(self.source) && (has(self.source.builtin) || has(self.source.url) || has(self.source.configMap) || has(self.source.claim))) || (has(self.partition) && self.partition == 'own')
-                      message: "data.source must set exactly one of builtin, url, configMap and claim. Without shared data, set data.partition: own and data.schema."
+                    - rule: (has(self.source) && (has(self.source.builtin) || has(self.source.url) || has(self.source.configMap) || has(self.source.claim) || has(self.source.upload))) || (has(self.partition) && self.partition == 'own')
+                      message: "data.source must set exactly one of builtin, url, configMap, claim and upload. Without shared data, set data.partition: own and data.schema."
                       fieldPath: .source
-                    - rule: "!has(self.probe) || (self.probe == 'source') == (has(self.source) && (has(self.source.builtin) || has(self.source.url) || has(self.source.configMap) || has(self.source.claim)))"
+                    - rule: "!has(self.probe) || (self.probe == 'source') == (has(self.source) && (has(self.source.builtin) || has(self.source.url) || has(self.source.configMap) || has(self.source.claim) || has(self.source.upload)))"
                       message: "data.probe must be source with data.source, and own without it: remove data.probe, or change data.source."
                       fieldPath: .probe
-                    - rule: (has(self.source) && (has(self.source.builtin) || has(self.source.url) || has(self.source.configMap) || has(self.source.claim))) || !(has(self.sha256) || (has(self.labels) && has(self.labels.sha256)))
+                    - rule: (has(self.source) && (has(self.source.builtin) || has(self.source.url) || has(self.source.configMap) || has(self.source.claim) || has(self.source.upload))) || !(has(self.sha256) || (has(self.labels) && has(self.labels.sha256)))
                       message: "data.sha256 and data.labels.sha256 cannot be used without data.source, since each validator has other files: remove them."
                       fieldPath: .sha256
                     - rule: "!has(self.source.url) || has(self.sha256)"
@@ -3077,7 +3096,7 @@ spec:
                 - rule: "!((has(self.architecture) && has(self.architecture.pretrained)) && !has(self.data)) || !(has(self.serving) && has(self.serving.version)) || self.serving.version == 'best' || self.serving.version == 'latest'"
                   message: "serving.version cannot name a version without data, since there is only the pretrained model: remove it."
                   fieldPath: .serving.version
-                - rule: "!(has(self.data) && !(has(self.data.source) && (has(self.data.source.builtin) || has(self.data.source.url) || has(self.data.source.configMap) || has(self.data.source.claim)))) || !(has(self.data) && has(self.data.partition)) || self.data.partition != 'own' || (has(self.data) && has(self.data.schema)) || (has(self.task) && self.task == 'generation')"
+                - rule: "!(has(self.data) && !(has(self.data.source) && (has(self.data.source.builtin) || has(self.data.source.url) || has(self.data.source.configMap) || has(self.data.source.claim) || has(self.data.source.upload)))) || !(has(self.data) && has(self.data.partition)) || self.data.partition != 'own' || (has(self.data) && has(self.data.schema)) || (has(self.task) && self.task == 'generation')"
                   message: "data.schema is required without data.source, so that all validators encode their rows alike: murmur data FILE --schema suggests one."
                   fieldPath: .data.schema
                 - rule: "!(has(self.data) && has(self.data.schema)) || (!has(self.task) || self.task == 'classification') == has(self.data.schema.classes)"
@@ -3116,7 +3135,7 @@ spec:
                 - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(!has(self.data) || !has(self.data.partition) || self.data.partition != 'own')"
                   message: "learning.privacy needs data.partition: own, since the rows of data.source are public: set it, and give validators the private rows in spec.data."
                   fieldPath: .learning.privacy
-                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.data) && !(has(self.data.source) && (has(self.data.source.builtin) || has(self.data.source.url) || has(self.data.source.configMap) || has(self.data.source.claim))))"
+                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.data) && !(has(self.data.source) && (has(self.data.source.builtin) || has(self.data.source.url) || has(self.data.source.configMap) || has(self.data.source.claim) || has(self.data.source.upload))))"
                   message: "data.probe: own cannot be used with learning.privacy, since merges, votes and metrics would reveal those rows: set data.source to public rows."
                   fieldPath: .data.source
                 - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.learning.baseline) && self.learning.baseline)"

@@ -19,4 +19,5 @@ export * from './store.ts';
 export type { Unit } from './swarm/chunk-requests.ts';
 export { CHUNKS_PROTOCOL, MAX_CHUNKS_FRAME_BYTES } from './swarm/messages.ts';
 export * from './swarm/swarm.ts';
+export * from './upload.ts';
 export * from './version.ts';

@@ -9,10 +9,12 @@ export { type RawExampleSets, readExamples, readRawExamples } from './examples/r
 export type { RawExamples } from './examples/types.ts';
 export { originsOf } from './features.ts';
 export type { DataBytes, DataFile } from './files/data-file.ts';
-export { type DataLimits, DEFAULT_DATA_LIMITS } from './files/limits.ts';
+export { type DataLimits, DEFAULT_DATA_LIMITS, sizeText } from './files/limits.ts';
 export type { DataProgress, OnDataProgress } from './files/progress.ts';
 export { redactedUrl } from './files/shown-address.ts';
+export { type ArchivedFile, isContent } from './files/zip.ts';
 export { sha256OfData } from './full-digest.ts';
+export { filesIn } from './images/image-files.ts';
 export { decodePhoto } from './images/photo.ts';
 export { cubic, type Resampling, resampled } from './images/resample.ts';
 export { type Cell, featuresOf, type Instance, isToken, MAX_INSTANCES, overflowMessage } from './instances.ts';
@@ -27,7 +29,7 @@ export type { SourceColumn, TableSchema } from './schema.ts';
 export { tableSchema } from './schema-shape.ts';
 export { dataFingerprint, loadData, loadLocalData, loadWhole } from './sources/load.ts';
 export { localSource, mounted } from './sources/local.ts';
-export type { DataSource, FetchLike, SourceContext } from './sources/source.ts';
+export type { DataSource, FetchLike, OpenUpload, SourceContext } from './sources/source.ts';
 export { dataSourceOf, fileNameOf } from './sources/sources.ts';
 export { urlSource } from './sources/url.ts';
 export {

@@ -147,7 +147,7 @@ spec:
     test('an invalid spec is rejected by kubectl apply, with a message that says what to do', async () => {
       await expect(
         cluster.apply(model('both', 'good.csv').replace('configMap:', 'builtin: digits, configMap:')),
-      ).rejects.toThrow(/data\.source must set exactly one of builtin, url, configMap and claim/);
+      ).rejects.toThrow(/data\.source must set exactly one of builtin, url, configMap/);
     });
   });
 };

@@ -119,8 +119,6 @@ data: {stake.key: ${data.toString('base64')}}`;
 
   test('an invalid spec is rejected with a message that says what to do', async () => {
     const both = model('both', 'good.csv').replace('configMap:', 'builtin: digits, configMap:');
-    await expect(home.apply(both)).rejects.toThrow(
-      /data\.source must set exactly one of builtin, url, configMap and claim/,
-    );
+    await expect(home.apply(both)).rejects.toThrow(/data\.source must set exactly one of builtin, url, configMap/);
   });
 });

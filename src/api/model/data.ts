@@ -52,6 +52,17 @@ const source = withRules(
       })
       .optional()
       .describe('A file or folder in a PersistentVolumeClaim that all validators can mount.'),
+    upload: z
+      .object({
+        cid: text(
+          /^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$/,
+          59,
+          'data.source.upload.cid must be the CID that murmur train --dry-run prints.',
+        ).describe('CID of the data. Validators accept only bytes that match it.'),
+        file: z.string().min(1).max(255).describe('Name of the file or folder that was sent.'),
+      })
+      .optional()
+      .describe('A file or folder that murmur train sends to the validators. They keep it while a Model names it.'),
   }),
   [atMostOne(SOURCES, ONE_SOURCE)],
 );

@@ -91,6 +91,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'data.source.url': agreed('0.1.0', { access: 'url' }),
   'data.source.configMap': { since: '0.1.0', access: 'volume', fields: ['name', 'key'], instead: USE_URL },
   'data.source.claim': { since: '0.1.0', ...CLAIM, instead: USE_URL },
+  'data.source.upload': { since: '0.4.0', fields: ['cid', 'file'], instead: USE_URL },
   'data.sha256': agreed('0.1.0', { views: STEPS }),
   'data.format': agreed('0.1.0', { newValues: { '0.3.0': oneOf(['parquet', 'jsonl', 'xlsx']) } }),
   'data.labels': agreed('0.1.0', { fields: ['file', 'sha256'] }),

@@ -20,7 +20,7 @@ export interface Opened {
   readonly digest?: string | undefined;
 }
 
-export interface OpenOptions extends StoreOptions, Folders {
+export interface OpenOptions extends StoreOptions, Folders, Pick<SourceContext, 'uploads'> {
   readonly fetch: FetchLike;
   readonly signal: AbortSignal;
   /** The digest that the spec requires, if any. */
@@ -39,6 +39,8 @@ export interface SourceContext {
   /** Directories where the ConfigMap or claim is mounted. */
   readonly mounts?: { readonly configMap?: string | undefined; readonly claim?: string | undefined };
   readonly fetch: FetchLike;
+  /** Only validators have uploads. */
+  readonly uploads?: OpenUpload | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Folder for files that are too large for memory. Default: the system's temporary folder. */
   readonly scratch?: string | undefined;
@@ -50,6 +52,13 @@ export interface SourceContext {
   readonly deadlineMilliseconds?: number | undefined;
   readonly onProgress?: OnDataProgress | undefined;
 }
+
+/** Waits until all of an upload has arrived, and opens one of its files, by default the first. */
+export type OpenUpload = (
+  cid: string,
+  file: string | undefined,
+  options: Pick<OpenOptions, 'signal' | 'onPart'>,
+) => Promise<{ readonly size: number; readonly parts: AsyncIterable<Uint8Array> }>;
 
 /** The part of `fetch` that a download needs. */
 export type FetchLike = (

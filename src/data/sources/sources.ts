@@ -3,6 +3,7 @@ import { builtinSource } from './builtin.ts';
 import { claimSource } from './claim.ts';
 import { configMapSource } from './config-map.ts';
 import type { DataSource } from './source.ts';
+import { uploadSource } from './upload.ts';
 import { urlSource } from './url.ts';
 
 type Spec = ModelData['source'];
@@ -13,6 +14,7 @@ const KINDS: Readonly<Record<keyof Spec, (spec: Spec) => DataSource | undefined>
   url: ({ url }) => (url === undefined ? undefined : urlSource(url)),
   configMap: ({ configMap }) => configMap && configMapSource(configMap),
   claim: ({ claim }) => claim && claimSource(claim),
+  upload: ({ upload }) => upload && uploadSource(upload),
 };
 
 /** What `data.source` names; undefined for a Model without shared data. */

@@ -21,6 +21,7 @@ import type { LoadedData } from './start-learner.ts';
 export interface LoadFilesOptions
   extends Pick<ValidatorOptions, 'mounts' | 'ownData' | 'ownReading' | 'dataDir' | 'scratch' | 'env'> {
   readonly onProgress?: OnDataProgress | undefined;
+  readonly uploads?: SourceContext['uploads'];
   /** For the model of a job. */
   readonly limits?: ModelLimits | undefined;
   /** Where its URLs may lead. Default: anywhere. */
@@ -80,8 +81,9 @@ async function load(
   { fetch, signal }: Pick<SourceContext, 'fetch'> & { readonly signal: AbortSignal },
 ): Promise<LoadedData> {
   const { spec } = model;
-  const { mounts, ownData: ownFile, ownReading, scratch, onProgress, limits } = options;
-  const common = { dataDir: dataDirOf(options), fetch, signal, scratch, onProgress, maxBytes: limits?.data.fileBytes };
+  const { mounts, ownData: ownFile, ownReading, scratch, onProgress, limits, uploads } = options;
+  const maxBytes = limits?.data.fileBytes;
+  const common = { dataDir: dataDirOf(options), fetch, uploads, signal, scratch, onProgress, maxBytes };
   const { from } = spec.architecture;
   const startClaim = from?.claim && path.join(mounts, 'claim', from.claim.claimName);
   const start = from && (await loadStart(from, { fetch, signal, claim: startClaim }));

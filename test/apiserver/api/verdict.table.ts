@@ -490,11 +490,7 @@ const MODELS: readonly Case[] = [
     'layers[0].class_name: Unsupported value',
   ),
   model('of no layers', { architecture: { layers: [] } }, 'layers in body should have at least 1 items'),
-  withData(
-    'without a source',
-    { source: {} },
-    'data.source must set exactly one of builtin, url, configMap and claim.',
-  ),
+  withData('without a source', { source: {} }, 'data.source must set exactly one of builtin, url, configMap'),
   withData(
     'from two sources',
     { source: { builtin: 'digits', configMap: { name: 'a' } } },

@@ -1,0 +1,32 @@
+import { DataError } from '../errors.ts';
+import { storeBytes } from '../files/store-bytes.ts';
+import type { DataSource } from './source.ts';
+
+/**
+ * A file that was sent to the validators. Without `file`, it is the first of the upload.
+ * @param fix what to do if it does not arrive
+ */
+export function uploadSource(
+  { cid, file: name }: { readonly cid: string; readonly file?: string },
+  fix = 'Send it: murmur train FILE --name MODEL',
+): DataSource {
+  const file = name ?? 'the uploaded file';
+  return {
+    describe: () => ({ file, dataset: file }),
+    sibling: (other) => uploadSource({ cid, file: other }, fix),
+    async open(options) {
+      const { uploads, signal, onPart } = options;
+      if (uploads === undefined)
+        throw new DataError('DataUnreachable', `${file} is an upload, which only validators can read. Use your copy.`);
+      try {
+        const { size, parts } = await uploads(cid, name, options);
+        const { bytes, sha256 } = await storeBytes(parts, file, options, (done) => onPart(done, size));
+        options.verify(sha256);
+        return { bytes, digest: sha256 };
+      } catch (cause) {
+        if (!signal.aborted) throw cause;
+        throw new DataError('DataUnreachable', `${file} has not arrived, or only in part. ${fix}`, { cause });
+      }
+    },
+  };
+}
