@@ -123,7 +123,7 @@ spec:
                   type: object
                   properties:
                     preset:
-                      description: "mlp: one hidden layer of 32 units with relu, or 128 for regression. logistic: no hidden layer. cnn: two convolutional layers, for images. text: the mean of token embeddings. pegasos: a linear support vector machine. Default: mlp."
+                      description: "mlp: one hidden layer of 32 units with relu, or 128 for regression. logistic: no hidden layer. cnn: two convolutional layers, for images. text: the mean of token embeddings. pegasos: a linear support vector machine. tabular: the best for tables, with numbers in bins, and its own defaults for learning.optimizer and learning.batchSize. Default: mlp."
                       type: string
                       enum:
                         - mlp
@@ -131,6 +131,7 @@ spec:
                         - cnn
                         - text
                         - pegasos
+                        - tabular
                     layers:
                       description: Layers from first to last, as in the JSON of a Keras model.
                       minItems: 1
@@ -728,6 +729,15 @@ spec:
                                 x-kubernetes-validations:
                                   - rule: self.matches(r'^-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,18})?$')
                                     message: data.schema.columns.factor must be a decimal number in quotes such as "0.05".
+                              bins:
+                                description: "For preset: tabular. Edges of the bins, as decimal texts in the unit of the column. Numbers beyond them count as the nearest edge. Default: fixed multiples of 1 / factor around offset."
+                                minItems: 2
+                                maxItems: 256
+                                type: array
+                                items:
+                                  type: string
+                                  maxLength: 40
+                                  pattern: ^-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,18})?$
                             required:
                               - name
                             x-kubernetes-validations:
@@ -735,6 +745,8 @@ spec:
                                 message: "data.schema.columns.categories is required with kind: category and must not be set otherwise: remove kind."
                               - rule: "!has(self.categories) || !(has(self.offset) || has(self.factor) || has(self.unit))"
                                 message: "data.schema.columns.categories cannot be used with offset, factor or unit: remove them."
+                              - rule: "!has(self.categories) || !has(self.bins)"
+                                message: "data.schema.columns.categories cannot be used with bins: remove the bins."
                         classes:
                           description: "For task: classification. Names of all classes."
                           minItems: 2
@@ -1497,6 +1509,12 @@ spec:
                 - rule: "!(has(self.data) && has(self.data.schema) && has(self.data.schema.columns)) || (has(self.data.missing) && self.data.missing == 'fill') || self.data.schema.columns.all(c, !has(c.fill))"
                   message: "data.schema.columns.fill has no effect without data.missing: fill: set that, or remove the fill values."
                   fieldPath: .data.missing
+                - rule: "!(has(self.data) && has(self.data.schema) && has(self.data.schema.columns)) || ((has(self.architecture) && has(self.architecture.preset)) && self.architecture.preset == 'tabular') || (has(self.architecture) && has(self.architecture.from)) || self.data.schema.columns.all(c, !has(c.bins))"
+                  message: "data.schema.columns.bins has no effect without architecture.preset: tabular: set that, or remove the bins."
+                  fieldPath: .data.schema
+                - rule: "!(has(self.data) && has(self.data.schema)) || !((has(self.architecture) && has(self.architecture.preset)) && self.architecture.preset == 'tabular') || (has(self.data.schema.columns) && self.data.schema.columns.all(c, has(c.bins) || has(c.factor) || has(c.categories) || (has(c.kind) && c.kind == 'boolean')))"
+                  message: "data.schema.columns needs bins or a factor for each number and date with preset: tabular: murmur data FILE --schema suggests them."
+                  fieldPath: .data.schema
                 - rule: "!(has(self.data) && has(self.data.schema) && has(self.data.schema.columns)) || !(has(self.data) && has(self.data.scale))"
                   message: "data.scale cannot be used with data.schema.columns, which replaces it: remove it."
                   fieldPath: .data.scale

@@ -46,6 +46,7 @@ export type { DataSchema } from './model/schema.ts';
 export { type ServingPolicy, servingPolicyOf } from './model/serving.ts';
 export * from './model/spec-fields.ts';
 export { mainMetricOf, parseMetrics, trainingMetricsOf } from './model/status-metrics.ts';
+export * from './model/tabular.ts';
 export { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type TargetState } from './model/target.ts';
 export type { ModelUsers } from './model/users.ts';
 export { hasValidationRows, isPlateau, patienceOf } from './model/validation.ts';

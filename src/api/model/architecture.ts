@@ -5,7 +5,7 @@ import { atMostOne, exactlyOne, integer, withRules } from '../rules.ts';
 import { pretrained } from './pretrained.ts';
 
 /** Predefined architectures. */
-export const PRESETS = ['mlp', 'logistic', 'cnn', 'text', 'pegasos'] as const;
+export const PRESETS = ['mlp', 'logistic', 'cnn', 'text', 'pegasos', 'tabular'] as const;
 
 /** Layers that every backend can train, by their names in Keras. */
 export const LAYERS = [
@@ -99,7 +99,8 @@ export const architecture = withRules(
       .optional()
       .describe(
         'mlp: one hidden layer of 32 units with relu, or 128 for regression. logistic: no hidden layer. cnn: two convolutional layers, ' +
-          'for images. text: the mean of token embeddings. pegasos: a linear support vector machine. Default: mlp.',
+          'for images. text: the mean of token embeddings. pegasos: a linear support vector machine. tabular: the best for tables, ' +
+          'with numbers in bins, and its own defaults for learning.optimizer and learning.batchSize. Default: mlp.',
       ),
     layers: Layers.optional().describe('Layers from first to last, as in the JSON of a Keras model.'),
     // Text, because a null in an object means removal in a merge patch, and so would change this immutable field.

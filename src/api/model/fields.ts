@@ -52,7 +52,8 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   network: local('0.1.0', { views: ['evidence'] }),
   task: agreed('0.3.0', { views: STEPS, olderReaders: 'ignore', newValues: { '0.3.0': oneOf(['regression']) } }),
 
-  architecture: agreed('0.1.0', { views: STEPS, fields: ['preset', 'vocabulary', 'lambda'] }),
+  architecture: agreed('0.1.0', { views: STEPS, fields: ['vocabulary', 'lambda'] }),
+  'architecture.preset': agreed('0.1.0', { newValues: { '0.4.0': oneOf(['tabular']) } }),
   'architecture.layers': agreed('0.1.0', { fields: ['config'] }),
   'architecture.layers.class_name': agreed('0.1.0', {
     newValues: {
@@ -110,6 +111,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'data.schema.columns': agreed('0.3.0', {
     fields: ['name', 'kind', 'categories', 'unit', 'fill', 'offset', 'factor'],
   }),
+  'data.schema.columns.bins': agreed('0.4.0'),
   'data.schema.target': agreed('0.3.0', { fields: ['offset', 'factor'] }),
   // It only repeats whether there is a source.
   'data.probe': agreed('0.3.0', { views: ['audit', 'evidence'], olderReaders: 'ignore' }),

@@ -1,9 +1,11 @@
 import { has, type Rule } from '../rules.ts';
 import { hasSource, probeOf } from './data.ts';
 import { type Circumstance, IS_PRETRAINED, isTask, type PretrainedFields, refuse } from './pretrained-rules.ts';
+import { isTabular } from './tabular.ts';
 
 const HAS_SCHEMA = has('data.schema');
 const IS_OWN_PROBE = `(has(self.data) && !${hasSource('self.data')})`;
+const IS_TABULAR = `(${has('architecture.preset')} && self.architecture.preset == 'tabular')`;
 const IS_CLASSIFICATION = `(!has(self.task) || self.task == 'classification')`;
 
 const WITH_SCHEMA: Circumstance = {
@@ -60,6 +62,26 @@ export const schemaRules: readonly Rule<PretrainedFields>[] = [
     at: '.data.missing',
     holds: ({ data }) =>
       data?.missing === 'fill' || (data?.schema?.columns ?? []).every(({ fill }) => fill === undefined),
+  },
+  {
+    cel: `!${WITH_COLUMNS.cel} || ${IS_TABULAR} || ${has('architecture.from')} || self.data.schema.columns.all(c, !has(c.bins))`,
+    says: 'data.schema.columns.bins has no effect without architecture.preset: tabular: set that, or remove the bins.',
+    at: '.data.schema',
+    holds: (spec) =>
+      isTabular(spec) ||
+      spec.architecture.from !== undefined ||
+      (spec.data?.schema?.columns ?? []).every(({ bins }) => bins === undefined),
+  },
+  {
+    cel: `!${HAS_SCHEMA} || !${IS_TABULAR} || (has(self.data.schema.columns) && self.data.schema.columns.all(c, has(c.bins) || has(c.factor) || has(c.categories) || (has(c.kind) && c.kind == 'boolean')))`,
+    says: 'data.schema.columns needs bins or a factor for each number and date with preset: tabular: murmur data FILE --schema suggests them.',
+    at: '.data.schema',
+    holds: (spec) =>
+      spec.data?.schema === undefined ||
+      !isTabular(spec) ||
+      spec.data.schema.columns?.every(
+        ({ bins, factor, categories, kind }) => (bins ?? factor ?? categories) !== undefined || kind === 'boolean',
+      ) === true,
   },
   ...refuse(['data.scale', 'data.categories', 'data.ignore'], WITH_COLUMNS, ', which replaces it: remove it.'),
   ...refuse(['architecture.pretrained'], WITH_COLUMNS, ', since it reads texts or images: remove the columns.'),

@@ -39,6 +39,16 @@ const column = withRules(
     factor: number('data.schema.columns.factor', '0.05')
       .optional()
       .describe('The difference is multiplied by it: about 1 / standard deviation. Default: "1".'),
+    // A rule for each number would exceed the cost that the API server allows.
+    bins: z
+      .array(z.string().max(40).regex(NUMBER))
+      .min(2)
+      .max(256)
+      .optional()
+      .describe(
+        'For preset: tabular. Edges of the bins, as decimal texts in the unit of the column. Numbers beyond them count as the nearest ' +
+          'edge. Default: fixed multiples of 1 / factor around offset.',
+      ),
   }),
   [
     {
@@ -50,6 +60,11 @@ const column = withRules(
       cel: '!has(self.categories) || !(has(self.offset) || has(self.factor) || has(self.unit))',
       says: 'data.schema.columns.categories cannot be used with offset, factor or unit: remove them.',
       holds: (self) => self.categories === undefined || (self.offset ?? self.factor ?? self.unit) === undefined,
+    },
+    {
+      cel: '!has(self.categories) || !has(self.bins)',
+      says: 'data.schema.columns.categories cannot be used with bins: remove the bins.',
+      holds: (self) => self.categories === undefined || self.bins === undefined,
     },
   ],
 );

@@ -109,6 +109,11 @@ const SCHEMA: Readonly<Record<string, Sample>> = {
   'columns.0.fill': { valid: ['40'], nonsense: [''], alongside: { ...withSchema, 'data.missing': 'fill' } },
   'columns.0.offset': { ...signed, alongside: withSchema },
   'columns.0.factor': { ...signed, alongside: withSchema },
+  'columns.0.bins': {
+    valid: [['0', '18', '65.5']],
+    nonsense: [['1'], ['0', 'much']],
+    alongside: { ...withSchema, architecture: { preset: 'tabular' } },
+  },
   classes: { valid: [['a', 'b', 'c']], nonsense: [['a'], ['a', '']], alongside: withSchema },
   'target.offset': { ...signed, alongside: withTarget },
   'target.factor': { ...signed, alongside: withTarget },
