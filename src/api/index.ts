@@ -19,6 +19,7 @@ export {
   type ModelData,
   OwnReading,
 } from './model/data.ts';
+export * from './model/evaluation.ts';
 export { chosen } from './model/explicit.ts';
 export { conflictsOf } from './model/features.ts';
 export { fieldsWhere, type Release } from './model/fields.ts';

@@ -1,4 +1,4 @@
-import type { Architecture, Metrics, OwnReading, PinnedFile } from '../api/index.ts';
+import type { Architecture, Metrics, ModelEvaluation, OwnReading, PinnedFile } from '../api/index.ts';
 import type { Claim } from '../audit/index.ts';
 import type { NamedTensor } from '../codec/index.ts';
 import type {
@@ -39,6 +39,8 @@ export interface Evaluation {
   /** With `learning.baseline`: the same of the copy that is trained alone. Only for the weights in training. */
   readonly alone?: Metrics;
 }
+
+export type ErrorAnalysis = Omit<ModelEvaluation, 'version' | 'isOwn'>;
 
 /** Weights and their loss on the validation rows. */
 export interface ValidatedSnapshot extends Snapshot {
@@ -266,6 +268,8 @@ export interface Learner {
   adopt(bytes: Uint8Array): Promise<void>;
   /** Metrics of other weights, or of the local ones, on the test rows. */
   evaluate(snapshot?: Snapshot): Promise<TimedEvaluation>;
+  /** What these weights get wrong on the test rows, and how a trivial model does there. They are moved to the worker. */
+  analyze(snapshot: Snapshot): Promise<ErrorAnalysis>;
   /** Loss of other weights, or of the local ones, on the validation rows; undefined if no rows are held out for validation. */
   validate(snapshot?: Snapshot): Promise<number | undefined>;
   /** The local weights with the lowest validation loss since the start, if it is below `limit`. */

@@ -41,3 +41,9 @@ export interface Meter {
   /** A metric that is not defined for these records is not finite. */
   result(): Metrics;
 }
+
+/** The label of a record, and the class or quantity that was predicted for it. */
+export interface Outcome {
+  readonly actual: number;
+  readonly predicted: number;
+}

@@ -20,6 +20,7 @@ import type { Compiled } from '../runtime/compiled-model.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
 import type {
   BlendTerms,
+  ErrorAnalysis,
   Evaluation,
   LentRows,
   MergeOutcome,
@@ -34,6 +35,7 @@ import { auditedSteps } from './audited-steps.ts';
 import { Baseline } from './baseline.ts';
 import { BestWeights } from './best-weights.ts';
 import { type EngineRows, engineRowsOf } from './engine-rows.ts';
+import { analysisOf } from './error-analysis.ts';
 import { Evaluator } from './evaluator.ts';
 import { fullOversight } from './oversight.ts';
 import { ownMisfitsOf } from './own-misfits.ts';
@@ -228,6 +230,11 @@ export class Engine {
     this.#evaluation ??= this.#evaluator.evaluateFully(this.#participant.average, this.#rows.test);
     const alone = this.#baseline?.metrics();
     return alone === undefined ? this.#evaluation : { ...this.#evaluation, alone };
+  }
+
+  analyze(snapshot: Snapshot): ErrorAnalysis {
+    const context = { table: this.#tables.shared, rows: this.#rows, evaluator: this.#evaluator };
+    return analysisOf(this.#flat(snapshot), { ...context, name: this.#model.spec.task, task: this.#compiled.task });
   }
 
   validate(snapshot?: Snapshot): number | undefined {

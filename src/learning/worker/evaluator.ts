@@ -1,6 +1,7 @@
 import { allFinite } from '../../codec/index.ts';
 import type { Sample } from '../../data/index.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
+import { Tally } from '../task/tally.ts';
 import type { Meter } from '../task/task.ts';
 import type { Evaluation } from '../types.ts';
 
@@ -22,11 +23,16 @@ export class Evaluator {
 
   /** The same with all metrics of the task, which takes longer. Metrics that are not defined for these rows are left out. */
   evaluateFully(weights: Float32Array, sample: Sample): Evaluation {
+    const { task } = this.#compiled;
+    const tally = new Tally(task, task.createMeter());
+    this.visit(weights, sample, tally);
+    return { ...tally.means(), metrics: tally.metrics() };
+  }
+
+  /** Passes on the outputs and the label of each row. The outputs may be overwritten afterwards. */
+  visit(weights: Float32Array, sample: Sample, visitor: Pick<Meter, 'add'>): void {
     this.#compiled.write(weights);
-    const meter = this.#compiled.task.createMeter();
-    const evaluation = this.#measure(sample, meter);
-    const all = Object.entries({ ...evaluation, ...meter.result() });
-    return { ...evaluation, metrics: Object.fromEntries(all.filter(([, value]) => Number.isFinite(value))) };
+    this.#visit(sample, visitor);
   }
 
   /** Evaluates what `mergeInto` would make of the weights; needs no memory for it. */
@@ -36,24 +42,20 @@ export class Evaluator {
     return this.#measure(sample);
   }
 
-  #measure(sample: Sample, meter?: Meter): Evaluation {
-    const { task } = this.#compiled;
-    let loss = 0;
-    let weights = 0;
-    let accuracy = 0;
+  #measure(sample: Sample): Evaluation {
+    const tally = new Tally(this.#compiled.task);
+    this.#visit(sample, tally);
+    return tally.means();
+  }
+
+  #visit(sample: Sample, visitor: Pick<Meter, 'add'>): void {
     for (let start = 0; start < sample.size; start += BATCH) {
       const { features, labels } = sample.cachedSlice(start, start + BATCH);
       const logits = this.#compiled.logits(features, 'fastest');
       labels.forEach((label, i) => {
-        const row = this.#row(logits, i);
-        const weight = task.weight(label);
-        loss += weight * task.loss(row, label);
-        weights += weight;
-        meter?.add(row, label);
-        accuracy += task.accuracy(row, label);
+        visitor.add(this.#row(logits, i), label);
       });
     }
-    return { loss: loss / weights, accuracy: accuracy / sample.size };
   }
 
   /** Predictions for `rows` rows of scaled features; undefined for a row whose logits are not finite. */

@@ -28,7 +28,7 @@ const START_STALL_MS = 180_000;
 const PRETRAINED_PATIENCE = 15;
 
 /** Calls whose messages and snapshots are moved to the worker, because copies of a large model need much memory. */
-const MOVED: ReadonlySet<Operation> = new Set(['merge', 'load', 'score', 'validate', 'evaluate']);
+const MOVED: ReadonlySet<Operation> = new Set(['merge', 'load', 'score', 'validate', 'evaluate', 'analyze']);
 
 let nextId = 0;
 

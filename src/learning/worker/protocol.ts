@@ -17,6 +17,7 @@ export const OPERATIONS = [
   'blend',
   'adopt',
   'evaluate',
+  'analyze',
   'validate',
   'best',
   'snapshot',

@@ -1,7 +1,9 @@
 /** The services of a validator. No other file of the core imports a feature. */
 
+import { systemClock } from '../../base/index.ts';
 import { localEngine, pipelineEngine } from '../../inference/index.ts';
 import { buildAudits } from '../audit/build-audits.ts';
+import { evaluationService } from '../evaluation/evaluation-service.ts';
 import { buildEvidence } from '../evidence/build-evidence.ts';
 import { buildGateway, buildHttp } from '../http/build-servers.ts';
 import { buildServing, type Serving } from '../http/build-serving.ts';
@@ -94,6 +96,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     evidence,
     pipelines,
     serving,
+    evaluation: evaluationService({ ...core, models: () => context.overlay.charter?.models ?? [], clock: systemClock }),
     http: buildHttp(context, { ...core, curves: learning?.curves, reporting, serving }),
     gateway: buildGateway(context, chunks),
     reputation: reputationService(state.reputation, state.reputationFile, context.problems),

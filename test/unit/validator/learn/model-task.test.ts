@@ -40,6 +40,7 @@ function fakeLearner(init: LearnerInit, size: number, done: string[]): Learner {
     maxMessageBytes: 100,
     input: undefined,
     audit: undefined,
+    analyze: async () => ({ rows: 0, metrics: {}, baseline: { metrics: {} } }),
     validationRow: async () => undefined,
     maxStateBytes: 0,
     takeClaims: async () => [],
