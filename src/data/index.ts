@@ -1,10 +1,10 @@
 // Datasets: sources and file formats, read into rows and a schema, and split for training and testing.
 // It imports base, api, codec and disk. Files are fetched by a function that is passed in. Other modules import only this file.
 
+export { type Conversation, conversationFormOf, readConversations } from './conversations/conversations.ts';
 export type { Dataset, Labels, ReadContext } from './dataset.ts';
 export { TableBuilder } from './dataset.ts';
 export { BadInputError, DataError, type DataReason, ModelError } from './errors.ts';
-export { type Conversation, readConversations } from './examples/conversations.ts';
 export { type RawExampleSets, readExamples, readRawExamples } from './examples/raw-examples.ts';
 export type { RawExamples } from './examples/types.ts';
 export { originsOf } from './features.ts';

@@ -5,6 +5,8 @@ import { OwnReading, TrainingSpec } from '../../api/index.ts';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import {
+  asOwn,
+  conversationFormOf,
   DataError,
   type DataFile,
   type Dataset,
@@ -12,12 +14,21 @@ import {
   misfitsOf,
   ownSpec,
   type RawExamples,
+  type ReadContext,
   Refusal,
+  readConversations,
   readExamples,
   readTable,
   suggestSchema,
   type TableSpec,
 } from '../../data/index.ts';
+import {
+  baseFolder,
+  CHAT_MODEL,
+  conversationsText,
+  decoderTextOf,
+  summarizeConversations,
+} from '../data/conversations.ts';
 import { type DataSummary, specFor, storedName, summarize } from '../data/describe.ts';
 import { summarizeTexts, type TextSummary } from '../data/describe-texts.ts';
 import type { OutputFlags } from '../flags.ts';
@@ -31,6 +42,7 @@ export interface DataFlags extends OutputFlags {
   readonly file: string;
   readonly label?: string;
   readonly task?: TableSpec['task'];
+  readonly base?: string;
   readonly classes?: number;
   readonly format?: TableSpec['format'];
   readonly text?: readonly string[];
@@ -58,6 +70,9 @@ const summaryOf = async (table: Table, spec: TableSpec): Promise<Summary> =>
 
 /** Shows how validators will read a file, and what to write into the Model. */
 export async function data(flags: DataFlags, io: Io): Promise<void> {
+  if (await isForGeneration(flags, io)) return showConversations({ ...flags, task: 'generation' }, io);
+  if (flags.base !== undefined)
+    throw usageError('--base names a language model.', 'Set --task generation, or leave it out.');
   const spec = specOf(flags);
   const ownReading = ownReadingOf(flags);
   const shared = await readFile(flags.file, spec, io, flags.labels);
@@ -72,21 +87,69 @@ export async function data(flags: DataFlags, io: Io): Promise<void> {
     };
     const own =
       flags.own === undefined ? undefined : await readOwn(flags.own, { ...spec, own: ownReading }, shared, io);
-    const validatorNode = ownReading && { data: ownReading };
-    if (flags.output === 'json') {
-      printJson(io.out, 'DataReading', { ...reading, ...model, ...(own === undefined ? {} : { own }), validatorNode });
-      return;
-    }
-    const lines = [
-      ...readingText(flags.file, reading),
-      ...(own === undefined ? [] : ['', ...readingText(flags.own ?? '', own)]),
-      ...section('For the Model:', model),
-      ...(validatorNode === undefined ? [] : section('For the ValidatorNode:', validatorNode)),
-    ];
-    io.out.write(`${lines.join('\n')}\n`);
+    print({ reading, own, model, ownReading }, readingText, flags, io);
   } finally {
     shared.close();
   }
+}
+
+/** Flags that describe labels or columns mean a table. */
+async function isForGeneration(flags: DataFlags, io: Io): Promise<boolean> {
+  const { file, task, base, label, labels, classes, text, ignore, categories, missing, missingValues } = flags;
+  if ((task ?? label ?? labels ?? classes ?? ignore ?? categories ?? missing ?? missingValues) !== undefined)
+    return task === 'generation';
+  if ((base ?? text) !== undefined) return base !== undefined;
+  const spec = specOf(flags);
+  return (await withFile({ file, spec }, io, conversationFormOf)) !== undefined;
+}
+
+async function showConversations(flags: DataFlags, io: Io): Promise<void> {
+  const { file, task, base = CHAT_MODEL } = flags;
+  const [spec, ownReading] = [specOf(flags), ownReadingOf(flags)];
+  if (flags.schema === true) throw usageError('Data for generation need no schema.', 'Leave out --schema.');
+  const decoder = await decoderTextOf(base, io);
+  const read = (path: string, as: TableSpec) =>
+    withFile({ file: path, spec: as }, io, (...opened) =>
+      summarizeConversations(decoder, readConversations(...opened), basename(path)),
+    );
+  const reading = withName(await read(file, spec), basename(file));
+  const own = flags.own === undefined ? undefined : await read(flags.own, asOwn(spec, ownReading));
+  const source = baseFolder(base, io) === undefined ? { hub: base } : { claim: { claimName: 'base' } };
+  const stored = { name: basename(file), size: await sizeOf(resolve(io.folder, file)) };
+  const model = {
+    task,
+    architecture: { pretrained: { ...source, lora: { rank: 8 } } },
+    // LoRA chooses the number of test rows by their cost.
+    data: { ...specFor({ rows: reading.rows, classes: 0 }, spec, stored), split: undefined },
+  };
+  print({ reading, own, model, ownReading }, conversationsText, flags, io);
+}
+
+interface Shown<S> {
+  readonly reading: S;
+  readonly own: S | undefined;
+  readonly model: object;
+  readonly ownReading: OwnReading | undefined;
+}
+
+function print<S extends object>(
+  { reading, own, model, ownReading }: Shown<S>,
+  textOf: (file: string, summary: S) => readonly string[],
+  flags: DataFlags,
+  io: Io,
+): void {
+  const validatorNode = ownReading && { data: ownReading };
+  if (flags.output === 'json') {
+    printJson(io.out, 'DataReading', { ...reading, ...model, ...(own === undefined ? {} : { own }), validatorNode });
+    return;
+  }
+  const lines = [
+    ...textOf(flags.file, reading),
+    ...(own === undefined ? [] : ['', ...textOf(flags.own ?? '', own)]),
+    ...section('For the Model:', model),
+    ...(validatorNode === undefined ? [] : section('For the ValidatorNode:', validatorNode)),
+  ];
+  io.out.write(`${lines.join('\n')}\n`);
 }
 
 const section = (title: string, fields: object): readonly string[] => [
@@ -126,7 +189,7 @@ function printSchema(table: Table, spec: TableSpec, { output }: DataFlags, io: I
 }
 
 /** Adds a warning if a volume cannot have a file of this name. */
-function withName(reading: Summary, name: string): Summary {
+function withName<S extends Pick<Summary, 'warnings'>>(reading: S, name: string): S {
   const stored = storedName(name);
   if (stored === name) return reading;
   const warning = `For the Model, rename the file to ${stored}: its name can have letters, digits, ".", "_" and "-" only.`;
@@ -181,7 +244,8 @@ function specOf(flags: DataFlags): TableSpec {
   const given = { text, label, format, ignore, categories, missing, missingValues, dialect };
   const parsed = TrainingSpec.safeParse({
     task,
-    architecture: text && TEXT_ARCHITECTURE,
+    architecture:
+      task === 'generation' ? { pretrained: { hub: CHAT_MODEL, lora: { rank: 8 } } } : text && TEXT_ARCHITECTURE,
     data: { ...given, source, classes, labels: labels && { file: storedName(basename(labels)) } },
   });
   if (!parsed.success) {
@@ -210,7 +274,14 @@ async function sizeOf(path: string): Promise<number> {
 }
 
 /** Reads a file as a validator does. @throws CommandError that says why the file is invalid */
-async function readFile(file: string, spec: TableSpec, io: Io, labels?: string): Promise<Table> {
+const readFile = (file: string, spec: TableSpec, io: Io, labels?: string): Promise<Table> =>
+  withFile<Table>({ file, spec, labels }, io, spec.text === undefined ? readTable : readExamples);
+
+async function withFile<T>(
+  { file, spec, labels }: { readonly file: string; readonly spec: TableSpec; readonly labels?: string | undefined },
+  io: Io,
+  read: (data: DataFile, name: string, spec: TableSpec, context: ReadContext) => Promise<T>,
+): Promise<T> {
   const opened: FileHandle[] = [];
   const stored = async (name: string): Promise<Exclude<DataFile, { readonly records: unknown }>> => {
     const place = resolve(io.folder, name);
@@ -229,8 +300,7 @@ async function readFile(file: string, spec: TableSpec, io: Io, labels?: string):
   try {
     const records = await stored(file);
     const whole = labels === undefined ? records : { records, labels: await stored(labels) };
-    if (spec.text === undefined) return await readTable(whole, basename(file), spec);
-    return await readExamples(whole, basename(file), spec, { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() });
+    return await read(whole, basename(file), spec, { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() });
   } catch (error) {
     if (error instanceof DataError) throw refused(error, spec);
     throw error;

@@ -55,13 +55,13 @@ export function addData(program: Command, io: Io): void {
   const data = program
     .command('data')
     .description('Show how validators will read a data file, and what to write into the Model. Needs no cluster.')
-    .argument('<file>', 'a table, NumPy arrays, or images in folders')
+    .argument('<file>', 'a table, NumPy arrays, images in folders, or a fine-tuning file')
     .option('--label <column>', 'label column: its name, first, last, or its number from 1 on')
     .addOption(
-      new Option('--task <task>', 'whether labels are classes or a quantity (default: classification)').choices([
-        'classification',
-        'regression',
-      ]),
+      new Option(
+        '--task <task>',
+        'what is learned (default: generation for chats and plain text, else classification)',
+      ).choices(['classification', 'regression', 'generation']),
     )
     .addOption(
       new Option('--classes <count>', 'number of classes (default: as many as there are)').argParser(readCount),
@@ -72,6 +72,7 @@ export function addData(program: Command, io: Io): void {
         .default('auto'),
     )
     .option('--text <columns>', 'columns with text for a pretrained model, with commas between them', readNames)
+    .option('--base <model>', 'language model whose tokens are shown: a name on the hub, or a folder')
     .option('--labels <file>', 'file with the labels, if they are not in the first one')
     .option('--ignore <columns>', 'columns to leave out, with commas between them', readNames)
     .option('--categories <columns>', 'columns whose numbers are categories', readNames)

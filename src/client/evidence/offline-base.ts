@@ -1,11 +1,11 @@
 /** Finds the pretrained model that evidence is about, and checks that its files are those that were signed. */
 import { join, resolve } from 'node:path';
 import { type Pretrained, shortCid } from '../../api/index.ts';
-import { systemClock } from '../../base/index.ts';
-import { cidOfFiles, hubFetcher } from '../../downloads/index.ts';
+import { cidOfFiles } from '../../downloads/index.ts';
 import type { BaseModel } from '../../learning/index.ts';
-import { downloadFiles, filesInFolder, hubSource, PretrainedError } from '../../pretrained/index.ts';
+import { filesInFolder, PretrainedError } from '../../pretrained/index.ts';
 import { failed, usageError } from '../errors.ts';
+import { downloadFromHub } from '../hub.ts';
 import type { ClientIo } from '../io.ts';
 
 export interface OfflineBaseOptions {
@@ -47,7 +47,7 @@ export async function offlineBase(
 /** The address of the hub is never that in the evidence, or a file could direct requests and the token anywhere. */
 async function download(
   { pretrained: { hub, commit, revision }, isDownloaded, scratch }: OfflineBaseOptions,
-  { env, signal }: Pick<ClientIo, 'env' | 'signal'>,
+  io: Pick<ClientIo, 'env' | 'signal'>,
 ): Promise<string> {
   if (hub === undefined || isDownloaded !== true) {
     throw usageError(
@@ -55,17 +55,5 @@ async function download(
       `Name a folder from ${PULL} with --base${hub === undefined ? '' : ', or add --download'}.`,
     );
   }
-  await using fetcher = hubFetcher(env);
-  const source = hubSource({
-    repository: hub,
-    revision: commit ?? revision,
-    endpoint: env.HF_ENDPOINT || undefined,
-    token: async () => env.HF_TOKEN || undefined,
-    fetch: fetcher.fetch,
-    clock: systemClock,
-  });
-  const pin = await source.pin({ checkFamily: () => undefined, signal });
-  const folder = join(scratch, 'base');
-  await downloadFiles(source, pin, { folder, partial: join(scratch, 'partial'), signal, onProgress: () => undefined });
-  return folder;
+  return downloadFromHub({ repository: hub, revision: commit ?? revision, scratch }, io);
 }

@@ -22,9 +22,13 @@ const TEXTS = /(^|\/)(readme|licen[cs]e|about|notes?|changelog|citation|index)[^
 const TRAINING = /(^|[^a-z])train(ing)?([^a-z]|$)/i;
 export const MAX_TABLES = 10_000;
 
+/** Whether an entry of an archive is a file, and not one that describes the data. */
+export const mayBeData = ({ path, isFolder, linkTo }: ArchivedFile): boolean =>
+  !isFolder && linkTo === undefined && isContent(path) && !TEXTS.test(path);
+
 /** Whether a file in an archive may be a table, according to its name. */
-export const mayBeTable = ({ path, isFolder, linkTo }: ArchivedFile): boolean =>
-  !isFolder && linkTo === undefined && isContent(path) && !TEXTS.test(path) && TABLES.some((name) => name.test(path));
+export const mayBeTable = (file: ArchivedFile): boolean =>
+  mayBeData(file) && TABLES.some((name) => name.test(file.path));
 
 /** What other files of the archive say about its table. */
 export interface Companions {
@@ -107,9 +111,12 @@ async function tablesIn(source: ByteSource, context: ReadContext): Promise<strin
   return names;
 }
 
-/** The files that are most certainly tables. Of several, those with `train` in their name or folder, if there are any. */
-export function trainingTables(names: readonly string[]): readonly string[] {
-  const best = TABLES.map((kind) => names.filter((name) => kind.test(name))).find((found) => found.length > 0) ?? [];
+/** The files that are most certainly tables to learn from. */
+export const trainingTables = (names: readonly string[]): readonly string[] =>
+  forTraining(TABLES.map((kind) => names.filter((name) => kind.test(name))).find((found) => found.length > 0) ?? []);
+
+/** Of several files, those with `train` in their name or folder, if there are any. */
+export function forTraining(best: readonly string[]): readonly string[] {
   const named = best.filter((name) => TRAINING.test(name.split('/').at(-1) ?? ''));
   const training = named.length > 0 ? named : best.filter((name) => TRAINING.test(name.split('/').at(-2) ?? ''));
   return best.length > 1 && training.length > 0 ? training : best;

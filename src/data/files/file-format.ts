@@ -82,6 +82,10 @@ export async function formatOf(
 
 export const isTable = (format: string): format is TableFormat => ['csv', 'parquet', 'jsonl', 'xlsx'].includes(format);
 
+/** Whether a file is a zip or a tar. @throws DataError */
+export const isArchive = async (source: ByteSource, context: ReadContext): Promise<boolean> =>
+  ['zip', 'tar'].includes(await containerOf(source, context));
+
 /** The format of a file that must be a table. @throws DataError if it is something else, or differs from `wanted` */
 export async function tableFormatOf(
   source: ByteSource,

@@ -16,6 +16,8 @@ export interface Leaf {
   readonly defined: number;
   /** For lists: the definition level from which a list has an item. */
   readonly listed: number | undefined;
+  /** For lists: how many are nested. Default: 1. */
+  readonly depth?: number;
 }
 
 const mebibyte = 1024 * 1024;
@@ -90,6 +92,12 @@ export class ColumnReader {
     const items = [this.value()];
     while (items.length < maxLength && this.#hasMore() && this.#repetitions[this.#at] === 1) items.push(this.value());
     return isEmpty ? [] : items;
+  }
+
+  /** The levels of the next value; 0 at the end. */
+  nextLevels(): { readonly repetition: number; readonly definition: number } {
+    if (!this.#hasMore()) return { repetition: 0, definition: 0 };
+    return { repetition: this.#repetitions[this.#at] ?? 0, definition: this.#definitions[this.#at] ?? 0 };
   }
 
   #hasMore(): boolean {
@@ -172,13 +180,13 @@ export class ColumnReader {
   }
 
   #decode([repetitions, definitions, values]: Sections, encoding: Encoding, count: number): void {
-    const { element, defined, listed } = this.#leaf;
+    const { element, defined, listed, depth = 1 } = this.#leaf;
     const levels = decodeRuns(definitions, 32 - Math.clz32(defined), count);
     let present = 0;
     for (const level of levels) if (level >= defined) present++;
     const isIndexed = encoding.endsWith('_DICTIONARY');
     this.#definitions = levels;
-    this.#repetitions = listed === undefined ? NONE : decodeRuns(repetitions, 1, count);
+    this.#repetitions = listed === undefined ? NONE : decodeRuns(repetitions, 32 - Math.clz32(depth), count);
     this.#indexes = isIndexed ? decodeRuns(values.subarray(1), values[0] ?? 0, present) : undefined;
     this.#values = isIndexed ? [] : decodeValues(values, encoding, present, element);
     this.#left -= count;

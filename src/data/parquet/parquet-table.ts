@@ -1,6 +1,6 @@
 /** Reads a Parquet file as a table (https://parquet.apache.org/docs/file-format/). */
 
-import type { FileMetaData, RowGroup, SchemaTree } from 'hyparquet';
+import type { FileMetaData, RowGroup, SchemaElement, SchemaTree } from 'hyparquet';
 import { parquetMetadata, parquetSchema } from 'hyparquet/src/metadata.js';
 import { z } from 'zod';
 import { errorMessage } from '../../base/index.ts';
@@ -47,19 +47,7 @@ export function openParquet(source: ByteSource, isIgnored: IsIgnored, context: R
   const { name: file } = source;
   try {
     const metadata = metadataOf(source);
-    const groups = metadata.row_groups.filter(({ num_rows: rows }) => rows > 0);
-    const rows = groups.reduce((sum, group) => sum + Number(group.num_rows), 0);
-    if (rows > context.limits.rows) {
-      throw new DataError(
-        'DataTooLarge',
-        `${file} has more than ${context.limits.rows} rows, the limit. Use fewer rows.`,
-      );
-    }
-    const pass = (): Pass => ({
-      source,
-      groups,
-      usage: { maxUnpacked: unpackedLimit(storedSize(source), context.limits), unpacked: 0, held: 0 },
-    });
+    const pass = (): Pass => passOver(source, metadata, context);
     const all = columnsOf(metadata, isIgnored, file);
     const measuring = pass();
     let width = 0;
@@ -73,7 +61,7 @@ export function openParquet(source: ByteSource, isIgnored: IsIgnored, context: R
         return isList ? { ...column, length } : column;
       });
     const { maxUnpacked } = measuring.usage;
-    if (rows * width > maxUnpacked) throw unpackedTooLarge(file, maxUnpacked);
+    if (measuring.rows * width > maxUnpacked) throw unpackedTooLarge(file, maxUnpacked);
     const timeUnits = [
       ...timeUnitsOf(
         metadata,
@@ -91,7 +79,7 @@ export function openParquet(source: ByteSource, isIgnored: IsIgnored, context: R
   }
 }
 
-function metadataOf(source: ByteSource): FileMetaData {
+export function metadataOf(source: ByteSource): FileMetaData {
   const { name, size } = source;
   const trailer = source.read(Math.max(0, size - TRAILER_BYTES), TRAILER_BYTES);
   if (trailer.toString('latin1', 4) !== 'PAR1') {
@@ -111,16 +99,20 @@ function metadataOf(source: ByteSource): FileMetaData {
   return withTimeLimit(() => parquetMetadata(bytes, { geoparquet: false, parsers }));
 }
 
-/** The columns in the order of CSV: pandas saves the index last in Parquet, but first in CSV. */
-function columnsOf(metadata: FileMetaData, isIgnored: IsIgnored, file: string): readonly Column[] {
-  const leavesIn = ({ children }: SchemaTree): number =>
-    children.length === 0 ? 1 : children.reduce((sum, child) => sum + leavesIn(child), 0);
+export function columnTrees(metadata: FileMetaData, file: string): readonly SchemaTree[] {
   // Each node of the tree has a copy of its path.
   if (metadata.schema.filter(({ num_children: children }) => children).length ** 2 > MAX_METADATA_BYTES) {
     throw new DataError('DataTooLarge', `${file} has too many nested columns. Save it without them.`);
   }
+  return parquetSchema(metadata).children;
+}
+
+/** The columns in the order of CSV: pandas saves the index last in Parquet, but first in CSV. */
+function columnsOf(metadata: FileMetaData, isIgnored: IsIgnored, file: string): readonly Column[] {
+  const leavesIn = ({ children }: SchemaTree): number =>
+    children.length === 0 ? 1 : children.reduce((sum, child) => sum + leavesIn(child), 0);
   let next = 0;
-  const columns = parquetSchema(metadata).children.map((tree): Column => {
+  const columns = columnTrees(metadata, file).map((tree): Column => {
     const { name } = tree.element;
     const chunk = next;
     next += leavesIn(tree);
@@ -139,9 +131,12 @@ function indexColumns({ key_value_metadata: pairs }: FileMetaData): readonly unk
   return pandasMetadata.safeParse(JSON.parse(text)).data?.index_columns ?? [];
 }
 
+export const isListType = (element: SchemaElement): boolean =>
+  element.converted_type === 'LIST' || element.logical_type?.type === 'LIST';
+
 function leafOf(tree: SchemaTree, file: string): Leaf {
-  const { name, converted_type: converted, logical_type: logical } = tree.element;
-  if (tree.children.length > 0 && converted !== 'LIST' && logical?.type !== 'LIST') throw nestedColumn(name, file);
+  const { name } = tree.element;
+  if (tree.children.length > 0 && !isListType(tree.element)) throw nestedColumn(name, file);
   let defined = 0;
   let listed: number | undefined;
   for (let node = tree; ; ) {
@@ -165,13 +160,27 @@ function leafOf(tree: SchemaTree, file: string): Leaf {
 }
 
 /** One pass over the rows. */
-interface Pass {
+export interface Pass {
   readonly source: ByteSource;
   readonly groups: readonly RowGroup[];
+  readonly rows: number;
   readonly usage: Usage;
 }
 
-function readerIn(group: RowGroup, { chunk, leaf }: Column, { source, usage }: Pass): ColumnReader | undefined {
+export function passOver(source: ByteSource, metadata: FileMetaData, { limits }: ReadContext): Pass {
+  const groups = metadata.row_groups.filter(({ num_rows: rows }) => rows > 0);
+  const rows = groups.reduce((sum, group) => sum + Number(group.num_rows), 0);
+  if (rows > limits.rows)
+    throw new DataError('DataTooLarge', `${source.name} has more than ${limits.rows} rows, the limit. Use fewer rows.`);
+  return {
+    source,
+    groups,
+    rows,
+    usage: { maxUnpacked: unpackedLimit(storedSize(source), limits), unpacked: 0, held: 0 },
+  };
+}
+
+export function readerIn(group: RowGroup, { chunk, leaf }: Column, { source, usage }: Pass): ColumnReader | undefined {
   if (leaf === undefined) return undefined;
   const metadata = group.columns[chunk]?.meta_data;
   if (metadata === undefined) throw new Error('a column is missing or encrypted');
@@ -227,7 +236,7 @@ function* rowsOf(columns: readonly Column[], pass: Pass): Generator<TypedRow> {
 /** A list that is too long is counted up to this many further items, for the message. */
 const MAX_COUNTED_ITEMS = 100_000;
 
-function damaged(error: unknown, file: string): DataError {
+export function damaged(error: unknown, file: string): DataError {
   if (error instanceof DataError) return error;
   return new DataError(
     'DataMalformed',

@@ -39,6 +39,8 @@ export interface PartsOptions {
   readonly mayBeImages?: boolean;
   /** Which of the tables are wanted. Default: those to learn from. */
   readonly choose?: (tables: readonly string[]) => readonly string[];
+  /** For rows that need not have the same columns: which files can be parts, however many there are and whatever their names. */
+  readonly collect?: (file: ArchivedFile) => boolean;
 }
 
 const entriesOf = (source: ImageSource, context: ReadContext): AsyncGenerator<ArchivedFile> =>
@@ -50,15 +52,17 @@ const entriesOf = (source: ImageSource, context: ReadContext): AsyncGenerator<Ar
  */
 export async function tablePartsIn(
   source: ImageSource,
-  { mayBeImages = false, choose = trainingTables }: PartsOptions,
+  options: PartsOptions,
   context: ReadContext,
 ): Promise<TableParts | undefined> {
   const { name } = source;
-  const found = await tablesIn(source, mayBeImages, context);
+  const { choose = trainingTables, collect } = options;
+  const found = await tablesIn(source, options, context);
   if (found === undefined || found.sizes.size === 0) return undefined;
   const tables = [...found.sizes.keys()];
-  const paths = new Set(splitTableIn(tables) === undefined ? partsAmong(choose(tables), name) : []);
-  if (!('folder' in source) && paths.size < 2) return undefined;
+  const alike = splitTableIn(tables) === undefined ? partsAmong(choose(tables), name) : [];
+  const paths = new Set(collect === undefined ? alike : choose(tables));
+  if (collect === undefined && !('folder' in source) && paths.size < 2) return undefined;
   if (found.refusal !== undefined) throw new DataError('DataMalformed', `${name} ${found.refusal}`);
   if (paths.size === 0) {
     throw new DataError(
@@ -98,7 +102,11 @@ export async function tablePartsIn(
 }
 
 /** The sizes of the tables by their paths, and why they must not be joined. Undefined for images. */
-async function tablesIn(source: ImageSource, mayBeImages: boolean, context: ReadContext) {
+async function tablesIn(
+  source: ImageSource,
+  { mayBeImages, collect = mayBeTable }: PartsOptions,
+  context: ReadContext,
+) {
   const sizes = new Map<string, number>();
   let refusal: string | undefined;
   for await (const entry of entriesOf(source, context)) {
@@ -107,7 +115,7 @@ async function tablesIn(source: ImageSource, mayBeImages: boolean, context: Read
     if (mayBeImages && isContent(path) && isImage(path)) return undefined;
     if (TRANSACTION_LOG.test(path))
       refusal = 'has a transaction log, so its files can have deleted rows. Export the table as plain Parquet.';
-    if (!mayBeTable(file) || BOOKKEEPING.test(path)) continue;
+    if (!collect(file) || BOOKKEEPING.test(path)) continue;
     if (linkTo !== undefined)
       refusal = `has the link ${shownName(path)}, which is not followed. Replace it with the file.`;
     if (sizes.size < MAX_TABLES) sizes.set(path, file.size);

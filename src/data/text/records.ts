@@ -64,7 +64,11 @@ interface Line {
 }
 
 /** The lines of a file with their numbers, in groups as they are read. The whole text is never in memory. */
-async function* linesOf(source: ByteSource, form: TextFormat, context: ReadContext): AsyncGenerator<readonly Line[]> {
+export async function* linesOf(
+  source: ByteSource,
+  form: TextFormat,
+  context: ReadContext,
+): AsyncGenerator<readonly Line[]> {
   let row = 0;
   let pending: Buffer[] = [];
   let pendingBytes = 0;

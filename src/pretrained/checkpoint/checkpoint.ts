@@ -33,7 +33,7 @@ export interface Checkpoint {
 }
 
 /** Reads config.json and the headers of the weights. @throws PretrainedError */
-export async function openCheckpoint(folder: string): Promise<Checkpoint> {
+export async function openCheckpoint(folder: string, { hasWeights = true } = {}): Promise<Checkpoint> {
   const text: Checkpoint['text'] = async (path) => {
     const file = join(folder, path);
     if (!isFile(file)) return undefined;
@@ -48,7 +48,7 @@ export async function openCheckpoint(folder: string): Promise<Checkpoint> {
   if (config === undefined) throw malformed(`The model has no ${CONFIG}`);
   const shards = isFile(join(folder, WEIGHTS)) ? undefined : await json(INDEX, indexSchema);
   const tensors = new Map<string, StoredTensor>();
-  for (const path of shards ?? [WEIGHTS]) {
+  for (const path of hasWeights ? (shards ?? [WEIGHTS]) : []) {
     const file = join(folder, path);
     if (!isFile(file)) throw missingWeights('The model', path);
     for (const { name, dtype, shape, offset } of await readSafetensorsHeader(file)) {

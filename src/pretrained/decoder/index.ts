@@ -1,5 +1,5 @@
 export { chatTemplateOf } from './chat-template.ts';
 export { generationSteps } from './generation.ts';
 export { loadDecoder } from './load-decoder.ts';
-export { DECODER_FAMILIES, openDecoder } from './open-decoder.ts';
+export { DECODER_FAMILIES, openDecoder, openDecoderText } from './open-decoder.ts';
 export type * from './types.ts';

@@ -9,7 +9,7 @@ import { type Architecture, requireSetting } from './family.ts';
 import { gpt2 } from './gpt2.ts';
 import { llama, qwen2 } from './llama.ts';
 import { Network } from './network.ts';
-import type { DecoderModel } from './types.ts';
+import type { DecoderModel, DecoderText } from './types.ts';
 
 const FAMILIES = new Map<string, (checkpoint: Checkpoint, math: Elementary) => Architecture>(
   Object.entries({ gpt2, llama, qwen2 }),
@@ -26,17 +26,24 @@ export async function openDecoder(
   checkpoint: Checkpoint,
   { isExact = false }: { readonly isExact?: boolean | undefined } = {},
 ): Promise<DecoderModel> {
-  const family = FAMILIES.get(checkpoint.family);
-  if (family === undefined) {
-    throw new PretrainedError(
-      'PretrainedUnsupported',
-      `A model of the family ${JSON.stringify(checkpoint.family)} cannot generate text here. Use one of: ${DECODER_FAMILIES.join(', ')}.`,
-    );
-  }
-  requireSetting('quantization_config', checkpoint.config(z.looseObject({})).quantization_config, []);
   const math = mathOf(isExact);
-  const network = new Network(checkpoint, family(checkpoint, math), math);
-  const { contextLength, vocabulary, hiddenSize, layers } = network.architecture;
+  const network = new Network(checkpoint, architectureOf(checkpoint, math), math);
+  const { vocabulary, hiddenSize, layers } = network.architecture;
+  return {
+    ...(await openDecoderText(checkpoint, isExact)),
+    vocabulary,
+    hiddenSize,
+    layers,
+    isExact,
+    network,
+    forward: (g, lora) => network.forward(g, lora),
+    feeds: (batch) => network.feeds(batch),
+  };
+}
+
+/** Reads the tokenizer and the chat template, and no tensor. @throws PretrainedError */
+export async function openDecoderText(checkpoint: Checkpoint, isExact = false): Promise<DecoderText> {
+  const { contextLength, vocabulary } = architectureOf(checkpoint, mathOf(isExact));
   const tokenizer = await loadTokenizer(checkpoint);
   const specialTokens = await specialTokensOf(checkpoint, tokenizer);
   const render = await loadChatTemplate(checkpoint, specialTokens, isExact);
@@ -45,19 +52,24 @@ export async function openDecoder(
   const endTexts = tokenizer.addedTokens.filter(({ id }) => endTokens.includes(id)).map(({ content }) => content);
   return {
     contextLength,
-    vocabulary,
-    hiddenSize,
-    layers,
-    isExact,
     tokenizer,
-    network,
     endTokens,
     hasChatTemplate: source !== undefined,
     isChatDated: source?.includes('strftime_now') === true,
     ...chatOf({ tokenizer, render, source: source ?? '', namedTokens: [...Object.values(specialTokens), ...endTexts] }),
-    forward: (g, lora) => network.forward(g, lora),
-    feeds: (batch) => network.feeds(batch),
   };
+}
+
+function architectureOf(checkpoint: Checkpoint, math: Elementary): Architecture {
+  const family = FAMILIES.get(checkpoint.family);
+  if (family === undefined) {
+    throw new PretrainedError(
+      'PretrainedUnsupported',
+      `A model of the family ${JSON.stringify(checkpoint.family)} cannot generate text here. Use one of: ${DECODER_FAMILIES.join(', ')}.`,
+    );
+  }
+  requireSetting('quantization_config', checkpoint.config(z.looseObject({})).quantization_config, []);
+  return family(checkpoint, math);
 }
 
 /** The tokenizer's comes first, because trainers end texts with it. */

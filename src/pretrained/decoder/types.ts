@@ -56,6 +56,12 @@ export interface DecoderModel {
   feeds(batch: readonly Int32Array[]): Readonly<Record<string, Tensor<Float32Array | Int32Array>>>;
 }
 
+/** What turns texts into the tokens of a language model. It needs no weights. */
+export type DecoderText = Pick<
+  DecoderModel,
+  'contextLength' | 'tokenizer' | 'endTokens' | 'hasChatTemplate' | 'isChatDated' | 'chat' | 'answer'
+>;
+
 /** The parameters of OpenAI's API that choose tokens. */
 export interface Sampling {
   /** Default: as many as the context allows. */

@@ -5,6 +5,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { TrainingSpec } from '../../../src/api/index.ts';
 import { type DataFlags, data } from '../../../src/cli/commands/data.ts';
+import { modelFolder } from '../learning/lora/engines.ts';
 import { fakeIo } from './fake-io.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'data-command-'));
@@ -155,5 +156,20 @@ describe('murmur data', () => {
     });
     await expect(shown(PETS, { dialect: ['decimal=dot'] })).rejects.toMatchObject({ kind: 'misused' });
     await expect(shown(PETS, { file: 'none.csv' })).rejects.toMatchObject({ kind: 'misused' });
+  });
+});
+
+describe('murmur data with a fine-tuning file', () => {
+  const file = `instruction,output\nGreet.,Grüße 🐦\nRepeat.,${'So. '.repeat(600)}\n`;
+  const base = modelFolder('llama');
+
+  it('marks the learned tokens, and counts the rows that are too long', async () => {
+    const text = await shown(file, { base });
+    expect(text).toMatch(/2 rows, \d+ tokens, generation\nToo long: 1 row /);
+    expect(text).toMatch(/Greet\.[^⟦]+⟦Grüße 🐦[^⟧]+⟧/);
+  });
+
+  it('suggests a valid Model', async () => {
+    expect(TrainingSpec.parse(await json(file, { base })).task).toBe('generation');
   });
 });

@@ -1,10 +1,8 @@
 import { hasOwnProbe } from '../../../api/index.ts';
-import { TOKENIZATION, type Tokenization } from '../../../base/index.ts';
+import type { Tokenization } from '../../../base/index.ts';
 import {
   asOwn,
-  BadInputError,
   type Conversation,
-  DataError,
   type DataFile,
   type Dataset,
   fileNameOf,
@@ -21,10 +19,11 @@ import {
 } from '../../../data/index.ts';
 import type { DecoderModel, EncoderModel } from '../../../pretrained/index.ts';
 import { checkModality } from '../check-modality.ts';
-import { differ, INHERITED_TOKENS_NOTE, inheritedTokensNotes, tokenizationFor } from '../inherited-tokens.ts';
+import { inheritedTokensNotes, tokenizationFor } from '../inherited-tokens.ts';
 import type { EngineOptions } from '../prepared.ts';
-import { maxTokensOf, PIECE_TOKENS, tokenize } from './sequences.ts';
+import { maxTokensOf } from './sequences.ts';
 import { writeTokens } from './token-rows.ts';
+import { inRow, tokenizeRows } from './tokenize-rows.ts';
 
 /** A table of tokens or pixels. */
 interface InputTable {
@@ -67,52 +66,24 @@ async function sequenceTable(
   file: string,
   { tokenization, ...context }: ReadContext & { readonly tokenization: Tokenization },
 ): Promise<InputTable> {
-  const limit = maxTokensOf(model);
-  const builder = new TableBuilder({ file, shape: [limit], classes: 0, kind: 'float32' }, context);
-  let [tokens, longest, split, truncated, empty, plain] = [0, 0, 0, 0, 0, 0];
-  let isOutdated = false;
+  const builder = new TableBuilder({ file, shape: [maxTokensOf(model)], classes: 0, kind: 'float32' }, context);
   const keys: number[] = [];
-  try {
-    for await (const conversation of conversations) {
-      const { sequences, isTruncated } = await inRow(conversation.row, file, () =>
-        tokenize(model, conversation, tokenization),
-      );
-      if (tokenization !== TOKENIZATION)
-        isOutdated ||= await differ(async () => [sequences, tokenize(model, conversation).sequences]);
-      if (model.hasChatTemplate && 'prompt' in conversation && conversation.prompt !== '') plain++;
-      if (sequences.length === 0) empty++;
-      else if (sequences.length > 1 && 'prompt' in conversation) split++;
-      else if (isTruncated) truncated++;
-      const key = keyOf(conversation);
+  const { tokens, longest, notes } = await tokenizeRows(
+    model,
+    conversations,
+    { file, tokenization },
+    (sequences, row) => {
+      const key = keyOf(row);
       for (const sequence of sequences) {
         keys.push(key);
         writeTokens(builder.next, sequence);
         builder.add(sequence.predicted.length);
-        tokens += sequence.tokens.length;
-        longest = Math.max(longest, sequence.tokens.length);
       }
-    }
-    if (builder.rows === 0) {
-      throw new DataError(
-        'DataMalformed',
-        `${file} has nothing to learn. It needs texts, or completions or messages with the role "assistant" within the first ${limit} tokens.`,
-      );
-    }
-  } catch (error) {
+    },
+  ).catch((error: unknown) => {
     builder.discard();
     throw error;
-  }
-  const note = (rows: number, what: string): string[] => (rows === 0 ? [] : [`Rows ${what}: ${rows}.`]);
-  const notes = [
-    ...(isOutdated ? [INHERITED_TOKENS_NOTE] : []),
-    ...note(
-      plain,
-      'with a text in "prompt", which are learned for /v1/completions and not for chat (for chat, write "messages")',
-    ),
-    ...note(split, `that were split into pieces of at most ${Math.min(PIECE_TOKENS, limit - 1)} tokens`),
-    ...note(truncated, `that were truncated to ${limit} tokens`),
-    ...note(empty, `that were left out, because they have no text or answer within ${limit} tokens`),
-  ];
+  });
   return { table: { ...builder.finish({ notes }), keys: Float64Array.from(keys) }, tokens, longest };
 }
 
@@ -176,14 +147,4 @@ async function withOwn(shared: InputTable, readOwn: () => Promise<InputTable | u
     meanTokens: shared.tokens / shared.table.rows,
     longest: Math.max(shared.longest, own?.longest ?? 0),
   };
-}
-
-/** Names the row whose input the model refuses. */
-async function inRow<T>(row: number, file: string, act: () => T | Promise<T>): Promise<T> {
-  try {
-    return await act();
-  } catch (error) {
-    if (!(error instanceof BadInputError)) throw error;
-    throw new DataError('DataMalformed', `Row ${row} of ${file} cannot be used. ${error.message}`, { cause: error });
-  }
 }

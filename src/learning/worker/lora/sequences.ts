@@ -29,8 +29,8 @@ export function tokenize(
 ): Tokenized {
   const limit = maxTokensOf(model);
   if ('messages' in conversation) {
-    const { messages, unsupported } = conversation;
-    if (tokenization === 1) return truncated(allAssistantTurns(model, messages, limit), limit);
+    const { messages, asWritten = messages, unsupported } = conversation;
+    if (tokenization === 1) return truncated(allAssistantTurns(model, asWritten, limit), limit);
     if (unsupported !== undefined) throw new BadInputError(unsupported);
     return truncated(learnedTurns(model, messages, limit), limit);
   }

@@ -1,0 +1,35 @@
+import { join } from 'node:path';
+import { systemClock } from '../base/index.ts';
+import { hubFetcher } from '../downloads/index.ts';
+import { downloadFiles, hubSource } from '../pretrained/index.ts';
+import type { ClientIo } from './io.ts';
+
+export interface HubDownload {
+  readonly repository: string;
+  readonly revision?: string | undefined;
+  /** An empty folder, which the caller deletes. */
+  readonly scratch: string;
+  /** Default: true. */
+  readonly hasWeights?: boolean;
+}
+
+/** Downloads a model with the user's `HF_ENDPOINT` and `HF_TOKEN`. @returns its folder @throws PretrainedError */
+export async function downloadFromHub(
+  { repository, revision, scratch, hasWeights = true }: HubDownload,
+  { env, signal }: Pick<ClientIo, 'env' | 'signal'>,
+): Promise<string> {
+  await using fetcher = hubFetcher(env);
+  const source = hubSource({
+    repository,
+    revision,
+    endpoint: env.HF_ENDPOINT || undefined,
+    token: async () => env.HF_TOKEN || undefined,
+    fetch: fetcher.fetch,
+    clock: systemClock,
+  });
+  const pin = await source.pin({ checkFamily: () => undefined, signal });
+  const files = pin.files.filter(({ path }) => hasWeights || !path.endsWith('.safetensors'));
+  const [folder, partial] = [join(scratch, 'base'), join(scratch, 'partial')];
+  await downloadFiles(source, { ...pin, files }, { folder, partial, signal, onProgress: () => undefined });
+  return folder;
+}
