@@ -858,6 +858,12 @@ spec:
                       minimum: 10
                       maximum: 3600000
                       format: int32
+                    pace:
+                      description: "fixed: one exchange every waitMilliseconds. adaptive: as fast as CPU, peers and votes allow, until the model has reached its target or stopped improving. From then on, waitMilliseconds applies. Default: fixed."
+                      type: string
+                      enum:
+                        - fixed
+                        - adaptive
                     localSteps:
                       description: "Training steps between two exchanges. Default: 10; 2 with LoRA."
                       type: integer
@@ -1581,6 +1587,12 @@ spec:
                 - rule: "!((has(self.serving) && has(self.serving.receipts)) && self.serving.receipts == 'always' && (has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.quantize)))"
                   message: "serving.receipts always cannot be used with architecture.pretrained.quantize, which has no exact arithmetic: remove one of them."
                   fieldPath: .serving.receipts
+                - rule: "!((has(self.learning) && has(self.learning.pace)) && self.learning.pace == 'adaptive' && (has(self.learning) && has(self.learning.privacy)))"
+                  message: "learning.pace cannot be adaptive with learning.privacy, since the pace would reveal the number of rows: remove it."
+                  fieldPath: .learning.pace
+                - rule: "!((has(self.learning) && has(self.learning.pace)) && self.learning.pace == 'adaptive' && (has(self.learning) && has(self.learning.audit)))"
+                  message: "learning.pace cannot be adaptive with learning.audit, since auditors need a known rate of updates: lower learning.waitMilliseconds instead."
+                  fieldPath: .learning.pace
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network

@@ -17,6 +17,7 @@ const features = {
   quantization: { title: 'quantization', path: 'architecture.pretrained.quantize' },
   compression: { title: 'compression', path: 'learning.compression' },
   receipts: { title: 'receipts', path: 'serving.receipts', value: 'always' },
+  pace: { title: 'adaptive pace', path: 'learning.pace', value: 'adaptive' },
   agreement: { title: 'joint network' },
   job: { title: 'job' },
 };
@@ -80,6 +81,21 @@ export const PAIRS: readonly Pair[] = [
     of: ['privacy', 'job'],
     is: 'refused',
     says: 'learning.privacy cannot be used in a job, which has no private rows: remove it.',
+  },
+  {
+    of: ['pace', 'privacy'],
+    is: 'refused',
+    says: 'learning.pace cannot be adaptive with learning.privacy, since the pace would reveal the number of rows: remove it.',
+  },
+  {
+    of: ['pace', 'audits'],
+    is: 'refused',
+    says: 'learning.pace cannot be adaptive with learning.audit, since auditors need a known rate of updates: lower learning.waitMilliseconds instead.',
+  },
+  {
+    of: ['pace', 'job'],
+    is: 'refused',
+    says: 'learning.pace cannot be adaptive in a job, whose budget sets the pace: remove it.',
   },
   { of: ['audits', 'privacy'], is: 'limited', says: 'Nothing is audited, since no other validator has the rows.' },
   { of: ['audits', 'quantization'], is: 'limited', says: 'LoRA is audited, but a head is not.' },

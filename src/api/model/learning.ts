@@ -158,6 +158,13 @@ export const learning = withRules(
     waitMilliseconds: integer(10, 3_600_000)
       .default(200)
       .describe('Mean milliseconds from one exchange to the next, training included.'),
+    pace: z
+      .enum(['fixed', 'adaptive'])
+      .optional()
+      .describe(
+        'fixed: one exchange every waitMilliseconds. adaptive: as fast as CPU, peers and votes allow, until the model has ' +
+          'reached its target or stopped improving. From then on, waitMilliseconds applies. Default: fixed.',
+      ),
     localSteps: integer(1, 10_000)
       .default(GENERAL_DEFAULTS.localSteps)
       .meta(UNSTORED_DEFAULT)
