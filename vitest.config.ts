@@ -33,8 +33,11 @@ const embedded = {
 /** Its four clusters keep two cores busy for as long as they run. Beside other tests, both take three times as long. */
 const MARKET = 'test/scenario/market.long.test.ts';
 
+/** Long unit tests that only compute. They have no deadlines in real time, so they can run beside clusters. */
+const COMPUTE = 'test/unit/{data,inference,learning,pretrained}/**/*.long.test.ts';
+
 const LONG =
-  /\/test\/(scenario\/|models\/|package\/|apiserver\/operator\/|fault\/(\w+-faults|stale)\.test\.ts$|unit\/data\/costly-files)/;
+  /\/test\/(scenario\/|models\/|package\/|apiserver\/operator\/|fault\/(\w+-faults|stale)\.test\.ts$|unit\/(releases|validator)\/.*\.long)/;
 
 /** Starts the files that take minutes first, so that no worker runs one of them alone at the end. */
 class LongFilesFirst extends BaseSequencer {
@@ -72,7 +75,16 @@ export default defineConfig({
           isolate: false,
         },
       },
-      { test: { ...shared, name: 'unit-long', include: ['test/unit/**/*.long.test.ts'], isolate: false } },
+      {
+        test: {
+          ...shared,
+          name: 'unit-long',
+          include: ['test/unit/**/*.long.test.ts'],
+          exclude: [COMPUTE],
+          isolate: false,
+        },
+      },
+      { test: { ...shared, name: 'unit-compute', include: [COMPUTE], isolate: false } },
       { test: { ...embedded, name: 'contract', include: ['test/apiserver/{api,cli,embedded,kube}/**/*.test.ts'] } },
       { test: { ...embedded, name: 'operator', include: ['test/apiserver/operator/**/*.test.ts'] } },
       {

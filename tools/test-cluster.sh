@@ -91,6 +91,12 @@ with_api_server() {
   fi
 }
 
+# The embedded clusters leave about one core idle.
+beside_clusters() {
+  with_api_server apiserver
+  VITEST_MAX_WORKERS=1 suite unit-compute contract browser image
+}
+
 # shown PID LOG: shows the progress of a background command until it ends
 shown() {
   tail -n +1 -f --pid="$1" "$2"
@@ -141,14 +147,13 @@ if [[ $what != e2e ]]; then
   # its result is in its reports too
   "$TOOLS/contracts.sh" | sed -u 's/^[0-9]* passed, .* skipped$/-- make contracts: &/' || true
   wait_for_images
-  # these mostly wait, so they run beside the embedded clusters
-  apart "$reports/apiserver.log" with_api_server apiserver
+  apart "$reports/apiserver.log" beside_clusters
   api_pid=$!
   # A fleet trains for as long as it exists, so two clusters take longer side by side than in turn.
   VITEST_MAX_WORKERS=1 suite scenario-long package models
   shown "$api_pid" "$reports/apiserver.log" || ended "apiserver tests" broken
   suite market
-  VITEST_MAX_WORKERS=3 suite unit-long contract browser image
+  VITEST_MAX_WORKERS=3 suite unit-long
 fi
 end_to_end_tests
 # at the end and without the cluster, since these tests depend on timing and a busy machine disturbs them

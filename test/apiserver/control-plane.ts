@@ -192,7 +192,9 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
 
 function launch(folder: string, children: Set<ChildProcess>, program: string, flags: readonly string[]): ChildProcess {
   const name = program.slice(program.lastIndexOf('/') + 1);
-  const child = spawn(program, flags, { stdio: ['ignore', 'pipe', 'pipe'], cwd: folder });
+  // Fewer garbage collections trade memory for CPU time.
+  const env = { GOGC: '400', ...process.env };
+  const child = spawn(program, flags, { stdio: ['ignore', 'pipe', 'pipe'], cwd: folder, env });
   const log = createWriteStream(join(folder, `${name}.log`), { flags: 'a' });
   log.on('error', () => {});
   child.stdout?.pipe(log, { end: false });

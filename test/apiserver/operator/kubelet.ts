@@ -51,12 +51,15 @@ export class FakeKubelet {
 
   async #run(): Promise<void> {
     while (!this.#stop.signal.aborted) {
+      const begun = performance.now();
       await this.#round().catch((error: unknown) => {
         // Wait if the API server is unreachable, as a kubelet does.
         if (this.#stop.signal.aborted || error instanceof ConnectionFailed) return;
         console.error('fake kubelet:', error);
       });
-      await new Promise((resolve) => setTimeout(resolve, 100));
+      // A dozen kubelets that poll a busy server at full rate would take most of its time.
+      const pauseMs = Math.min(Math.max(100, 4 * (performance.now() - begun)), 500);
+      await new Promise((resolve) => setTimeout(resolve, pauseMs));
     }
   }
 

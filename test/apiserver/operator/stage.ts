@@ -72,11 +72,11 @@ export async function setStage(
     });
   const until: Stage['until'] = async (what, check, ms = LIMIT_MS) => {
     const isOver = limit(ms);
-    for (;;) {
+    for (let pauseMs = 50; ; pauseMs = Math.min(pauseMs * 1.05, 500)) {
       const found = await check();
       if (found !== undefined && found !== false) return found as never;
       if (isOver()) throw new Error(`timed out after ${ms / 1000} s waiting until ${what}`);
-      await new Promise((resolve) => setTimeout(resolve, 50));
+      await new Promise((resolve) => setTimeout(resolve, pauseMs));
     }
   };
   const stage: Stage = {
