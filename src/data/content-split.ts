@@ -1,4 +1,5 @@
 import { seeded, shuffle } from '../base/index.ts';
+import { rowsWhere, sortedRows, withTemporary } from './row-arrays.ts';
 import { allRows, rankOf } from './row-keys.ts';
 import type { Rows } from './split.ts';
 
@@ -41,24 +42,37 @@ export function divideByRank(
   keys: Float64Array,
   options: DivideOptions,
 ): (RowSets & { readonly neededLimit: number }) | undefined {
-  const { seed, testRows, validationRows, distinct } = options;
-  const ranks = keys.map((key) => rankOf(key, seed));
-  const sorted = ranks.toSorted();
+  const { seed, testRows, validationRows } = options;
+  const bounds = withTemporary(keys.map((key) => rankOf(key, seed)).sort(), (sorted) => boundsOf(sorted, options));
+  if (bounds === undefined) return undefined;
+  const { cut, limit, neededLimit } = bounds;
+  const isBelow = (rank: number) => (row: number) => rankOf(keys[row] as number, seed) < rank;
+  const [isTest, isHeldOut] = [isBelow(cut), isBelow(limit)];
+  return withTemporary(shuffle(allRows({ rows: keys.length }), seeded(seed)), (order) => {
+    const heldOut = rowsWhere(order, isHeldOut);
+    const validation = rowsWhere(heldOut, (row) => !isTest(row));
+    return {
+      test: mostDifferent(rowsWhere(heldOut, isTest), keys, testRows),
+      validation: mostDifferent(validation, keys, validationRows),
+      train: rowsWhere(order, (row) => !isHeldOut(row)),
+      neededLimit,
+    };
+  });
+}
+
+/** Test rows have ranks below `cut`, and validation rows below `limit`. */
+function boundsOf(
+  sorted: Float64Array,
+  options: DivideOptions,
+): Record<'cut' | 'limit' | 'neededLimit', number> | undefined {
+  const { testRows, validationRows, distinct } = options;
   const testEnd = endOfSet(sorted, 0, testRows, distinct);
   const neededLimit = sorted[endOfSet(sorted, testEnd, validationRows, distinct)] ?? Number.MAX_SAFE_INTEGER;
   const limit = Math.min(options.limit, neededLimit);
   const available = sorted.findIndex((rank) => rank >= limit);
   if (available < 0) return undefined;
   const cut = sorted[sorted[available] === neededLimit ? testEnd : testRowsAmong(available, options)] as number;
-  const order = shuffle(allRows({ rows: keys.length }), seeded(seed));
-  const between = (from: number, to: number): Rows =>
-    order.filter((row) => (ranks[row] as number) >= from && (ranks[row] as number) < to);
-  return {
-    test: mostDifferent(between(0, cut), keys, testRows),
-    validation: mostDifferent(between(cut, limit), keys, validationRows),
-    train: between(limit, Number.POSITIVE_INFINITY),
-    neededLimit,
-  };
+  return { cut, limit, neededLimit };
 }
 
 /** Where a set of `wanted` rows ends in the sorted ranks. */
@@ -82,6 +96,6 @@ function mostDifferent(rows: Rows, keys: Float64Array, count: number): Rows {
     seen.set(keys[row], turn + 1);
     return turn;
   });
-  const places = allRows({ rows: rows.length }).sort((a, b) => (turns[a] as number) - (turns[b] as number));
+  const places = sortedRows(allRows({ rows: rows.length }), turns);
   return places.slice(0, count).map((at) => rows[at] as number);
 }

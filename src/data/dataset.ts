@@ -5,6 +5,7 @@ import { DataError } from './errors.ts';
 import type { DataLimits } from './files/limits.ts';
 import type { OnDataProgress } from './files/progress.ts';
 import { ScratchFile } from './files/scratch-file.ts';
+import { free, withTemporary } from './row-arrays.ts';
 import type { TableSchema, TimeUnits } from './schema.ts';
 
 /** A table of labelled rows of numbers, in memory or on the scratch volume. */
@@ -136,7 +137,7 @@ export class TableBuilder {
 
   finish({ relabelled, schema, notes, classes: counted }: Finish = {}): Dataset {
     if (this.#inOpen > 0) this.#keep(this.#open.slice(0, this.#inOpen * this.#columns));
-    const labels = this.#labels.slice(0, this.#rows);
+    const labels = withTemporary(this.#labels, (all) => all.slice(0, this.#rows));
     if (relabelled !== undefined) for (let i = 0; i < labels.length; i++) labels[i] = relabelled[labels[i] ?? 0] ?? 0;
     const { shape, classes, kind, scale } = this.#table;
     const [columns, scratch, blocks, rowsPerBlock] = [this.#columns, this.#scratch, this.#blocks, this.#rowsPerBlock];
@@ -208,6 +209,7 @@ export const newLabels = (task: TaskName | undefined, rows: number): Labels =>
 function grown(labels: Labels, task: TaskName | undefined): Labels {
   const larger = newLabels(task, labels.length * 2);
   larger.set(labels);
+  free(labels);
   return larger;
 }
 

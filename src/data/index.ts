@@ -23,6 +23,7 @@ export { concatLabels, labelsAt } from './label-arrays.ts';
 export { misfitsOf } from './own/misfits.ts';
 export { ownFingerprint } from './own/own-fingerprint.ts';
 export { Refusal } from './problems.ts';
+export { rowsWhere } from './row-arrays.ts';
 export { allRows, keyOfText, keysOf } from './row-keys.ts';
 export { Batches, type Examples, Sample } from './sample.ts';
 export type { SourceColumn, TableSchema } from './schema.ts';

@@ -6,6 +6,7 @@
 import { hash } from 'node:crypto';
 import type { Dataset } from './dataset.ts';
 import { originsOf } from './features.ts';
+import { free, withTemporary } from './row-arrays.ts';
 import type { SourceColumn } from './schema.ts';
 import { mix } from './validation-rows.ts';
 
@@ -62,13 +63,15 @@ export class RowKeys {
     if (this.#rows === this.#keys.length) {
       const larger = new Float64Array(2 * this.#rows);
       larger.set(this.#keys);
+      free(this.#keys);
       this.#keys = larger;
     }
     this.#keys[this.#rows++] = joined(this.#high, this.#low);
   }
 
+  /** Can be called once. */
   finish(): Float64Array {
-    return this.#keys.slice(0, this.#rows);
+    return withTemporary(this.#keys, (keys) => keys.slice(0, this.#rows));
   }
 
   #add(column: number, bits: number): void {

@@ -89,7 +89,7 @@ export class Batches {
 
   constructor(table: Dataset, rows: Rows, scaling: Scaling, batchSize: number, random: Random) {
     this.#sample = new Sample(table, rows, scaling);
-    this.#order = Int32Array.from(rows.keys());
+    this.#order = rows.map((_, at) => at);
     this.#size = Math.min(batchSize, rows.length);
     this.#random = random;
     this.#used = rows.length;

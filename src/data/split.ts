@@ -1,6 +1,7 @@
 import { seeded, shuffle } from '../base/index.ts';
 import type { Dataset, Labels } from './dataset.ts';
 import { DataError, ModelError } from './errors.ts';
+import { rowsWhere, sortedRows, withTemporary } from './row-arrays.ts';
 
 /** Partition `index` of `of` equal partitions of the training rows. */
 export interface PartitionSlot {
@@ -78,9 +79,8 @@ export function partitionRows(
       `${train.length} rows to train on are too few for ${of} validators. Use more rows or fewer validators.`,
     );
   }
-  if (partition === 'iid') return train.filter((_, i) => i % of === index);
-  // Array.prototype.sort is stable, so equal labels keep the shuffled order.
-  const sorted = train.slice().sort((a, b) => (labels[a] as number) - (labels[b] as number));
+  if (partition === 'iid') return rowsWhere(train, (_, i) => i % of === index);
+  const sorted = sortedRows(train, labels);
   return sorted.slice(Math.floor((index * sorted.length) / of), Math.floor(((index + 1) * sorted.length) / of));
 }
 
@@ -91,7 +91,7 @@ export function partitionRows(
  * has to tell good models from bad ones.
  */
 export function referenceRows(train: Rows, seed: number): Rows {
-  return shuffle(train.slice(), seeded(seed)).slice(0, REFERENCE_ROWS);
+  return withTemporary(train.slice(), (rows) => shuffle(rows, seeded(seed)).slice(0, REFERENCE_ROWS));
 }
 
 /** Number of reference rows for evaluating a received model, if the data are IID. */

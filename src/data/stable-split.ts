@@ -4,6 +4,7 @@ import type { SplitRecord } from '../api/index.ts';
 import { deepEqual } from '../base/index.ts';
 import { divideByRank, type RowSets, type SplitSizes, testRowsAmong } from './content-split.ts';
 import type { Dataset } from './dataset.ts';
+import { withTemporary } from './row-arrays.ts';
 import { keyColumnsOf, keysOf } from './row-keys.ts';
 import { concatRows, splitRows } from './split.ts';
 import { holdOut } from './validation-rows.ts';
@@ -68,9 +69,9 @@ interface Context extends StableSplitOptions {
  */
 export function stableSplit(table: Dataset, options: StableSplitOptions): RowSets & { readonly summary: SplitSummary } {
   const keys = keysOf(table);
-  const distinct = distinctOf(keys);
+  const [distinct, rows] = withTemporary(distinctOf(keys), (all) => [all.length, digestOf(all)] as const);
   const columns = digestOf(JSON.stringify([keyColumnsOf(table), options.text]));
-  const context = { ...options, table, keys, columns, distinct: distinct.length };
+  const context = { ...options, table, keys, columns, distinct };
   const initial = initialSplit(context, 0);
   const { record, neededLimit, isAsWritten = false, ...sets } = continued(context) ?? initial;
   const [testRows, validationRows] = [sets.test.length, sets.validation.length];
@@ -80,7 +81,7 @@ export function stableSplit(table: Dataset, options: StableSplitOptions): RowSet
     isInitial: deepEqual(record, initial.record),
     isShort: testRows < options.testRows || validationRows < options.validationRows,
     hasRepeats: record.position !== undefined && hasRepeats(keys, sets),
-    rows: digestOf(distinct),
+    rows,
   };
   return { ...sets, summary };
 }

@@ -1,4 +1,5 @@
 import type { Dataset } from './dataset.ts';
+import { rowsWhere, withTemporary } from './row-arrays.ts';
 import type { Rows } from './split.ts';
 
 /** By default this share of the training rows is held out for validation, */
@@ -27,9 +28,10 @@ export function holdOut(
 ): { readonly train: Rows; readonly validation: Rows } {
   if (count === 0) return { train, validation: new Int32Array() };
   const hashes = hashesOf(table, seed);
-  const limit = Uint32Array.from(train, (row) => hashes[row] as number).sort()[count - 1] ?? 0;
+  const ofTrain = new Uint32Array(train.length).map((_, at) => hashes[train[at] as number] as number);
+  const limit = withTemporary(ofTrain, (all) => all.sort()[count - 1] ?? 0);
   const isHeldOut = (row: number): boolean => (hashes[row] as number) <= limit;
-  return { train: train.filter((row) => !isHeldOut(row)), validation: train.filter(isHeldOut) };
+  return { train: rowsWhere(train, (row) => !isHeldOut(row)), validation: rowsWhere(train, isHeldOut) };
 }
 
 function hashesOf(table: Dataset, seed: number): Uint32Array {

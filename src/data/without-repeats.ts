@@ -1,4 +1,5 @@
 import type { Dataset } from './dataset.ts';
+import { rowsWhere } from './row-arrays.ts';
 import { allRows, featureKeys } from './row-keys.ts';
 import type { Rows } from './split.ts';
 
@@ -9,7 +10,7 @@ export function withoutRepeats(table: Dataset, shared: Dataset, heldOut: Rows): 
     table.keys !== undefined && shared.keys !== undefined
       ? [table.keys, new Set(Array.from(heldOut, (row) => shared.keys?.[row]))]
       : [featureKeys(table, all), new Set<number | undefined>(featureKeys(shared, heldOut))];
-  const kept = all.filter((row) => !banned.has(keys[row]));
+  const kept = rowsWhere(all, (row) => !banned.has(keys[row]));
   if (kept.length === table.rows) return table;
   return {
     ...table,

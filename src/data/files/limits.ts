@@ -22,7 +22,7 @@ const mebibyte = 1024 * 1024;
 const gibibyte = 1024 * mebibyte;
 
 /**
- * For a pod with 768 MiB of memory: up to 64 MiB of features, and for each row 20 bytes of label and row numbers, are kept in
+ * For a pod with 768 MiB of memory: up to 64 MiB of features, and for each row about 30 bytes of label, key and row numbers, are kept in
  * memory.
  */
 export const DEFAULT_DATA_LIMITS: DataLimits = {
@@ -30,7 +30,7 @@ export const DEFAULT_DATA_LIMITS: DataLimits = {
   unpackedBytes: 16 * gibibyte,
   unpackedRatio: 100,
   freelyUnpackedBytes: 256 * mebibyte,
-  rows: 8 * mebibyte,
+  rows: 10 * mebibyte,
   columns: mebibyte,
   // A photo of 4032 x 3024.
   pixels: 13_000_000,

@@ -7,6 +7,7 @@ import {
   defaultValidationRows,
   type Rows,
   referenceRows,
+  rowsWhere,
   type SplitSummary,
   splitRows,
   stableSplit,
@@ -52,7 +53,7 @@ export function heldOutRows(
   if (!hasOwnProbe(data)) return { ...split, fitted, reference: referenceRows(train, probeSeed) };
   // Models are judged on rows that nobody trains on. On its training rows, a validator's own model would beat all others.
   const examples = oneOfEachClass(table, concatRows(validation, train));
-  const others = (all: Rows): Rows => all.filter((row) => !examples.has(row));
+  const others = (all: Rows): Rows => rowsWhere(all, (row) => !examples.has(row));
   const left = others(train);
   if (left.length === 0) throw tooFew('too few rows to hold out one of each class');
   return {

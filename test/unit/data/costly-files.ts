@@ -136,7 +136,7 @@ const limits = {
   rows: DEFAULT_DATA_LIMITS.rows / SHRINK,
   freelyUnpackedBytes: DEFAULT_DATA_LIMITS.freelyUnpackedBytes / SHRINK,
 };
-const TOO_MANY_LINES = new RegExp(`more than ${16_777_216 / SHRINK} lines`);
+const TOO_MANY_LINES = new RegExp(`more than ${20_971_520 / SHRINK} lines`);
 
 /** These are read line by line until a limit is reached. */
 const ENDLESS: readonly CostlyFile[] = [
