@@ -4,6 +4,7 @@
 export * from './chain.ts';
 export * from './conditions.ts';
 export { customResourceDefinition } from './crd.ts';
+export * from './grants.ts';
 export { KINDS, type Kind, type KindName } from './kinds.ts';
 export { type ListenAddress, listenHost, parseListenAddress } from './listen-address.ts';
 export { FILE_PATH } from './metadata.ts';

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { isQuantity, parseQuantity } from '../base/index.ts';
 import { stakeOnChain } from './chain.ts';
 import { ready, statusBase } from './conditions.ts';
+import { GrantList } from './grants.ts';
 import { annotations, filePath, label, labels, localRef, object, objectName, plainName } from './metadata.ts';
 import { WorkStatus } from './model/audit.ts';
 import { OwnReading } from './model/data.ts';
@@ -220,6 +221,9 @@ const nodeFields = z.object({
   data: ownData
     .optional()
     .describe('Local training data, for models with data.partition: own. They never leave this validator.'),
+  grants: GrantList.optional().describe(
+    'Buckets, repositories of hubs and web servers that the Models of its network may use, with their credentials. Agreements and jobs cannot use them.',
+  ),
   cordon: z
     .boolean()
     .default(false)

@@ -1,6 +1,6 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import { buildConnector, type Dispatcher, EnvHttpProxyAgent, interceptors } from 'undici';
+import { buildConnector, type Dispatcher, EnvHttpProxyAgent, interceptors, util } from 'undici';
 import { isOnHosts } from '../base/index.ts';
 import { ALLOWED_ADDRESSES, AllowedAddresses, HostRefusedError } from './allowed-addresses.ts';
 
@@ -31,8 +31,28 @@ export const systemDialer: Dialer = {
   },
 };
 
+/** The bearer token for a URL, if there is one. */
+export type TokenFor = (url: string) => Promise<string | undefined>;
+
 /**
- * Sends requests through the proxy of the environment, and follows redirects, without `authorization` if they lead to another origin.
+ * Like {@link singleHopDispatcher}, but follows redirects, without `authorization` if they lead to another origin.
+ * @param tokenFor is asked for each hop, so that no redirect takes a token along
+ */
+export function dispatcherFor(env: Environment, reach: Reach, dialer?: Dialer, tokenFor?: TokenFor): Dispatcher {
+  const authorizing = before(async (request) => {
+    const token = await tokenFor?.(`${request.origin}${request.path}`);
+    if (token === undefined) return request;
+    // They are a flat list after a redirect.
+    const headers = Array.isArray(request.headers) ? util.parseHeaders(request.headers) : request.headers;
+    return { ...request, headers: { authorization: `Bearer ${token}`, ...(headers as Record<string, string>) } };
+  });
+  const redirecting = interceptors.redirect({ maxRedirections: MAX_REDIRECTS });
+  // The first is the innermost, so it sees every hop.
+  return singleHopDispatcher(env, reach, dialer).compose(authorizing, redirecting);
+}
+
+/**
+ * Sends requests through the proxy of the environment.
  *
  * Guarantees: every hop stays within `reach`, or the request fails with HostRefusedError. A direct connection goes to the very
  * addresses that were checked.
@@ -40,7 +60,7 @@ export const systemDialer: Dialer = {
  * Caveats: a proxy asks DNS itself, and may get another answer. With HTTPS, that gets no further than the handshake.
  * @throws Error if a variable of the environment cannot be used
  */
-export function dispatcherFor(env: Environment, reach: Reach, dialer: Dialer = systemDialer): Dispatcher {
+export function singleHopDispatcher(env: Environment, reach: Reach, dialer: Dialer = systemDialer): Dispatcher {
   const proxies = proxiesOf(env);
   const allowed = reach === 'anywhere' ? undefined : new AllowedAddresses(env[ALLOWED_ADDRESSES] ?? '');
   const hosts = typeof reach === 'string' ? undefined : reach;
@@ -72,8 +92,7 @@ export function dispatcherFor(env: Environment, reach: Reach, dialer: Dialer = s
       .then((addresses) => dialer.connector(addresses)(options, done))
       .catch((error: Error) => done(error, null));
   });
-  // The first is the innermost, so it sees every hop.
-  return agent.compose(checking(checkHop), interceptors.redirect({ maxRedirections: MAX_REDIRECTS }));
+  return agent.compose(before((request) => checkHop(new URL(String(request.origin))).then(() => request)));
 }
 
 const bareHost = ({ hostname }: URL): string => hostname.replace(/^\[|\]$/g, '');
@@ -81,14 +100,16 @@ const hasName = (url: URL): boolean => isIP(bareHost(url)) === 0;
 const refusal = ({ host }: URL, why: string): HostRefusedError =>
   new HostRefusedError(`it leads to ${host.slice(0, 100)}, which ${why}`);
 
-/** Sends a request only after its origin has passed the check. */
-const checking =
-  (check: (origin: URL) => Promise<void>): Dispatcher.DispatcherComposeInterceptor =>
+type Request = Dispatcher.DispatchOptions;
+
+/** Sends the request that `prepare` returns, and none if that rejects. */
+const before =
+  (prepare: (request: Request) => Promise<Request>): Dispatcher.DispatcherComposeInterceptor =>
   (dispatch) =>
   (options, handler) => {
-    Promise.resolve()
-      .then(() => check(new URL(String(options.origin))))
-      .then(() => dispatch(options, handler))
+    Promise.resolve(options)
+      .then(prepare)
+      .then((request) => dispatch(request, handler))
       // There is no controller before a request has started.
       .catch((error: Error) => handler.onResponseError?.(undefined as unknown as Dispatcher.DispatchController, error));
     return true;

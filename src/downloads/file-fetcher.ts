@@ -1,6 +1,6 @@
 import { type Dispatcher, request } from 'undici';
 import type { FetchLike } from '../data/index.ts';
-import { type Dialer, dispatcherFor, type Environment, type Reach } from './dispatcher.ts';
+import { type Dialer, dispatcherFor, type Environment, type Reach, type TokenFor } from './dispatcher.ts';
 
 /** Downloads of data files. */
 export interface FileFetcher {
@@ -12,12 +12,17 @@ export interface FileFetcher {
  * Fetches files as servers store them, through the proxy that `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY` name (also in lower
  * case). User name and password of an address are sent as basic authentication.
  */
-export function fileFetcher(env: Environment = {}, reach: Reach = 'anywhere', dialer?: Dialer): FileFetcher {
+export function fileFetcher(
+  env: Environment = {},
+  reach: Reach = 'anywhere',
+  dialer?: Dialer,
+  tokenFor?: TokenFor,
+): FileFetcher {
   let dispatcher: Dispatcher | undefined;
   return {
     async fetch(address, { signal }) {
       // Only now, so that a proxy that cannot be used does not stop models that download nothing.
-      dispatcher ??= dispatcherFor(env, reach, dialer);
+      dispatcher ??= dispatcherFor(env, reach, dialer, tokenFor);
       const url = new URL(address);
       const { username, password } = url;
       url.username = '';

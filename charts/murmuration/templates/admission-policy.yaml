@@ -45,6 +45,7 @@ spec:
     - name: podChanges
       expression: >-
         (has(variables.now.image) && variables.now.?image != variables.before.?image ? ['image'] : []) +
+        (variables.now.?grants.orValue([]).all(grant, grant in variables.before.?grants.orValue([])) ? [] : ['grants']) +
         variables.now.?podTemplate.?spec.orValue({}).filter(field,
         !(field in ['affinity', 'nodeName', 'nodeSelector', 'priorityClassName', 'runtimeClassName', 'schedulerName',
         'terminationGracePeriodSeconds', 'tolerations', 'topologySpreadConstraints']) &&

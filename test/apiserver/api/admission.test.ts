@@ -15,6 +15,7 @@ afterAll(() => Promise.all(clients.map((client) => client.close())));
 const ADMISSION = '/apis/admissionregistration.k8s.io/v1';
 const pretrained = (fields: object) => ({ architecture: { pretrained: fields } });
 const model = (fields: object = {}) => ({ task: 'embedding', ...pretrained({ hub: 'a/b', ...fields }) });
+const GRANT = { url: 's3://lake/exports', secretRef: { name: 'theirs' } };
 const withToken = (name: string) => model({ endpoint: 'https://hub.test', tokenSecretRef: { name } });
 const fleet = (spec: object) => ({ replicas: 1, template: { spec } });
 const pod = (spec: object) => ({ podTemplate: { spec } });
@@ -83,7 +84,10 @@ describe.runIf(helm.found)('the admission policy', () => {
     ]);
     await must(pathOf('Model'), objectOf('Model', 'stored', withToken('theirs')));
     await must(pathOf('Network'), objectOf('Network', 'stored', network('theirs')));
-    await must(pathOf('ValidatorFleet'), objectOf('ValidatorFleet', 'stored', fleet({ image: 'a:1', ...MOUNTING })));
+    await must(
+      pathOf('ValidatorFleet'),
+      objectOf('ValidatorFleet', 'stored', fleet({ image: 'a:1', grants: [GRANT], ...MOUNTING })),
+    );
     const until = (verdict: string) =>
       vi.waitFor(
         async () => expect(await create(author, 'Model', withToken('theirs'))).toContain(verdict),
@@ -109,6 +113,8 @@ describe.runIf(helm.found)('the admission policy', () => {
 
   it.each<[string, object]>([
     ['image', { image: 'b:1' }],
+    ['grants', { grants: [GRANT] }],
+    ['grants', { grants: [{ url: 's3://lake', podIdentity: true }] }],
     ['podTemplate.spec.volumes', MOUNTING],
     [
       'podTemplate.spec.containers',
@@ -139,6 +145,8 @@ describe.runIf(helm.found)('the admission policy', () => {
     ['Model', pretrained({ tokenSecretRef: { key: 'password' } })],
     ['Network', { chain: { rpc: 'http://other.test' } }],
     ['ValidatorFleet', fleet({ image: 'a:2' })],
+    ['ValidatorFleet', fleet({ grants: [{ ...GRANT, url: 's3://lake' }] })],
+    ['ValidatorFleet', fleet({ grants: [{ ...GRANT, endpoint: 'https://other.test' }] })],
     ['ValidatorFleet', fleet(pod({ hostAliases: [{ ip: '192.0.2.1', hostnames: ['hub.test'] }] }))],
   ])('refuses to redirect the Secret of a stored %s: %j', async (kind, spec) => {
     expect(await edit(kind, { spec })).toMatch(/^403 .* which you may not read/);
@@ -149,6 +157,7 @@ describe.runIf(helm.found)('the admission policy', () => {
     ['Model', { spec: pretrained({ endpoint: 'https://other.test', tokenSecretRef: null }) }],
     ['Network', { spec: { chain: { slashing: 'Submit' } } }],
     ['ValidatorFleet', { spec: { ...fleet(pod({ nodeSelector: { pool: 'b' } })), replicas: 3 } }],
+    ['ValidatorFleet', { spec: fleet({ grants: [] }) }],
   ])('admits other changes of a stored %s: %j', async (kind, patch) => {
     expect(await edit(kind, patch)).toBe('admitted');
   });

@@ -1,4 +1,5 @@
 import { CHAIN_SAMPLES } from './chain-samples.ts';
+import { GRANT_SAMPLES } from './grant-samples.ts';
 import { PIPELINE_SAMPLES } from './pipeline-samples.ts';
 
 /** Test values for fields whose type does not determine them: texts, maps and lists. */
@@ -467,6 +468,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     alongside: { addresses: [{ owner: 'clinic-b' }] },
   },
   ...CHAIN_SAMPLES,
+  ...GRANT_SAMPLES,
   ...PIPELINE_SAMPLES,
   'StakeKeyReservation.publicKey': { valid: [KEY], nonsense: ['abc', 'A'.repeat(64)] },
   'StakeKeyReservation.nodeRef.namespace': objectName,

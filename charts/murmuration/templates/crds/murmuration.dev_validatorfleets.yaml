@@ -402,6 +402,64 @@ spec:
                           x-kubernetes-validations:
                             - rule: "(has(self.claimName) ? 1 : 0) + (has(self.configMap) ? 1 : 0) == 1"
                               message: data must set exactly one of claimName and configMap.
+                        grants:
+                          description: Buckets, repositories of hubs and web servers that the Models of its network may use, with their credentials. Agreements and jobs cannot use them.
+                          maxItems: 32
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              url:
+                                type: string
+                                maxLength: 512
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^(s3:\/\/[a-z0-9][-._a-z0-9]+[a-z0-9](\/.*)?|hf:\/\/(datasets\/)?[A-Za-z0-9][-._A-Za-z0-9]*(\/[A-Za-z0-9][-._A-Za-z0-9]*)?\/?|https?:\/\/([-._A-Za-z0-9]+|\[[0-9a-fA-F:]+\])(:[0-9]+)?(\/[^\s?#]*)?)$')
+                                    message: grants.url must be a prefix such as s3://lake/exports, hf://datasets/acme or https://files.example/exports.
+                                  - rule: "!self.contains('*')"
+                                    message: "grants.url covers all that is below it: remove the *."
+                                description: "What Models may read, with all that is below it: s3://BUCKET/PREFIX, hf://datasets/OWNER/NAME, hf://OWNER/NAME or https://HOST/PATH. The last part is optional."
+                              secretRef:
+                                description: For s3://, a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and possibly AWS_SESSION_TOKEN. Else one with a bearer token under the key token.
+                                type: object
+                                properties:
+                                  name:
+                                    type: string
+                                    maxLength: 253
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                        message: 'grants.secretRef.name must be the name of an object: lower-case letters, digits, "-" and ".".'
+                                    description: Name of the Secret, in the same namespace.
+                                required:
+                                  - name
+                              podIdentity:
+                                description: "For s3://: use the role of the pod's ServiceAccount, by web identity (IRSA) or EKS Pod Identity."
+                                type: boolean
+                              endpoint:
+                                description: "URL of an S3-compatible store, or of a mirror of the hub. Default: Amazon S3, or Hugging Face."
+                                type: string
+                                maxLength: 512
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^(https?:\/\/([-._A-Za-z0-9]+|\[[0-9a-fA-F:]+\])(:[0-9]+)?(\/[^\s?#]*)?)$')
+                                    message: grants.endpoint must begin with http:// or https:// and hold no spaces, query or password.
+                              region:
+                                description: "For s3://: the region of the bucket. Default: AWS_REGION of the pod, else us-east-1."
+                                type: string
+                                maxLength: 63
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[-A-Za-z0-9]+$')
+                                    message: grants.region must be a region such as eu-west-1.
+                              write:
+                                description: "For s3://: Models may also write their backups there."
+                                type: boolean
+                            required:
+                              - url
+                            x-kubernetes-validations:
+                              - rule: self.url.startsWith('s3:') || !(has(self.podIdentity) || has(self.region) || has(self.write))
+                                message: "a grant takes podIdentity, region and write only for s3://: remove them."
+                              - rule: "!self.url.startsWith('http') || (has(self.secretRef) && !has(self.endpoint))"
+                                message: a grant for a web server needs secretRef, and takes no endpoint.
+                              - rule: "!(has(self.secretRef) && has(self.podIdentity) && self.podIdentity)"
+                                message: "a grant takes secretRef or podIdentity, not both: remove one."
                         cordon:
                           default: false
                           description: "Drain this validator: assign it no new chunks, and copy those it holds to others. Condition Drained becomes True when it is done."

@@ -1,4 +1,13 @@
-import { ANNOTATIONS, FILES, keySecretName, MOUNTS, PORTS, STAKE_KEY_VARIABLE } from '../../../api/index.ts';
+import {
+  ANNOTATIONS,
+  FILES,
+  GRANTS_VARIABLE,
+  grantedKeys,
+  keySecretName,
+  MOUNTS,
+  PORTS,
+  STAKE_KEY_VARIABLE,
+} from '../../../api/index.ts';
 import { parseQuantity } from '../../../base/index.ts';
 import { ownerReference, type Pod } from '../../../kube/index.ts';
 import type { ValidatorNode } from '../../kinds.ts';
@@ -150,7 +159,8 @@ function podSpec(source: PodSource, setting: PodSetting): PodSpec {
   const { imagePullSecrets, resources } = spec;
   const keyOwner = { metadata: { name }, spec };
   const claims = resources.gpu?.resourceClaims;
-  const data = dataVolumes(spec.data, setting);
+  const tokens = [...(setting.tokens ?? []), ...grantedKeys(spec.grants)];
+  const data = dataVolumes(spec.data, { ...setting, tokens });
   return {
     hostname: name,
     automountServiceAccountToken: false,
@@ -217,7 +227,12 @@ function signer(source: PodSource, setting: PodSetting): Container {
 
 function validator(source: PodSource, setting: PodSetting, data: readonly DataVolume[]): Container {
   const { name, namespace } = source;
-  const { network } = source.spec;
+  const { network, backend, grants } = source.spec;
+  const env = [
+    // CUDA then shows no device, whatever the image and the node have.
+    ...(backend === 'cpu' ? [{ name: 'CUDA_VISIBLE_DEVICES', value: '-1' }] : []),
+    ...(grants === undefined ? [] : [{ name: GRANTS_VARIABLE, value: literalJson(grants) }]),
+  ];
   return {
     name: 'validator',
     image: source.spec.image ?? setting.image,
@@ -236,8 +251,8 @@ function validator(source: PodSource, setting: PodSetting, data: readonly DataVo
       ...['--mounts', MOUNTS.data],
       ...ownDataArgs(source.spec.data),
     ],
-    // CUDA then shows no device, whatever the image and the node have. No variable otherwise: it would replace running pods.
-    ...(source.spec.backend === 'cpu' ? { env: [{ name: 'CUDA_VISIBLE_DEVICES', value: '-1' }] } : {}),
+    // An empty list would replace running pods.
+    ...(env.length === 0 ? {} : { env }),
     securityContext: hardened,
     ports: [
       { name: 'p2p', containerPort: PORTS.p2p, protocol: 'TCP' },
@@ -265,12 +280,14 @@ function validator(source: PodSource, setting: PodSetting, data: readonly DataVo
   };
 }
 
+/** Kubernetes expands $(NAME) and $$ in arguments and variables. */
+const literalJson = (value: object): string => canonical(value).replaceAll('$', '\\u0024');
+
 /** `--own-reading` only if it says something, so that other pods stay as they are. */
 function ownDataArgs(data: PodSource['spec']['data']): readonly string[] {
   if (data === undefined) return [];
   const { file, label, dialect } = data;
-  // Kubernetes expands $(NAME) and $$ in arguments.
-  const reading = canonical({ label, dialect }).replaceAll('$', '\\u0024');
+  const reading = literalJson({ label, dialect });
   return ['--own-data', `${MOUNTS.data}/own/${file}`, ...((label ?? dialect) ? ['--own-reading', reading] : [])];
 }
 
