@@ -176,9 +176,9 @@ export class JointPeer {
   handle(protocol: string, options: HandleOptions, handler: RequestHandler): void {
     if (options.isForBuyers === true) this.#buyers.handle(protocol, options, handler);
     else
-      this.#messaging.answer(protocol, options, (request, { remotePeer }, signal) => {
-        this.#heardDirectly(remotePeer.toString());
-        return handler(request, remotePeer.toString(), signal);
+      this.#messaging.handle(protocol, options, (request, peer, signal) => {
+        this.#heardDirectly(peer);
+        return handler(request, peer, signal);
       });
   }
 

@@ -1,11 +1,20 @@
-import type { Connection, Libp2p } from '@libp2p/interface';
+import type { Libp2p } from '@libp2p/interface';
 import { ChannelSet } from '../direct-channels/channels.ts';
+import { DirectRequests } from '../direct-channels/requests.ts';
 import type { MessagingOptions } from '../messaging.ts';
 import { RateLimit } from '../rate-limit.ts';
 import { sendRequest, streamTransport } from '../requests/ask.ts';
 import { type Answer, Protocols } from '../requests/protocols.ts';
 import { Refusal } from '../requests/request-error.ts';
-import type { ChannelEvents, ChannelOptions, Channels, HandleOptions, Interaction, RequestOptions } from '../types.ts';
+import type {
+  ChannelEvents,
+  ChannelOptions,
+  Channels,
+  HandleOptions,
+  Interaction,
+  RequestHandler,
+  RequestOptions,
+} from '../types.ts';
 import { streamSocket } from './stream-socket.ts';
 
 /** Requests and new channels of one seat in a second, for each protocol. */
@@ -17,6 +26,7 @@ export class StreamMessaging {
   readonly #protocols: Protocols;
   /** By protocol. */
   readonly #channels = new Map<string, ChannelSet>();
+  readonly #directRequests = new Map<string, DirectRequests>();
   readonly #rate = new RateLimit(MAX_REQUESTS_PER_SECOND, 1000);
 
   constructor(options: Omit<MessagingOptions, 'hostsOf'>) {
@@ -29,7 +39,8 @@ export class StreamMessaging {
     await this.#protocols.attach(node);
     for (const [protocol, channels] of this.#channels) {
       await node.handle(protocol, (stream, connection) => {
-        if (this.#admit(protocol, connection)) channels.add(connection.remotePeer.toString(), streamSocket(stream));
+        const peer = connection.remotePeer.toString();
+        if (this.#admit(protocol, peer)) channels.add(peer, streamSocket(stream));
         else stream.abort(new Error('too many new channels'));
       });
     }
@@ -47,9 +58,25 @@ export class StreamMessaging {
 
   answer(protocol: string, options: HandleOptions, answer: Answer): void {
     this.#protocols.add(protocol, options, async (request, connection, signal) => {
-      if (this.#admit(protocol, connection)) return answer(request, connection, signal);
-      throw new Refusal('busy', `more than ${MAX_REQUESTS_PER_SECOND} requests in a second; try again later`);
+      this.#countRequest(protocol, connection.remotePeer.toString());
+      return answer(request, connection, signal);
     });
+  }
+
+  /** Frequent requests share a channel, since each new stream costs a round trip. Seats up to release 0.3.0 have no such channel, and get streams. */
+  handle(protocol: string, options: HandleOptions, unlimited: RequestHandler): void {
+    const handler: RequestHandler = async (request, peer, signal) => {
+      this.#countRequest(protocol, peer);
+      return unlimited(request, peer, signal);
+    };
+    const answers = this.#protocols.add(protocol, options, (request, { remotePeer }, signal) =>
+      handler(request, remotePeer.toString(), signal),
+    );
+    if (options.isFrequent !== true) return;
+    const channels = (more: ChannelOptions, events: ChannelEvents) =>
+      this.channels(`${protocol}/channel`, more, events);
+    const now = () => performance.now();
+    this.#directRequests.set(protocol, new DirectRequests({ options, channels, answers, handler, now }));
   }
 
   channels(protocol: string, options: ChannelOptions, events: ChannelEvents): Channels {
@@ -62,12 +89,20 @@ export class StreamMessaging {
 
   async request(peer: string, protocol: string, bytes: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
     const { connect, onInteraction } = this.#options;
-    const transport = streamTransport(protocol, (signal) => connect(peer, signal));
+    const direct =
+      options.isCancellable === true ? undefined : this.#directRequests.get(protocol)?.transport(peer, bytes);
+    const transport = direct ?? streamTransport(protocol, (signal) => connect(peer, signal));
     const report = (event: Interaction) => onInteraction(peer, event);
     return sendRequest({ peer, protocol, bytes, options, transport, onInteraction: report });
   }
 
-  #admit(protocol: string, { remotePeer }: Connection): boolean {
-    return this.#rate.take(`${protocol} ${remotePeer}`);
+  /** @throws Refusal */
+  #countRequest(protocol: string, peer: string): void {
+    if (!this.#admit(protocol, peer))
+      throw new Refusal('busy', `more than ${MAX_REQUESTS_PER_SECOND} requests in a second; try again later`);
+  }
+
+  #admit(protocol: string, peer: string): boolean {
+    return this.#rate.take(`${protocol} ${peer}`);
   }
 }
