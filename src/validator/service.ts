@@ -4,6 +4,7 @@ import type { ModelReport, Report } from '../overlay/index.ts';
 import type { LearnerHooks } from './learn/task-options.ts';
 import type { TrainingGate } from './learn/training-gate.ts';
 import type { WeightsCheck } from './versions/judge-version.ts';
+import type { Wakeup } from './wakeup.ts';
 
 /** Work that goes on while the validator runs. `until` is aborted when it stops. */
 export interface Loop {
@@ -11,6 +12,8 @@ export interface Loop {
   readonly what: string;
   /** The pause before each call. Without it, `run` is called once and keeps its own pace. */
   readonly everyMs?: number;
+  /** Ends the pause early. */
+  readonly wakeup?: Wakeup;
   readonly run: (until: AbortSignal) => unknown;
 }
 

@@ -5,6 +5,7 @@ import type { Random } from '../base/index.ts';
 import { type Disk, realDisk } from '../disk/index.ts';
 import { ModelCache, type ModelCacheOptions, StageThread, type StageThreadOptions } from '../inference/index.ts';
 import { createLearner, type Learner, type LearnerInit, TrainingThreads } from '../learning/index.ts';
+import { readCpuLimit } from './learn/pace/cpu-limit.ts';
 
 /** Time, randomness, disk and threads of a validator; tests pass in their own. */
 export interface World {
@@ -27,6 +28,10 @@ export interface World {
   readonly startStageThread: (options: StageThreadOptions) => Pick<StageThread, 'run' | 'close' | 'isStopped'>;
   /** Bytes: the limit of the container, or else the size of the machine's memory. */
   readonly memoryLimit: number;
+  /** Cores: the limit of the container, or else infinite. */
+  readonly cpuLimit: () => number;
+  /** CPU time of all threads so far, in milliseconds. */
+  readonly cpuMs: () => number;
 }
 
 export const realWorld: World = {
@@ -40,6 +45,11 @@ export const realWorld: World = {
   createModelCache: (options) => new ModelCache(options),
   startStageThread: (options) => new StageThread(options),
   memoryLimit: Math.min(process.constrainedMemory() || totalmem(), totalmem()),
+  cpuLimit: readCpuLimit,
+  cpuMs() {
+    const { user, system } = process.cpuUsage();
+    return (user + system) / 1000;
+  },
 };
 
 /** The world of one validator, whose small models share threads. */

@@ -38,6 +38,8 @@ export class TrainingThreads {
     const { architecture, learning } = model.spec;
     // The fault of another model must cost no stake and no privacy budget. `limits` mark the job of a stranger.
     if ((architecture.pretrained ?? learning.audit ?? learning.privacy ?? limits) !== undefined) return false;
+    // It would soon be too busy, and have to start again in another thread.
+    if (learning.pace === 'adaptive') return false;
     if (this.#isolated.has(keyOf(model)) || bytesOf(data) + bytesOf(ownData) > SMALL.fileBytes) return false;
     return (resume?.tensors ?? []).reduce((sum, tensor) => sum + tensor.data.length, 0) <= SMALL.weights;
   }

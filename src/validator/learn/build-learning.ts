@@ -16,6 +16,7 @@ import { loadFiles, watchFiles } from './load-files.ts';
 import { ModelTask } from './model-task.ts';
 import { ModelTasks } from './model-tasks.ts';
 import { ownFilesOf } from './own/own-files.ts';
+import { buildPace } from './pace/build-pace.ts';
 import { TrainingPause } from './pause-training.ts';
 import { buildSplits } from './split/build-splits.ts';
 import type { ModelTaskOptions } from './task-options.ts';
@@ -39,6 +40,7 @@ export interface LearningLinks {
   readonly versions: Pick<Versions, 'catchUp' | 'advance' | 'latest' | 'stored' | 'reports'>;
   readonly bases: BaseSource;
   readonly services: () => readonly Service[];
+  readonly onNews: () => void;
 }
 
 export function buildLearning(context: ValidatorContext, links: LearningLinks): Learning {
@@ -47,16 +49,17 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
   const options = modelTaskOptions(context, links);
   const tasks: ModelTasks = new ModelTasks((model, slot) => {
     const hooks = services().flatMap((service) => service.learnerHooks ?? []);
-    return new ModelTask(model, slot, { ...options, gate, hooks });
+    return new ModelTask(model, slot, { ...options, ...pace, gate, hooks });
   }, log);
+  // A seat trains until the other owners have reached the target too. Nobody waits for a convicted validator.
+  const trainers = () =>
+    topology()
+      .trainers()
+      .map(({ peerId }) => peerId)
+      .filter((peer) => peer === overlay.peerId || !state.reputation.isConvicted(peer));
   const pause: TrainingPause = new TrainingPause({
     self: overlay.peerId,
-    // A seat trains until the other owners have reached the target too. Nobody waits for a convicted validator.
-    members: () =>
-      topology()
-        .trainers()
-        .map(({ peerId }) => peerId)
-        .filter((peer) => peer === overlay.peerId || !state.reputation.isConvicted(peer)),
+    members: trainers,
     report: (peer) => topology().report(peer),
     tasks: () => tasks.list(),
     certifiedAge: (uid) => versions.latest(uid)?.age,
@@ -66,6 +69,7 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
   });
   const plateau = earlyStopping(context, tasks, versions.stored);
   const gate = allGates(() => [pause, plateau, ...services().flatMap((service) => service.gate ?? [])]);
+  const pace = buildPace(context, { ...links, tasks, gate, trainers, isAtPlateau: plateau.isAtPlateau });
   const curves = new LearningCurves({
     file: state.curve,
     tasks: () => tasks.list(),
@@ -96,7 +100,10 @@ export function curvesService({ problems }: ValidatorContext, curves: LearningCu
 }
 
 /** Real data, real training workers, and neighbours over the overlay. */
-function modelTaskOptions(context: ValidatorContext, { versions, bases }: LearningLinks): ModelTaskOptions {
+function modelTaskOptions(
+  context: ValidatorContext,
+  { versions, bases }: LearningLinks,
+): Omit<ModelTaskOptions, 'aged'> {
   const { options, backend, state, overlay, roster, neighbours, topology, metrics, problems, world, log } = context;
   const { reputation } = state;
   const keepers = buildEmbeddings(context);
@@ -158,7 +165,6 @@ function modelTaskOptions(context: ValidatorContext, { versions, bases }: Learni
       await overlay.request(peer, LEARN_PROTOCOL, encodeLearn(uid, frame), limits);
     },
     judged: (peer, gain) => reputation.mergeEffect(peer, gain),
-    aged: ({ model: { uid }, progress }) => versions.advance(uid, progress.age),
     random: world.random,
     sleep: world.sleep,
     monotonic: world.monotonic,

@@ -11,27 +11,29 @@ export function earlyStopping(
   { overlay, neighbours, topology }: ValidatorContext,
   tasks: Tasks,
   stored: StoredVersions,
-): TrainingGate {
-  const isDone = (uid: string): boolean => {
+): TrainingGate & { readonly isAtPlateau: (uid: string) => boolean } {
+  const isAtPlateau = (uid: string): boolean => {
     const task = tasks.get(uid);
     if (task === undefined) return false;
     const isJoint = overlay.charter?.joint !== undefined;
     const ages = [task.ownData?.findings.age, ...neighbours.reportsOf(uid).map(({ ownDataAge }) => ownDataAge)];
     const newRowsAge = task.ownData && Math.max(...ages.map((age = 0) => age));
-    return stopsEarly(task.model.spec, task.run, stored.newest(uid)?.manifest, stored.best(uid), isJoint, newRowsAge);
+    return showsPlateau(task.model.spec, task.run, stored.newest(uid)?.manifest, stored.best(uid), isJoint, newRowsAge);
   };
+  const isDone = (uid: string): boolean =>
+    tasks.get(uid)?.model.spec.learning.earlyStopping !== undefined && isAtPlateau(uid);
   // Owners can reach their plateau at different times. The versions that show it to the others need our updates too.
-  return { isDone, state: (uid) => (isDone(uid) && !topology().isAwaited(uid) ? 'paused' : 'train') };
+  return { isAtPlateau, isDone, state: (uid) => (isDone(uid) && !topology().isAwaited(uid) ? 'paused' : 'train') };
 }
 
 /**
- * Whether training stops early: the newest certified version is `patience` updates past the best weights. Only certified facts count,
+ * Whether the newest certified version is `patience` updates past the best weights. Only certified facts count,
  * so all validators stop together. After a change of spec or data, training goes on at least until the next version.
  * @param chosen the best version, where manifests do not name it
  * @param isJoint whether other owners propose versions. Nobody can check the updates that they claim for the best one, so its height counts
  * @param newRowsAge when a validator last got new own data, which no manifest shows
  */
-export function stopsEarly(
+export function showsPlateau(
   spec: ModelSpec,
   run: TrainingRun | undefined,
   newest: Manifest | undefined,
@@ -39,8 +41,7 @@ export function stopsEarly(
   isJoint = false,
   newRowsAge = 0,
 ): boolean {
-  if (spec.learning.earlyStopping === undefined || newest?.v !== 2 || !deepEqual(newest.sha256, run?.sha256))
-    return false;
+  if (newest?.v !== 2 || !deepEqual(newest.sha256, run?.sha256)) return false;
   const best = newest.validationLoss === undefined ? (newest.best ?? chosen) : newest;
   return best !== undefined && isPlateau(spec, newest.age, isJoint ? { updates: best.age } : best, newRowsAge);
 }

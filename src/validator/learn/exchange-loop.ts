@@ -1,5 +1,7 @@
 import type { MergeOutcome, OwnerTurns, Routing, Sender, SendPolicy, Updated, View } from '../../learning/index.ts';
+import { Wakeup } from '../wakeup.ts';
 import type { World } from '../world.ts';
+import type { AdaptivePace } from './pace/adaptive-pace.ts';
 import type { Exchanging } from './training-gate.ts';
 
 /** What the loop works with. */
@@ -11,6 +13,8 @@ export interface ExchangeLoopOptions extends Pick<World, 'random' | 'sleep' | 'm
   readonly sendPolicy: SendPolicy;
   /** Mean time from one exchange to the next, training included (the algorithm's delta-g). */
   readonly waitMilliseconds: number;
+  /** Ends waits early. Absent with a fixed pace. */
+  readonly pace?: AdaptivePace | undefined;
   /** All validators of the network, this one included, in an order that all share; the same array until they change. */
   readonly members: () => readonly string[];
   /** Connected validators of the network, by peer id. */
@@ -44,6 +48,8 @@ export interface ExchangeLoopOptions extends Pick<World, 'random' | 'sleep' | 'm
 
 /** Minimum wait, for when training takes as long as the time between two exchanges or longer. */
 const MIN_WAIT_MS = 1;
+/** How soon an adaptive pace notices the certificate or report that it waits for. */
+const RECHECK_MS = 100;
 
 /** A model that waits to be merged. */
 interface Received {
@@ -61,7 +67,7 @@ interface Sending {
 
 /**
  * Gossip learning, Algorithm 1 (Hegedus, Danner, Jelasity 2021): wait, merge the received models, train on the local data, send
- * the result, and repeat. `routing` decides whom to send to and `sendPolicy` how often. No validator waits for another: a slow send
+ * the result, and repeat. `routing` decides whom to send to and `sendPolicy` how often. No validator depends on another: a slow send
  * overlaps the next rounds, and of each neighbour only the newest model is kept until it is merged.
  */
 export class ExchangeLoop {
@@ -69,20 +75,22 @@ export class ExchangeLoop {
   readonly #inbox = new Map<string, Received>();
   /** Receivers of messages that are being made or sent. */
   readonly #sending = new Set<string>();
-  /** Ends the wait early if the send policy reacts to received models. */
-  #arrived = new AbortController();
+  /** Interrupts the wait if the send policy or the pace reacts to messages. */
+  readonly #wakeup: Wakeup;
 
   constructor(options: ExchangeLoopOptions) {
     this.#options = options;
+    this.#wakeup = new Wakeup(options.sleep);
   }
 
   /** Takes a neighbour's model for the next round, in place of an older one of the same neighbour or, on a seat, the same owner. */
   receive(peer: string, message: Uint8Array): void {
-    const { seat, isConvicted } = this.#options;
+    const { seat, isConvicted, sendPolicy, pace } = this.#options;
     if (isConvicted?.(peer)) return;
     const owner = seat?.ownerOf(peer);
     this.#inbox.set(seat?.turns.queueOf(peer, owner) ?? peer, { peer, owner, message });
-    if (this.#options.sendPolicy.reacts) this.#arrived.abort();
+    pace?.received();
+    if (sendPolicy.reacts || pace !== undefined) this.#wakeup.wake();
   }
 
   /** Runs until aborted. Rejects when the learner stops. */
@@ -100,20 +108,21 @@ export class ExchangeLoop {
 
   /** One exchange at the end of a wait: merge, update, send. */
   async round(signal: AbortSignal): Promise<void> {
+    this.#options.pace?.begin();
     this.#options.seat?.turns.begin();
     await this.#exchange(this.#options.sendPolicy.proactive(), signal);
   }
 
-  /** Waits; where the send policy reacts to received models, they are answered meanwhile. */
+  /** Waits, unless the pace is faster; where the send policy reacts to received models, they are answered meanwhile. */
   async #waitFor(milliseconds: number, signal: AbortSignal): Promise<void> {
-    const { sleep, monotonic, sendPolicy } = this.#options;
+    const { monotonic, sendPolicy, pace } = this.#options;
     const due = monotonic() + milliseconds;
-    for (let rest = milliseconds; rest > 0 && !signal.aborted; rest = due - monotonic()) {
-      const until = sendPolicy.reacts ? AbortSignal.any([signal, this.#arrived.signal]) : signal;
-      await sleep(rest, until).catch(() => undefined);
-      if (!until.aborted || signal.aborted) return;
-      this.#arrived = new AbortController();
-      await this.#exchange(0, signal);
+    for (let rest = milliseconds; rest > 0; rest = due - monotonic()) {
+      const wait = pace ? Math.min(rest, RECHECK_MS, pace.dueAt(this.#sending.size > 0) - monotonic()) : rest;
+      if (wait <= 0) return;
+      const isWoken = await this.#wakeup.sleep(wait, signal);
+      if (signal.aborted || (!isWoken && wait === rest)) return;
+      if (isWoken && sendPolicy.reacts && this.#inbox.size > 0) await this.#exchange(0, signal);
     }
   }
 
@@ -123,7 +132,7 @@ export class ExchangeLoop {
    * @param proactive messages to send, whatever was received
    */
   async #exchange(proactive: number, signal: AbortSignal): Promise<void> {
-    const { routing, sendPolicy, learner, isPaused, monotonic, on } = this.#options;
+    const { routing, sendPolicy, learner, isPaused, pace, monotonic, on } = this.#options;
     const merging = this.#merge();
     const isAnswering = sendPolicy.reacts || routing.heard !== undefined;
     const messages = proactive + (isAnswering ? await merging : 0);
@@ -132,7 +141,11 @@ export class ExchangeLoop {
       return;
     }
     const started = monotonic();
-    const [updated, sendings] = await Promise.all([learner.update(), this.#prepare(messages), merging]);
+    const updating = learner.update();
+    const prepare = () => this.#prepare(messages);
+    // Without a wait, the receiver of the last message is still busy. It may be free after the update.
+    const preparing = pace !== undefined && this.#sending.size > 0 ? updating.then(prepare) : prepare();
+    const [updated, sendings] = await Promise.all([updating, preparing, merging]);
     on.updated({ ...updated, milliseconds: monotonic() - started });
     for (const { to, message } of sendings) for (const peer of to) this.#sendTo(peer, message, signal);
   }
@@ -180,7 +193,7 @@ export class ExchangeLoop {
   }
 
   #sendTo(peer: string, message: Uint8Array | undefined, signal: AbortSignal): void {
-    const { send, routing, monotonic, on } = this.#options;
+    const { send, routing, pace, monotonic, on } = this.#options;
     if (message === undefined) {
       this.#sending.delete(peer);
       return;
@@ -193,7 +206,10 @@ export class ExchangeLoop {
           on.sent(peer, message.byteLength, error);
         },
       )
-      .finally(() => this.#sending.delete(peer));
+      .finally(() => {
+        this.#sending.delete(peer);
+        if (pace !== undefined) this.#wakeup.wake();
+      });
   }
 
   #view(): View {

@@ -35,6 +35,8 @@ export interface NeighbourOptions
   readonly judged: (peer: string, gain: number) => void;
   /** Absent: all models are trained, but those with `learning.privacy` take no step, since their learners get no lease. */
   readonly gate?: TrainingGate;
+  /** Absent: all models have a fixed pace. */
+  readonly pace?: (model: TrainingModel) => ExchangeLoopOptions['pace'];
   /** What the other validators report of a model. */
   readonly reports: (uid: string) => readonly ModelReport[];
   readonly metrics: ValidatorMetrics;
@@ -67,6 +69,7 @@ export function exchangeLoopOf(
     routing: createRouting(learning, { self, uid, random, waitMilliseconds }),
     sendPolicy: tokens === undefined ? STEADY : new TokenAccount(tokens, random),
     waitMilliseconds,
+    pace: options.pace?.(model),
     isPaused: gate && (() => gate.state(uid) !== 'train'),
     ages: (sender) => ages(uid, sender),
     seat: seat && {

@@ -35,11 +35,15 @@ export async function runServices(named: Services, options: RunOptions, opened: 
 }
 
 /** Never rejects. */
-async function runLoop({ what, everyMs, run }: Loop, { sleep, log }: RunOptions, until: AbortSignal): Promise<void> {
+async function runLoop(
+  { what, everyMs, wakeup, run }: Loop,
+  { sleep, log }: RunOptions,
+  until: AbortSignal,
+): Promise<void> {
   const repeats = everyMs !== undefined;
   do {
     try {
-      if (repeats) await sleep(everyMs, until);
+      if (repeats) await (wakeup?.sleep(everyMs, until) ?? sleep(everyMs, until));
       if (!until.aborted) await run(until);
     } catch (error) {
       if (!repeats) log.error({ err: error }, `could not ${what}`);

@@ -68,6 +68,7 @@ export const versionsService = ({ overlay }: ValidatorContext, versions: Version
     {
       what: 'measure versions',
       everyMs: 1_000,
+      wakeup: versions.certified,
       run: (until) => versions.reports.measure(overlay.charter?.models ?? [], until),
     },
   ],

@@ -4,6 +4,7 @@ import type { Snapshot } from '../../learning/index.ts';
 import { type CharterModel, factorsOfHeight, isVersionName } from '../../membership/index.ts';
 import { type Certificate, Certifier, encodeCertificate, VOTES_TOPIC, type VotingSet } from '../../trust/index.ts';
 import { decodeLatest, encodeLatestReply, VERSIONS_PROTOCOL } from '../member-protocols.ts';
+import { Wakeup } from '../wakeup.ts';
 import { askLatest } from './ask-latest.ts';
 import { catchUp } from './catch-up.ts';
 import { NotVotingError } from './doppelganger.ts';
@@ -17,6 +18,8 @@ import type { VersionsOptions } from './versions-options.ts';
 export class Versions {
   readonly stored: StoredVersions;
   readonly reports: VersionReports;
+  /** Woken by each new certificate. */
+  readonly certified: Wakeup;
   readonly #options: VersionsOptions;
   readonly #certifier: Certifier;
   readonly #proposals: Proposals;
@@ -27,6 +30,7 @@ export class Versions {
   constructor(options: VersionsOptions) {
     this.#options = options;
     this.stored = options.stored;
+    this.certified = new Wakeup(options.world.sleep);
     const ownBest = new OwnBest(options);
     this.reports = new VersionReports({ ...options, ownBest });
     this.#proposals = new Proposals(options, {
@@ -194,6 +198,7 @@ export class Versions {
       await times.keepOnly(new Set(certificates.list().map((kept) => kept.version)));
     });
     this.#proposals.protected.decided(uid, age);
+    this.certified.wake();
     onCertified(certificate);
   }
 

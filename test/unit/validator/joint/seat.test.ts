@@ -10,7 +10,7 @@ import { SeatMailbox } from '../../../../src/validator/joint/seat-mailbox.ts';
 import { SeatRoster } from '../../../../src/validator/joint/seat-roster.ts';
 import { SharedBlocks } from '../../../../src/validator/joint/shared-blocks.ts';
 import { VotingAges } from '../../../../src/validator/joint/voting-ages.ts';
-import { stopsEarly } from '../../../../src/validator/learn/early-stopping.ts';
+import { showsPlateau } from '../../../../src/validator/learn/early-stopping.ts';
 import { Neighbours } from '../../../../src/validator/neighbours.ts';
 import { encodeFitting } from '../../../../src/validator/report/report-size.ts';
 import { Roster } from '../../../../src/validator/roster.ts';
@@ -146,9 +146,9 @@ describe('ages in a joint network', () => {
 
   it('do not stop training early because a proposer claims few updates for the best version', () => {
     const { spec } = digits({ learning: { earlyStopping: { patience: 1000 } } });
-    const run = { sha256: { spec: 's' } } as Parameters<typeof stopsEarly>[1];
-    const newest = { v: 2, ...run, age: 5000, updates: 0, validationLoss: 0.1 } as Parameters<typeof stopsEarly>[2];
-    expect([false, true].map((isJoint) => stopsEarly(spec, run, newest, undefined, isJoint))).toEqual([true, false]);
+    const run = { sha256: { spec: 's' } } as Parameters<typeof showsPlateau>[1];
+    const newest = { v: 2, ...run, age: 5000, updates: 0, validationLoss: 0.1 } as Parameters<typeof showsPlateau>[2];
+    expect([false, true].map((isJoint) => showsPlateau(spec, run, newest, undefined, isJoint))).toEqual([true, false]);
   });
 });
 

@@ -6,7 +6,7 @@ import {
   FetchStalledError,
   type Provenance,
 } from '../../../../src/chunks/index.ts';
-import { stopsEarly } from '../../../../src/validator/learn/early-stopping.ts';
+import { showsPlateau } from '../../../../src/validator/learn/early-stopping.ts';
 import { StoredVersions } from '../../../../src/validator/versions/stored-versions.ts';
 import { charterOf, version } from '../fixtures.ts';
 import { digits } from '../flock.ts';
@@ -90,13 +90,12 @@ describe('early stopping', () => {
   const spec = (patience: number) => digits({ learning: { earlyStopping: { patience } } }).spec;
 
   it('counts the updates from the best weights to the newest version', () => {
-    expect([860, 861].map((patience) => stopsEarly(spec(patience), run, newest.manifest))).toEqual([true, false]);
-    expect([60, 61].map((patience) => stopsEarly(spec(patience), run, best.manifest))).toEqual([true, false]);
+    expect([860, 861].map((patience) => showsPlateau(spec(patience), run, newest.manifest))).toEqual([true, false]);
+    expect([60, 61].map((patience) => showsPlateau(spec(patience), run, best.manifest))).toEqual([true, false]);
   });
 
-  it('does not apply without the field, or after a change of the data', () => {
-    expect(stopsEarly(digits().spec, run, newest.manifest)).toBe(false);
-    expect(stopsEarly(spec(1), { ...run, sha256: { ...run.sha256, data: 'b'.repeat(64) } }, newest.manifest)).toBe(
+  it('does not apply after a change of the data', () => {
+    expect(showsPlateau(spec(1), { ...run, sha256: { ...run.sha256, data: 'b'.repeat(64) } }, newest.manifest)).toBe(
       false,
     );
   });

@@ -1,0 +1,68 @@
+import { everyAgeOf } from '../../../api/index.ts';
+import type { TrainingModel } from '../../../membership/index.ts';
+import type { ValidatorContext } from '../../start/context.ts';
+import type { Versions } from '../../versions/versions.ts';
+import type { ModelTask } from '../model-task.ts';
+import type { Tasks } from '../model-tasks.ts';
+import type { ModelTaskOptions } from '../task-options.ts';
+import type { TrainingGate } from '../training-gate.ts';
+import { AdaptivePace } from './adaptive-pace.ts';
+import { isFullSpeed } from './full-speed.ts';
+
+export interface PaceLinks {
+  readonly tasks: Tasks;
+  readonly versions: Pick<Versions, 'advance' | 'latest' | 'reports'>;
+  readonly gate: TrainingGate;
+  /** The validators whose training counts, this one included. */
+  readonly trainers: () => readonly string[];
+  readonly isAtPlateau: (uid: string) => boolean;
+  readonly onNews: () => void;
+}
+
+const isAdaptive = ({ spec }: TrainingModel): boolean => spec.learning.pace === 'adaptive';
+
+/** Gives models their pace, and tells those who wait for their age. */
+export function buildPace(
+  { overlay, topology, world }: ValidatorContext,
+  { tasks, versions, gate, trainers, isAtPlateau, onNews }: PaceLinks,
+): Pick<ModelTaskOptions, 'pace' | 'aged'> {
+  const peers = (): readonly string[] => trainers().filter((peer) => peer !== overlay.peerId);
+  const isFast = ({ model, progress, learner }: ModelTask): boolean =>
+    isAdaptive(model) &&
+    learner !== undefined &&
+    gate.state(model.uid) === 'train' &&
+    isFullSpeed(model.spec, {
+      age: progress.age,
+      certifiedAge: versions.latest(model.uid)?.age ?? 0,
+      metrics: versions.reports.of(model).best?.metrics ?? progress.metrics,
+      isAtPlateau: isAtPlateau(model.uid),
+      peers: peers().map((peer) =>
+        topology()
+          .report(peer)
+          ?.models.find(({ uid }) => uid === model.uid),
+      ),
+    });
+  const reportedHeights = new WeakMap<TrainingModel, number>();
+  return {
+    pace(model) {
+      const task = tasks.get(model.uid);
+      if (task === undefined || !isAdaptive(model)) return undefined;
+      return new AdaptivePace({
+        ...world,
+        spec: model.spec,
+        cores: world.cpuLimit(),
+        isFullSpeed: () => isFast(task),
+        hasPeers: () => peers().length > 0,
+        fastModels: () => 1 + tasks.list().filter((other) => other !== task && isFast(other)).length,
+      });
+    },
+    aged({ model, progress: { age } }) {
+      versions.advance(model.uid, age);
+      // Only reports tell peers that training has begun, let slow ones adopt the age, and open the heights of a joint network.
+      const height = Math.floor(age / everyAgeOf(model.spec));
+      if (!isAdaptive(model) || reportedHeights.get(model) === height) return;
+      reportedHeights.set(model, height);
+      onNews();
+    },
+  };
+}

@@ -1,0 +1,27 @@
+import type { World } from './world.ts';
+
+/** A sleep that an event can end early. An event that comes between two sleeps ends the next one. */
+export class Wakeup {
+  readonly #sleep: World['sleep'];
+  #woken = new AbortController();
+
+  constructor(sleep: World['sleep']) {
+    this.#sleep = sleep;
+  }
+
+  wake(): void {
+    this.#woken.abort();
+  }
+
+  /** Never rejects. @returns whether it has ended early */
+  async sleep(milliseconds: number, signal: AbortSignal): Promise<boolean> {
+    const wake = (): void => this.wake();
+    if (signal.aborted) return true;
+    signal.addEventListener('abort', wake);
+    await this.#sleep(milliseconds, this.#woken.signal).catch(() => undefined);
+    signal.removeEventListener('abort', wake);
+    if (!this.#woken.signal.aborted) return false;
+    this.#woken = new AbortController();
+    return true;
+  }
+}
