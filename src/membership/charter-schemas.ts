@@ -59,6 +59,7 @@ const member = z
     storage: count.exactOptional(),
     addresses: z.array(addressText).max(8),
     owner: ownerText.exactOptional(),
+    knowsUploads: z.literal(true).exactOptional(),
   })
   .refine((m) => m.weight === 0 || m.stakeKey !== '', 'has a weight but no stake key');
 

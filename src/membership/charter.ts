@@ -43,6 +43,8 @@ export interface Member {
    * named `<owner>.<index>`, and has the addresses of its joint port.
    */
   readonly owner?: string;
+  /** Set for operators from 0.4.0. Earlier ones leave uploads out of the charter, which must not delete them. */
+  readonly knowsUploads?: true;
 }
 
 /** The agreement under which a network of several owners runs. */

@@ -52,6 +52,7 @@ export function membersOf({ nodes, users, nowSeconds, operator, parts = [] }: Me
     role: 'observer',
     notAfter: 0,
     addresses: [],
+    knowsUploads: true,
   };
   validators.sort((a, b) => (a.name < b.name ? -1 : 1));
   const all = parts.reduce<readonly Member[]>((some, part) => part.validators?.(some) ?? some, validators);

@@ -9,6 +9,7 @@ import { describeStatus } from '../report/status.ts';
 import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import { PORT_FIX, step } from '../start/start-error.ts';
+import type { Uploads } from '../uploads/build-uploads.ts';
 import type { Versions } from '../versions/versions.ts';
 import { createGateway } from './block-gateway.ts';
 import type { Serving } from './build-serving.ts';
@@ -77,9 +78,14 @@ export function buildHttp(
   };
 }
 
-/** The server for blocks of models. */
-export function buildGateway({ options, state }: ValidatorContext, { baseReplicas }: Chunks): Server {
+/** The server for blocks of models, and for uploads. */
+export function buildGateway(
+  { options, state }: ValidatorContext,
+  { baseReplicas }: Chunks,
+  uploads?: Uploads,
+): Server {
   const gateway = createGateway(async (cid) => (await state.chunks.get(cid)) ?? baseReplicas.block(cid));
+  uploads?.gatewayRoutes(gateway);
   return serverOf(gateway, 'blocks', options.blocks);
 }
 

@@ -1,4 +1,4 @@
-import type { OnDataProgress } from '../../data/index.ts';
+import type { OnDataProgress, OpenUpload } from '../../data/index.ts';
 import { CheckpointStore } from '../../learning/index.ts';
 import { hasData, type TrainingModel } from '../../membership/index.ts';
 import { trustInModels } from '../../trust/index.ts';
@@ -39,6 +39,7 @@ export interface Learning extends Service {
 export interface LearningLinks {
   readonly versions: Pick<Versions, 'catchUp' | 'advance' | 'latest' | 'stored' | 'reports'>;
   readonly bases: BaseSource;
+  readonly uploads: OpenUpload;
   readonly services: () => readonly Service[];
   readonly onNews: () => void;
 }
@@ -102,7 +103,7 @@ export function curvesService({ problems }: ValidatorContext, curves: LearningCu
 /** Real data, real training workers, and neighbours over the overlay. */
 function modelTaskOptions(
   context: ValidatorContext,
-  { versions, bases }: LearningLinks,
+  { versions, bases, uploads }: LearningLinks,
 ): Omit<ModelTaskOptions, 'aged'> {
   const { options, backend, state, overlay, roster, neighbours, topology, metrics, problems, world, log } = context;
   const { reputation } = state;
@@ -110,7 +111,7 @@ function modelTaskOptions(
   const filesOf = (model: TrainingModel, signal: AbortSignal, onProgress?: OnDataProgress) => {
     const limits = context.limitsOf(model.uid);
     const reach = reachOf(overlay.charter, model.uid, limits);
-    return loadFiles(model, { ...options, onProgress, limits, reach }, signal);
+    return loadFiles(model, { ...options, onProgress, limits, reach, uploads }, signal);
   };
   return {
     loadData: async (model, signal, onProgress) => {

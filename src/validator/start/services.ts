@@ -25,6 +25,7 @@ import type { Service } from '../service.ts';
 import { followChain } from '../settlement/follow-chain.ts';
 import type { SettlementLink } from '../settlement/link.ts';
 import { oneOwner, type Topology } from '../topology.ts';
+import { buildUploads } from '../uploads/build-uploads.ts';
 import { buildUsers } from '../users/build-users.ts';
 import { buildVersions, versionsService } from '../versions/build-versions.ts';
 import { buildVoting } from '../versions/build-voting.ts';
@@ -67,7 +68,8 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
   const bases: Bases = buildBases(context, chunks, onNews, opened);
   const versions: Versions = buildVersions(context, chunks, { voting, task: tasks.get, services, onCertified });
   const core = { services, tasks, chunks, bases, versions, stored: versions.stored, onNews };
-  const learning: Learning | undefined = role.trains ? buildLearning(context, core) : undefined;
+  const uploads = role.trains ? await buildUploads(context, opened) : undefined;
+  const learning: Learning | undefined = uploads && buildLearning(context, { ...core, uploads: uploads.open });
 
   const pipelines = buildPipelines(context, bases, tasks, onNews);
   const evidence = await buildEvidence(context, tasks, onNews);
@@ -90,6 +92,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     network: buildNetwork(context, tasks),
     volume: watchVolume(context),
     chunks,
+    uploads,
     announcer: buildAnnouncer(context, chunks, { tasks: tasks.list, versions, bases, wanted: users.wanted }),
     reporting,
     seat,
@@ -98,7 +101,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     serving,
     evaluation: evaluationService({ ...core, models: () => context.overlay.charter?.models ?? [], clock: systemClock }),
     http: buildHttp(context, { ...core, curves: learning?.curves, reporting, serving }),
-    gateway: buildGateway(context, chunks),
+    gateway: buildGateway(context, chunks, uploads),
     reputation: reputationService(state.reputation, state.reputationFile, context.problems),
     curves: learning && curvesService(context, learning.curves),
     receipts,

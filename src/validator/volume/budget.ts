@@ -15,6 +15,8 @@ export interface Footprint {
   /** Checkpoints and versions of its adapters. */
   readonly adapters: number;
   readonly embeddings?: number;
+  /** The chunks of an upload. */
+  readonly data?: number;
 }
 
 export const NO_FOOTPRINT: Footprint = { files: 0, converted: 0, chunks: 0, adapters: 0 };
@@ -29,9 +31,10 @@ const REFUSED = {
   use: (parts: string) =>
     `What this Model adds to the stored pretrained model (${parts}) does not fit on the volume, so it is not loaded.`,
   embeddings: (parts: string) => `What the rows still need (${parts}) does not fit on the volume, and is not computed.`,
+  upload: (parts: string) => `The upload (${parts}) does not fit on the volume.`,
 } as const;
 
-/** What has room on the volume, or wants it: a pretrained model, a further use of one, or the embeddings of a Model. */
+/** What has room on the volume, or wants it: a pretrained model, a further use of one, the embeddings of a Model, or an upload. */
 export interface Demand {
   readonly kind: keyof typeof REFUSED;
   readonly key: string;
@@ -69,7 +72,7 @@ const mebibytes = (bytes: number): string => `${Math.ceil(bytes / MIB)}Mi`;
 
 const unwritten = (
   demands: readonly Demand[],
-  parts: readonly (keyof Footprint)[] = ['files', 'converted', 'chunks', 'adapters', 'embeddings'],
+  parts: readonly (keyof Footprint)[] = ['files', 'converted', 'chunks', 'adapters', 'embeddings', 'data'],
 ): number =>
   sum(
     demands.flatMap(({ peak, present }) => parts.map((part) => Math.max(0, (peak[part] ?? 0) - (present[part] ?? 0)))),
@@ -108,7 +111,8 @@ export function refusalOf(budget: Budget, key: string): string | undefined {
 function fits(own: Demand, budget: Budget): boolean {
   if (unwritten([own]) === 0) return true;
   // Changed data must not stop a Model that works above the size.
-  if (budget.isLegacy && own.kind === 'embeddings') return unwritten([own]) <= roomForChunks(budget);
+  if (budget.isLegacy && (own.kind === 'embeddings' || own.kind === 'upload'))
+    return unwritten([own]) <= roomForChunks(budget);
   return unwritten([...new Set([own, ...granted(budget)])]) <= room(budget);
 }
 

@@ -7,7 +7,17 @@ import { type Budget, type Demand, promisedBytes, roomForChunks } from './budget
 /** An empty file on volumes that were held to their size from the start. */
 const MARKER = 'counted';
 /** The folders that are shown on their own. */
-const CONTENTS = ['chunks', 'bases', 'converted', 'models', 'embeddings', 'users', 'audits', 'accusations'] as const;
+const CONTENTS = [
+  'chunks',
+  'bases',
+  'converted',
+  'models',
+  'embeddings',
+  'uploads',
+  'users',
+  'audits',
+  'accusations',
+] as const;
 
 type Chunks = Pick<ChunkStore, 'usedBytes' | 'allocatedBytes' | 'maxBytes'>;
 

@@ -1,0 +1,80 @@
+import path from 'node:path';
+import type { FastifyInstance } from 'fastify';
+import { answerBlock, ChunkStore, DATA_PROTOCOL, MAX_BLOCK_REQUEST_BYTES } from '../../chunks/index.ts';
+import type { OpenUpload } from '../../data/index.ts';
+import { Refusal, refusingMalformed } from '../../overlay/index.ts';
+import type { Service } from '../service.ts';
+import type { ValidatorContext } from '../start/context.ts';
+import { step, VOLUME_FIX } from '../start/start-error.ts';
+import { reservedBytes } from '../volume/budget.ts';
+import { uploadOpener } from './open-upload.ts';
+import { BLOCK_TIMEOUT_MS, Replication } from './replication.ts';
+import { Retention } from './retention.ts';
+import { serveUploads } from './routes.ts';
+import { UploadStore } from './upload-store.ts';
+import { namesAllUploads, wantedUploads } from './wanted.ts';
+
+const CHECK_MS = 2000;
+
+/** The data that are sent to a training validator. See ADR 60. */
+export interface Uploads extends Service {
+  readonly open: OpenUpload;
+  /** For the server that only a port forward reaches, since HTTP does not encrypt. */
+  readonly gatewayRoutes: (http: FastifyInstance) => void;
+}
+
+/** @throws StartError */
+export async function buildUploads(context: ValidatorContext, opened: AsyncDisposableStack): Promise<Uploads> {
+  const { overlay, roster, world, log } = context;
+  const store = await openStore(context, opened);
+  const operators = (): readonly string[] =>
+    (overlay.charter?.members ?? [])
+      .filter(({ role, peerId }) => role === 'observer' && overlay.peers().includes(peerId))
+      .map(({ peerId }) => peerId);
+  const replication = new Replication({
+    store,
+    network: overlay,
+    sources: (from) => [...roster.peers(), ...(from === 'operator' ? operators() : [])],
+    sleep: world.sleep,
+    random: world.random,
+    log,
+  });
+  overlay.onCharter((charter) => {
+    store.follow(wantedUploads(charter, overlay.peerId), namesAllUploads(charter, overlay.peerId));
+    replication.check();
+  });
+  const limits = { maxRequestBytes: MAX_BLOCK_REQUEST_BYTES, timeoutMs: BLOCK_TIMEOUT_MS, maxConcurrentPerPeer: 8 };
+  overlay.handle(DATA_PROTOCOL, limits, (request, from) =>
+    refusingMalformed(() => {
+      if (!roster.isValidator(from)) throw new Refusal('not-allowed', 'only validators of this owner may read data');
+      return answerBlock({ get: (cid) => store.readShared(cid.toString()) }, request);
+    }),
+  );
+  const sweep = async (): Promise<void> => {
+    const blocks = await store.sweep();
+    if (blocks > 0) log.info({ blocks }, 'deleted data that no model names');
+  };
+  return {
+    open: uploadOpener(store, replication, world.sleep),
+    gatewayRoutes: (http) => serveUploads(http, store),
+    loops: [
+      { what: 'repair uploads', everyMs: CHECK_MS, run: () => replication.check() },
+      { what: 'delete uploads', everyMs: CHECK_MS, run: sweep },
+    ],
+    stop: () => replication.stop(),
+  };
+}
+
+function openStore(
+  { options, state: { volume }, world, log }: ValidatorContext,
+  opened: AsyncDisposableStack,
+): Promise<UploadStore> {
+  // Earlier releases serve every block below chunks/, and do not look here.
+  const folder = path.join(options.stateDir, 'uploads');
+  return step(`open the folder ${folder}`, VOLUME_FIX, async () => {
+    const minFreeBytes = reservedBytes(volume.budget().space.totalBytes);
+    const blocks = await ChunkStore.open(folder, { fs: world.disk, minFreeBytes, cacheBytes: 0 });
+    opened.defer(() => blocks.close());
+    return new UploadStore({ blocks, volume, retention: await Retention.open(path.join(folder, 'whole'), world, log) });
+  });
+}

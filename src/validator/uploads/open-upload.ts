@@ -1,0 +1,43 @@
+import { DataError, type OpenUpload } from '../../data/index.ts';
+import type { World } from '../world.ts';
+import type { Replication } from './replication.ts';
+import type { UploadStore } from './upload-store.ts';
+
+const POLL_MS = 100;
+
+/** Reads uploads for training. A chunk that turns out to be damaged is waited for like one that has not arrived. */
+export function uploadOpener(store: UploadStore, replication: Replication, sleep: World['sleep']): OpenUpload {
+  return async (upload, name, { signal, onPart }) => {
+    const untilWhole = async (): Promise<void> => {
+      replication.check();
+      while (!store.isWhole(upload)) {
+        const failure = replication.failure(upload);
+        if (failure !== undefined) throw failure;
+        const { bytes, of } = store.progress(upload);
+        onPart(bytes, of || undefined);
+        await sleep(POLL_MS, signal);
+      }
+    };
+    const read = async (chunk: string): Promise<Uint8Array> => {
+      for (;;) {
+        const bytes = await store.read(chunk);
+        if (bytes !== undefined) return bytes;
+        await untilWhole();
+      }
+    };
+    await untilWhole();
+    const files = (await store.manifest(upload))?.files ?? [];
+    const file = files.find((each) => name === undefined || each.name === name);
+    if (file === undefined) {
+      const names = files.map((each) => each.name).join(' and ');
+      throw new DataError(
+        'DataUnreachable',
+        `The upload has no file ${name}, only ${names}. Correct the name in the Model.`,
+      );
+    }
+    const parts = async function* () {
+      for (const chunk of file.chunks) yield await read(chunk.toString());
+    };
+    return { size: file.bytes, parts: parts() };
+  };
+}

@@ -1,0 +1,119 @@
+import { CID } from 'multiformats/cid';
+import type { Logger } from 'pino';
+import { backoffMs, errorMessage, shuffle, toError } from '../../base/index.ts';
+import {
+  type ChunkNetwork,
+  DATA_PROTOCOL,
+  decodeBlockReply,
+  encodeBlockRequest,
+  MAX_BLOCK_REPLY_BYTES,
+  WrongBytesError,
+} from '../../chunks/index.ts';
+import { MalformedError } from '../../codec/index.ts';
+import type { World } from '../world.ts';
+import type { UploadStore } from './upload-store.ts';
+import type { WantedUpload } from './wanted.ts';
+
+export const BLOCK_TIMEOUT_MS = 30_000;
+const PARALLEL_REQUESTS = 4;
+/** Data that nobody has sent must not make all validators ask all others. */
+const PEERS_PER_ROUND = 4;
+const PAUSE_MS = 100;
+const MAX_PAUSE_MS = 2000;
+
+export interface ReplicationOptions extends Pick<World, 'sleep' | 'random'> {
+  readonly store: UploadStore;
+  readonly network: ChunkNetwork;
+  /** The connected peers that may have such an upload. */
+  readonly sources: (from: Exclude<WantedUpload['from'], 'client'>) => readonly string[];
+  readonly log: Logger;
+}
+
+/** Fetches the missing blocks of wanted uploads from peers. That replicates new data, and repairs damaged ones. */
+export class Replication {
+  readonly #options: ReplicationOptions;
+  readonly #running = new Map<string, Promise<void>>();
+  readonly #failures = new Map<string, Error>();
+  readonly #stop = new AbortController();
+
+  constructor(options: ReplicationOptions) {
+    this.#options = options;
+  }
+
+  /** Begins to complete each upload that is not whole. */
+  check(): void {
+    const { store } = this.#options;
+    for (const { cid } of store.wanted) {
+      if (this.#running.has(cid) || store.isWhole(cid)) continue;
+      const running = this.#complete(cid).finally(() => this.#running.delete(cid));
+      this.#running.set(cid, running);
+    }
+  }
+
+  /** Why blocks could not be stored in the last round. */
+  failure(upload: string): Error | undefined {
+    return this.#failures.get(upload);
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort();
+    await Promise.all(this.#running.values());
+  }
+
+  /** Never rejects. */
+  async #complete(upload: string): Promise<void> {
+    const { store, sleep } = this.#options;
+    const { signal } = this.#stop;
+    for (let idle = 0; !signal.aborted && store.isWanted(upload) && !store.isWhole(upload); idle++) {
+      const before = store.progress(upload).bytes;
+      await this.#round(upload).then(
+        () => this.#failures.delete(upload),
+        (error: unknown) => this.#failures.set(upload, toError(error)),
+      );
+      if (store.progress(upload).bytes > before) idle = 0;
+      await sleep(backoffMs(idle, PAUSE_MS, MAX_PAUSE_MS), signal).catch(() => undefined);
+    }
+    this.#failures.delete(upload);
+  }
+
+  async #round(upload: string): Promise<void> {
+    const { store, sources, random } = this.#options;
+    await store.manifest(upload);
+    await store.reserve(upload);
+    const all = store.wanted.flatMap(({ cid, from }) => (cid === upload && from !== 'client' ? sources(from) : []));
+    const peers = [...new Set(all)];
+    const chosen = [...shuffle(Int32Array.from(peers.keys()), random)].flatMap((at) => peers[at] ?? []);
+    for (const peer of chosen.slice(0, PEERS_PER_ROUND)) await this.#fetchAll(upload, peer);
+  }
+
+  /** Blocks arrive in order, so a peer that lacks one hardly has those after it. */
+  async #fetchAll(upload: string, peer: string): Promise<void> {
+    const { store } = this.#options;
+    const [first] = store.missing(upload);
+    if (first === undefined || !(await this.#fetch(upload, first, peer))) return;
+    const rest = store.missing(upload).values();
+    const worker = async (): Promise<void> => {
+      for (const name of rest) if (!(await this.#fetch(upload, name, peer))) return;
+    };
+    const results = await Promise.allSettled(Array.from({ length: PARALLEL_REQUESTS }, worker));
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
+  }
+
+  /** Whether the peer has sent the block. Rejects if it cannot be stored. */
+  async #fetch(upload: string, name: string, peer: string): Promise<boolean> {
+    const { store, network, log } = this.#options;
+    const limits = { timeoutMs: BLOCK_TIMEOUT_MS, maxReplyBytes: MAX_BLOCK_REPLY_BYTES, signal: this.#stop.signal };
+    const reply = await network
+      .request(peer, DATA_PROTOCOL, encodeBlockRequest(CID.parse(name)), limits)
+      .catch((error: unknown) => void log.debug({ peer, why: errorMessage(error) }, 'could not ask for data'));
+    try {
+      const bytes = reply && decodeBlockReply(reply);
+      if (bytes !== undefined) await store.put(upload, name, bytes);
+      return bytes !== undefined;
+    } catch (error) {
+      if (!(error instanceof WrongBytesError || error instanceof MalformedError)) throw error;
+      log.warn({ peer, why: error.message }, 'a peer has sent wrong data');
+      return false;
+    }
+  }
+}

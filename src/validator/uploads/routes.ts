@@ -1,0 +1,40 @@
+import type { FastifyInstance } from 'fastify';
+import { errorMessage } from '../../base/index.ts';
+import { UPLOAD_CHUNK_BYTES, WrongBytesError } from '../../chunks/index.ts';
+import { MalformedError } from '../../codec/index.ts';
+import { DataError } from '../../data/index.ts';
+import { isVolumeFull } from '../../disk/index.ts';
+import { refuse } from '../http/json-server.ts';
+import { NoRoomError } from '../volume/budget.ts';
+import { NotWantedError, type UploadStore } from './upload-store.ts';
+
+const BYTES = 'application/octet-stream';
+
+/**
+ * `PUT /uploads/<upload>/<block>` stores a block. The answer to the manifest, whose CID is that of the upload, lists the missing chunks; all
+ * others are on disk then. No route reads data.
+ */
+export function serveUploads(http: FastifyInstance, store: UploadStore): void {
+  http.addContentTypeParser(BYTES, { parseAs: 'buffer' }, (_request, body, done) => done(null, body));
+  http.put<{ Params: { upload: string; block: string } }>(
+    '/uploads/:upload/:block',
+    { bodyLimit: UPLOAD_CHUNK_BYTES },
+    async ({ params: { upload, block }, body }, reply) => {
+      if (!(body instanceof Uint8Array)) return refuse(reply, 415, `Send the block as ${BYTES}.`);
+      try {
+        await store.put(upload, block, body);
+        if (block !== upload) return {};
+        await store.flush();
+        return { missing: store.missing(upload) };
+      } catch (error) {
+        return refuse(reply, statusOf(error), errorMessage(error));
+      }
+    },
+  );
+}
+
+function statusOf(error: unknown): number {
+  if (error instanceof NotWantedError) return 409;
+  if (error instanceof WrongBytesError || error instanceof MalformedError || error instanceof DataError) return 400;
+  return error instanceof NoRoomError || isVolumeFull(error) ? 507 : 500;
+}
