@@ -25,7 +25,7 @@ export { chosen } from './model/explicit.ts';
 export { conflictsOf } from './model/features.ts';
 export { fieldsWhere, type Release } from './model/fields.ts';
 export * from './model/held-out.ts';
-export { DEFAULT_PATIENCE, type Learning, type Target } from './model/learning.ts';
+export { DEFAULT_PATIENCE, hasAdaptivePace, type Learning, type Target } from './model/learning.ts';
 export { everyAgeOf, type LoraSettings, loraSettingsOf } from './model/lora-defaults.ts';
 export * from './model/metrics.ts';
 export * from './model/model.ts';

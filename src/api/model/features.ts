@@ -88,16 +88,12 @@ export const PAIRS: readonly Pair[] = [
     says: 'learning.pace cannot be adaptive with learning.privacy, since the pace would reveal the number of rows: remove it.',
   },
   {
-    of: ['pace', 'audits'],
-    is: 'refused',
-    says: 'learning.pace cannot be adaptive with learning.audit, since auditors need a known rate of updates: lower learning.waitMilliseconds instead.',
-  },
-  {
     of: ['pace', 'job'],
     is: 'refused',
     says: 'learning.pace cannot be adaptive in a job, whose budget sets the pace: remove it.',
   },
   { of: ['audits', 'privacy'], is: 'limited', says: 'Nothing is audited, since no other validator has the rows.' },
+  { of: ['pace', 'audits'], is: 'limited', says: 'The pace stays fixed, since auditors need a known rate of updates.' },
   { of: ['audits', 'quantization'], is: 'limited', says: 'LoRA is audited, but a head is not.' },
   { of: ['quantization', 'job'], is: 'limited', says: 'A head is not audited, so the job must pay by gain.' },
   { of: ['lora', 'quantization'], is: 'limited', says: 'Only serving is quantized. Training uses float32.' },

@@ -293,3 +293,7 @@ export const learning = withRules(
   ],
 );
 export type Learning = z.output<typeof learning>;
+
+/** Auditors plan their work by `waitMilliseconds`, so audits keep the pace fixed. */
+export const hasAdaptivePace = ({ pace, audit }: Pick<Learning, 'pace' | 'audit'>): boolean =>
+  pace === 'adaptive' && audit === undefined;

@@ -88,7 +88,7 @@ function unusedOptimizerFields(
 }
 
 function unusedFields({ learning }: ModelSpec, written: unknown): readonly string[] {
-  const { strategy, fanout, privacy } = learning;
+  const { strategy, fanout, privacy, pace, audit } = learning;
   const defaults = { ...GENERAL_DEFAULTS, ...WITNESS_DEFAULTS };
   const isWritten = (name: 'merge' | 'peers' | 'batchSize'): boolean =>
     isComplete(written) ? learning[name] !== defaults[name] : fieldAt(written, `learning.${name}`) !== undefined;
@@ -98,6 +98,7 @@ function unusedFields({ learning }: ModelSpec, written: unknown): readonly strin
     strategy !== 'gossip' && isWritten('merge') && noEffect('learning.merge', withStrategy),
     hasAggregator && isWritten('peers') && noEffect('learning.peers', withStrategy),
     hasAggregator && fanout > 1 && noEffect('learning.fanout', withStrategy),
+    pace === 'adaptive' && audit !== undefined && noEffect('learning.pace', 'with learning.audit'),
     privacy !== undefined &&
       isWritten('batchSize') &&
       noEffect('learning.batchSize', 'with learning.privacy, whose samplingRate replaces it'),

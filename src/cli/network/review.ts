@@ -1,5 +1,5 @@
 /** Describes an agreement to the administrator who is to sign it. Pure. */
-import { loraSettingsOf, ModelSpec } from '../../api/index.ts';
+import { hasAdaptivePace, loraSettingsOf, ModelSpec } from '../../api/index.ts';
 import { cut, deepEqual, FULL_FACTOR, isRecord } from '../../base/index.ts';
 import { bytes, count, plural } from '../../client/numbers.ts';
 import {
@@ -112,6 +112,7 @@ function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost | undefi
   const columns = data?.schema?.columns?.map((column) => column.name) ?? data?.text;
   const { privacy } = learning;
   const { localSteps, batchSize } = pretrained?.lora === undefined ? learning : loraSettingsOf(spec);
+  const fullSpeed = hasAdaptivePace(learning) ? 'at full speed until the model is trained, then ' : '';
   const rows = {
     size:
       typeof size === 'string'
@@ -121,7 +122,7 @@ function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost | undefi
       typeof size === 'string'
         ? 'unknown'
         : `about ${bytes(PROCESS_BYTES + size.memory)} of memory in each validator${forTraining}; ${bytes(size.bytes)} of disk ${stored}`,
-    training: `${plural(localSteps, 'step')} of ${plural(batchSize, 'row')} every ${count(learning.waitMilliseconds)} ms`,
+    training: `${plural(localSteps, 'step')} of ${plural(batchSize, 'row')} ${fullSpeed}every ${count(learning.waitMilliseconds)} ms`,
     reads: `your own rows${columns === undefined ? '' : `: ${columns.join(', ')}`}${data?.label === undefined ? '' : `; label ${data.label}`}`,
     privacy:
       privacy === undefined

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ModelSpec, unauditedBySpec, withValue } from '../../../src/api/index.ts';
+import { hasAdaptivePace, ModelSpec, specWarnings, unauditedBySpec, withValue } from '../../../src/api/index.ts';
 import { FEATURES, type FeatureName, PAIRS } from '../../../src/api/model/features.ts';
 import { agreedSpecOf, encodeJobSpec, modelProblems, vetJobSpec } from '../../../src/joint/index.ts';
 
@@ -76,6 +76,12 @@ describe('a limited pair', () => {
 
   test('of privacy and audits is not audited', () => {
     expect(unauditedBySpec(ModelSpec.parse(specOf(['privacy', 'audits'])))?.reason).toBe('PrivateRows');
+  });
+
+  test('of an adaptive pace and audits keeps the fixed pace, and says so', () => {
+    const spec = ModelSpec.parse(specOf(['pace', 'audits']));
+    expect(hasAdaptivePace(spec.learning)).toBe(false);
+    expect(specWarnings(spec)).toEqual(['learning.pace has no effect with learning.audit: remove it.']);
   });
 
   test('of quantization and a job is paid by audits only with LoRA', () => {

@@ -1,4 +1,4 @@
-import { everyAgeOf } from '../../../api/index.ts';
+import { everyAgeOf, hasAdaptivePace } from '../../../api/index.ts';
 import type { TrainingModel } from '../../../membership/index.ts';
 import type { ValidatorContext } from '../../start/context.ts';
 import type { Versions } from '../../versions/versions.ts';
@@ -19,7 +19,7 @@ export interface PaceLinks {
   readonly onNews: () => void;
 }
 
-const isAdaptive = ({ spec }: TrainingModel): boolean => spec.learning.pace === 'adaptive';
+const isAdaptive = ({ spec }: TrainingModel): boolean => hasAdaptivePace(spec.learning);
 
 /** Gives models their pace, and tells those who wait for their age. */
 export function buildPace(
