@@ -1,21 +1,15 @@
-import { type FileHandle, open, stat } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { stat } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
 import { OwnReading, TrainingSpec } from '../../api/index.ts';
-import { failed, fileReason, usageError } from '../../client/errors.ts';
+import { failed, usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import {
   asOwn,
   conversationFormOf,
-  DataError,
-  type DataFile,
   type Dataset,
-  DEFAULT_DATA_LIMITS,
   misfitsOf,
   ownSpec,
   type RawExamples,
-  type ReadContext,
-  Refusal,
   readConversations,
   readExamples,
   readTable,
@@ -31,6 +25,7 @@ import {
 } from '../data/conversations.ts';
 import { type DataSummary, specFor, storedName, summarize } from '../data/describe.ts';
 import { summarizeTexts, type TextSummary } from '../data/describe-texts.ts';
+import { dialectOf, type ReadingFlags, specOf, TEXT_ARCHITECTURE, withFile } from '../data/read-file.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { printJson } from '../render/json.ts';
@@ -38,29 +33,12 @@ import { readingText } from '../render/reading.ts';
 import { yamlText } from '../render/yaml.ts';
 
 /** Flags of `murmur data`. */
-export interface DataFlags extends OutputFlags {
-  readonly file: string;
-  readonly label?: string;
-  readonly task?: TableSpec['task'];
-  readonly base?: string;
-  readonly classes?: number;
-  readonly format?: TableSpec['format'];
-  readonly text?: readonly string[];
-  readonly labels?: string;
-  readonly ignore?: readonly string[];
-  readonly categories?: readonly string[];
-  readonly missing?: 'refuse' | 'drop' | 'fill';
-  readonly missingValues?: readonly string[];
-  /** `decimal=comma` and the like. */
-  readonly dialect?: readonly string[];
+export interface DataFlags extends ReadingFlags, OutputFlags {
   readonly own?: string;
   readonly ownLabel?: string;
   readonly ownDialect?: readonly string[];
   readonly schema?: boolean;
 }
-
-/** What the Model gets with --text: a small encoder of English sentences. */
-const TEXT_ARCHITECTURE = { pretrained: { hub: 'sentence-transformers/all-MiniLM-L6-v2' } };
 
 type Table = Dataset | RawExamples;
 type Summary = DataSummary | TextSummary;
@@ -217,15 +195,6 @@ async function readOwn(file: string, spec: TableSpec, shared: Table, io: Io): Pr
   }
 }
 
-/** @throws CommandError for an unknown field, which validation would drop */
-function dialectOf(pairs: readonly string[] | undefined): object | undefined {
-  const dialect = pairs && Object.fromEntries(pairs.map((pair) => pair.split(/=(.*)/s, 2)));
-  const fields = Object.keys(OwnReading.shape.dialect.unwrap().shape);
-  const wrong = pairs?.find((pair) => !fields.some((field) => pair.startsWith(`${field}=`)));
-  if (wrong === undefined) return dialect;
-  throw usageError(`A dialect cannot have ${wrong}.`, `Give field=value, for the fields ${fields.join(', ')}.`);
-}
-
 function ownReadingOf({ own, ownLabel, ownDialect }: DataFlags): OwnReading | undefined {
   if ((ownLabel ?? ownDialect) === undefined) return undefined;
   if (own === undefined)
@@ -236,38 +205,6 @@ function ownReadingOf({ own, ownLabel, ownDialect }: DataFlags): OwnReading | un
   throw usageError(`--own-${issue?.path.join(' ')}: ${issue?.message}.`, 'See kubectl explain validatornode.spec.data');
 }
 
-/** Builds the data spec from the flags, and validates it as the API server validates a Model. */
-function specOf(flags: DataFlags): TableSpec {
-  const { task, label, classes, format = 'auto', labels, ignore, categories, missing, missingValues, text } = flags;
-  const dialect = dialectOf(flags.dialect);
-  const source = { claim: { claimName: 'data', path: 'data' } };
-  const given = { text, label, format, ignore, categories, missing, missingValues, dialect };
-  const parsed = TrainingSpec.safeParse({
-    task,
-    architecture:
-      task === 'generation' ? { pretrained: { hub: CHAT_MODEL, lora: { rank: 8 } } } : text && TEXT_ARCHITECTURE,
-    data: { ...given, source, classes, labels: labels && { file: storedName(basename(labels)) } },
-  });
-  if (!parsed.success) {
-    const [issue] = parsed.error.issues;
-    throw usageError(
-      `${issue?.path.join('.')}: ${issue?.message}.`,
-      'See murmur data --help and kubectl explain model.spec.data',
-    );
-  }
-  const { source: _, split: __, partition: ___, schema: ____, ...spec } = parsed.data.data;
-  return { ...spec, task };
-}
-
-/** Lists each problem on a line of its own. */
-function refused(error: DataError, { own }: TableSpec): Error {
-  if (!(error instanceof Refusal) || error.problems.length === 0) return failed(error.message);
-  return failed(
-    [error.summary, ...error.problems.map((problem) => `- ${problem}`)].join('\n'),
-    `To try a field of data here, use its flag, such as --missing drop.${own ? ' For this file alone, use --own-dialect and --own-label.' : ''}`,
-  );
-}
-
 async function sizeOf(path: string): Promise<number> {
   const found = await stat(path);
   return found.isDirectory() ? Number.POSITIVE_INFINITY : found.size;
@@ -276,35 +213,3 @@ async function sizeOf(path: string): Promise<number> {
 /** Reads a file as a validator does. @throws CommandError that says why the file is invalid */
 const readFile = (file: string, spec: TableSpec, io: Io, labels?: string): Promise<Table> =>
   withFile<Table>({ file, spec, labels }, io, spec.text === undefined ? readTable : readExamples);
-
-async function withFile<T>(
-  { file, spec, labels }: { readonly file: string; readonly spec: TableSpec; readonly labels?: string | undefined },
-  io: Io,
-  read: (data: DataFile, name: string, spec: TableSpec, context: ReadContext) => Promise<T>,
-): Promise<T> {
-  const opened: FileHandle[] = [];
-  const stored = async (name: string): Promise<Exclude<DataFile, { readonly records: unknown }>> => {
-    const place = resolve(io.folder, name);
-    try {
-      if ((await stat(place)).isDirectory()) return { folder: place };
-      const handle = await open(place);
-      opened.push(handle);
-      return { descriptor: handle.fd, size: (await handle.stat()).size };
-    } catch (error) {
-      throw usageError(
-        `The file ${name} cannot be read: ${fileReason(error)}.`,
-        'Give a table, arrays, or images in folders.',
-      );
-    }
-  };
-  try {
-    const records = await stored(file);
-    const whole = labels === undefined ? records : { records, labels: await stored(labels) };
-    return await read(whole, basename(file), spec, { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() });
-  } catch (error) {
-    if (error instanceof DataError) throw refused(error, spec);
-    throw error;
-  } finally {
-    for (const handle of opened) await handle.close();
-  }
-}

@@ -4,6 +4,7 @@ import { releaseVersion } from '../../client/folders.ts';
 import { readCount, readNames, withApiKey, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { plotFormats } from '../plot/formats.ts';
+import { withReading } from './reading-flags.ts';
 
 export function addPredict(program: Command, io: Io): void {
   const predict = program
@@ -52,43 +53,17 @@ export function addPredict(program: Command, io: Io): void {
 }
 
 export function addData(program: Command, io: Io): void {
-  const data = program
-    .command('data')
+  const data = withReading(program.command('data'), 'refuse')
     .description('Show how validators will read a data file, and what to write into the Model. Needs no cluster.')
     .argument('<file>', 'a table, NumPy arrays, images in folders, or a fine-tuning file')
-    .option('--label <column>', 'label column: its name, first, last, or its number from 1 on')
     .addOption(
       new Option(
         '--task <task>',
         'what is learned (default: generation for chats and plain text, else classification)',
       ).choices(['classification', 'regression', 'generation']),
     )
-    .addOption(
-      new Option('--classes <count>', 'number of classes (default: as many as there are)').argParser(readCount),
-    )
-    .addOption(
-      new Option('--format <format>', 'format of the file')
-        .choices(['auto', 'csv', 'npz', 'idx', 'images', 'parquet', 'jsonl', 'xlsx'])
-        .default('auto'),
-    )
-    .option('--text <columns>', 'columns with text for a pretrained model, with commas between them', readNames)
     .option('--base <model>', 'language model whose tokens are shown: a name on the hub, or a folder')
     .option('--labels <file>', 'file with the labels, if they are not in the first one')
-    .option('--ignore <columns>', 'columns to leave out, with commas between them', readNames)
-    .option('--categories <columns>', 'columns whose numbers are categories', readNames)
-    .addOption(
-      new Option('--missing <what>', 'rows with missing cells (default: refuse)').choices(['refuse', 'drop', 'fill']),
-    )
-    .option(
-      '--missing-values <texts>',
-      "texts that mean a missing cell, with commas between them; '' for none",
-      (texts) =>
-        texts
-          .split(',')
-          .map((text) => text.trim())
-          .filter((text) => text !== ''),
-    )
-    .option('--dialect <field=value...>', 'how the table is written, such as decimal=comma')
     .option('--own <file>', 'another table, read by the columns and classes of the first, as data of one validator')
     .option('--own-label <column>', 'label column of the --own table, if it differs')
     .option('--own-dialect <field=value...>', 'how the --own table is written, where it differs')

@@ -18,7 +18,7 @@ import type { Step } from './show-steps.ts';
 
 /** Returns the steps in the order in which they are shown, and their outcome. */
 export function embeddedSteps(
-  settings: Settings,
+  settings: Pick<Settings, 'name'>,
   objects: readonly ManifestObject[],
   io: Io,
   signal: AbortSignal,

@@ -76,7 +76,7 @@ async function readState(
     return { state: await readFleets(connection.client, connection.namespace, io.now, io.signal) };
   } catch (error) {
     io.signal.throwIfAborted();
-    if (transientErrors.some((kind) => error instanceof kind)) return { error: toCommandError(error, connection) };
+    if (isTransient(error)) return { error: toCommandError(error, connection) };
     throw error;
   }
 }
@@ -89,6 +89,9 @@ const transientErrors = [
   TooManyRequests,
   InternalError,
 ];
+
+/** Whether the API server may answer the next time. */
+export const isTransient = (error: unknown): boolean => transientErrors.some((kind) => error instanceof kind);
 
 type Show = (state: FleetState, last: boolean) => void;
 

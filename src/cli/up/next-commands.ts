@@ -10,7 +10,7 @@ import type { ClusterKind } from './cluster-kinds.ts';
 import type { RequestedSettings } from './settings.ts';
 
 /** Default name of a cluster. */
-const DEFAULT_NAME = 'murmuration';
+export const DEFAULT_NAME = 'murmuration';
 
 /** What the suggested commands depend on. */
 export interface NextOptions {
@@ -33,8 +33,7 @@ type Row = readonly [command: string, meaning: string];
 export function nextText(options: NextOptions): readonly string[] {
   const { reach, name, namespace, state, env, isCheckout } = options;
   const kubectl = kubectlOf(options);
-  // A package installed in a folder is run with npx, which sets this variable.
-  const murmur = isCheckout ? './murmur' : env.npm_command === 'exec' ? 'npx murmur' : 'murmur';
+  const murmur = murmurCommand(isCheckout, env);
   const where = namespace === 'default' ? '' : ` -n ${namespace}`;
   // murmur finds a cluster with the default name by itself.
   const others = [...(kubectl === undefined ? [] : ['kubectl']), ...(name === DEFAULT_NAME ? [] : ['murmur'])];
@@ -60,6 +59,14 @@ export function nextText(options: NextOptions): readonly string[] {
       ],
     [downCommand(options, murmur), 'remove everything'],
   ];
+  return commandsText(rows.filter((row) => row !== false));
+}
+
+/** How the user runs this program. A package installed in a folder is run with npx, which sets `npm_command`. */
+export const murmurCommand = (isCheckout: boolean, env: Io['env']): string =>
+  isCheckout ? './murmur' : env.npm_command === 'exec' ? 'npx murmur' : 'murmur';
+
+export function commandsText(rows: readonly Row[]): readonly string[] {
   return [
     'Next:',
     ...table(
@@ -67,7 +74,7 @@ export function nextText(options: NextOptions): readonly string[] {
         { head: '', cell: (row) => `  ${row[0]}` },
         { head: '', cell: (row) => row[1] },
       ],
-      rows.filter((row) => row !== false),
+      rows,
     ).slice(1),
   ];
 }

@@ -35,6 +35,10 @@ export async function loadKubeConfig(options: ClusterOptions, io: PluginIo): Pro
   );
 }
 
+/** Whether there is a cluster to talk to without flags. */
+export const hasKubeConfig = (io: Pick<ClientIo, 'env' | 'folder'>): boolean =>
+  candidates({}, io).length > 0 || existsSync(SERVICE_ACCOUNT_TOKEN);
+
 /** The namespace given with --namespace, else that of the context, else `default`. */
 export const namespaceOf = (config: ResolvedConfig, options: ClusterOptions): string =>
   options.namespace ?? config.namespace ?? 'default';

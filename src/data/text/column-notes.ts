@@ -8,7 +8,7 @@ import { quotedCell } from './control-characters.ts';
 /** In fewer rows, values may be unique by chance. */
 const MIN_UNIQUE_ROWS = 10;
 /** id, customer_id, customerID or CustomerId, but not paid. */
-const ID_NAME = /(?:^|[^a-zA-Z])(?:id|Id|ID)$|[a-z](?:Id|ID)$/;
+export const ID_NAME = /(?:^|[^a-zA-Z])(?:id|Id|ID)$|[a-z](?:Id|ID)$/;
 /** 1/31/24, 31-Jan-24, 2024-01 or Wed, 31 Jan 2024. */
 const DATE_LIKE =
   /^(?:\d{1,2}([-/])(?:\d{1,2}|[a-z]{3})\1\d{2}|\d{4}[-/](?:0[1-9]|1[0-2])(?:$|[-/])|[a-z]{3},? (?:\d{1,2} [a-z]{3}|[a-z]{3} \d{1,2}) )/i;
@@ -108,8 +108,8 @@ export function leakNotes(
 }
 
 /** Whether rows with the same value always have the same class. */
-function determines(valueAt: (row: number) => number, labels: readonly number[]): boolean {
-  const classOf = new Map<number, number>();
+export function determines(valueAt: (row: number) => unknown, labels: readonly unknown[]): boolean {
+  const classOf = new Map<unknown, unknown>();
   return labels.every((label, row) => {
     const value = valueAt(row);
     const known = classOf.get(value) ?? label;
@@ -119,7 +119,7 @@ function determines(valueAt: (row: number) => number, labels: readonly number[])
 }
 
 /** Whether the labels are a linear function of the values, by Pearson's correlation. */
-function isCorrelated(valueAt: (row: number) => number, labels: readonly number[]): boolean {
+export function isCorrelated(valueAt: (row: number) => number, labels: readonly number[]): boolean {
   const [x0, y0, n] = [valueAt(0), labels[0] ?? 0, labels.length];
   let [sx, sy, sxx, syy, sxy] = [0, 0, 0, 0, 0];
   labels.forEach((label, row) => {

@@ -55,7 +55,7 @@ export function defaultQuantity(
 }
 
 /** Further names that columns of labels often have. */
-const LIKELY_NAME =
+export const LIKELY_NAME =
   /^(labels?|class(es)?|target|species|category|outcome|diagnosis|survived|churn(ed)?|result|response)$/i;
 
 /** Says that the last column is the labels only by default, unless its name or its cells leave no doubt. */

@@ -1,0 +1,111 @@
+/** Opens a data file as the flags of `data` and `train` describe it. */
+import { type FileHandle, open, stat } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { basename, resolve } from 'node:path';
+import { OwnReading, TrainingSpec } from '../../api/index.ts';
+import { failed, fileReason, usageError } from '../../client/errors.ts';
+import {
+  DataError,
+  type DataFile,
+  DEFAULT_DATA_LIMITS,
+  type ReadContext,
+  Refusal,
+  type TableSpec,
+} from '../../data/index.ts';
+import type { Io } from '../io.ts';
+import { CHAT_MODEL } from './conversations.ts';
+import { storedName } from './describe.ts';
+
+export interface ReadingFlags {
+  readonly file: string;
+  readonly label?: string;
+  readonly task?: TableSpec['task'];
+  readonly base?: string;
+  readonly classes?: number;
+  readonly format?: TableSpec['format'];
+  readonly text?: readonly string[];
+  readonly labels?: string;
+  readonly ignore?: readonly string[];
+  readonly categories?: readonly string[];
+  readonly missing?: 'refuse' | 'drop' | 'fill';
+  readonly missingValues?: readonly string[];
+  /** `decimal=comma` and the like. */
+  readonly dialect?: readonly string[];
+}
+
+/** What the Model gets with --text: a small encoder of English sentences. */
+export const TEXT_ARCHITECTURE = { pretrained: { hub: 'sentence-transformers/all-MiniLM-L6-v2' } };
+
+/** @throws CommandError for an unknown field, which validation would drop */
+export function dialectOf(pairs: readonly string[] | undefined): object | undefined {
+  const dialect = pairs && Object.fromEntries(pairs.map((pair) => pair.split(/=(.*)/s, 2)));
+  const fields = Object.keys(OwnReading.shape.dialect.unwrap().shape);
+  const wrong = pairs?.find((pair) => !fields.some((field) => pair.startsWith(`${field}=`)));
+  if (wrong === undefined) return dialect;
+  throw usageError(`A dialect cannot have ${wrong}.`, `Give field=value, for the fields ${fields.join(', ')}.`);
+}
+
+/** Builds the data spec from the flags, and validates it as the API server validates a Model. */
+export function specOf(flags: ReadingFlags): TableSpec {
+  const { task, label, classes, format = 'auto', labels, ignore, categories, missing, missingValues, text } = flags;
+  const dialect = dialectOf(flags.dialect);
+  const source = { claim: { claimName: 'data', path: 'data' } };
+  const given = { text, label, format, ignore, categories, missing, missingValues, dialect };
+  const parsed = TrainingSpec.safeParse({
+    task,
+    architecture:
+      task === 'generation' ? { pretrained: { hub: CHAT_MODEL, lora: { rank: 8 } } } : text && TEXT_ARCHITECTURE,
+    data: { ...given, source, classes, labels: labels && { file: storedName(basename(labels)) } },
+  });
+  if (!parsed.success) {
+    const [issue] = parsed.error.issues;
+    throw usageError(
+      `${issue?.path.join('.')}: ${issue?.message}.`,
+      'See murmur data --help and kubectl explain model.spec.data',
+    );
+  }
+  const { source: _, split: __, partition: ___, schema: ____, ...spec } = parsed.data.data;
+  return { ...spec, task };
+}
+
+/** Lists each problem on a line of its own. */
+function refused(error: DataError, { own }: TableSpec): Error {
+  if (!(error instanceof Refusal) || error.problems.length === 0) return failed(error.message);
+  return failed(
+    [error.summary, ...error.problems.map((problem) => `- ${problem}`)].join('\n'),
+    `To try a field of data here, use its flag, such as --missing drop.${own ? ' For this file alone, use --own-dialect and --own-label.' : ''}`,
+  );
+}
+
+/** Opens the files for `read`, and closes them. @throws CommandError that says why a file is invalid */
+export async function withFile<T>(
+  { file, spec, labels }: { readonly file: string; readonly spec: TableSpec; readonly labels?: string | undefined },
+  io: Io,
+  read: (data: DataFile, name: string, spec: TableSpec, context: ReadContext) => Promise<T>,
+): Promise<T> {
+  const opened: FileHandle[] = [];
+  const stored = async (name: string): Promise<Exclude<DataFile, { readonly records: unknown }>> => {
+    const place = resolve(io.folder, name);
+    try {
+      if ((await stat(place)).isDirectory()) return { folder: place };
+      const handle = await open(place);
+      opened.push(handle);
+      return { descriptor: handle.fd, size: (await handle.stat()).size };
+    } catch (error) {
+      throw usageError(
+        `The file ${name} cannot be read: ${fileReason(error)}.`,
+        'Give a table, arrays, or images in folders.',
+      );
+    }
+  };
+  try {
+    const records = await stored(file);
+    const whole = labels === undefined ? records : { records, labels: await stored(labels) };
+    return await read(whole, basename(file), spec, { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() });
+  } catch (error) {
+    if (error instanceof DataError) throw refused(error, spec);
+    throw error;
+  } finally {
+    for (const handle of opened) await handle.close();
+  }
+}
