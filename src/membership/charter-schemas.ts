@@ -106,6 +106,7 @@ export const modelsSchema = z
         .string()
         .regex(/^[0-9a-f]{64}$/)
         .exactOptional(),
+      configMapCid: cidText.exactOptional(),
       voting: votingEntries.exactOptional(),
       factorsFrom: count.exactOptional(),
       privacy: z

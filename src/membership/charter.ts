@@ -80,6 +80,8 @@ export interface CharterModel {
   readonly certified?: { readonly version: string; readonly age: number };
   /** SHA-256 of the model's uid, a zero byte and the API key, in hex. Absent if the spec names no key, or if it cannot be read. */
   readonly apiKeyDigest?: string;
+  /** CID of its files in `data.source.configMap`, as an upload. Present while a pod does not mount them. */
+  readonly configMapCid?: string;
   /** The voting sets of its heights, ascending by `from`. Absent, and for heights below the first entry: the members vote. */
   readonly voting?: readonly VotingEntry[];
   /** The first height for which the earlier factors of the members no longer count. Absent: 0. */
