@@ -410,12 +410,12 @@ spec:
                             - digits
                             - spambase
                         url:
-                          description: URL of a file, which may be gzipped. Requires data.sha256.
+                          description: URL of a file on a web server, which requires data.sha256, or of a file or folder in a bucket or on a hub. The grants of the fleet have the credentials.
                           type: string
                           maxLength: 2048
                           x-kubernetes-validations:
-                            - rule: self.matches(r'^https?:\/\/[^\s]+$')
-                              message: data.source.url must begin with http:// or https:// and hold no spaces.
+                            - rule: self.matches(r'^(https?:\/\/[^\s]+|s3:\/\/[a-z0-9][-._a-z0-9]+[a-z0-9](\/.*)?|hf:\/\/datasets\/[A-Za-z0-9][-._A-Za-z0-9]*\/[A-Za-z0-9][-._A-Za-z0-9]*(@[^/]+)?(\/.*)?)$')
+                              message: data.source.url must begin with http:// or https:// and hold no spaces, or be s3://BUCKET/PATH or hf://datasets/OWNER/NAME/PATH.
                         configMap:
                           description: A file in a ConfigMap.
                           type: object
@@ -822,10 +822,10 @@ spec:
                     - rule: (has(self.source) && (has(self.source.builtin) || has(self.source.url) || has(self.source.configMap) || has(self.source.claim) || has(self.source.upload))) || !(has(self.sha256) || (has(self.labels) && has(self.labels.sha256)))
                       message: "data.sha256 and data.labels.sha256 cannot be used without data.source, since each validator has other files: remove them."
                       fieldPath: .sha256
-                    - rule: "!has(self.source.url) || has(self.sha256)"
+                    - rule: "!(has(self.source.url) && self.source.url.startsWith('http')) || has(self.sha256)"
                       message: "data.sha256 is required with data.source.url: run sha256sum on the file and set it."
                       fieldPath: .sha256
-                    - rule: "!has(self.source.url) || !has(self.labels) || has(self.labels.sha256)"
+                    - rule: "!(has(self.source.url) && self.source.url.startsWith('http')) || !has(self.labels) || has(self.labels.sha256)"
                       message: "data.labels.sha256 is required with data.source.url: run sha256sum on the file with the labels and set it."
                       fieldPath: .labels
                     - rule: "!has(self.labels) || !has(self.format) || self.format != 'npz'"
@@ -1589,9 +1589,6 @@ spec:
                   fieldPath: .serving.receipts
                 - rule: "!((has(self.learning) && has(self.learning.pace)) && self.learning.pace == 'adaptive' && (has(self.learning) && has(self.learning.privacy)))"
                   message: "learning.pace cannot be adaptive with learning.privacy, since the pace would reveal the number of rows: remove it."
-                  fieldPath: .learning.pace
-                - rule: "!((has(self.learning) && has(self.learning.pace)) && self.learning.pace == 'adaptive' && (has(self.learning) && has(self.learning.audit)))"
-                  message: "learning.pace cannot be adaptive with learning.audit, since auditors need a known rate of updates: lower learning.waitMilliseconds instead."
                   fieldPath: .learning.pace
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.

@@ -15,17 +15,23 @@ export interface Grants {
   readonly env: Environment;
 }
 
+const allIn = (env: Environment): readonly Grant[] => GrantList.parse(JSON.parse(env[GRANTS_VARIABLE] ?? '[]'));
+
+/** Whether any grant of this validator names the Secret, even one that the Model does not get. */
+export const isGrantedSecret = ({ env }: Grants, name: string): boolean =>
+  allIn(env).some(({ secretRef }) => secretRef?.name === name);
+
 /** The grants of this validator. A spec that others may have written, and whose reach is therefore limited, gets none. */
 export function grantsOf(
   { env = {}, mounts }: { readonly env?: Environment | undefined; readonly mounts: string },
   reach: Reach = 'anywhere',
 ): Grants {
-  const list = reach === 'anywhere' ? GrantList.parse(JSON.parse(env[GRANTS_VARIABLE] ?? '[]')) : [];
+  const list = reach === 'anywhere' ? allIn(env) : [];
   return { list, secrets: path.join(mounts, 'secret'), env };
 }
 
-/** `/..` in the spellings that a server may decode and resolve. */
-const UPWARDS = /([/\\]|%(25)*(2f|5c))(\.|%(25)*2e){2}/i;
+/** Whether it has `/..`, in any spelling that a server may decode and resolve. */
+export const leadsUpwards = (url: string): boolean => /([/\\]|%(25)*(2f|5c))(\.|%(25)*2e){2}/i.test(url);
 
 /** With a final slash, so that a prefix ends where a name ends. */
 export const asFolder = (url: string): string => (url.endsWith('/') ? url : `${url}/`);
@@ -37,7 +43,7 @@ function normalised(url: string): string {
 
 export function covers(grant: Grant, url: string): boolean {
   const wanted = normalised(url);
-  return wanted.startsWith(normalised(grant.url)) && !UPWARDS.test(wanted);
+  return wanted.startsWith(normalised(grant.url)) && !leadsUpwards(wanted);
 }
 
 /** The grant with the longest prefix that allows this. */

@@ -8,9 +8,11 @@ import { RateLimits } from './rate-limits.ts';
 /** @param reach default: anywhere */
 type LimitedFetch = (...request: [...Parameters<HubFetch>, reach?: Reach]) => ReturnType<HubFetch>;
 
+/** For the whole process, since each attempt to load data has a fetcher of its own. */
+const limits = new RateLimits(systemClock);
+
 /** Requests to hubs, within their rate limits, and through the same proxies as those for data files. */
 export function hubFetcher(env: Environment = {}, dialer?: Dialer): { readonly fetch: LimitedFetch } & AsyncDisposable {
-  const limits = new RateLimits(systemClock);
   // One for each reach, or the spec of a stranger could use a connection that is open for one of ours.
   const dispatchers = new Map<string, Dispatcher>();
   const within =

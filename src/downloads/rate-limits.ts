@@ -61,10 +61,9 @@ export class RateLimits {
   }
 }
 
-function limited({ host }: URL, date: string, hasToken: boolean): PretrainedError {
-  const fix = hasToken
-    ? 'a mirror in architecture.pretrained.endpoint'
-    : 'a token in architecture.pretrained.tokenSecretRef';
+function limited({ host, pathname }: URL, date: string, hasToken: boolean): PretrainedError {
+  const [what, field] = hasToken ? ['a mirror', 'endpoint'] : ['a token', 'tokenSecretRef'];
+  const fix = `${what} in ${pathname.includes('/datasets/') ? 'a grant of the fleet' : `architecture.pretrained.${field}`}`;
   return new PretrainedError(
     'HubUnreachable',
     `The rate limit of ${host} allows no requests until ${date}. Wait until then, or name ${fix}.`,

@@ -4,11 +4,13 @@ import {
   fieldAt,
   fieldsWhere,
   hasValidationRows,
+  isWebUrl,
   ModelSpec,
   modelTransitions,
   readSpec,
   servingPolicyOf,
   unknownFields,
+  urlsOf,
   withValue,
 } from '../api/index.ts';
 import { roundTrip, UNENCODABLE } from '../codec/index.ts';
@@ -50,6 +52,10 @@ function problemsOf(given: unknown, spec: ModelSpec, place: keyof typeof PLACES)
     ...FORBIDDEN_FIELDS.filter(({ path }) => isSet(path)).map(
       ({ path, instead = 'remove it' }) =>
         `${path} cannot be used in ${within}: ${place === 'job' ? instead.split(', or ')[0] : instead}.`,
+    ),
+    ...urlsOf(spec).map(
+      ([path, url]) =>
+        !isWebUrl(url) && `${path} cannot be s3:// or hf:// in ${within}: use the https:// URL of a public file.`,
     ),
     ...conflictsOf(place, spec).map(({ says }) => says),
     ...UNAGREED_FIELDS.filter(isSet).map((path) => `${path} is not part of ${partOf}: remove it.`),

@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { fileDigest, filePath, fileUrl, objectName } from '../metadata.ts';
+import { dataUrl, isWebUrl } from '../grants.ts';
+import { fileDigest, filePath, objectName } from '../metadata.ts';
 import { decimal } from '../quantity.ts';
 import { atMostOne, integer, setCount, text, withRules } from '../rules.ts';
 import { UNSTORED_DEFAULT } from '../structural.ts';
@@ -20,6 +21,7 @@ const ONE_SOURCE = `data.source must set exactly one of ${SOURCES.slice(0, -1).j
 export const hasSource = (of: string): string =>
   `(has(${of}.source) && (${SOURCES.map((field) => `has(${of}.source.${field})`).join(' || ')}))`;
 const HAS_SOURCE = hasSource('self');
+const IS_ON_WEB = `(has(self.source.url) && self.source.url.startsWith('http'))`;
 
 /** Where the rows for validation, testing and judging models come from: the shared file, or each validator's own data. */
 export const probeOf = ({ source }: { readonly source?: object | undefined }): 'source' | 'own' =>
@@ -33,7 +35,11 @@ export const hasOwnProbe = (
 const source = withRules(
   z.object({
     builtin: z.enum(BUILTIN_DATA).optional().describe('A data set that is part of the release.'),
-    url: fileUrl('data.source.url').optional().describe('URL of a file, which may be gzipped. Requires data.sha256.'),
+    url: dataUrl('data.source.url')
+      .optional()
+      .describe(
+        'URL of a file on a web server, which requires data.sha256, or of a file or folder in a bucket or on a hub. The grants of the fleet have the credentials.',
+      ),
     configMap: z
       .object({
         name: objectName('data.source.configMap.name'),
@@ -258,16 +264,17 @@ export const data = withRules(
       holds: (self) => probeOf(self) === 'source' || (self.sha256 ?? self.labels?.sha256) === undefined,
     },
     {
-      cel: '!has(self.source.url) || has(self.sha256)',
+      cel: `!${IS_ON_WEB} || has(self.sha256)`,
       says: 'data.sha256 is required with data.source.url: run sha256sum on the file and set it.',
       at: '.sha256',
-      holds: (self) => self.source.url === undefined || self.sha256 !== undefined,
+      holds: (self) => !isWebUrl(self.source.url ?? '') || self.sha256 !== undefined,
     },
     {
-      cel: '!has(self.source.url) || !has(self.labels) || has(self.labels.sha256)',
+      cel: `!${IS_ON_WEB} || !has(self.labels) || has(self.labels.sha256)`,
       says: 'data.labels.sha256 is required with data.source.url: run sha256sum on the file with the labels and set it.',
       at: '.labels',
-      holds: (self) => self.source.url === undefined || self.labels === undefined || self.labels.sha256 !== undefined,
+      holds: (self) =>
+        !isWebUrl(self.source.url ?? '') || self.labels === undefined || self.labels.sha256 !== undefined,
     },
     {
       cel: `!has(self.labels) || !has(self.format) || self.format != 'npz'`,

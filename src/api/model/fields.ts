@@ -1,4 +1,5 @@
 /** What each field of a Model's spec affects. The schemas define types and defaults. See ADR 52. */
+import { isWebUrl } from '../grants.ts';
 import { fieldAt } from '../rules.ts';
 
 /** Oldest first. */
@@ -89,7 +90,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
 
   data: agreed('0.1.0', { fields: ['shape', 'label', 'classes', 'scale'] }),
   'data.source': agreed('0.1.0', { views: ORIGIN, fields: ['builtin'] }),
-  'data.source.url': agreed('0.1.0', { access: 'url' }),
+  'data.source.url': agreed('0.1.0', { access: 'url', newValues: { '0.4.0': (url) => !isWebUrl(String(url)) } }),
   'data.source.configMap': { since: '0.1.0', access: 'volume', fields: ['name', 'key'], instead: USE_URL },
   'data.source.claim': { since: '0.1.0', ...CLAIM, instead: USE_URL },
   'data.source.upload': { since: '0.4.0', fields: ['cid', 'file'], instead: USE_URL },

@@ -3,7 +3,7 @@
  * command line names them, and nothing is downloaded unless it says so.
  */
 import { basename, dirname, join, resolve } from 'node:path';
-import type { TrainingSpec } from '../../api/index.ts';
+import { isWebUrl, type TrainingSpec } from '../../api/index.ts';
 import { type DataFile, loadData, loadLocalData, redactedUrl, type SourceContext } from '../../data/index.ts';
 import { type LearnerInit, loadStart } from '../../learning/index.ts';
 import { usageError } from '../errors.ts';
@@ -39,7 +39,8 @@ export async function dataOf(
   opened: AsyncDisposableStack,
 ): Promise<DataFile> {
   const context = { ...options, dataDir };
-  const { builtin, url } = data.source;
+  const { builtin } = data.source;
+  const url = isWebUrl(data.source.url ?? '') ? data.source.url : undefined;
   if (given.data === undefined) {
     if (builtin === undefined && (url === undefined || given.download !== true))
       throw usageError('it needs the data of the model', `Name the data file with --data${orDownload(url)}.`);

@@ -22,13 +22,14 @@ const TEXTS = /(^|\/)(readme|licen[cs]e|about|notes?|changelog|citation|index)[^
 const TRAINING = /(^|[^a-z])train(ing)?([^a-z]|$)/i;
 export const MAX_TABLES = 10_000;
 
+type Entry = Pick<ArchivedFile, 'path' | 'isFolder' | 'linkTo'>;
+
 /** Whether an entry of an archive is a file, and not one that describes the data. */
-export const mayBeData = ({ path, isFolder, linkTo }: ArchivedFile): boolean =>
+export const mayBeData = ({ path, isFolder, linkTo }: Entry): boolean =>
   !isFolder && linkTo === undefined && isContent(path) && !TEXTS.test(path);
 
 /** Whether a file in an archive may be a table, according to its name. */
-export const mayBeTable = (file: ArchivedFile): boolean =>
-  mayBeData(file) && TABLES.some((name) => name.test(file.path));
+export const mayBeTable = (file: Entry): boolean => mayBeData(file) && TABLES.some((name) => name.test(file.path));
 
 /** What other files of the archive say about its table. */
 export interface Companions {

@@ -72,11 +72,13 @@ async function write(file: FileHandle, bytes: Uint8Array, scratch: string): Prom
       done += (await file.write(bytes, done, bytes.length - done)).bytesWritten;
     }
   } catch (error) {
-    if (!isVolumeFull(error)) throw error;
-    throw new DataError(
-      'DataTooLarge',
-      `${scratch} is too small for the data file. Use fewer rows, or mount a larger volume there (podTemplate).`,
-      { cause: error },
-    );
+    throw isVolumeFull(error) ? scratchFull(scratch, error) : error;
   }
 }
+
+export const scratchFull = (scratch: string, cause: unknown): DataError =>
+  new DataError(
+    'DataTooLarge',
+    `${scratch} is too small for the data file. Use fewer rows, or mount a larger volume there (podTemplate).`,
+    { cause },
+  );

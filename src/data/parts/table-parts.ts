@@ -16,9 +16,11 @@ import { shownName } from '../typed/typed-table.ts';
 import { partsAmong } from './find-parts.ts';
 
 /** Delta Lake, Hudi and Iceberg keep the files of deleted and changed rows. Only their logs say which files count. */
-const TRANSACTION_LOG = /(^|\/)(_delta_log|\.hoodie)\/|\.metadata\.json$/;
+export const TRANSACTION_LOG = /(^|\/)(_delta_log|\.hoodie)\/|\.metadata\.json$/;
+export const HAS_TRANSACTION_LOG =
+  'has a transaction log, so its files can have deleted rows. Export the table as plain Parquet.';
 /** What Spark writes beside the parts, such as `_SUCCESS` and `_temporary`. */
-const BOOKKEEPING = /(^|\/)_[^/=]*(\/|$)/;
+export const BOOKKEEPING = /(^|\/)_[^/=]*(\/|$)/;
 
 export interface Part {
   readonly path: string;
@@ -113,8 +115,7 @@ async function tablesIn(
     const { linkTo, ...file } = entry;
     const { path } = file;
     if (mayBeImages && isContent(path) && isImage(path)) return undefined;
-    if (TRANSACTION_LOG.test(path))
-      refusal = 'has a transaction log, so its files can have deleted rows. Export the table as plain Parquet.';
+    if (TRANSACTION_LOG.test(path)) refusal = HAS_TRANSACTION_LOG;
     if (!collect(file) || BOOKKEEPING.test(path)) continue;
     if (linkTo !== undefined)
       refusal = `has the link ${shownName(path)}, which is not followed. Replace it with the file.`;

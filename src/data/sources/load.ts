@@ -15,7 +15,7 @@ import { dataSourceOf } from './sources.ts';
 /** Data files as stored. They stay open until `release` is called. */
 export interface LoadedFile {
   readonly file: DataFile;
-  /** Changes when the data change. Absent for a URL and a built-in dataset, which cannot change. */
+  /** Changes when the data change. Absent for a web URL and a built-in dataset, which cannot change. */
   readonly digest?: string | undefined;
   /** Closes open files, which also deletes copies in the scratch folder. */
   release(): Promise<void>;
@@ -88,11 +88,13 @@ async function load(source: DataSource, spec: Partial<ModelData>, context: LoadC
   const { scratch = tmpdir(), maxBytes = DEFAULT_DATA_LIMITS.fileBytes, memoryBytes = DEFAULT_MEMORY_BYTES } = context;
   const watchdog = new LoadingWatchdog(context);
   const opened: FileHandle[] = [];
+  const copies: Opened[] = [];
   const release = async () => {
     for (const handle of opened.splice(0)) await handle.close();
+    for (const copy of copies.splice(0)) await copy.release?.();
   };
   const options = { ...context, scratch, maxBytes, memoryBytes, opened, signal: watchdog.signal };
-  const open = (one: DataSource, sha256: string | undefined, field: string): Promise<Opened> => {
+  const open = async (one: DataSource, sha256: string | undefined, field: string): Promise<Opened> => {
     const { file } = one.describe();
     const verify = (found: string): void => {
       if (sha256 === undefined || found === sha256) return;
@@ -101,7 +103,14 @@ async function load(source: DataSource, spec: Partial<ModelData>, context: LoadC
         `${file} has sha256 ${found}, but ${field} is ${sha256}. Set ${field} to the digest of the file, or restore the file.`,
       );
     };
-    return one.open({ ...options, sha256, verify, onPart: (bytes, of) => watchdog.report(file, bytes, of) });
+    const copy = await one.open({
+      ...options,
+      sha256,
+      verify,
+      onPart: (bytes, of) => watchdog.report(file, bytes, of),
+    });
+    copies.push(copy);
+    return copy;
   };
   try {
     const records = await open(source, spec.sha256, 'data.sha256');

@@ -12,12 +12,16 @@ export interface DataSource {
   open(options: OpenOptions): Promise<Opened>;
   /** Changes when the digest may have changed, and is cheap to get. Absent if the data cannot change. */
   fingerprint?(folders: Folders): Promise<string>;
+  /** The time between two fingerprints, if they cost more than those of local files. */
+  readonly pollMs?: number;
 }
 
 export interface Opened {
   readonly bytes: DataBytes;
   /** Changes when the data change. Absent if they cannot. */
   readonly digest?: string | undefined;
+  /** Deletes a folder that was copied. */
+  readonly release?: () => Promise<void>;
 }
 
 export interface OpenOptions extends StoreOptions, Folders, Pick<SourceContext, 'uploads'> {
@@ -31,7 +35,7 @@ export interface OpenOptions extends StoreOptions, Folders, Pick<SourceContext, 
   readonly onPart: (bytes: number, of?: number) => void;
 }
 
-export type Folders = Partial<Pick<SourceContext, 'dataDir' | 'mounts'>>;
+export type Folders = Partial<Pick<SourceContext, 'dataDir' | 'mounts' | 'list' | 'signal'>>;
 
 export interface SourceContext {
   /** Directory of the datasets that are part of the release. */
@@ -39,6 +43,8 @@ export interface SourceContext {
   /** Directories where the ConfigMap or claim is mounted. */
   readonly mounts?: { readonly configMap?: string | undefined; readonly claim?: string | undefined };
   readonly fetch: FetchLike;
+  /** Only validators can read buckets and data sets of hubs. */
+  readonly list?: ListFiles | undefined;
   /** Only validators have uploads. */
   readonly uploads?: OpenUpload | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -59,6 +65,18 @@ export type OpenUpload = (
   file: string | undefined,
   options: Pick<OpenOptions, 'signal' | 'onPart'>,
 ) => Promise<{ readonly size: number; readonly parts: AsyncIterable<Uint8Array> }>;
+
+/** The file at an s3:// or hf:// URL, or else all files below it. @throws DataError */
+export type ListFiles = (url: string, signal: AbortSignal) => Promise<readonly RemoteFile[]>;
+
+export interface RemoteFile {
+  /** Relative to the URL, so empty for the file that it names. */
+  readonly path: string;
+  readonly size: number;
+  /** Changes with the content. */
+  readonly version: string;
+  read(signal: AbortSignal): AsyncIterable<Uint8Array>;
+}
 
 /** The part of `fetch` that a download needs. */
 export type FetchLike = (

@@ -36,6 +36,12 @@ export function urlSource(url: string, fix = 'Fix data.source.url, or the networ
 async function download(url: string, options: OpenOptions): Promise<DataBytes> {
   const name = redactedUrl(url);
   const { ok, status, body, encoding, size } = await options.fetch(url, { signal: options.signal });
+  if (status === 401 || status === 403) {
+    throw new DataError(
+      'DataUnreachable',
+      `${name} answered with status ${status}. Fix the URL, or give it a valid token in spec.template.spec.grants of the fleet.`,
+    );
+  }
   if (!ok) throw new DataError('DataUnreachable', `${name} answered with status ${status}. Fix data.source.url.`);
   const sent = await storeBytes(body ?? [], name, options, (bytes) => options.onPart(bytes, size));
   if (sent.sha256 === options.sha256) return sent.bytes;

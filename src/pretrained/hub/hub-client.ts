@@ -5,6 +5,11 @@ import { errorCode } from '../../disk/index.ts';
 import { PretrainedError } from '../errors.ts';
 
 const STALL_MS = 30_000;
+const FIELDS = {
+  repository: 'architecture.pretrained.hub',
+  endpoint: 'architecture.pretrained.endpoint',
+  token: 'architecture.pretrained.tokenSecretRef',
+};
 
 export interface HubResponse {
   readonly status: number;
@@ -25,6 +30,8 @@ export interface HubOptions {
   readonly endpoint?: string | undefined;
   /** Called for each request, since a token may appear or change at any time. */
   readonly token: () => Promise<string | undefined>;
+  /** Where the user has set these, for messages. Default: in `architecture.pretrained`. */
+  readonly fields?: Partial<typeof FIELDS>;
   readonly fetch: HubFetch;
   readonly clock: Clock;
   /** A request fails when nothing has arrived for this long. Default: 30 s. */
@@ -46,12 +53,14 @@ export interface HubRequest {
 export class HubClient {
   readonly #options: HubOptions;
   readonly #endpoint: URL;
+  readonly #fields: typeof FIELDS;
 
   constructor(options: HubOptions) {
     this.#options = options;
+    this.#fields = { ...FIELDS, ...options.fields };
     const endpoint = URL.parse(options.endpoint ?? DEFAULT_HUB);
     if (endpoint === null)
-      throw new PretrainedError('HubUnreachable', 'architecture.pretrained.endpoint is not a URL. Correct it.');
+      throw new PretrainedError('HubUnreachable', `${this.#fields.endpoint} is not a URL. Correct it.`);
     this.#endpoint = endpoint;
   }
 
@@ -113,7 +122,7 @@ export class HubClient {
   unreachable(what: string, why: string): PretrainedError {
     return new PretrainedError(
       'HubUnreachable',
-      `Could not get ${what} of ${this.name}: ${why}. Check architecture.pretrained.endpoint, HTTPS_PROXY of the validators, and that they may connect to the hub.`,
+      `Could not get ${what} of ${this.name}: ${why}. Check ${this.#fields.endpoint}, HTTPS_PROXY of the validators, and that they may connect to the hub.`,
     );
   }
 
@@ -135,7 +144,7 @@ export class HubClient {
     if (status === 404) {
       return new PretrainedError(
         'PretrainedNotFound',
-        `${this.name} does not exist, or has no ${what}. Check architecture.pretrained.hub and revision.`,
+        `${this.name} does not exist, or has no ${what}. Check ${this.#fields.repository} and revision.`,
       );
     }
     if (status !== 401 && status !== 403) return this.unreachable(what, `the answer has status ${status}`);
@@ -143,11 +152,11 @@ export class HubClient {
     const problem =
       headers['x-error-code'] === 'GatedRepo'
         ? 'is gated. Accept its terms on the hub'
-        : `is private, gated or does not exist (status ${status}). Check architecture.pretrained.hub`;
+        : `is private, gated or does not exist (status ${status}). Check ${this.#fields.repository}`;
     const fix =
       authorization === undefined
-        ? 'put an access token into the Secret that architecture.pretrained.tokenSecretRef names'
-        : 'check that the token of architecture.pretrained.tokenSecretRef is valid and may read it';
+        ? `put an access token into the Secret that ${this.#fields.token} names`
+        : `check that the token of ${this.#fields.token} is valid and may read it`;
     return new PretrainedError('HubAccessDenied', `${this.name} ${problem}, and ${fix}.`);
   }
 }

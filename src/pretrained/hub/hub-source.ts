@@ -7,6 +7,7 @@ import { HubClient, type HubOptions } from './hub-client.ts';
 const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
 /** A page has 1000 files. */
 const MAX_PAGES = 50;
+const MAX_PATH_LENGTH = 1024;
 
 const info = z.object({
   sha: z.string().regex(/^[0-9a-f]{40}$/),
@@ -35,10 +36,7 @@ export function hubSource(options: HubOptions): PretrainedSource {
     name: hub.name,
     read: ({ commit }, path, from, signal, to) => hub.stream(fileUrl(commit, path), { what: path, from, to, signal }),
     async pin({ checkFamily, signal }) {
-      const what = `revision ${revision}`;
-      const url = hub.url(`api/models/${repository}/revision/${encodeURIComponent(revision)}`);
-      const answer = await hub.bytes(url, MAX_ANSWER_BYTES, { what, signal });
-      const { sha: commit, cardData } = checked(hub, what, info, parseJson(answer));
+      const { sha: commit, cardData } = await revisionOf(hub, `api/models/${repository}`, revision, signal);
       const listed = await listFiles(hub, hub.url(`api/models/${repository}/tree/${commit}?recursive=true`), signal);
       // A gated repository lists its files for everybody, and refuses here.
       const content = async (path: string): Promise<Uint8Array> => {
@@ -56,8 +54,25 @@ export function hubSource(options: HubOptions): PretrainedSource {
   };
 }
 
-async function listFiles(hub: HubClient, first: URL, signal: AbortSignal): Promise<ReadonlyMap<string, PinnedFile>> {
-  const what = 'the list of files';
+/** @param api path of the repository in the API of the hub */
+export async function revisionOf(
+  hub: HubClient,
+  api: string,
+  revision: string,
+  signal: AbortSignal,
+): Promise<z.output<typeof info>> {
+  const what = `revision ${revision}`;
+  const url = hub.url(`${api}/revision/${encodeURIComponent(revision)}`);
+  return checked(hub, what, info, parseJson(await hub.bytes(url, MAX_ANSWER_BYTES, { what, signal })));
+}
+
+/** The files on all pages of a tree, by their paths. */
+export async function listFiles(
+  hub: HubClient,
+  first: URL,
+  signal: AbortSignal,
+  what = 'the list of files',
+): Promise<ReadonlyMap<string, PinnedFile>> {
   const files = new Map<string, PinnedFile>();
   const pages = [first];
   for (const page of pages) {
@@ -72,7 +87,7 @@ async function listFiles(hub: HubClient, first: URL, signal: AbortSignal): Promi
       },
     });
     for (const { type, path, size, oid, lfs } of checked(hub, what, tree, parseJson(answer))) {
-      if (type === 'file' && path.length <= 128)
+      if (type === 'file' && path.length <= MAX_PATH_LENGTH)
         files.set(path, { path, bytes: size, digest: lfs ? `sha256:${lfs.oid}` : `gitsha1:${oid}` });
     }
   }

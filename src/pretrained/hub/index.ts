@@ -1,5 +1,6 @@
 export { checkPin, filesBytes, type PretrainedSource, type SizedFiles } from './choose-files.ts';
 export { claimSource } from './claim-source.ts';
+export { datasetFiles } from './dataset-files.ts';
 export { matchesPin } from './digest.ts';
 export { downloadFiles } from './download.ts';
 export { filesInFolder } from './folder-files.ts';

@@ -11,10 +11,12 @@ export const nextPollMs = (tookMs: number): number => Math.max(POLL_MS, tookMs /
 
 export interface DataWatchOptions {
   /** Changes whenever the files may have changed; undefined if they cannot change, or cannot be read now. */
-  readonly mark: () => Promise<string | undefined>;
+  readonly mark: (signal?: AbortSignal) => Promise<string | undefined>;
   /** Digest of the files as they are now. @throws DataError */
   readonly digest: (signal: AbortSignal) => Promise<string | undefined>;
   readonly monotonic: () => number;
+  /** The least time between two polls, if it is longer than usual. */
+  readonly everyMs?: number | undefined;
 }
 
 /** Notices when the files with a model's data change while it learns, so that they are read again. */
@@ -30,8 +32,8 @@ export class DataWatch {
   }
 
   /** To be called before the files are read. */
-  async begin(): Promise<void> {
-    this.#read = await this.#options.mark();
+  async begin(signal?: AbortSignal): Promise<void> {
+    this.#read = await this.#options.mark(signal);
     this.#last = this.#read;
   }
 
@@ -47,9 +49,9 @@ export class DataWatch {
    * @throws DataError if the files have other content now
    */
   async poll(digest: string | undefined, signal: AbortSignal): Promise<number> {
-    const { mark, monotonic } = this.#options;
+    const { mark, monotonic, everyMs = 0 } = this.#options;
     const started = monotonic();
-    const now = await mark();
+    const now = await mark(signal);
     const isStill = now === this.#last;
     this.#last = now;
     if (now !== undefined && now !== this.#read && isStill) {
@@ -59,7 +61,7 @@ export class DataWatch {
       }
       if (found !== undefined) this.#read = now;
     }
-    return nextPollMs(monotonic() - started);
+    return Math.max(everyMs, nextPollMs(monotonic() - started));
   }
 
   /** Undefined if the files cannot be read now. The data that were read stay in use then. */

@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { hasOwnProbe } from '../../api/index.ts';
 import {
   dataFingerprint,
+  dataSourceOf,
   loadData,
   loadLocalData,
   noOwnData,
@@ -10,7 +11,7 @@ import {
   OWN_DATA,
   type SourceContext,
 } from '../../data/index.ts';
-import { fileFetcher, type Reach } from '../../downloads/index.ts';
+import { dataFetcher, type Reach } from '../../downloads/index.ts';
 import { loadStart } from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
 import type { ModelLimits } from '../model-limits.ts';
@@ -38,12 +39,8 @@ export async function loadFiles(
   options: LoadFilesOptions,
   signal: AbortSignal,
 ): Promise<LoadedData> {
-  const fetcher = fileFetcher(options.env, options.reach);
-  try {
-    return await load(model, options, { fetch: fetcher.fetch, signal });
-  } finally {
-    await fetcher.close();
-  }
+  await using fetcher = dataFetcher(options);
+  return await load(model, options, { ...fetcher, signal });
 }
 
 /** Notices when the shared data of a model change. */
@@ -52,17 +49,19 @@ export function watchFiles(model: TrainingModel, options: LoadFilesOptions, mono
   const context = { dataDir: dataDirOf(options), mounts: mountsOf(model, options) };
   return new DataWatch({
     monotonic,
-    mark: () => dataFingerprint(data, context),
+    everyMs: dataSourceOf(data.source)?.pollMs,
+    mark: async (signal) => {
+      await using fetcher = dataFetcher(options);
+      return await dataFingerprint(data, { ...context, ...fetcher, signal });
+    },
     digest: async (signal) => {
-      const loaded = await loadData(data, { ...context, scratch: options.scratch, signal, fetch: notFetched });
+      await using fetcher = dataFetcher(options);
+      const loaded = await loadData(data, { ...context, ...fetcher, scratch: options.scratch, signal });
       await loaded.release();
       return loaded.digest;
     },
   });
 }
-
-/** Only mounted files can change. */
-const notFetched: SourceContext['fetch'] = () => Promise.reject(new Error('mounted files are not downloaded'));
 
 const dataDirOf = ({ dataDir }: LoadFilesOptions): string =>
   dataDir ?? fileURLToPath(new URL('../../../data', import.meta.url));
@@ -78,12 +77,12 @@ function mountsOf({ spec }: TrainingModel, { mounts }: LoadFilesOptions): NonNul
 async function load(
   model: TrainingModel,
   options: LoadFilesOptions,
-  { fetch, signal }: Pick<SourceContext, 'fetch'> & { readonly signal: AbortSignal },
+  { fetch, list, signal }: Pick<SourceContext, 'fetch' | 'list'> & { readonly signal: AbortSignal },
 ): Promise<LoadedData> {
   const { spec } = model;
   const { mounts, ownData: ownFile, ownReading, scratch, onProgress, limits, uploads } = options;
   const maxBytes = limits?.data.fileBytes;
-  const common = { dataDir: dataDirOf(options), fetch, uploads, signal, scratch, onProgress, maxBytes };
+  const common = { dataDir: dataDirOf(options), fetch, list, uploads, signal, scratch, onProgress, maxBytes };
   const { from } = spec.architecture;
   const startClaim = from?.claim && path.join(mounts, 'claim', from.claim.claimName);
   const start = from && (await loadStart(from, { fetch, signal, claim: startClaim }));

@@ -171,7 +171,7 @@ export class ModelTask {
     const { model } = this;
     const options = this.#options;
     const onProgress = progressLogger(this.#log, options.monotonic, (data) => this.#progress.set({ data }));
-    await this.sameData.begin();
+    await this.sameData.begin(signal);
     await this.ownData?.begin();
     const loaded = await options.loadData(model, signal, onProgress);
     await this.sameData.take(loaded);

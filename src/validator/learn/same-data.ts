@@ -34,8 +34,8 @@ export class SameData {
   }
 
   /** To be called before the data are loaded. */
-  async begin(): Promise<void> {
-    await this.#watch?.begin();
+  async begin(signal?: AbortSignal): Promise<void> {
+    await this.#watch?.begin(signal);
   }
 
   /** Whether the data may change while the model learns. Then `look` must be called now and then. */

@@ -1,5 +1,5 @@
 import path from 'node:path';
-import { hubFetcher } from '../../downloads/index.ts';
+import { grantsOf, hubFetcher } from '../../downloads/index.ts';
 import type { HubFetch } from '../../pretrained/index.ts';
 import { reachOf } from '../model-limits.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
@@ -49,7 +49,7 @@ export function buildBases(
       const fetch: HubFetch = (url, request) => hubs.fetch(url, request, reach);
       return limits
         ? limitedSourceOf(pretrained, options.mounts, fetch, limits, options.env)
-        : sourceOf(pretrained, options.mounts, fetch);
+        : sourceOf(pretrained, options.mounts, fetch, grantsOf(options, reach));
     },
     onReceived: (source, bytes) => metrics.pretrainedDownloadBytes.inc({ source }, bytes),
     onChange,

@@ -1,8 +1,7 @@
 import path from 'node:path';
 import type { Pretrained } from '../../api/index.ts';
 import { systemClock } from '../../base/index.ts';
-import { readIfThere, realDisk } from '../../disk/index.ts';
-import type { Environment } from '../../downloads/index.ts';
+import { type Environment, type Grants, grantsOf, hubAccess } from '../../downloads/index.ts';
 import {
   claimSource,
   filesBytes,
@@ -42,12 +41,13 @@ export function limitedSourceOf(
 }
 
 /** The hub or the claim that a spec names. @throws PretrainedError */
-export function sourceOf(pretrained: Pretrained, mounts: string, fetch: HubFetch): PretrainedSource {
-  const { hub: repository = '', claim, revision, endpoint, tokenSecretRef: secret } = pretrained;
+export function sourceOf(
+  pretrained: Pretrained,
+  mounts: string,
+  fetch: HubFetch,
+  grants: Grants = grantsOf({ mounts }),
+): PretrainedSource {
+  const { hub: repository = '', claim, revision } = pretrained;
   if (claim !== undefined) return claimSource(path.join(mounts, 'claim', claim.claimName), claim);
-  const token = async (): Promise<string | undefined> => {
-    const bytes = secret && (await readIfThere(realDisk, path.join(mounts, 'secret', secret.name, secret.key)));
-    return bytes && new TextDecoder().decode(bytes);
-  };
-  return hubSource({ repository, revision, endpoint, token, fetch, clock: systemClock });
+  return hubSource({ repository, revision, ...hubAccess(pretrained, grants), fetch, clock: systemClock });
 }

@@ -1,0 +1,45 @@
+import { DataError } from '../errors.ts';
+import { forTraining, mayBeData, mayBeTable } from '../files/archived-table.ts';
+import { isContent } from '../files/zip.ts';
+import { isImage } from '../images/image-index.ts';
+import { BOOKKEEPING, HAS_TRANSACTION_LOG, TRANSACTION_LOG } from '../parts/table-parts.ts';
+import type { RemoteFile } from './source.ts';
+
+/** Up to this many images beside tables illustrate a README. */
+const MAX_ILLUSTRATIONS = 16;
+
+/** A key can be any text, but becomes a path here. `isContent` excludes `..`. */
+const isPlainPath = (path: string): boolean => isContent(path) && !/(^|\/)\.?(\/|$)|\0/.test(path);
+
+function mayHaveRows({ path }: RemoteFile): boolean {
+  const file = { path, isFolder: false };
+  return !BOOKKEEPING.test(path) && (mayBeTable(file) || (mayBeData(file) && /\.json(\.gz)?$/i.test(path)));
+}
+
+/**
+ * Those files of a remote folder that may be learned from, sorted by path. Other splits and the leftovers of Spark are not among them.
+ * @param name of the folder, for messages
+ * @throws DataError
+ */
+export function neededFiles(
+  all: readonly RemoteFile[],
+  name: string,
+  matches: (file: RemoteFile) => boolean = () => true,
+): readonly RemoteFile[] {
+  if (all.some(({ path }) => TRANSACTION_LOG.test(path)))
+    throw new DataError('DataMalformed', `${name} ${HAS_TRANSACTION_LOG}`);
+  const files = all.filter((file) => isPlainPath(file.path) && matches(file));
+  files.sort((a, b) => (a.path < b.path ? -1 : 1));
+  const tables = files.filter(mayHaveRows);
+  const images = files.filter(({ path }) => isImage(path));
+  if (images.length > (tables.length === 0 ? 0 : MAX_ILLUSTRATIONS)) return files;
+  const [other] = tables.length === 0 ? files.filter(({ path }) => mayBeData({ path, isFolder: false })) : [];
+  if (other !== undefined && !BOOKKEEPING.test(other.path)) {
+    throw new DataError(
+      'DataFormatUnknown',
+      `${name} has neither tables nor images. Add the name of one file to the URL, such as ${other.path.slice(0, 100)}.`,
+    );
+  }
+  const training = new Set(forTraining(tables.map(({ path }) => path)));
+  return tables.filter(({ path }) => training.has(path));
+}
