@@ -19,6 +19,7 @@ import { addChat, addEmbed } from './program/pretrained-commands.ts';
 import { addProvenance } from './program/result-commands.ts';
 import { addCompletion } from './program/shell-commands.ts';
 import { addStake } from './program/stake-commands.ts';
+import { addTrain } from './program/train-commands.ts';
 import { addUpgrade } from './program/upgrade-commands.ts';
 import { addUser } from './program/user-commands.ts';
 
@@ -38,9 +39,11 @@ export function createProgram(io: Io): Command {
     .exitOverride();
   withExamples(program, [
     ['murmur up', 'create a cluster with a fleet that learns a model'],
+    ['murmur train FILE', 'train a model on your own file'],
     ['murmur status', 'show models, validators and problems'],
   ]);
   program.commandsGroup('Commands:');
+  addTrain(program, io);
   addUp(program, io);
   addDown(program, io);
   addStatus(program, io);

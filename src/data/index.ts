@@ -17,6 +17,8 @@ export { sha256OfData } from './full-digest.ts';
 export { filesIn } from './images/image-files.ts';
 export { decodePhoto } from './images/photo.ts';
 export { cubic, type Resampling, resampled } from './images/resample.ts';
+export { inspectData } from './inspect/inspect-data.ts';
+export type { Inspection } from './inspect/inspection.ts';
 export { type Cell, featuresOf, type Instance, isToken, MAX_INSTANCES, overflowMessage } from './instances.ts';
 export { concatTables, memoryTable } from './joined-tables.ts';
 export { concatLabels, labelsAt } from './label-arrays.ts';

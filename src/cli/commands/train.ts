@@ -1,0 +1,182 @@
+import { heldOutWarnings, type Model, type ModelEvaluation } from '../../api/index.ts';
+import { type Connection, withConnection } from '../../client/cluster/connection.ts';
+import { listedKinds, listFleets, listNetworks } from '../../client/cluster/list.ts';
+import { CommandError, failed } from '../../client/errors.ts';
+import { isCheckout } from '../../client/folders.ts';
+import { plural } from '../../client/numbers.ts';
+import { given, quoted } from '../../client/repeated-flags.ts';
+import { servedEvaluation, servedInputs } from '../../client/train/ask-validators.ts';
+import { changeData, createModel, type WrittenModel } from '../../client/train/write-model.ts';
+import type { ClusterFlags, OutputFlags } from '../flags.ts';
+import type { Io } from '../io.ts';
+import { printJson } from '../render/json.ts';
+import { yamlText } from '../render/yaml.ts';
+import { type Cluster, confirmSending, findCluster, startCluster } from '../train/cluster.ts';
+import { continuation, specToContinue } from '../train/earlier-model.ts';
+import { chooseFleet } from '../train/fleet.ts';
+import type { InspectFlags } from '../train/inspect.ts';
+import { newModel } from '../train/new-model.ts';
+import { checkArguments, type Prepared, prepare } from '../train/prepare.ts';
+import { doubtsOf, nextCommands, resultText } from '../train/result.ts';
+import { awaitTraining, sendData } from '../train/send.ts';
+import { detail } from '../train/steps.ts';
+import { applyManifest } from '../up/manifest.ts';
+import { commandsText, murmurCommand } from '../up/next-commands.ts';
+
+/** Flags of `murmur train`. */
+export interface TrainFlags extends InspectFlags, ClusterFlags, OutputFlags {
+  readonly name?: string;
+  readonly network?: string;
+  readonly testRows?: number;
+  readonly embedded?: boolean;
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+  /** How long to wait without progress, in milliseconds. */
+  readonly timeout: number;
+}
+
+type Settings = TrainFlags & { readonly name: string; readonly endpoint: string | undefined };
+
+interface Run extends Prepared {
+  readonly settings: Settings;
+  readonly cluster: Cluster;
+  /** The Model that has the name already. */
+  readonly earlier: Model | undefined;
+}
+
+/** Trains a Model on a file. Nothing is created before the file has been checked. */
+export async function train(flags: TrainFlags, io: Io): Promise<void> {
+  try {
+    const settings = { ...flags, name: await checkArguments(flags, io), endpoint: io.env.HF_ENDPOINT || undefined };
+    await (flags.dryRun === true ? printModel : trainModel)(settings, io);
+  } catch (error) {
+    throw io.signal.aborted ? failed('Interrupted.', 'Run the same command again to go on.') : error;
+  }
+}
+
+async function printModel(settings: Settings, io: Io): Promise<void> {
+  const { found, packed } = await prepare(settings, undefined, io);
+  const model = newModel(found, packed.source, settings);
+  const send = [
+    'murmur train',
+    quoted(packed.source.file),
+    '--name',
+    settings.name,
+    ...given('-n', settings.namespace),
+  ].join(' ');
+  const comment = `# Once this is applied, send its data: ${send.replaceAll(/\s/g, ' ')}\n`;
+  io.out.write(settings.output === 'json' ? `${JSON.stringify(model, null, 2)}\n` : comment + yamlText(model));
+}
+
+async function trainModel(settings: Settings, io: Io): Promise<void> {
+  const seconds = { reading: 0, cluster: 0, upload: 0, training: 0 };
+  const timed = <T>(phase: keyof typeof seconds, work: Promise<T>): Promise<T> => {
+    const start = io.now();
+    return work.finally(() => {
+      seconds[phase] = (io.now() - start) / 1000;
+    });
+  };
+  const cluster = await findCluster(settings, io);
+  const earlier = cluster.isNew ? undefined : await timed('cluster', findModel(cluster, settings.name, io));
+  const prepared = await timed('reading', prepare(settings, earlier && specToContinue(earlier, settings), io));
+  if (cluster.isNew) {
+    // Flags that give an invalid Model must not leave a cluster behind.
+    newModel(prepared.found, prepared.packed.source, settings);
+    await timed('cluster', startCluster(cluster, io));
+  }
+  const run = { ...prepared, settings, cluster, earlier };
+  // Ctrl-C does not abort this connection, so that a write is finished and can be undone.
+  await withConnection(cluster.flags, { ...io, signal: new AbortController().signal }, async (connection) => {
+    const written = await writeModel(connection, run, io);
+    await timed('upload', sendData(connection, written, run.packed, io));
+    const model = await timed('training', awaitTraining(connection, written, settings.timeout, io));
+    printResult(run, { model, evaluation: await servedEvaluation(connection, model, io), seconds }, io);
+  });
+}
+
+async function findModel(cluster: Cluster, name: string, io: Io): Promise<Model | undefined> {
+  await startCluster(cluster, io);
+  try {
+    // A request for one Model could not tell whether Murmuration is installed.
+    const { items } = await withConnection(cluster.flags, io, ({ client, namespace }) =>
+      client.list(listedKinds.models, { namespace }),
+    );
+    return items.find(({ metadata }) => metadata.name === name);
+  } catch (error) {
+    if (cluster.isOwn || !(error instanceof CommandError)) throw error;
+    throw failed(
+      error.message,
+      `${error.fix ?? ''} To train on this machine instead, use --embedded.`.trim(),
+      error.cause,
+    );
+  }
+}
+
+/** Asks, creates a fleet if it is needed, and creates or changes the Model. */
+async function writeModel(connection: Connection, run: Run, io: Io): Promise<WrittenModel> {
+  const { client, namespace } = connection;
+  const { settings, cluster, earlier, found, packed, isPretrained } = run;
+  const listed = {
+    ...(await listFleets(client, namespace, io.signal)),
+    networks: await listNetworks(client, namespace, io.signal),
+  };
+  const { network, validators, fleet } = chooseFleet(listed, {
+    network: earlier?.spec.network ?? settings.network,
+    replicas: earlier?.spec.shards.replicas,
+    bytes: packed.bytes,
+    isOwnCluster: cluster.isOwn,
+    isPretrained,
+  });
+  const how = earlier && continuation(earlier, found, await servedInputs(connection, earlier, io));
+  detail('model', `${settings.name} ${how ?? 'is new'}`, io);
+  detail('fleet', `${plural(validators, fleet ? 'new validator' : 'validator')} in network ${network}`, io);
+  await confirmSending(cluster, { ...settings, namespace }, io);
+  io.signal.throwIfAborted();
+  const model = earlier ?? newModel(found, packed.source, { ...settings, namespace, network, validators });
+  if (fleet !== undefined) await applyManifest(client, [fleet], namespace);
+  return earlier === undefined
+    ? createModel(client, model)
+    : changeData(client, earlier, { ...found.data, source: { upload: packed.source } });
+}
+
+function printResult(
+  { settings, cluster, found, isPretrained }: Run,
+  {
+    model,
+    evaluation,
+    seconds,
+  }: { readonly model: Model; readonly evaluation: ModelEvaluation; readonly seconds: object },
+  io: Io,
+): void {
+  const { name, namespace } = model.metadata;
+  const warnings = [...doubtsOf(evaluation, found.kind), ...heldOutWarnings(model)];
+  if (settings.output === 'json') {
+    const { rows: testRows, metrics, baseline, confusion, residuals } = evaluation;
+    const version = { ...evaluation.version, updates: model.status?.servedVersion?.updates };
+    const measured = { testRows, metrics, baseline: baseline.metrics, mistakes: confusion?.mistakes, residuals };
+    printJson(io.out, 'TrainingResult', {
+      model: name,
+      namespace,
+      task: found.task,
+      rows: found.rows,
+      version,
+      ...measured,
+      warnings,
+      seconds,
+    });
+    return;
+  }
+  const murmur = murmurCommand(isCheckout(), io.env);
+  const { kubeconfig, context } = cluster.flags;
+  const where = [
+    ...given('-n', settings.namespace),
+    ...given('--kubeconfig', kubeconfig),
+    ...given('--context', context),
+  ];
+  const next = nextCommands(name, settings.file, found.kind, isPretrained).map(
+    ([words, meaning]) => [[murmur, words, ...where].join(' '), meaning] as const,
+  );
+  if (cluster.isNew) next.push([`${murmur} down`, 'remove the cluster with its models']);
+  const lines = [...resultText(name, evaluation), ...warnings.map((one) => `! ${one}`), ...commandsText(next)];
+  io.out.write(`${lines.join('\n')}\n`);
+}

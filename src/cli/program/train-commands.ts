@@ -1,0 +1,45 @@
+import { type Command, Option } from 'commander';
+import { readCount, readDuration, readNames, withCluster, withExamples, withOutput } from '../flags.ts';
+import type { Io } from '../io.ts';
+import { withReading } from './reading-flags.ts';
+
+const minute = 60_000;
+
+export function addTrain(program: Command, io: Io): void {
+  const train = program
+    .command('train')
+    .description('Train a model on a file until it no longer improves. Creates an embedded cluster if there is none.')
+    .argument('<file>', 'a table, labelled texts, conversations, or images with a folder for each class; at most 4 GiB')
+    .option('--name <name>', 'name of the Model; one that exists goes on with this file (default: after the file)')
+    .option('--base <model>', 'model of Hugging Face to start from, for texts, images and conversations')
+    .option('--dry-run', 'only print the Model; needs no cluster')
+    .option('--yes', 'send the file to a cluster that murmur has not created, without asking')
+    .addOption(
+      new Option('--task <task>', 'what is learned (default: guessed from the file)').choices([
+        'classification',
+        'regression',
+        'generation',
+      ]),
+    );
+  withReading(train, 'fill; drop if labels or texts are missing')
+    .option('--keep <columns>', 'columns to use although they look like identifiers or give the label away', readNames)
+    .option('--test-rows <count>', 'rows held out for the metrics (default: a fifth, at most 2000)', readCount)
+    .option('--network <name>', 'network whose validators train, if there are several')
+    .addOption(
+      new Option('--embedded', 'train on this machine, and not in the current cluster').conflicts([
+        'kubeconfig',
+        'context',
+      ]),
+    )
+    .addOption(
+      new Option('--timeout <duration>', 'how long to wait without progress')
+        .argParser(readDuration)
+        .default(30 * minute, '30 min'),
+    );
+  withExamples(withOutput(withCluster(train)), [
+    ['murmur train customers.csv --label churn', 'learn to predict a column'],
+    ['murmur train march.csv --name customers', 'go on with a new export'],
+    ['murmur train photos', 'images, with a folder for each class'],
+    ['murmur train chats.jsonl --dry-run > model.yaml', 'a Model for git'],
+  ]).action(async (file, flags) => (await import('../commands/train.ts')).train({ ...flags, file }, io));
+}

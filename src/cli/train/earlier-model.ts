@@ -1,0 +1,73 @@
+/** Decides whether a file is a new export for the Model that has its name. A Model is never replaced. Pure. */
+import { isTraining, type Model, type TrainingSpec } from '../../api/index.ts';
+import { type CommandError, usageError } from '../../client/errors.ts';
+import { printable } from '../../client/pod/exchange.ts';
+import type { Description } from '../../client/predict/describe.ts';
+import type { FileInspection, InspectFlags } from './inspect.ts';
+
+export const nameTaken = ({ metadata: { name, namespace } }: Model, why: string): CommandError =>
+  usageError(
+    `The Model ${name} exists, and ${why}`,
+    `Choose another --name, or delete the Model with all its versions: kubectl delete mdl ${name} -n ${namespace}`,
+  );
+
+type Flags = InspectFlags & { readonly network?: string; readonly testRows?: number };
+
+/** The spec of a Model that can go on with these flags. @throws CommandError */
+export function specToContinue(model: Model, flags: Flags): TrainingSpec {
+  const { spec, metadata } = model;
+  if (spec.data?.partition === 'own') {
+    const budget = spec.learning.privacy === undefined ? '' : ' Creating it again would reset its privacy budget.';
+    throw usageError(
+      `The Model ${metadata.name} learns from each validator's own data, but train sends a file to all of them.${budget}`,
+      `Give the file to one validator: murmur own-data ${metadata.name} FILE. For another Model, choose another --name.`,
+    );
+  }
+  if (metadata.deletionTimestamp !== undefined)
+    throw usageError(
+      `The Model ${metadata.name} is being deleted.`,
+      'Wait until it is gone, or choose another --name.',
+    );
+  if (!isTraining(spec) || spec.data.source.upload === undefined)
+    throw nameTaken(model, 'does not get its data from murmur train.');
+  const fixed = [
+    ['--task', flags.task, spec.task ?? 'classification'],
+    ['--base', flags.base, spec.architecture.pretrained?.hub],
+    ['--network', flags.network, spec.network],
+    ['--label', flags.label, spec.data.label],
+    ['--text', flags.text, spec.data.text],
+    ['--test-rows', flags.testRows, spec.data.split.testRows],
+  ] as const;
+  for (const [flag, wanted, present] of fixed) {
+    if (wanted === undefined || String(wanted).toLowerCase() === String(present).toLowerCase()) continue;
+    throw nameTaken(model, present === undefined ? `has no ${flag}.` : `has ${flag} ${present}.`);
+  }
+  return spec;
+}
+
+/**
+ * Says how training goes on.
+ * @param served what its version takes, if it has one
+ * @throws CommandError if the file is about something else
+ */
+export function continuation(model: Model, found: FileInspection, served: Description | undefined): string {
+  const { architecture, data, task } = model.spec;
+  const takesImages = architecture.pretrained !== undefined && task !== 'generation' && data?.text === undefined;
+  const takesTables = architecture.preset === 'tabular' || data?.text !== undefined;
+  if (found.kind === 'images' ? takesTables : takesImages) throw nameTaken(model, 'learns from another kind of file.');
+  if (model.status?.version === undefined) return 'exists, and has no version yet';
+  const { inputs, raw } = served ?? {};
+  const before = new Set(inputs?.schema?.columns.map(({ name = '' }) => name));
+  const different = inputs === undefined ? [] : [...before.symmetricDifference(new Set(found.columns))].filter(Boolean);
+  if (different.length > 0)
+    throw nameTaken(
+      model,
+      printable(`its columns differ from those of the file in: ${different.slice(0, 8).join(', ')}.`),
+    );
+  const classes = inputs?.schema?.classes ?? raw?.classes ?? found.classes;
+  if (classes.length > 0 && new Set(classes).isDisjointFrom(new Set(found.classes)))
+    throw nameTaken(model, printable(`has other classes, such as ${classes[0]}.`));
+  const hasOtherWidth = found.kind === 'table' && inputs !== undefined && inputs.columns !== found.shape?.[0];
+  if (!hasOtherWidth && classes.length === found.classes.length) return 'goes on from its trained weights';
+  return `is trained anew, since the file has other ${hasOtherWidth ? 'categories' : 'classes'}. Its version answers meanwhile`;
+}

@@ -1,0 +1,108 @@
+/** Reads the file of `train`, and says what it has in the terms of the command line. */
+import type { TrainingSpec } from '../../api/index.ts';
+import { defined } from '../../base/index.ts';
+import { failed, usageError } from '../../client/errors.ts';
+import { plural } from '../../client/numbers.ts';
+import { printable } from '../../client/pod/exchange.ts';
+import { quoted } from '../../client/repeated-flags.ts';
+import {
+  DataError,
+  type Inspection,
+  inspectData,
+  type OnDataProgress,
+  Refusal,
+  type TableSpec,
+  tableSpecOf,
+} from '../../data/index.ts';
+import { type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
+import type { Io } from '../io.ts';
+
+/** Fewer leave no rows for testing and validation. */
+const MIN_ROWS = 20;
+const SHOWN_NAMES = 6;
+
+export interface InspectFlags extends ReadingFlags {
+  readonly keep?: readonly string[];
+}
+
+/** Its `data` also has the fields that flags have set. */
+export type FileInspection = Omit<Inspection, 'data'> & { readonly data: Partial<TableSpec> };
+
+interface InspectFileOptions {
+  /** The spec of the Model that gets the file, if that exists. Flags replace its fields. */
+  readonly earlier?: TrainingSpec | undefined;
+  readonly onProgress?: OnDataProgress;
+}
+
+/** @throws CommandError if the file cannot be learned from, its label is in doubt, or a column gives the label away */
+export async function inspectFile(
+  flags: InspectFlags,
+  io: Io,
+  { earlier, onProgress }: InspectFileOptions = {},
+): Promise<FileInspection> {
+  const { task, format, ...fields } = specOf(flags);
+  const ignore = fields.ignore && [...new Set([...(earlier?.data.ignore ?? []), ...fields.ignore])];
+  const given = defined({ ...fields, ignore, format: format === 'auto' ? undefined : format });
+  const spec = {
+    ...(earlier ? tableSpecOf(earlier.data, earlier.task ?? 'classification') : { task, format }),
+    ...given,
+  };
+  const options = { spec, keep: flags.keep, isPretrained: flags.base !== undefined, isSettled: earlier !== undefined };
+  const watch: OnDataProgress = (progress) => {
+    io.signal.throwIfAborted();
+    onProgress?.(progress);
+  };
+  const found = await withFile({ ...flags, spec }, io, (data, name, _, context) =>
+    inspectData(data, name, options, { ...context, onProgress: watch }).catch((error: unknown) => {
+      if (!(error instanceof DataError)) throw error;
+      const lines = error instanceof Refusal ? [error.summary, ...error.problems] : [error.message];
+      throw failed(lines.map(inFlags).join('\n- '));
+    }),
+  );
+  const { rows, classes, leaks = [] } = found;
+  if (rows < MIN_ROWS)
+    throw failed(
+      `${flags.file} has only ${plural(rows, 'usable row')}.`,
+      `Training and testing need at least ${MIN_ROWS}.`,
+    );
+  if (classes.length === 1)
+    throw failed(
+      printable(`${flags.file} has only the class ${classes[0]}.`),
+      'Add rows of other classes, or set --label to another column.',
+    );
+  if (leaks.length > 0) {
+    const flag = (name: string, before: readonly string[] = []) =>
+      printable(`${name} ${quoted([...before, ...leaks].join(','))}`);
+    throw usageError(
+      printable(
+        `The label ${found.data.label} can be read off ${leaks.join(' and ')}, so a model would learn nothing else.`,
+      ),
+      `Use ${flag('--ignore', flags.ignore)}. If that is known when you predict, use ${flag('--keep', flags.keep)}.`,
+    );
+  }
+  const notes = found.notes.filter((note) => !note.startsWith('Classes are numbered')).map(inFlags);
+  return { ...found, data: { ...given, ...found.data }, notes };
+}
+
+/** Replaces the fields of a Model in a message with the flags that set them. */
+export const inFlags = (message: string): string =>
+  printable(message)
+    .replaceAll(/\bdata\.dialect\.(\w+)( to )?/g, (_, field, to) => `--dialect ${field}${to ? '=' : ''}`)
+    .replaceAll('data.missingValues', '--missing-values')
+    .replaceAll('such as [].', "such as ''.")
+    .replaceAll(/\bdata\.(label|text|ignore|categories|missing|classes|format)\b/g, '--$1')
+    .replaceAll(/\b([Ss]et|with) task\b/g, '$1 --task');
+
+/** `classification of churn (no, yes) from 7 columns`. */
+export function taskText({ kind, task, data, classes, columns = [], shape = [] }: FileInspection): string {
+  if (kind === 'conversations') return 'fine-tuning of a language model';
+  const inputs = {
+    table: plural(columns.length, 'column'),
+    texts: `the text in ${columns.join(', ')}`,
+    arrays: `arrays of ${shape.join(' x ')}`,
+    images: 'images',
+  }[kind];
+  const names = classes.length > SHOWN_NAMES ? plural(classes.length, 'class', 'classes') : classes.join(', ');
+  const label = data.label && `of ${/^\d+$/.test(data.label) ? 'column ' : ''}${data.label}`;
+  return printable([task, label, names && `(${names})`, `from ${inputs}`].filter(Boolean).join(' '));
+}

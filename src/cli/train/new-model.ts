@@ -1,0 +1,85 @@
+/** The Model for a file. Pure. */
+import { basename } from 'node:path';
+import { API_VERSION, DEFAULT_NETWORK, Model, NAME_MAX } from '../../api/index.ts';
+import { defined } from '../../base/index.ts';
+import { usageError } from '../../client/errors.ts';
+import type { PackedUpload } from '../../client/upload/pack.ts';
+import { CHAT_MODEL } from '../data/conversations.ts';
+import { TEXT_ARCHITECTURE } from '../data/read-file.ts';
+import type { FileInspection } from './inspect.ts';
+
+const PHOTO_MODEL = 'facebook/dinov2-small';
+/** Images up to this height and width, such as digits, are learned from their pixels. */
+const MAX_ICON_SIDE = 48;
+const MAX_TEST_ROWS = 2000;
+const SHARD_REPLICAS = 3;
+
+export interface NewModelOptions {
+  readonly name: string;
+  readonly namespace?: string | undefined;
+  readonly network?: string | undefined;
+  readonly base?: string | undefined;
+  /** A mirror of the hub. */
+  readonly endpoint?: string | undefined;
+  readonly testRows?: number | undefined;
+  /** How many will train it, if that is known. */
+  readonly validators?: number;
+}
+
+/** `Sales 2024.csv.gz` gives `sales-2024`. */
+export function modelNameOf(path: string): string {
+  const stem = basename(path).replace(/(\.[a-z][a-z0-9]{1,6}){1,3}$/i, '');
+  const words =
+    stem
+      .normalize('NFKD')
+      .replaceAll(/\p{M}/gu, '')
+      .toLowerCase()
+      .match(/[a-z0-9]+/g) ?? [];
+  return (/^[a-z]/.test(words[0] ?? '') ? words : ['model', ...words]).join('-').slice(0, NAME_MAX).replace(/-$/, '');
+}
+
+/** The pretrained model to start from, if any. @throws CommandError */
+export function baseOf({ kind, shape = [] }: FileInspection, given: string | undefined): string | undefined {
+  if (kind === 'conversations') return given ?? CHAT_MODEL;
+  if (kind === 'texts') return given ?? TEXT_ARCHITECTURE.pretrained.hub;
+  if (kind === 'images') return given ?? (Math.max(...shape) > MAX_ICON_SIDE ? PHOTO_MODEL : undefined);
+  if (given === undefined) return undefined;
+  throw usageError('A pretrained model reads texts or images, but the file has numbers.', 'Leave out --base.');
+}
+
+/** It has only the fields that differ from the defaults. @throws CommandError if the API server would refuse it */
+export function newModel(found: FileInspection, upload: PackedUpload['source'], options: NewModelOptions) {
+  const { kind, task, rows, shape = [] } = found;
+  const { name, namespace, network, endpoint, validators = SHARD_REPLICAS } = options;
+  const hub = baseOf(found, options.base);
+  const isLora = kind === 'conversations';
+  // LoRA chooses the number of test rows by their cost.
+  const testRows = options.testRows ?? (isLora ? undefined : Math.min(MAX_TEST_ROWS, Math.floor(rows / 5)));
+  if (testRows !== undefined && 2 * testRows > rows)
+    throw usageError(`--test-rows is more than half of the ${rows} rows.`, 'Lower it, or leave it out.');
+  // A step of a language model takes about a second, and a few dozen chats are learned in one pass.
+  const everyAge = Math.min(100, Math.max(20, 10 * Math.round(rows / 50)));
+  const model = {
+    apiVersion: API_VERSION,
+    kind: 'Model',
+    metadata: defined({ name, namespace }),
+    spec: defined({
+      network: network === DEFAULT_NETWORK ? undefined : network,
+      task: task === 'classification' ? undefined : task,
+      architecture:
+        hub === undefined
+          ? { preset: kind === 'table' ? 'tabular' : shape.length > 1 ? 'cnn' : 'mlp' }
+          : { pretrained: defined({ hub, endpoint, lora: isLora ? { rank: 8 } : undefined }) },
+      data: { source: { upload }, ...found.data, ...(testRows && { split: { testRows } }) },
+      learning: { pace: 'adaptive', earlyStopping: isLora ? { patience: 2 * everyAge } : {} },
+      versions: isLora ? { everyAge } : undefined,
+      shards: validators < SHARD_REPLICAS ? { replicas: validators } : undefined,
+    }),
+  };
+  const [issue] = Model.safeParse(model).error?.issues ?? [];
+  if (issue === undefined) return model;
+  throw usageError(
+    `The Model would be invalid at ${issue.path.join('.')}: ${issue.message}`,
+    'See murmur train --help',
+  );
+}

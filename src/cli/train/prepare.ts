@@ -1,0 +1,61 @@
+/** All that `train` does with its file before it sends anything. */
+import { resolve } from 'node:path';
+import { NAME_MAX, type TrainingSpec } from '../../api/index.ts';
+import { usageError } from '../../client/errors.ts';
+import { bytes, plural } from '../../client/numbers.ts';
+import { openLocalData } from '../../client/upload/local-data.ts';
+import { type PackedUpload, packUpload } from '../../client/upload/pack.ts';
+import type { OnDataProgress } from '../../data/index.ts';
+import type { Io } from '../io.ts';
+import type { Report } from '../up/show-steps.ts';
+import { type FileInspection, type InspectFlags, inspectFile, taskText } from './inspect.ts';
+import { baseOf, modelNameOf } from './new-model.ts';
+import { byteProgress, detail, runStep } from './steps.ts';
+
+export interface Prepared {
+  readonly found: FileInspection;
+  readonly packed: PackedUpload;
+  readonly isPretrained: boolean;
+}
+
+/** The checks that take no time. @returns the name of the Model @throws CommandError */
+export async function checkArguments(
+  { file, name }: { readonly file: string; readonly name?: string },
+  io: Io,
+): Promise<string> {
+  if (/^[a-z][a-z0-9]{1,8}:\/\//.test(file))
+    throw usageError(
+      'train takes a file of this machine, not a URL.',
+      'Download it, or apply a Model that has the URL in data.source.url.',
+    );
+  if (name !== undefined && (name.length > NAME_MAX || !/^[a-z]([-a-z0-9]*[a-z0-9])?$/.test(name)))
+    throw usageError(
+      `"${name}" is not a valid name for a Model.`,
+      `Use lower-case letters, digits and "-": --name ${modelNameOf(name)}`,
+    );
+  const { path } = await openLocalData(resolve(io.folder, file));
+  return name ?? modelNameOf(path);
+}
+
+/** Reads and hashes the file, and says what it takes the task to be. @throws CommandError */
+export async function prepare(flags: InspectFlags, earlier: TrainingSpec | undefined, io: Io): Promise<Prepared> {
+  const read = async (report: Report) => {
+    const show = byteProgress(report, io);
+    const onProgress: OnDataProgress = ({ bytes: done, of }) =>
+      done !== undefined && of !== undefined && show(done, of);
+    const found = await inspectFile(flags, io, { earlier, onProgress });
+    return { found, packed: await packUpload(resolve(io.folder, flags.file), { signal: io.signal, onProgress: show }) };
+  };
+  const { found, packed } = await runStep(
+    'data',
+    io,
+    read,
+    ({ found: { rows, kind }, packed: { source, bytes: size } }) =>
+      `${source.file}: ${plural(rows, kind === 'images' ? 'image' : 'row')}, ${bytes(size)}`,
+  );
+  const pretrained = earlier === undefined ? baseOf(found, flags.base) : earlier.architecture.pretrained?.hub;
+  detail('task', taskText(found), io);
+  if (pretrained !== undefined) detail('base', pretrained, io);
+  for (const note of found.notes) detail('note', note, io);
+  return { found, packed, isPretrained: pretrained !== undefined };
+}

@@ -1,0 +1,57 @@
+/** Sends the data of a Model that was just written, and follows its training. */
+import type { Model } from '../../api/index.ts';
+import type { Connection } from '../../client/cluster/connection.ts';
+import { reasonOf } from '../../client/errors.ts';
+import { bytes } from '../../client/numbers.ts';
+import type { WrittenModel } from '../../client/train/write-model.ts';
+import type { PackedUpload } from '../../client/upload/pack.ts';
+import { sendUpload } from '../../client/upload/send.ts';
+import type { Io } from '../io.ts';
+import type { Report } from '../up/show-steps.ts';
+import { followTraining, Untrainable } from './follow.ts';
+import { byteProgress, runStep } from './steps.ts';
+
+/** Undoes the change of the Model unless all data arrive. @throws CommandError */
+export async function sendData(
+  connection: Connection,
+  written: WrittenModel,
+  packed: PackedUpload,
+  io: Io,
+): Promise<void> {
+  const { network } = written.model.spec;
+  const send = (report: Report) =>
+    sendUpload(packed, { connection, network, onProgress: byteProgress(report, io) }, io);
+  try {
+    await runStep('upload', io, send, ({ sentBytes }) =>
+      sentBytes === 0 ? 'the validators have these data already' : `${bytes(sentBytes)} sent`,
+    );
+  } catch (error) {
+    await undo(written, io);
+    throw error;
+  }
+}
+
+/** Training goes on after Ctrl-C. @throws CommandError */
+export async function awaitTraining(
+  connection: Connection,
+  written: WrittenModel,
+  timeout: number,
+  io: Io,
+): Promise<Model> {
+  const { name } = written.model.metadata;
+  try {
+    return await followTraining(connection, written.model, timeout, io);
+  } catch (error) {
+    if (io.signal.aborted) io.note(`Training goes on. To end it: kubectl delete mdl ${name} ${connection.where}`);
+    // The earlier data of an existing Model are gone by now, but its version still answers.
+    else if (error instanceof Untrainable && written.isNew) await undo(written, io);
+    throw error;
+  }
+}
+
+/** Its failure must not hide the error that has led here. */
+async function undo(written: WrittenModel, io: Io): Promise<void> {
+  const stays = (error: unknown): string =>
+    `The Model ${written.model.metadata.name} stays, and waits for its data: ${reasonOf(error)}`;
+  io.note(await written.undo().catch(stays));
+}

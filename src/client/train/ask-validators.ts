@@ -1,0 +1,58 @@
+/** What validators know of a Model before and after its training. */
+import type { Model, ModelEvaluation } from '../../api/index.ts';
+import { chooseValidators, runningIn } from '../cluster/choose.ts';
+import type { Connection } from '../cluster/connection.ts';
+import { listFleets } from '../cluster/list.ts';
+import { failed } from '../errors.ts';
+import type { ClientIo } from '../io.ts';
+import type { Result } from '../pod/exchange.ts';
+import { type Description, describeVersion } from '../predict/describe.ts';
+import { fetchEvaluation } from '../predict/fetch-evaluation.ts';
+
+const RETRY_MS = 500;
+/** Validators may be starting, or loading the version. */
+const TIMEOUT_MS = 120_000;
+
+type Ask<T> = (pod: string) => Promise<Result<T>>;
+
+async function firstAnswer<T>(
+  connection: Connection,
+  { metadata, spec }: Model,
+  ask: Ask<T>,
+  io: ClientIo,
+): Promise<T> {
+  let refusal = 'no validator runs';
+  for (const end = io.now() + TIMEOUT_MS; io.now() < end; await io.wait(RETRY_MS, io.signal)) {
+    const listed = await listFleets(connection.client, connection.namespace, io.signal);
+    if (runningIn(spec.network, listed).length === 0) continue;
+    for (const pod of chooseValidators(listed, metadata.name, connection)) {
+      const result = await ask(pod);
+      if ('value' in result) return result.value;
+      refusal = result.refusal;
+    }
+  }
+  throw failed(`The Model ${metadata.name} does not answer: ${refusal}`, `See why: murmur status ${connection.where}`);
+}
+
+/** The columns and classes of the served version; undefined if there is none, or it asks for an API key. */
+export async function servedInputs(
+  connection: Connection,
+  model: Model,
+  io: ClientIo,
+): Promise<Description | undefined> {
+  const { metadata, spec, status } = model;
+  if (status?.version === undefined || spec.task === 'generation' || spec.serving?.apiKeySecretRef) return undefined;
+  const isPretrained = spec.architecture.pretrained !== undefined;
+  const ask: Ask<Description> = (pod) =>
+    describeVersion({ ...connection, pod }, metadata.name, undefined, io.signal, isPretrained);
+  return firstAnswer(connection, model, ask, io);
+}
+
+/** How the served version does on the test rows. */
+export const servedEvaluation = (connection: Connection, model: Model, io: ClientIo): Promise<ModelEvaluation> =>
+  firstAnswer(
+    connection,
+    model,
+    (pod) => fetchEvaluation({ ...connection, pods: [pod] }, model.metadata.name, io.signal),
+    io,
+  );

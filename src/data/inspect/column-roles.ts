@@ -1,0 +1,120 @@
+/** Guesses what the columns of a table are for: label, text, identifier or leak. Pure. */
+import { DataError } from '../errors.ts';
+import { listed } from '../names.ts';
+import { looksLikeQuantity, quantityOf } from '../quantities.ts';
+import { determines, ID_NAME, isCorrelated } from '../text/column-notes.ts';
+import { LIKELY_NAME } from '../text/label-column.ts';
+import { MAX_CATEGORIES } from '../text/survey.ts';
+import { type Decimal, isMissing, isNullWord, kindOf } from '../text/values.ts';
+
+/** In fewer rows, a column may be unique or match the label by chance. */
+const MIN_ROWS = 20;
+const FEW_CLASSES = 20;
+/** Names that features have as often as labels. */
+const VAGUE_NAME = /^(class(es)?|category|result|response|y)$/i;
+
+/** A column in a sample of rows. */
+export class SampledColumn {
+  /** As the spec names it: by its name, or else by its number. */
+  readonly name: string;
+  /** Empty where they are missing. */
+  readonly cells: readonly string[];
+  readonly #present: readonly string[];
+  readonly #distinct: number;
+  readonly #decimal: Decimal;
+
+  constructor(name: string, cells: readonly string[], decimal: Decimal) {
+    this.name = name;
+    this.cells = cells.map((cell) => (isMissing(cell) ? '' : cell));
+    this.#present = this.cells.filter((cell) => cell !== '');
+    this.#distinct = new Set(this.#present).size;
+    this.#decimal = decimal;
+  }
+
+  /** NaN for cells that are no numbers. */
+  get numbers(): readonly number[] {
+    return this.cells.map((cell) => quantityOf(cell, this.#decimal));
+  }
+
+  /** A few words among the numbers are mistakes, which the reader reports. */
+  get isQuantity(): boolean {
+    const numbers = this.numbers.filter((value) => !Number.isNaN(value));
+    if (numbers.length < 0.9 * this.#present.filter((cell) => !isNullWord(cell)).length) return false;
+    const rowsOf = new Map([...Map.groupBy(numbers, (value) => value)].map(([value, { length }]) => [value, length]));
+    return !numbers.every(Number.isInteger) || rowsOf.size > 4 * MAX_CATEGORIES || looksLikeQuantity(rowsOf);
+  }
+
+  get hasFewClasses(): boolean {
+    return this.#distinct <= FEW_CLASSES && !this.isQuantity;
+  }
+
+  /** Whether it has words, and too many different ones for categories. */
+  get isFreeText(): boolean {
+    const isWord = (cell: string): boolean =>
+      kindOf(cell, this.#decimal) === 'text' && Number.isNaN(quantityOf(cell, this.#decimal));
+    if (this.#distinct <= MAX_CATEGORIES && !this.isUnique(0.5)) return false;
+    return new Set(this.#present.filter(isWord)).size >= Math.min(MIN_ROWS, this.#distinct);
+  }
+
+  /** Whether it names or counts the rows. */
+  get isIdentifier(): boolean {
+    if (!this.isUnique(0.9)) return false;
+    const [first, ...next] = this.numbers.slice(0, MIN_ROWS);
+    return ID_NAME.test(this.name) || ((first === 0 || first === 1) && next.every((n, i) => n === first + i + 1));
+  }
+
+  /** Whether most cells have this many words. In scripts without spaces, two characters count as one. */
+  hasWords(words: number): boolean {
+    const count = (cell: string): number => cell.slice(0, 500).match(/\p{Lo}{2}|\p{L}\S*/gu)?.length ?? 0;
+    if (this.#distinct < Math.min(MIN_ROWS, this.#present.length / 2)) return false;
+    return 2 * this.#present.filter((cell) => count(cell) >= words).length > this.#present.length;
+  }
+
+  /** Whether at least this share of the cells differ. */
+  isUnique(share: number): boolean {
+    return this.#distinct >= MIN_ROWS && this.#distinct >= share * this.#present.length;
+  }
+}
+
+/** The only column that is named like a label, or else the last one if it has classes. @throws DataError if that is in doubt */
+export function guessLabel(file: string, columns: readonly SampledColumn[]): SampledColumn {
+  const possible = columns.filter((column) => !column.isFreeText && !column.isIdentifier && !column.hasWords(6));
+  const hasX = columns.some(({ name }) => /^x$/i.test(name));
+  const named = possible.filter(({ name }) => LIKELY_NAME.test(name) || (!hasX && /^y$/i.test(name)));
+  const clear = named.filter(({ name }) => !VAGUE_NAME.test(name));
+  const last = possible.slice(-1).filter(({ hasFewClasses }) => hasFewClasses || possible.length === 1);
+  const likely =
+    clear.length > 0
+      ? named.filter((one) => clear.includes(one) || last.includes(one))
+      : [...new Set([...named, ...last])];
+  const [only] = likely;
+  if (only !== undefined && likely.length === 1 && (only.hasFewClasses || clear.length > 0 || only === possible.at(-1)))
+    return only;
+  const names = (likely.length > 1 ? likely : columns).map(({ name }) => name);
+  throw new DataError(
+    'DataMalformed',
+    `It is not clear which column of ${file} is to be predicted. Set data.label to one of: ${names.length > 40 ? listed(names) : names.join(', ')}.`,
+  );
+}
+
+/** Whether a column restates the label, by its values or by where it has none. */
+export function leaks(column: SampledColumn, label: SampledColumn, isRegression: boolean): boolean {
+  if (isRegression) {
+    const [values, labels] = [column.numbers, label.numbers];
+    const rows = [...labels.keys()].filter((row) => !Number.isNaN(Number(values[row]) + Number(labels[row])));
+    return (
+      rows.length >= MIN_ROWS &&
+      isCorrelated(
+        (i) => values[rows[i] ?? 0] ?? 0,
+        rows.map((row) => labels[row] ?? 0),
+      )
+    );
+  }
+  const rows = [...label.cells.keys()].filter((row) => label.cells[row] !== '');
+  const labels = rows.map((row) => label.cells[row]);
+  const cellAt = (i: number): string => column.cells[rows[i] ?? 0] ?? '';
+  if (!determines(cellAt, labels) && !determines((i) => Number(cellAt(i)) === 0, labels)) return false;
+  return Map.groupBy(labels, (one) => one)
+    .values()
+    .every(({ length }) => labels.length - length >= MIN_ROWS / 2);
+}

@@ -1,0 +1,33 @@
+import type { TableSpec } from '../tables.ts';
+
+/** What a file has, and how a Model should read it. */
+export interface Inspection {
+  readonly kind: 'table' | 'texts' | 'arrays' | 'images' | 'conversations';
+  readonly task: 'classification' | 'regression' | 'generation';
+  /** Fields of `spec.data` that were guessed. */
+  readonly data: Pick<TableSpec, 'label' | 'text' | 'ignore' | 'missing'>;
+  readonly rows: number;
+  /** Empty unless the task is classification. */
+  readonly classes: readonly string[];
+  /** Names of a table's feature columns. */
+  readonly columns?: readonly string[];
+  /** Of a record, or of the first image. */
+  readonly shape?: readonly number[];
+  /** Columns that restate the label. */
+  readonly leaks?: readonly string[];
+  readonly notes: readonly string[];
+}
+
+/** What is known before a file is read. The fields of the spec are never overruled. */
+export interface InspectOptions {
+  readonly spec: TableSpec;
+  /** Columns that are used although they look like identifiers or leaks. */
+  readonly keep?: readonly string[] | undefined;
+  /** Whether the model is a pretrained one, which reads texts and not tables. */
+  readonly isPretrained?: boolean;
+  /** Whether the spec is that of a Model, so that nothing is left to guess. */
+  readonly isSettled?: boolean;
+}
+
+export const classNames = (classes: number, names: readonly string[] | undefined): readonly string[] =>
+  names ?? Array.from({ length: classes }, (_, label) => String(label));
