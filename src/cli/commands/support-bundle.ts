@@ -1,9 +1,9 @@
-import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { withConnection } from '../../client/cluster/connection.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { bytes } from '../../client/numbers.ts';
+import { createFile } from '../../disk/index.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { table } from '../render/table.ts';
@@ -43,7 +43,7 @@ const columns = [
 /** Creates the file. An existing one is never replaced. */
 async function writeNew(file: string, content: Uint8Array): Promise<void> {
   try {
-    await writeFile(file, content, { flag: 'wx' });
+    await createFile(file, content);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') {
       throw usageError(`${file} exists already.`, 'Choose another file with --out.');

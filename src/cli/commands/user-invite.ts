@@ -1,8 +1,6 @@
-import { rm, writeFile } from 'node:fs/promises';
-import { resolve } from 'node:path';
 import { PORTS } from '../../api/index.ts';
 import { unlessForbidden } from '../../client/cluster/connection.ts';
-import { failed, fileReason, usageError } from '../../client/errors.ts';
+import { usageError } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
 import { admitPeer, checkAcceptsUsers, checkName, removeMembership } from '../../client/user/admission.ts';
 import { type ModelConnection, type SessionOptions, withModel } from '../../client/user/join-overlay.ts';
@@ -11,6 +9,7 @@ import { addressText, generateIdentity } from '../../membership/index.ts';
 import { invitationText } from '../../user/index.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
+import { writeKeyFile } from '../keys/key-file.ts';
 import { printJson } from '../render/json.ts';
 
 /** Flags of `murmur user invite`. */
@@ -54,7 +53,7 @@ export async function userInvite(flags: UserInviteFlags, io: Io): Promise<void> 
         identity: key,
         charter: trusted.signed,
       });
-      await writeInvitation(flags.out, text, io);
+      await writeKeyFile(flags.out, text, io, 'invitation');
       return { network, model: flags.model, peerId, name: flags.name, until: until.toISOString(), addresses };
     } catch (error) {
       await removeMembership(scope, entry, io);
@@ -90,18 +89,4 @@ async function podAddress(
   const found = await unlessForbidden(client.find(Pod, { namespace, name: pod }, { signal: io.signal }));
   const ip = found?.status?.podIP;
   return ip === undefined ? undefined : `/${ip.includes(':') ? 'ip6' : 'ip4'}/${ip}/tcp/${PORTS.p2p}`;
-}
-
-async function writeInvitation(file: string, text: string, io: Io): Promise<void> {
-  if (file === '-') return void io.out.write(text);
-  const path = resolve(io.folder, file);
-  try {
-    await writeFile(path, text, { mode: 0o600, flag: 'wx' });
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') await rm(path, { force: true });
-    throw failed(
-      `The invitation could not be written to ${file}: ${fileReason(error)}.`,
-      'Choose a file that does not exist yet, in a folder that you can write to.',
-    );
-  }
 }

@@ -1,7 +1,8 @@
 /** The key that identifies a user, in a file that only its owner can read. */
-import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import { createFile } from '../../disk/index.ts';
 import { generateIdentity, MalformedKeyError, parseIdentity } from '../../membership/index.ts';
 import { failed, fileReason } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
@@ -26,7 +27,7 @@ export async function userIdentity(file: string): Promise<UserIdentity> {
   try {
     await mkdir(dirname(file), { recursive: true, mode: 0o700 });
     const { key, peerId } = await generateIdentity();
-    await writeFile(file, key, { mode: 0o600, flag: 'wx' });
+    await createFile(file, key, 0o600);
     return { key, peerId, file, isNew: true };
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') return readIdentity(file);

@@ -1,4 +1,3 @@
-import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { modelUid } from '../../../api/index.ts';
 import { runningIn } from '../../../client/cluster/choose.ts';
@@ -9,6 +8,7 @@ import { askEvidence, type Collected } from '../../../client/evidence/ask-eviden
 import { type AnyEvidence, evidenceJson } from '../../../client/evidence/read-evidence.ts';
 import { fetchAccusation } from '../../../client/evidence/transfer.ts';
 import { apiKeyOf } from '../../../client/predict/api-key.ts';
+import { createFile } from '../../../disk/index.ts';
 import {
   type ConvictionLine,
   convictionLines,
@@ -63,7 +63,7 @@ export async function evidenceGet({ which, out, apiKeyFile, ...flags }: Evidence
     return;
   }
   try {
-    await writeFile(resolve(io.folder, out), text, { flag: 'wx' });
+    await createFile(resolve(io.folder, out), text);
   } catch (error) {
     throw failed(
       `The evidence could not be written to ${out}: ${fileReason(error)}.`,
