@@ -66,7 +66,7 @@ export async function conversationFormOf(
     new Set(texts.filter((text) => typeof text === 'string' && pattern.test(text))).size > rows.length / 3;
   if (form === 'messages') {
     const isList = (value: unknown): boolean => Array.isArray(value) || (typeof value === 'string' && value[0] === '[');
-    return rows.some((fields) => fields.values().some(isList)) ? form : undefined;
+    return rows.some((fields) => [...fields.values()].some(isList)) ? form : undefined;
   }
   // Labels repeat or are numbers, and a table that spaces separate has no sentences.
   if (areMost(rows.map(answerOf), /\p{L}/u)) return form;

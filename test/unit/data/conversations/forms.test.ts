@@ -1,15 +1,22 @@
 import { readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { conversationFormOf, DataError, DEFAULT_DATA_LIMITS, readConversations } from '../../../../src/data/index.ts';
+import {
+  type Conversation,
+  conversationFormOf,
+  DataError,
+  DEFAULT_DATA_LIMITS,
+  readConversations,
+} from '../../../../src/data/index.ts';
 import { tarGz, zip } from '../data-files.ts';
 
 const context = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };
 const opened = (file: string | Buffer) => [Buffer.from(file), 'rows', { format: 'auto' }, context] as const;
 const read = async (file: string | Buffer) =>
-  (await Array.fromAsync(readConversations(...opened(file)))).map((row) =>
+  (await Readable.from(readConversations(...opened(file))).toArray()).map((row: Conversation) =>
     'messages' in row ? row.messages.map(({ role, content }) => `${role}: ${content}`) : row.prompt + row.completion,
   );
 const saved = (name: string): Buffer => readFileSync(join(import.meta.dirname, name));
