@@ -8,5 +8,7 @@ find "$1" -type f \( -name '*.map' -o -name '*.d.ts' -o -name '*.d.mts' -o -name
 find "$1/@tensorflow" -path '*/dist/*' -type f \( -name '*.es2017*' -o -name '*.fesm*' -o -name '*.min.js' \) -delete
 # npm installs the compiler as an optional peer of viem, whose CommonJS copies we never import.
 rm -rf "$1/typescript" "$1/@typescript" "$1/.bin/tsc" "$1/viem/_cjs" "$1/ox/_cjs" "$1/viem/trusted-setups"
+# Node loads only the CommonJS copies of the AWS SDK.
+rm -rf "$1"/@aws-sdk/*/dist-es "$1"/@smithy/*/dist-es
 find "$1" -type d \( -name .github -o -name __tests__ -o -name docs \) -prune -exec rm -rf {} +
 find "$1" -type d -empty -delete

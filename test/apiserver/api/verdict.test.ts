@@ -5,6 +5,7 @@ import { apiServer } from '../harness.ts';
 import { withAllDefaults } from './stored-spec.ts';
 import { CASES, type Case } from './verdict.table.ts';
 import { AUDIT_CASES } from './verdict-audit.table.ts';
+import { GRANT_CASES } from './verdict-grants.table.ts';
 import { PIPELINE_CASES } from './verdict-pipeline.table.ts';
 import { PRETRAINED_CASES } from './verdict-pretrained.table.ts';
 import { PRIVACY_CASES } from './verdict-privacy.table.ts';
@@ -62,9 +63,15 @@ async function byApiServer(of: Case, index: number): Promise<Verdict> {
 
 describe('zod and the API server agree on', () => {
   test.each(
-    [...CASES, ...PRETRAINED_CASES, ...SCHEMA_CASES, ...PRIVACY_CASES, ...AUDIT_CASES, ...PIPELINE_CASES].map(
-      (of, index) => [`a ${of.kind} ${of.title}`, of, index] as const,
-    ),
+    [
+      ...CASES,
+      ...GRANT_CASES,
+      ...PRETRAINED_CASES,
+      ...SCHEMA_CASES,
+      ...PRIVACY_CASES,
+      ...AUDIT_CASES,
+      ...PIPELINE_CASES,
+    ].map((of, index) => [`a ${of.kind} ${of.title}`, of, index] as const),
   )('%s', async (_, of, index) => {
     const zod = byZod(of, index);
     const server = await byApiServer(of, index);

@@ -51,7 +51,7 @@ export class MockHub implements AsyncDisposable {
     this.#repositories = repositories;
   }
 
-  /** @param repositories by name, such as `test/bert`; a text is a folder */
+  /** @param repositories by name, such as `test/bert` or `datasets/test/rows`; a text is a folder */
   static async start(repositories: Readonly<Record<string, MockRepository | string>>): Promise<MockHub> {
     const entries = Object.entries(repositories).map(([name, one]) => [
       name,
@@ -94,8 +94,9 @@ export class MockHub implements AsyncDisposable {
     const refuse = (status: number, code: string) => json(status, { error: code }, { 'x-error-code': code });
     if (this.faults.status !== undefined) return refuse(this.faults.status, 'Fault');
     const url = new URL(request.url!, this.url);
-    const route = /^(?:\/api\/models)?\/(.+?)\/(revision|tree|resolve)\/([^/]+)\/?(.*)$/.exec(url.pathname);
-    const [, name = '', kind, revision, file = ''] = route ?? [];
+    const route = /^(?:\/api(?:\/models)?)?\/(.+?)\/(revision|tree|resolve)\/([^/]+)\/?(.*)$/.exec(url.pathname);
+    const [, name = '', kind, revision, encoded = ''] = route ?? [];
+    const file = decodeURIComponent(encoded);
     const repository = this.#repositories[name];
     if (repository === undefined) return refuse(authorization === undefined ? 401 : 404, 'RepoNotFound');
     const { folder, license = 'apache-2.0', token } = repository;
@@ -104,13 +105,15 @@ export class MockHub implements AsyncDisposable {
     if (kind === 'revision') return json(200, { id: name, sha, gated: token ? 'auto' : false, cardData: { license } });
     const entries = this.#entriesOf(repository);
     if (kind === 'tree') {
+      const isRecursive = url.searchParams.get('recursive') === 'true';
+      const prefix = file && `${file}/`;
+      const listed = entries.filter(
+        (entry) => entry.path.startsWith(prefix) && (isRecursive || !entry.path.includes('/', prefix.length)),
+      );
+      if (file !== '' && listed.length === 0) return refuse(404, 'EntryNotFound');
       const end = Number(url.searchParams.get('cursor') ?? 0) + PAGE_SIZE;
       url.searchParams.set('cursor', String(end));
-      return json(
-        200,
-        entries.slice(end - PAGE_SIZE, end),
-        end < entries.length ? { link: `<${url}>; rel="next"` } : {},
-      );
+      return json(200, listed.slice(end - PAGE_SIZE, end), end < listed.length ? { link: `<${url}>; rel="next"` } : {});
     }
     if (origin === 'hub' && token !== undefined && authorization !== `Bearer ${token}`)
       return refuse(authorization === undefined ? 401 : 403, 'GatedRepo');

@@ -26,6 +26,20 @@ describe('the pod of a validator', () => {
     expect(mounts).toMatchObject([undefined, { mountPath: '/data/secret/hub.tokens', readOnly: true }]);
   });
 
+  it('has its grants, and only the keys of their Secrets that they need', () => {
+    const grants = [
+      { url: 's3://lake/$(HOME)', secretRef: { name: 'lake' } },
+      { url: 'hf://acme', secretRef: { name: 'lake' } },
+    ];
+    const pod = buildPod(node({ grants }), SETTING);
+    const { secret } = pod.spec?.volumes?.find((volume) => volume.secret?.secretName === 'lake') ?? {};
+    const keys = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN', 'token'];
+    expect(secret).toMatchObject({ items: keys.map((key) => ({ key })), optional: true });
+    const { value = '' } = pod.spec?.containers[0]?.env?.find(({ name }) => name === 'MURMURATION_GRANTS') ?? {};
+    expect(value).not.toContain('$');
+    expect(JSON.parse(value)).toEqual(grants);
+  });
+
   it('passes the arguments that the program expects', () => {
     const [signer, validator] = containers(buildPod(node(), SETTING));
     expect(signer).toMatchObject({
