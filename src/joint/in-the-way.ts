@@ -13,7 +13,7 @@ export interface ModelInTheWay {
  * @param models all Models of the namespace
  */
 export function modelsInTheWay(
-  agreement: Agreement,
+  agreement: Pick<Agreement, 'models'>,
   network: string,
   models: readonly Pick<Model, 'metadata' | 'spec' | 'status'>[],
 ): readonly ModelInTheWay[] {

@@ -46,7 +46,7 @@ export interface ApprovalOptions {
 
 /** The costs of an agreement's models, by uid. @throws CommandError if one is refused */
 export async function checkedCosts(
-  { models }: Agreement,
+  { models }: Pick<Agreement, 'models'>,
   measureBase: MeasureBase,
 ): Promise<ReadonlyMap<string, ModelCost>> {
   const costs = await Promise.all(models.map(async (model) => ({ model, cost: await costOf(model, measureBase) })));

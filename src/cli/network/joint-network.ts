@@ -157,7 +157,11 @@ export const isObserved = ({ metadata, status }: Network): boolean =>
   (status?.observedGeneration ?? -1) >= (metadata.generation ?? 0);
 
 /** @throws CommandError if Models are in the way of the agreement */
-export async function checkNoOtherModels(connection: Connection, name: string, agreement: Agreement): Promise<void> {
+export async function checkNoOtherModels(
+  connection: Connection,
+  name: string,
+  agreement: Pick<Agreement, 'models'>,
+): Promise<void> {
   const { items } = await connection.client.list(listedKinds.models, { namespace: connection.namespace });
   const others = modelsInTheWay(agreement, name, items).map((model) => model.name);
   if (others.length === 0) return;

@@ -1,19 +1,10 @@
-import { KINDS, Network } from '../../../api/index.ts';
 import { withConnection } from '../../../client/cluster/connection.ts';
 import { listedKinds } from '../../../client/cluster/list.ts';
-import { usageError } from '../../../client/errors.ts';
 import { decodeCard } from '../../../joint/index.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { writeOwnFile } from '../../network/files.ts';
-import {
-  changeSpec,
-  isObserved,
-  type JointNetwork,
-  listNetworks,
-  NetworkKind,
-  waitFor,
-} from '../../network/joint-network.ts';
+import { applyNetwork, findOwnNetwork, newNetwork } from '../../network/own-network.ts';
 import { type SeatFlags, seatSpecs } from '../../network/seat-specs.ts';
 import { printJson } from '../../render/json.ts';
 
@@ -29,27 +20,15 @@ export async function networkInit(name: string, flags: InitFlags, io: Io): Promi
   const { owner, timeout, out = `${owner}.json` } = flags;
   const made = await withConnection(flags, io, async (connection) => {
     const { client, namespace } = connection;
-    const present = (await listNetworks(connection)).find(({ metadata }) => metadata.name === name);
-    if (present !== undefined && present.spec.owner !== owner) {
-      throw usageError(
-        `Network ${name} exists ${present.spec.owner === undefined ? 'with a chain, and without an owner' : `with the owner ${present.spec.owner}`}.`,
-        present.spec.owner === undefined
-          ? 'A joint network needs a deployment of its own. Use another network, or delete the Network.'
-          : 'Use that name, or delete the Network.',
-      );
-    }
+    const present = await findOwnNetwork(connection, name, owner);
     const { items } = await client.list(listedKinds.nodes, { namespace });
     const seats = seatSpecs(name, items, present?.spec.seats, flags);
-    const { apiVersion, kind } = KINDS.Network;
-    const parsed = Network.safeParse({ apiVersion, kind, metadata: { name, namespace }, spec: { owner, seats } });
-    if (!parsed.success) {
-      const problems = parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`);
-      throw usageError(`The Network is not valid:\n  ${problems.join('\n  ')}`, 'Correct the name or the flags.');
-    }
-    if (present === undefined) await client.create(NetworkKind, parsed.data, { fieldManager: 'murmur' });
-    else await changeSpec(connection, name, () => ({ seats }));
-    const result = ({ object }: JointNetwork) => (isObserved(object) ? object.status?.card : undefined);
-    const card = await waitFor(connection, name, { what: 'written the card', timeout, result }, io);
+    const card = await applyNetwork(
+      connection,
+      newNetwork(name, owner, seats),
+      { isNew: present === undefined, timeout },
+      io,
+    );
     return { namespace, network: name, seats: seats.map(({ node }) => node), card };
   });
   const file = await writeOwnFile(out, `${JSON.stringify(made.card, null, 2)}\n`, decodeCard, io);

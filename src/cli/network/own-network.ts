@@ -1,0 +1,52 @@
+/** Creates our Network, and gets its card. */
+import { KINDS, Network, type SeatSpec } from '../../api/index.ts';
+import type { Connection } from '../../client/cluster/connection.ts';
+import { usageError } from '../../client/errors.ts';
+import type { Card } from '../../joint/index.ts';
+import type { Io } from '../io.ts';
+import { changeSpec, isObserved, type JointNetwork, listNetworks, NetworkKind, waitFor } from './joint-network.ts';
+
+/** @throws CommandError if the Network exists, but not for this owner */
+export async function findOwnNetwork(
+  connection: Connection,
+  name: string,
+  owner: string,
+): Promise<Network | undefined> {
+  const present = (await listNetworks(connection)).find(({ metadata }) => metadata.name === name);
+  if (present !== undefined && present.spec.owner !== owner) {
+    throw usageError(
+      `Network ${name} exists ${present.spec.owner === undefined ? 'with a chain, and without an owner' : `with the owner ${present.spec.owner}`}.`,
+      present.spec.owner === undefined
+        ? 'A joint network needs a deployment of its own. Use another network, or delete the Network.'
+        : 'Use that name, or delete the Network.',
+    );
+  }
+  return present;
+}
+
+/** @throws CommandError if the API server would refuse it */
+export function newNetwork(name: string, owner: string, seats: readonly SeatSpec[]): Network {
+  const { apiVersion, kind } = KINDS.Network;
+  const parsed = Network.safeParse({ apiVersion, kind, metadata: { name }, spec: { owner, seats } });
+  if (!parsed.success) {
+    const problems = parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`);
+    throw usageError(`The Network is not valid:\n  ${problems.join('\n  ')}`, 'Correct the name or the flags.');
+  }
+  return parsed.data;
+}
+
+/** Creates a Network, or changes the seats of the present one, and waits for the card. @throws CommandError */
+export async function applyNetwork(
+  connection: Connection,
+  network: Network,
+  { isNew, timeout }: { readonly isNew: boolean; readonly timeout: number },
+  io: Io,
+): Promise<Card> {
+  const { client, namespace } = connection;
+  const { name } = network.metadata;
+  if (isNew)
+    await client.create(NetworkKind, { ...network, metadata: { name, namespace } }, { fieldManager: 'murmur' });
+  else await changeSpec(connection, name, () => ({ seats: network.spec.seats }));
+  const result = ({ object }: JointNetwork) => (isObserved(object) ? object.status?.card : undefined);
+  return waitFor(connection, name, { what: 'written the card', timeout, result }, io);
+}
