@@ -1,5 +1,5 @@
 /** Describes an agreement to the administrator who is to sign it. Pure. */
-import { hasAdaptivePace, loraSettingsOf, ModelSpec } from '../../api/index.ts';
+import { type DataSchema, hasAdaptivePace, loraSettingsOf, ModelSpec } from '../../api/index.ts';
 import { cut, deepEqual, FULL_FACTOR, isRecord } from '../../base/index.ts';
 import { bytes, count, plural } from '../../client/numbers.ts';
 import {
@@ -99,7 +99,8 @@ const chainLines = ({ chainId, contracts, accepts }: AgreedChain): string[] => [
   'Signing moves no money. `murmur chain connect` checks the code and the founders of these contracts.',
 ];
 
-function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost | undefined): string[] {
+/** They quote the spec: print them with `printable`. */
+export function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost | undefined): string[] {
   const spec = ModelSpec.safeParse(given).data;
   if (spec === undefined || cost === undefined) return [`Model ${name}`];
   const { architecture, data, learning, task = 'classification' } = spec;
@@ -133,6 +134,20 @@ function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost | undefi
   return [
     `Model ${name}: ${task}, ${base ?? ((layers ?? keras ?? from) === undefined ? `preset ${preset}` : 'own layers')}`,
     ...Object.entries(rows).map(([head, text]) => `  ${head.padEnd(10)} ${text}`),
+    ...(data?.schema === undefined ? [] : schemaLines(data.schema)),
+  ];
+}
+
+/** Every field in full, whatever its name: a schema is usually derived from the rows of an owner. */
+function schemaLines({ columns = [], target, ...labels }: DataSchema): string[] {
+  const fieldsText = (fields: object): string =>
+    Object.entries(fields)
+      .map(([field, value]) => `${field === 'bins' ? 'bins (quantiles)' : field} ${[value].flat().join(', ')}`)
+      .join('; ');
+  return [
+    '  schema     every owner can read this:',
+    ...columns.map(({ name, ...fields }) => `    ${name}: ${fieldsText(fields) || 'a number'}`),
+    `    the label: ${fieldsText({ ...labels, ...target })}`,
   ];
 }
 
