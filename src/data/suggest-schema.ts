@@ -6,7 +6,7 @@ import type { SourceColumn } from './schema.ts';
 import { scalingOf } from './split.ts';
 
 /** A category or class with fewer rows can identify the people in them. */
-const MIN_ROWS = 10;
+export const MIN_ROWS = 10;
 /** Rows that are read at once. */
 const READ_ROWS = 256;
 /** Rare names that a warning shows. */
