@@ -9,6 +9,7 @@ spec:
   architecture:
     preset: mlp
   learning:
+    pace: adaptive # full speed until the model is trained
     optimizer:
       learningRate: "0.1"
       momentum: "0.9"

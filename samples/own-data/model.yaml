@@ -16,6 +16,7 @@ spec:
         - { name: smoker, categories: [never, former, daily] }
       classes: [home, admitted]
   learning:
+    pace: adaptive # full speed until the model is trained
     baseline: true
     target:
       metric: accuracy
