@@ -138,7 +138,7 @@ async function reconcileNetwork(
   if (!isConnected || current.isVotingChanging) return { requeueAfterMs: DIAL_MS };
   const now = deps.now();
   const due = [untilRenewal(charter, now), untilFactors(charter, now), untilNextEnd(charter.members, now) ?? HOUR_MS];
-  return { requeueAfterMs: Math.min(...due) };
+  return { requeueAfterMs: Math.min(...due, ...parts.flatMap((part) => part.requeueAfterMs ?? [])) };
 }
 
 /** The charter in force, and whether its voting sets are about to change. */

@@ -33,7 +33,11 @@ export interface PublishedCharter {
   readonly stakes?: Stakes | undefined;
 }
 
+/** Registers protocols before an overlay starts. The function that it returns is called when the operator leaves the network. */
+type JoinListener = (network: string, overlay: Pick<Overlay, 'handle' | 'charter'>) => () => unknown;
+
 interface Joined {
+  readonly onLeave: readonly (() => unknown)[];
   readonly overlay: Overlay;
   readonly started: Promise<void>;
   readonly dialing: Set<string>;
@@ -58,9 +62,14 @@ export class Overlays {
   readonly #options: OverlaysOptions;
   readonly #joined = new Map<string, Joined>();
   readonly #leaving = new Set<Promise<void>>();
+  readonly #listeners: JoinListener[] = [];
 
   constructor(options: OverlaysOptions) {
     this.#options = options;
+  }
+
+  onJoin(listener: JoinListener): void {
+    this.#listeners.push(listener);
   }
 
   /** Highest number of a charter that peers have and that was signed by the operator's key; 0 if there is none. */
@@ -147,6 +156,7 @@ export class Overlays {
     if (joined === undefined) return;
     this.#joined.delete(network);
     this.#options.reports.leave(network);
+    for (const listener of joined.onLeave) listener();
     const left = joined.overlay
       .stop()
       .catch((error: unknown) =>
@@ -186,6 +196,7 @@ export class Overlays {
     });
     const joined: Joined = {
       overlay,
+      onLeave: this.#listeners.map((listener) => listener(network, overlay)),
       started: overlay.start(),
       dialing: new Set(),
       published: undefined,

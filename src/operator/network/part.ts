@@ -33,6 +33,8 @@ export interface CharterPart extends RoomRule {
   readonly fixedVoting?: FixedVoting;
   /** When this changes, all ValidatorNodes of the network are reconciled. */
   readonly shownByNodes?: unknown;
+  /** For content that changes without any event. */
+  readonly requeueAfterMs?: number;
   /** Performed once the charter is recorded. */
   readonly actions?: readonly Action[];
 }

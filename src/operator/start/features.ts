@@ -3,6 +3,7 @@ import { auditFeature } from '../audit/feature.ts';
 import { chainFeature } from '../chain/feature.ts';
 import type { FollowerTools } from '../chain/follower.ts';
 import { ChainFollowers } from '../chain/followers.ts';
+import { configMapsFeature } from '../config-maps/feature.ts';
 import type { Dependencies } from '../dependencies.ts';
 import type { Feature } from '../feature.ts';
 import { jointFeature } from '../joint/feature.ts';
@@ -11,5 +12,11 @@ import { privacyFeature } from '../privacy/feature.ts';
 /** All optional features. Each works on the charter that those before it have shaped, so privacy also covers agreed models and jobs. */
 export function operatorFeatures(deps: Dependencies, tools: Omit<FollowerTools, 'connect'>): readonly Feature[] {
   const withChains = { ...deps, chains: new ChainFollowers({ ...tools, connect: connectChain }) };
-  return [auditFeature(deps, tools.clock), jointFeature(withChains), chainFeature(withChains), privacyFeature(deps)];
+  return [
+    auditFeature(deps, tools.clock),
+    jointFeature(withChains),
+    chainFeature(withChains),
+    privacyFeature(deps),
+    configMapsFeature(deps.overlays, tools),
+  ];
 }

@@ -1,0 +1,47 @@
+import { answerBlock, DATA_PROTOCOL, MAX_BLOCK_REQUEST_BYTES } from '../../chunks/index.ts';
+import { keyOf, keyText, type ObjectKey, Pod, type Stores } from '../../kube/index.ts';
+import { localMembers } from '../../membership/index.ts';
+import { Refusal, refusingMalformed } from '../../overlay/index.ts';
+import type { Feature } from '../feature.ts';
+import type { Overlays } from '../network/overlays.ts';
+import { mountedConfigMaps } from '../node/children/data-volumes.ts';
+import { lookup } from '../watch/watched.ts';
+import { Copies, type CopiesOptions, type Files, filesOf } from './copies.ts';
+
+const LIMITS = { maxRequestBytes: MAX_BLOCK_REQUEST_BYTES, timeoutMs: 30_000, maxConcurrentPerPeer: 8 };
+
+/** Gives validators the files in ConfigMaps that their pods do not mount. See ADR 61. */
+export function configMapsFeature(
+  overlays: Pick<Overlays, 'onJoin'>,
+  options: Omit<CopiesOptions, 'namespace'>,
+): Feature {
+  const networks = new Map<string, Copies>();
+  overlays.onJoin((network, overlay) => {
+    const isValidator = (peer: string): boolean =>
+      overlay.charter !== undefined &&
+      localMembers(overlay.charter).some(({ peerId, role }) => peerId === peer && role === 'validator');
+    overlay.handle(DATA_PROTOCOL, LIMITS, (request, from) =>
+      refusingMalformed(async () => {
+        if (!isValidator(from)) throw new Refusal('not-allowed', 'only validators of this owner may read data');
+        return answerBlock({ get: async (cid) => networks.get(network)?.block(cid) }, request);
+      }),
+    );
+    return () => networks.delete(network);
+  });
+  return {
+    async charter(stores, network) {
+      const copies = networks.get(keyText(network)) ?? new Copies({ ...options, namespace: network.namespace });
+      networks.set(keyText(network), copies);
+      return [await copies.refresh(unmounted(stores, network))];
+    },
+  };
+}
+
+/** The files of Models that are newer than a pod of their network. */
+function unmounted(stores: Stores, { namespace, name }: ObjectKey): readonly Files[] {
+  const all = lookup.modelsOf(stores, namespace, name).flatMap(({ spec }) => filesOf(spec) ?? []);
+  if (all.length === 0) return [];
+  const pods = lookup.nodesOf(stores, namespace, name).flatMap((node) => stores.of(Pod).get(keyOf(node)) ?? []);
+  const mounts = pods.map(mountedConfigMaps);
+  return all.filter((files) => mounts.some((mounted) => !mounted.includes(files.name)));
+}
