@@ -18,7 +18,9 @@ export {
   DEFAULT_TEST_ROWS,
   hasOwnProbe,
   type ModelData,
+  type OwnFile,
   OwnReading,
+  ownFileOf,
 } from './model/data.ts';
 export * from './model/evaluation.ts';
 export { chosen } from './model/explicit.ts';

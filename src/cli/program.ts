@@ -19,7 +19,7 @@ import { addChat, addEmbed } from './program/pretrained-commands.ts';
 import { addProvenance } from './program/result-commands.ts';
 import { addCompletion } from './program/shell-commands.ts';
 import { addStake } from './program/stake-commands.ts';
-import { addTrain } from './program/train-commands.ts';
+import { addOwnData, addTrain } from './program/train-commands.ts';
 import { addUpgrade } from './program/upgrade-commands.ts';
 import { addUser } from './program/user-commands.ts';
 
@@ -56,6 +56,7 @@ export function createProgram(io: Io): Command {
   addDrain(program, io);
   addSupportBundle(program, io);
   addData(program, io);
+  addOwnData(program, io);
   addPredict(program, io);
   addEmbed(program, io);
   addChat(program, io);

@@ -30,7 +30,7 @@ export { allRows, keyOfText, keysOf } from './row-keys.ts';
 export { Batches, type Examples, Sample } from './sample.ts';
 export type { SourceColumn, TableSchema } from './schema.ts';
 export { tableSchema } from './schema-shape.ts';
-export { dataFingerprint, loadData, loadLocalData, loadWhole } from './sources/load.ts';
+export { dataFingerprint, type LoadedFile, loadData, loadLocalData, loadOwnUpload, loadWhole } from './sources/load.ts';
 export { localSource, mounted } from './sources/local.ts';
 export type { DataSource, FetchLike, ListFiles, OpenUpload, RemoteFile, SourceContext } from './sources/source.ts';
 export { dataSourceOf, fileNameOf } from './sources/sources.ts';

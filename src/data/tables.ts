@@ -64,8 +64,8 @@ export const OWN_DATA = "the validator's own data";
 export const noOwnData = (): DataError =>
   new DataError(
     'DataUnreachable',
-    'data.partition is own, but this validator has no data of its own. Set data.claimName or data.configMap in the ' +
-      'ValidatorNode, or set data.partition of the Model to iid.',
+    'data.partition is own, but this validator has no data of its own. Send it a file with murmur own-data, set ' +
+      'data.claimName or data.configMap in the ValidatorNode, or set data.partition of the Model to iid.',
   );
 
 /**

@@ -32,6 +32,8 @@ export const hasOwnProbe = (
   data: { readonly source?: object | undefined; readonly partition: string } | undefined,
 ): boolean => data?.partition === 'own' && probeOf(data) === 'own';
 
+const uploadCid = (says: string) => text(/^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$/, 59, says);
+
 const source = withRules(
   z.object({
     builtin: z.enum(BUILTIN_DATA).optional().describe('A data set that is part of the release.'),
@@ -60,11 +62,9 @@ const source = withRules(
       .describe('A file or folder in a PersistentVolumeClaim that all validators can mount.'),
     upload: z
       .object({
-        cid: text(
-          /^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$/,
-          59,
-          'data.source.upload.cid must be the CID that murmur train --dry-run prints.',
-        ).describe('CID of the data. Validators accept only bytes that match it.'),
+        cid: uploadCid('data.source.upload.cid must be the CID that murmur train --dry-run prints.').describe(
+          'CID of the data. Validators accept only bytes that match it.',
+        ),
         file: z.string().min(1).max(255).describe('Name of the file or folder that was sent.'),
       })
       .optional()
@@ -118,6 +118,21 @@ const dialect = z.object({
       'The sheet of an Excel workbook. Default: the one with train in its name, else the first that has a table.',
     ),
 });
+
+const ownFile = z.object({
+  node: z.string().min(1).max(63).describe('The ValidatorNode that has the file.'),
+  cid: uploadCid('data.ownFiles.cid must be the CID that murmur own-data writes.').describe(
+    'CID of the file with a secret salt, so that it says nothing about the content.',
+  ),
+  label: columnName.optional().describe('Label column of this file. Default: data.label.'),
+  dialect: dialect.optional().describe('How this file is written, where that differs from data.dialect.'),
+});
+export type OwnFile = z.output<typeof ownFile>;
+
+export const ownFileOf = (
+  data: Pick<ModelData, 'ownFiles'> | undefined,
+  node: string | undefined,
+): OwnFile | undefined => data?.ownFiles?.find((file) => file.node === node);
 
 /** Labelled records, and which validator trains on which of them. */
 export const data = withRules(
@@ -230,6 +245,14 @@ export const data = withRules(
           'validator reads the whole file. ' +
           "own: the validator's local data; then data.source, if set, is used for validation and testing only.",
       ),
+    ownFiles: z
+      .array(ownFile)
+      .max(256)
+      .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['node'] })
+      .optional()
+      .describe(
+        'Own data for this Model, as murmur own-data has sent them to single validators. Others use spec.data of their ValidatorNode.',
+      ),
     schema: dataSchema
       .optional()
       .describe('Columns, classes and scaling. Default: inferred from data.source. murmur data --schema suggests one.'),
@@ -250,6 +273,12 @@ export const data = withRules(
       says: `${ONE_SOURCE} Without shared data, set data.partition: own and data.schema.`,
       at: '.source',
       holds: (self) => probeOf(self) === 'source' || self.partition === 'own',
+    },
+    {
+      cel: `!has(self.ownFiles) || (has(self.partition) && self.partition == 'own')`,
+      says: 'data.ownFiles requires data.partition: own. Set it, or remove data.ownFiles.',
+      at: '.ownFiles',
+      holds: (self) => self.ownFiles === undefined || self.partition === 'own',
     },
     {
       cel: `!has(self.probe) || (self.probe == 'source') == ${HAS_SOURCE}`,

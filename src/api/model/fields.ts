@@ -108,6 +108,8 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'data.split.explicit': agreed('0.4.0'),
   'data.split.validationRows': agreed('0.3.0'),
   'data.partition': agreed('0.1.0', { views: STEPS }),
+  'data.ownFiles': local('0.4.0', { views: [], fields: ['node', 'cid', 'label'] }),
+  'data.ownFiles.dialect': local('0.4.0', { fields: ['separator', 'decimal', 'header', 'dates', 'encoding', 'sheet'] }),
   'data.schema': agreed('0.3.0', { fields: ['classes'] }),
   'data.schema.columns': agreed('0.3.0', {
     fields: ['name', 'kind', 'categories', 'unit', 'fill', 'offset', 'factor'],

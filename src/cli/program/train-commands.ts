@@ -43,3 +43,21 @@ export function addTrain(program: Command, io: Io): void {
     ['murmur train chats.jsonl --dry-run > model.yaml', 'a Model for git'],
   ]).action(async (file, flags) => (await import('../commands/train.ts')).train({ ...flags, file }, io));
 }
+
+export function addOwnData(program: Command, io: Io): void {
+  const ownData = program
+    .command('own-data')
+    .description('Send a file to one validator, as its own data for one Model. No other validator gets it.')
+    .argument('<model>', 'name of a Model with data.partition: own')
+    .argument('<file>', 'a file or folder; at most 4 GiB')
+    .option('--validator <name>', 'the ValidatorNode that gets it (default: the only one of the network)')
+    .option('--label <column>', 'label column, if it is not that of the Model (default: as for the last file)')
+    .option('--dialect <field=value...>', 'how this table is written, where it differs (default: as for the last file)')
+    .option('--yes', 'send the file to a cluster that murmur has not created, without asking');
+  withExamples(withCluster(ownData), [
+    ['murmur own-data visits west.csv --validator west', 'the first file, or a new export'],
+    ['murmur own-data visits west.csv --label discharge', 'its label column has another name'],
+  ]).action(async (model, file, flags) =>
+    (await import('../commands/own-data.ts')).ownData({ ...flags, model, file }, io),
+  );
+}

@@ -64,7 +64,7 @@ function dateCheck(column: SourceColumn, stated: DateOrder | undefined, agreed: 
       if ((stated ?? shown) !== undefined || !isDoubtful) return { dates };
       const misfit =
         `Column ${name} is read as ${dates}, but has no day above 12, so day and month may be swapped. ` +
-        'Set data.dialect.dates of the ValidatorNode to dayFirst or monthFirst.';
+        'Set data.dialect.dates of the ValidatorNode, or --dialect dates= of murmur own-data, to dayFirst or monthFirst.';
       return { dates, misfit };
     },
   };
@@ -81,7 +81,7 @@ function categoryCheck(categories: readonly string[], { missingValues }: CsvOpti
       if (unknown <= cells * MAX_UNKNOWN_SHARE) return {};
       const misfit =
         `Column ${name} has unknown categories in ${Math.round((100 * unknown) / cells)} % of the rows, which count as empty cells. ` +
-        'Check their spelling, and data.dialect.encoding of the ValidatorNode.';
+        'Check their spelling, and data.dialect.encoding of the ValidatorNode or --dialect encoding= of murmur own-data.';
       return { misfit };
     },
   };

@@ -11,6 +11,7 @@ import { StallTimer } from '../files/stall-timer.ts';
 import { localSource } from './local.ts';
 import type { DataSource, Folders, Opened, SourceContext } from './source.ts';
 import { dataSourceOf } from './sources.ts';
+import { uploadSource } from './upload.ts';
 
 /** Data files as stored. They stay open until `release` is called. */
 export interface LoadedFile {
@@ -54,8 +55,14 @@ export async function loadLocalData(
   context: SourceContext,
 ): Promise<LoadedFile> {
   const source = localSource(path.basename(location), () => path.dirname(location), fix);
-  return load(source, labelsFile === undefined ? {} : { labels: { file: labelsFile } }, context);
+  return load(source, withLabels(labelsFile), context);
 }
+
+/** Like `loadLocalData`, for an upload. */
+export const loadOwnUpload: typeof loadLocalData = (cid, labelsFile, fix, context) =>
+  load(uploadSource({ cid }, fix), withLabels(labelsFile), context);
+
+const withLabels = (file: string | undefined): Partial<ModelData> => (file === undefined ? {} : { labels: { file } });
 
 /**
  * Loads one file into memory.

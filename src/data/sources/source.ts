@@ -35,13 +35,15 @@ export interface OpenOptions extends StoreOptions, Folders, Pick<SourceContext, 
   readonly onPart: (bytes: number, of?: number) => void;
 }
 
-export type Folders = Partial<Pick<SourceContext, 'dataDir' | 'mounts' | 'list' | 'signal'>>;
+export type Folders = Partial<Pick<SourceContext, 'dataDir' | 'mounts' | 'configMapCid' | 'list' | 'signal'>>;
 
 export interface SourceContext {
   /** Directory of the datasets that are part of the release. */
   readonly dataDir: string;
   /** Directories where the ConfigMap or claim is mounted. */
   readonly mounts?: { readonly configMap?: string | undefined; readonly claim?: string | undefined };
+  /** The upload with the files of the ConfigMap, if that is not mounted. */
+  readonly configMapCid?: string | undefined;
   readonly fetch: FetchLike;
   /** Only validators can read buckets and data sets of hubs. */
   readonly list?: ListFiles | undefined;

@@ -1,4 +1,4 @@
-import { KEY_FILE, keySecretName, LABELS, ROTATION_FILE, reservationName } from '../../api/index.ts';
+import { KEY_FILE, keySecretName, LABELS, ownFileOf, ROTATION_FILE, reservationName } from '../../api/index.ts';
 import { errorMessage } from '../../base/index.ts';
 import {
   type Existing,
@@ -71,6 +71,7 @@ export async function observeNode(
     kubeNode: kubeNodeName === undefined ? undefined : findKubeNode(kubeNodeName),
     authorityProblem: deps.authority.problem,
     setting: deps.settings.of(stores, namespace, node.spec.network),
+    hasOwnFiles: lookup.modelsOf(stores, namespace, node.spec.network).some(({ spec }) => ownFileOf(spec.data, name)),
     isInCharter: node.status?.peerId !== undefined && deps.chartered.has(network, node.status.peerId),
     vote: deps.chartered.voteOf(network, node.status?.peerId ?? ''),
     charterTaken: deps.chartered.isNameTaken(network) ? names.charter(node.spec.network) : undefined,

@@ -6,11 +6,11 @@ import type { NodeWorld } from './world.ts';
 
 const TYPE = NODE_CONDITIONS.OwnDataFit;
 
-type World = Pick<NodeWorld, 'node' | 'received' | 'listening' | 'now'>;
+type World = Pick<NodeWorld, 'node' | 'hasOwnFiles' | 'received' | 'listening' | 'now'>;
 
-/** Condition OwnDataFit, unless the validator has never had `spec.data`. It is a warning, so Ready does not depend on it. */
+/** Condition OwnDataFit, unless the validator has never had own data. It is a warning, so Ready does not depend on it. */
 export function ownDataConditions(world: World): readonly DesiredCondition[] {
-  if (world.node.spec.data !== undefined) return [reportedCondition(world)];
+  if (world.node.spec.data !== undefined || world.hasOwnFiles) return [reportedCondition(world)];
   const isRecorded = findCondition(world.node, TYPE) !== undefined;
   return isRecorded ? [trueCondition(TYPE, REASONS.Reconciled, 'The validator has no own data.')] : [];
 }

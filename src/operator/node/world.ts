@@ -37,6 +37,8 @@ export interface NodeWorld {
   readonly kubeNode: Existing<Node> | undefined;
   /** Undefined while there is no authority key: no pod is created without it. */
   readonly setting: PodSetting | undefined;
+  /** Whether a Model names it in `data.ownFiles`. */
+  readonly hasOwnFiles?: boolean;
   /** Why there is no authority key. Also undefined while the operator has not read or created it yet. */
   readonly authorityProblem: string | undefined;
   /** The recorded charter contains its peer id. No pod is created before that. */

@@ -108,17 +108,19 @@ function modelTaskOptions(
   const { options, backend, state, overlay, roster, neighbours, topology, metrics, problems, world, log } = context;
   const { reputation } = state;
   const keepers = buildEmbeddings(context);
+  const configMapCidOf = (uid: string) => overlay.charter?.models.find((model) => model.uid === uid)?.configMapCid;
+  const files = { ...options, uploads, configMapCidOf };
   const filesOf = (model: TrainingModel, signal: AbortSignal, onProgress?: OnDataProgress) => {
     const limits = context.limitsOf(model.uid);
     const reach = reachOf(overlay.charter, model.uid, limits);
-    return loadFiles(model, { ...options, onProgress, limits, reach, uploads }, signal);
+    return loadFiles(model, { ...files, onProgress, limits, reach }, signal);
   };
   return {
     loadData: async (model, signal, onProgress) => {
       const base = model.spec.architecture.pretrained && (await bases.ready(model, signal));
       return { ...(await filesOf(model, signal, onProgress)), base, embeddings: keepers(model, signal) };
     },
-    watchData: (model) => watchFiles(model, options, world.monotonic),
+    watchData: (model) => watchFiles(model, files, world.monotonic),
     ownFiles: (model) =>
       ownFilesOf(model, {
         ...options,

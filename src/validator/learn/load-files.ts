@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { hasOwnProbe } from '../../api/index.ts';
@@ -5,7 +6,6 @@ import {
   dataFingerprint,
   dataSourceOf,
   loadData,
-  loadLocalData,
   noOwnData,
   type OnDataProgress,
   OWN_DATA,
@@ -17,12 +17,16 @@ import type { TrainingModel } from '../../membership/index.ts';
 import type { ModelLimits } from '../model-limits.ts';
 import type { ValidatorOptions } from '../start/options.ts';
 import { DataWatch } from './data-watch.ts';
+import { type OwnSource, type OwnSourceOptions, ownSourceOf } from './own/own-source.ts';
 import type { LoadedData } from './start-learner.ts';
 
 export interface LoadFilesOptions
-  extends Pick<ValidatorOptions, 'mounts' | 'ownData' | 'ownReading' | 'dataDir' | 'scratch' | 'env'> {
+  extends OwnSourceOptions,
+    Pick<ValidatorOptions, 'mounts' | 'dataDir' | 'scratch' | 'env'> {
   readonly onProgress?: OnDataProgress | undefined;
   readonly uploads?: SourceContext['uploads'];
+  /** That of the newest charter, since an edit of the ConfigMap is no new generation of the Model. */
+  readonly configMapCidOf?: (uid: string) => string | undefined;
   /** For the model of a job. */
   readonly limits?: ModelLimits | undefined;
   /** Where its URLs may lead. Default: anywhere. */
@@ -46,17 +50,17 @@ export async function loadFiles(
 /** Notices when the shared data of a model change. */
 export function watchFiles(model: TrainingModel, options: LoadFilesOptions, monotonic: () => number): DataWatch {
   const { data } = model.spec;
-  const context = { dataDir: dataDirOf(options), mounts: mountsOf(model, options) };
+  const context = () => ({ dataDir: dataDirOf(options), uploads: options.uploads, ...volumesOf(model, options) });
   return new DataWatch({
     monotonic,
     everyMs: dataSourceOf(data.source)?.pollMs,
     mark: async (signal) => {
       await using fetcher = dataFetcher(options);
-      return await dataFingerprint(data, { ...context, ...fetcher, signal });
+      return await dataFingerprint(data, { ...context(), ...fetcher, signal });
     },
     digest: async (signal) => {
       await using fetcher = dataFetcher(options);
-      const loaded = await loadData(data, { ...context, ...fetcher, scratch: options.scratch, signal });
+      const loaded = await loadData(data, { ...context(), ...fetcher, scratch: options.scratch, signal });
       await loaded.release();
       return loaded.digest;
     },
@@ -66,12 +70,18 @@ export function watchFiles(model: TrainingModel, options: LoadFilesOptions, mono
 const dataDirOf = ({ dataDir }: LoadFilesOptions): string =>
   dataDir ?? fileURLToPath(new URL('../../../data', import.meta.url));
 
-function mountsOf({ spec }: TrainingModel, { mounts }: LoadFilesOptions): NonNullable<SourceContext['mounts']> {
+/** A mounted ConfigMap comes before its copy, since Kubernetes updates it without the operator. */
+function volumesOf(
+  { uid, spec }: TrainingModel,
+  options: LoadFilesOptions,
+): Pick<SourceContext, 'mounts' | 'configMapCid'> {
   const { configMap, claim } = spec.data.source;
-  return {
-    ...(configMap === undefined ? {} : { configMap: path.join(mounts, 'configmap', configMap.name) }),
-    ...(claim === undefined ? {} : { claim: path.join(mounts, 'claim', claim.claimName) }),
+  const mounts = {
+    configMap: configMap && path.join(options.mounts, 'configmap', configMap.name),
+    claim: claim && path.join(options.mounts, 'claim', claim.claimName),
   };
+  const needsCopy = mounts.configMap !== undefined && !existsSync(mounts.configMap);
+  return { mounts, configMapCid: needsCopy ? options.configMapCidOf?.(uid) : undefined };
 }
 
 async function load(
@@ -80,14 +90,16 @@ async function load(
   { fetch, list, signal }: Pick<SourceContext, 'fetch' | 'list'> & { readonly signal: AbortSignal },
 ): Promise<LoadedData> {
   const { spec } = model;
-  const { mounts, ownData: ownFile, ownReading, scratch, onProgress, limits, uploads } = options;
+  const { mounts, scratch, onProgress, limits, uploads } = options;
   const maxBytes = limits?.data.fileBytes;
   const common = { dataDir: dataDirOf(options), fetch, list, uploads, signal, scratch, onProgress, maxBytes };
   const { from } = spec.architecture;
   const startClaim = from?.claim && path.join(mounts, 'claim', from.claim.claimName);
   const start = from && (await loadStart(from, { fetch, signal, claim: startClaim }));
-  const loadOwn = (location: string) =>
-    loadLocalData(location, spec.data.labels?.file, 'Put the file into the volume in spec.data of the ValidatorNode.', {
+  const ownFile = ownSourceOf(model, options);
+  const ownReading = ownFile?.reading;
+  const loadOwn = (source: OwnSource) =>
+    source.load({
       ...common,
       // The progress is reported to other validators.
       onProgress: (progress) => onProgress?.({ ...progress, file: OWN_DATA }),
@@ -98,8 +110,8 @@ async function load(
     const { file, release } = await loadOwn(ownFile);
     return { data: file, ownReading, release, start };
   }
-  const { file: data, digest, release } = await loadData(spec.data, { ...common, mounts: mountsOf(model, options) });
-  if (spec.data.partition !== 'own' || ownFile === undefined) return { data, digest, release, start };
+  const { file: data, digest, release } = await loadData(spec.data, { ...common, ...volumesOf(model, options) });
+  if (ownFile === undefined) return { data, digest, release, start };
   try {
     const own = await loadOwn(ownFile);
     const releaseBoth = async () => {

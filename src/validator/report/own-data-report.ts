@@ -1,5 +1,5 @@
 /** Decides what a report says about the validator's own rows. Nothing else passes findings about them on. Pure. */
-import { REASONS } from '../../api/index.ts';
+import { ownFileOf, REASONS } from '../../api/index.ts';
 import type { Member, TrainingModel } from '../../membership/index.ts';
 import { type ModelReport, type ProblemReport, type Report, reportLimits } from '../../overlay/index.ts';
 import { CONCEALED_ERROR, type OwnFindings } from '../learn/own/own-data.ts';
@@ -18,7 +18,7 @@ export interface OwnDataReportOptions {
 
 /**
  * Adds the findings to a report for the owner's network. Other owners get none of these fields; see joint-report.ts. Details stay in
- * the log if a Model has `learning.privacy`, since all Models read one file, and while users are invited, who receive reports outside
+ * the log if a Model has `learning.privacy`, since other Models may read the same rows, and while users are invited, who receive reports outside
  * the cluster.
  */
 export function withOwnData(report: Report, { tasks, members, label }: OwnDataReportOptions): Report {
@@ -29,7 +29,8 @@ export function withOwnData(report: Report, { tasks, members, label }: OwnDataRe
   const refused = all.find(({ refusal }) => refusal !== undefined);
   // Even whether the rows fit is computed from them without noise.
   const unfit = isPrivate ? undefined : all.find(({ misfits }) => misfits.length > 0);
-  const labels = new Set(all.flatMap(({ model }) => model.spec.data.label ?? []));
+  const onNodeFile = all.filter(({ model }) => ownFileOf(model.spec.data, report.node) === undefined);
+  const labels = new Set(onNodeFile.flatMap(({ model }) => model.spec.data.label ?? []));
   const warnings = [
     refused &&
       problemOf(

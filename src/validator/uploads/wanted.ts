@@ -1,4 +1,5 @@
 /** Which uploads a charter asks a validator to hold. Pure. */
+import { ownFileOf } from '../../api/index.ts';
 import type { Charter } from '../../membership/index.ts';
 
 export interface WantedUpload {
@@ -14,10 +15,15 @@ export interface WantedUpload {
 
 /** @param self peer id of the validator */
 export function wantedUploads({ members, models }: Charter, self: string): readonly WantedUpload[] {
-  if (!members.some(({ peerId }) => peerId === self)) return [];
-  return models.flatMap(({ uid, spec }) => {
-    const upload = spec.data?.source.upload;
-    return upload === undefined ? [] : [{ model: uid, cid: upload.cid, from: 'validators' as const }];
+  const member = members.find(({ peerId }) => peerId === self);
+  if (member === undefined) return [];
+  return models.flatMap(({ uid, spec, configMapCid }) => {
+    const named = [
+      ['validators', spec.data?.source.upload?.cid],
+      ['operator', configMapCid],
+      ['client', ownFileOf(spec.data, member.name)?.cid],
+    ] as const;
+    return named.flatMap(([from, cid]) => (cid === undefined ? [] : { model: uid, cid, from }));
   });
 }
 

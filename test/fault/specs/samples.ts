@@ -120,6 +120,21 @@ const SCHEMA: Readonly<Record<string, Sample>> = {
   'target.factor': { ...signed, alongside: withTarget },
 };
 
+const sentFile = { node: 'west', cid: `bafyrei${'a'.repeat(52)}` };
+const withOwnFile = { ...withSchema, 'data.ownFiles': [sentFile] };
+
+const OWN_FILES: Readonly<Record<string, Sample>> = {
+  node: { valid: ['east'], nonsense: [''] },
+  cid: { valid: [`bafyrei${'e'.repeat(52)}`], nonsense: ['', NOTHING] },
+  label: { valid: ['outcome'], nonsense: [''] },
+  'dialect.separator': { valid: ['comma'] },
+  'dialect.decimal': { valid: ['point'] },
+  'dialect.header': { valid: ['present'] },
+  'dialect.dates': { valid: ['dayFirst'] },
+  'dialect.sheet': { valid: ['Sheet1'], nonsense: [''] },
+  'dialect.encoding': { valid: ['windows-1251'], nonsense: [''] },
+};
+
 /** Samples by kind and path. */
 export const SAMPLES: Readonly<Record<string, Sample>> = {
   'ValidatorNode.network': { valid: ['other'], nonsense: ['Flock', 'a.b', '9'] },
@@ -330,6 +345,13 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     Object.entries(PRETRAINED).map(([field, sample]) => [`Model.architecture.pretrained.${field}`, sample]),
   ),
   ...Object.fromEntries(Object.entries(SCHEMA).map(([field, sample]) => [`Model.data.schema.${field}`, sample])),
+  'Model.data.ownFiles': { valid: [[sentFile]], nonsense: [[{}]], alongside: withSchema },
+  ...Object.fromEntries(
+    Object.entries(OWN_FILES).map(([field, sample]) => [
+      `Model.data.ownFiles.0.${field}`,
+      { ...sample, alongside: withOwnFile },
+    ]),
+  ),
   'Model.data.text': { valid: [['title', 'body']], nonsense: [[], ['']], alongside: withHub },
   'Model.data.source.builtin': { valid: ['spambase'], alongside: source('builtin') },
   'Model.data.source.url': {

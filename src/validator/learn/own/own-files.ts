@@ -2,12 +2,13 @@ import { createHash } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { hasOwnProbe } from '../../../api/index.ts';
-import { OWN_DATA, ownFingerprint } from '../../../data/index.ts';
+import { OWN_DATA } from '../../../data/index.ts';
 import { type Disk, readIfThere, replaceFile } from '../../../disk/index.ts';
 import { checkData } from '../../../learning/index.ts';
 import type { TrainingModel } from '../../../membership/index.ts';
 import type { ValidatorOptions } from '../../start/options.ts';
 import type { LoadedData } from '../start-learner.ts';
+import { type OwnSourceOptions, ownSourceOf } from './own-source.ts';
 
 /** The validator's own files, as one model reads them. */
 export interface OwnFiles {
@@ -20,7 +21,7 @@ export interface OwnFiles {
   firstAge(content: string, age: number): Promise<number>;
 }
 
-export interface OwnFilesOptions extends Pick<ValidatorOptions, 'ownData' | 'scratch'>, Pick<OwnFiles, 'load'> {
+export interface OwnFilesOptions extends OwnSourceOptions, Pick<ValidatorOptions, 'scratch'>, Pick<OwnFiles, 'load'> {
   /** The model's folder on the volume. */
   readonly folder: string;
   readonly disk: Disk;
@@ -28,13 +29,14 @@ export interface OwnFilesOptions extends Pick<ValidatorOptions, 'ownData' | 'scr
 
 /** Undefined if the model uses no own data, or the validator has none. */
 export function ownFilesOf(model: TrainingModel, options: OwnFilesOptions): OwnFiles | undefined {
-  const { ownData: location, scratch, folder, disk, load } = options;
+  const { scratch, folder, disk, load } = options;
   const { data: spec } = model.spec;
-  if (location === undefined || spec.partition !== 'own') return undefined;
+  const source = ownSourceOf(model, options);
+  if (source === undefined) return undefined;
   const dataName = hasOwnProbe(spec) ? OWN_DATA : undefined;
   const record = path.join(folder, 'own-data');
   return {
-    mark: () => ownFingerprint(location, spec.labels?.file),
+    mark: source.mark,
     load,
     check: ({ data, ownData, ownReading, start }, signal) =>
       checkData({ model, data, dataName, ownData, ownReading, start, scratch }, signal),

@@ -1,0 +1,141 @@
+/** Gives one validator its own data for one Model. See ADR 61. */
+import { createHmac, randomBytes } from 'node:crypto';
+import { mkdir, readFile, realpath, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import {
+  hasOwnProbe,
+  isTraining,
+  type Model,
+  ModelSpec,
+  type OwnFile,
+  type OwnReading,
+  ownFileOf,
+  type TrainingSpec,
+} from '../../api/index.ts';
+import { deepEqual, defined } from '../../base/index.ts';
+import { DataError, type LoadedFile, loadLocalData } from '../../data/index.ts';
+import { errorCode } from '../../disk/index.ts';
+import { type Client, Conflict, keyOf } from '../../kube/index.ts';
+import { listedKinds } from '../cluster/list.ts';
+import { failed, fileReason, reasonOf, usageError } from '../errors.ts';
+import { cacheFolder } from '../folders.ts';
+import type { ClientIo } from '../io.ts';
+import { packUpload } from './pack.ts';
+import { type SendOptions, sendUpload } from './send.ts';
+
+const SECRET_BYTES = 32;
+/** The operator writes the Model's status all the time. */
+const MAX_CONFLICTS = 10;
+
+/** Ctrl-C must not abort the connection, through which the change of the Model is undone. */
+export interface OwnDataOptions extends Pick<SendOptions, 'connection' | 'onProgress'> {
+  /** Names of the Model and of the ValidatorNode. */
+  readonly model: string;
+  readonly node: string;
+  readonly file: string;
+  /** Fields that are not set stay as they were for the validator's last file. */
+  readonly reading?: OwnReading | undefined;
+}
+
+/** Names the file in the Model, and sends it. If it does not arrive, the validator goes on with its last one. @throws CommandError */
+export async function giveOwnData(options: OwnDataOptions, io: ClientIo): Promise<{ readonly sentBytes: number }> {
+  const { client, namespace } = options.connection;
+  const { node } = options;
+  const model = await client.get(listedKinds.models, { namespace, name: options.model });
+  const spec = specWithOwnData(model);
+  const file = path.resolve(io.folder, options.file);
+  const salt = await saltOf(`${namespace}/${options.model}/${node}`, io);
+  const packed = await packUpload(file, { salt, labels: spec.data.labels?.file, signal: io.signal });
+  const before = ownFileOf(spec.data, node);
+  const entry = { ...before, ...defined(options.reading ?? {}), node, cid: packed.source.cid };
+  if (hasOwnProbe(spec.data)) await check(file, { name: options.model, spec }, entry, io.signal);
+  await writeEntry(client, model, node, entry);
+  try {
+    return await sendUpload(packed, { ...options, network: spec.network }, io);
+  } catch (error) {
+    await writeEntry(client, model, node, before).catch((failure: unknown) =>
+      io.note(`The Model ${options.model} still names the file, and ${node} waits for it: ${reasonOf(failure)}`),
+    );
+    throw error;
+  }
+}
+
+/** @throws CommandError unless the Model trains on own data */
+export function specWithOwnData({ metadata: { name }, spec: stored }: Model): TrainingSpec {
+  const spec = ModelSpec.parse(stored);
+  if (isTraining(spec) && spec.data.partition === 'own') return spec;
+  throw usageError(
+    `The Model ${name} does not train on own data.`,
+    `Set its data.partition to own. To send a file to all validators: murmur train FILE --name ${name}`,
+  );
+}
+
+/** Secret, so that the CID confirms no guess of the file, and the same in each run, so that an upload is resumed. */
+async function saltOf(receiver: string, { env }: ClientIo): Promise<Uint8Array> {
+  const file = path.join(cacheFolder(env), 'own-data.key');
+  try {
+    let secret = await readFile(file).catch((error: unknown) => {
+      if (errorCode(error) !== 'ENOENT') throw error;
+    });
+    if (secret?.length !== SECRET_BYTES) {
+      secret = randomBytes(SECRET_BYTES);
+      await mkdir(path.dirname(file), { recursive: true });
+      await writeFile(file, secret, { mode: 0o600 });
+    }
+    return createHmac('sha256', secret).update(receiver).digest();
+  } catch (error) {
+    throw failed(
+      `${file} cannot be used: ${fileReason(error)}.`,
+      'Set MURMURATION_CACHE to a folder that you can write to.',
+    );
+  }
+}
+
+/** Reads the file as the validator will, so that a wrong export does not replace a good one. */
+async function check(
+  file: string,
+  { name, spec }: { readonly name: string; readonly spec: TrainingSpec },
+  { label, dialect }: OwnReading,
+  signal: AbortSignal,
+): Promise<void> {
+  const { checkData } = await import('../../learning/index.ts');
+  let loaded: LoadedFile | undefined;
+  try {
+    loaded = await loadLocalData(await realpath(file), spec.data.labels?.file, 'Check its permissions.', {
+      dataDir: '',
+      fetch,
+      signal,
+    });
+    const model = { uid: name, name, spec, probeSeed: 0 };
+    await checkData(
+      { model, data: loaded.file, dataName: path.basename(file), ownReading: { label, dialect } },
+      signal,
+    );
+  } catch (error) {
+    if (!(error instanceof DataError)) throw error;
+    throw failed(
+      error.message,
+      'Nothing was sent. If only this file is written differently, use --label or --dialect.',
+    );
+  } finally {
+    await loaded?.release();
+  }
+}
+
+/** Replaces or removes the entry of one validator, and keeps those that others write meanwhile. */
+async function writeEntry(client: Client, model: Model, node: string, entry: OwnFile | undefined): Promise<void> {
+  for (let conflicts = 0; ; conflicts++) {
+    const { metadata, spec } = await client.get(listedKinds.models, keyOf(model));
+    if (deepEqual(ownFileOf(spec.data, node), entry)) return;
+    const all = [...(spec.data?.ownFiles ?? []).filter((other) => other.node !== node), ...(entry ? [entry] : [])];
+    const patch = { metadata: { uid: model.metadata.uid }, spec: { data: { ownFiles: all.length > 0 ? all : null } } };
+    try {
+      const options = { fieldManager: 'murmur-own-data', resourceVersion: metadata.resourceVersion };
+      const written = await client.patch(listedKinds.models, keyOf(model), patch, options);
+      if (deepEqual(ownFileOf(written.spec.data, node), entry)) return;
+      throw failed('This cluster does not know data.ownFiles.', 'Upgrade Murmuration and its CRDs to 0.4.0 or later.');
+    } catch (error) {
+      if (!(error instanceof Conflict) || conflicts === MAX_CONFLICTS) throw error;
+    }
+  }
+}
