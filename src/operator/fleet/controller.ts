@@ -13,10 +13,13 @@ import {
   type ReconcileContext,
   type ReconcileResult,
   type Stores,
+  Wakeups,
 } from '../../kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { Model, ModelShard, Network, ValidatorFleet, ValidatorNode } from '../kinds.ts';
+import { oldReleaseOf } from '../network/received-report.ts';
 import { type PodSetting, plannedPodHash } from '../node/children/pod.ts';
+import { wantedPodHash } from '../node/kept-pod.ts';
 import { isPodReady } from '../node/pod-state.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
 import { conditionEvents } from '../reconcile/condition-events.ts';
@@ -86,8 +89,19 @@ export function fleetController(deps: Dependencies): Controller<ValidatorFleet> 
         on: ({ spec, status }) => [spec.chain !== undefined, status?.chain?.release],
       })
       .reads(Namespace)
+      .on(withOldRelease(deps))
       .run(throttled(THROTTLE_MS, deps.now, (context) => reconcileFleet(context, deps, writer)))
   );
+}
+
+/** Wakes a fleet when one of its validators turns out to run an older release, whose pod may need another mount. */
+function withOldRelease({ reports }: Dependencies): Wakeups {
+  const fleets = new Wakeups();
+  reports.subscribe(({ network, from, report, before }, wakeups) => {
+    if (oldReleaseOf(report) !== (before && oldReleaseOf(before)))
+      wakeups.add(fleets, { namespace: network.namespace, name: from.name.replace(/-\d+$/, '') });
+  });
+  return fleets;
 }
 
 /** Events of Ready and Converged, and only one where both say the same. */
@@ -190,6 +204,7 @@ function observeFleet({ stores, key }: ReconcileContext, deps: Dependencies): Fl
   const { network } = fleet.spec.template.spec;
   const setting = deps.settings.of(stores, namespace, network);
   const isCordoned = (node: string): boolean => lookup.isOnCordonedNode(stores, namespace, node);
+  const received = (node: string) => deps.reports.received(`${namespace}/${network}`, node);
   return {
     fleet,
     now: deps.now(),
@@ -198,13 +213,16 @@ function observeFleet({ stores, key }: ReconcileContext, deps: Dependencies): Fl
     restored,
     taken: new Set(others.filter((node) => !restored.includes(node)).map(({ metadata }) => metadata.name)),
     image: deps.settings.image,
-    podHash: (node, from) => (setting === undefined ? undefined : cachedPodHash(node, from, setting)),
+    podHash(node, from) {
+      const running = { pod: stores.of(Pod).get(keyOf(node)), received: received(node.metadata.name) };
+      return setting && wantedPodHash((one) => cachedPodHash(node, from, one), setting, running);
+    },
     budget: stores.of(PodDisruptionBudget).get(key),
     shards: [...new Set([...ours].flatMap((name) => lookup.heldBy(stores, namespace, name)))],
     isCordoned,
     spares: () => new Set(candidatesOf(stores, deps, namespace, network).filter((node) => !isCordoned(node))),
     models: lookup.modelsOf(stores, namespace, network),
-    received: (node) => deps.reports.received(`${namespace}/${network}`, node),
+    received,
     electorate: () => electorateOf(stores, namespace, network, deps.leaving, deps.now()),
   };
 }

@@ -1,13 +1,5 @@
-import {
-  findCondition,
-  PRETRAINED_REASONS,
-  REASONS,
-  type Reason,
-  type Release,
-  requiredAfter,
-} from '../../api/index.ts';
-import type { Report } from '../../overlay/index.ts';
-import { isFresh } from '../network/received-report.ts';
+import { findCondition, PRETRAINED_REASONS, REASONS, type Reason, requiredAfter } from '../../api/index.ts';
+import { isFresh, oldReleaseOf } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import { effectiveSpec } from './default-version.ts';
@@ -77,12 +69,7 @@ const isAboutPretrained = ({ model }: Findings, { reason }: DesiredCondition): b
   model.spec.architecture.pretrained !== undefined &&
   [...PRETRAINED_REASONS, REASONS.VolumeFull].some((one) => one === reason);
 
-/** The release of a validator that does not report unreadable models itself. Each release has added a field to reports. */
-function oldReleaseOf({ votes, manifests, splits }: Report): Release | undefined {
-  if (splits !== undefined) return undefined;
-  return manifests !== undefined ? '0.3.0' : votes !== undefined ? '0.2.0' : '0.1.0';
-}
-
+/** Releases before 0.4.0 do not report unreadable models themselves. */
 function outdatedValidators({ model, learners, now }: Findings): DesiredCondition | undefined {
   for (const { node, received } of learners.filter(counts)) {
     const release = isFresh(received, now) ? oldReleaseOf(received.report) : undefined;

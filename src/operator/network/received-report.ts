@@ -1,4 +1,5 @@
-import type { FullReport, ModelReport } from '../../overlay/index.ts';
+import type { Release } from '../../api/index.ts';
+import type { FullReport, ModelReport, Report } from '../../overlay/index.ts';
 
 /** A validator whose last report is older than this counts as silent. */
 export const STALE_MS = 15_000;
@@ -32,6 +33,12 @@ export const clockAhead = ({ report, at }: ReceivedReport): number => report.at 
 /** Whether the report is recent. @param now unix ms */
 export const isFresh = (received: ReceivedReport | undefined, now: number): received is ReceivedReport =>
   received !== undefined && now - received.at <= STALE_MS;
+
+/** The release of a validator, if it is older than 0.4.0. Each release has added a field to reports. */
+export function oldReleaseOf({ votes, manifests, splits }: Report): Release | undefined {
+  if (splits !== undefined) return undefined;
+  return manifests !== undefined ? '0.3.0' : votes !== undefined ? '0.2.0' : '0.1.0';
+}
 
 /** With a score below this, what a validator reports about itself is ignored. */
 const DISTRUSTED = 0.2;

@@ -16,12 +16,13 @@ import { isConvicted } from '../network/weights.ts';
 import type { Action, KeyKind } from '../reconcile/action.ts';
 import { deletion } from '../reconcile/action.ts';
 import { buildKeySecret, isUserProvidedKey } from './children/key-secret.ts';
-import { buildPod, peerIdOf, plannedPodHash, podHashOf, stakeKeyOf } from './children/pod.ts';
+import { buildPod, type PodSetting, peerIdOf, plannedPodHash, podHashOf, stakeKeyOf } from './children/pod.ts';
 import { lacksPullSecret } from './children/pull-secrets.ts';
 import { buildReservation, isReservedFor, revokedAt } from './children/reservation.ts';
 import { buildService } from './children/service.ts';
 import { buildVolume } from './children/volume.ts';
 import { drainOf } from './drain.ts';
+import { wantedPodHash } from './kept-pod.ts';
 import { checkKey, type KeySecret } from './keys.ts';
 import { isControlledBy, isFromPredecessor, isLabelled } from './ownership.ts';
 import { isPodReady, isPodTerminal, validatorImage } from './pod-state.ts';
@@ -137,11 +138,14 @@ function planPod(world: NodeWorld): readonly Action[] {
   if (isPodTerminal(pod)) return isBackingOff(world, pod) ? [] : [deletion(Pod, pod)];
   if (lostItsKey(world, pod)) return [deletion(Pod, pod)];
   if (setting === undefined || !mayRun(world)) return [];
-  const wanted = plannedPodHash(node, setting);
+  const wanted = wantedHash(world, setting);
   const isStuck = hasOldKey(world, pod) || lacksPullSecret(pod, setting.pullSecrets);
   if (!isStuck && (wanted === podHashOf(pod) || !mayReplace(world, wanted))) return [];
   return [{ ...deletion(Pod, pod), successor: buildPod(node, setting) }];
 }
+
+const wantedHash = (world: NodeWorld, setting: PodSetting): string =>
+  wantedPodHash((one) => plannedPodHash(world.node, one), setting, world);
 
 /** A convicted validator cannot be trusted to fail its own readiness probe. The label is never set back: a new key gets a new pod. */
 function planConvicted({ node, pod }: NodeWorld): readonly Action[] {
@@ -192,11 +196,12 @@ function mayReplace(world: NodeWorld, wanted: string): boolean {
  * Why the pod of a validator without a fleet does not get the operator's new default image yet: all validators would stop at once. A change of its
  * own spec does not wait, since the user expects it to be applied.
  */
-export function whyUpdateWaits({ node, pod, setting, disruptionBlocker }: NodeWorld): string | undefined {
+export function whyUpdateWaits(world: NodeWorld): string | undefined {
+  const { node, pod, setting, disruptionBlocker } = world;
   if (controllerOf(node)?.kind === 'ValidatorFleet' || node.spec.image !== undefined) return undefined;
   const image = validatorImage(pod);
   if (setting === undefined || image === undefined || image === setting.image || !isPodReady(pod)) return undefined;
-  const isOnlyImage = pod !== undefined && plannedPodHash(node, { ...setting, image }) === podHashOf(pod);
+  const isOnlyImage = pod !== undefined && wantedHash(world, { ...setting, image }) === podHashOf(pod);
   return isOnlyImage ? disruptionBlocker() : undefined;
 }
 

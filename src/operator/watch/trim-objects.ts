@@ -12,6 +12,7 @@ import type {
 } from '../../kube/index.ts';
 import type { StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { APP_NAME, INSTANCE } from '../labels.ts';
+import { isModelVolume } from '../node/children/data-volumes.ts';
 
 /**
  * Reduces objects to what the controllers read before they are cached, and stores equal parts only once. With ten thousand
@@ -156,6 +157,7 @@ export function trimReservation(reservation: Existing<StakeKeyReservation>): Exi
 export function trimPod(pod: Existing<Pod>): Existing<Pod> {
   const { apiVersion, kind, spec, status } = pod;
   const containers = (spec?.containers ?? []).filter(({ name }) => name === 'validator');
+  const volumes = (spec?.volumes ?? []).filter(isModelVolume);
   // Only waiting containers matter for the status, and the termination message of a signer, see StoppedSigners.
   const needed = (of: NonNullable<Pod['status']>['containerStatuses']) =>
     of?.filter(
@@ -180,6 +182,7 @@ export function trimPod(pod: Existing<Pod>): Existing<Pod> {
       ...(spec?.resourceClaims === undefined
         ? {}
         : { resourceClaims: shared(spec.resourceClaims.map(({ name }) => ({ name }))) }),
+      ...(volumes.length === 0 ? {} : { volumes: shared(volumes) }),
       containers: shared(containers.map(({ name, image }) => ({ name, ...(image === undefined ? {} : { image }) }))),
     },
     status: {

@@ -30,6 +30,7 @@ import type { FleetWorld } from '../../../src/operator/fleet/world.ts';
 import type { StakeKeyReservation } from '../../../src/operator/kinds.ts';
 import { type PodSetting, plannedPodHash, podHashOf } from '../../../src/operator/node/children/pod.ts';
 import { confirmedBy, forceDeletedPod, TerminatedPods } from '../../../src/operator/node/force-deleted-pod.ts';
+import { wantedPodHash } from '../../../src/operator/node/kept-pod.ts';
 import { keyHolder } from '../../../src/operator/node/key-holder.ts';
 import type { KeySecret } from '../../../src/operator/node/keys.ts';
 import { isPodReady } from '../../../src/operator/node/pod-state.ts';
@@ -276,7 +277,7 @@ export class Cluster {
       duplicateIdentity: undefined,
       holding: [],
       others: this.list('ValidatorNode').length - 1,
-      received: up ? receivedReport(name, this.now) : undefined,
+      received: up ? this.received(name) : undefined,
       disruptionBlocker: () => undefined,
       listening: true,
       refused: [],
@@ -311,7 +312,10 @@ export class Cluster {
       restored,
       taken: new Set(others.filter((node) => !restored.includes(node)).map(({ metadata }) => metadata.name)),
       image: setting?.image ?? SETTING.image,
-      podHash: (node) => (setting === undefined ? undefined : hashOf(node, setting)),
+      podHash: (node) => {
+        const running = { pod: this.get<Pod>('Pod', node.metadata.name), received: this.received(node.metadata.name) };
+        return setting && wantedPodHash((one) => hashOf(node, one), setting, running);
+      },
       budget: this.get<PodDisruptionBudget>('PodDisruptionBudget', name),
       shards: this.list<ModelShard>('ModelShard').filter(({ status }) =>
         status?.holders?.some(({ node }) => names.has(node)),

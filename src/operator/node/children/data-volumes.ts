@@ -28,7 +28,7 @@ export function dataVolumes(own: ValidatorNode['spec']['data'], setting: ModelFi
   const claims = new Set(setting.sources.flatMap(({ claim }) => (claim ? [claim.claimName] : [])));
   const secrets = Map.groupBy(setting.tokens ?? [], ({ name }) => name);
   return [
-    ...[...configMaps].sort().map((name) => configMapVolume(name, `${MOUNTS.data}/configmap/${name}`)),
+    ...[...configMaps].sort().map(modelVolume),
     ...[...claims]
       .sort()
       .filter((name) => setting.claims.has(name))
@@ -38,6 +38,15 @@ export function dataVolumes(own: ValidatorNode['spec']['data'], setting: ModelFi
     ...(own?.claimName === undefined ? [] : [claimVolume(own.claimName, `${MOUNTS.data}/own`)]),
   ];
 }
+
+/** The ConfigMaps that a pod mounts for Models. */
+export const mountedConfigMaps = (pod: Pod): readonly string[] =>
+  (pod.spec?.volumes ?? []).filter(isModelVolume).flatMap(({ configMap }) => configMap?.name ?? []);
+
+export const isModelVolume = ({ name, configMap }: Volume): boolean =>
+  configMap?.name !== undefined && name === modelVolume(configMap.name).volume.name;
+
+const modelVolume = (name: string): DataVolume => configMapVolume(name, `${MOUNTS.data}/configmap/${name}`);
 
 /** Optional, so that a missing ConfigMap stops only the model that needs it, and not the whole validator. */
 function configMapVolume(name: string, mountPath: string): DataVolume {
