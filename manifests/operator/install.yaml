@@ -2404,6 +2404,77 @@ spec:
                         - iid
                         - byLabel
                         - own
+                    ownFiles:
+                      description: Own data for this Model, as murmur own-data has sent them to single validators. Others use spec.data of their ValidatorNode.
+                      maxItems: 256
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          node:
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                            description: The ValidatorNode that has the file.
+                          cid:
+                            type: string
+                            maxLength: 59
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$')
+                                message: data.ownFiles.cid must be the CID that murmur own-data writes.
+                            description: CID of the file with a secret salt, so that it says nothing about the content.
+                          label:
+                            description: "Label column of this file. Default: data.label."
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                          dialect:
+                            description: How this file is written, where that differs from data.dialect.
+                            type: object
+                            properties:
+                              separator:
+                                description: The delimiter between cells.
+                                type: string
+                                enum:
+                                  - comma
+                                  - semicolon
+                                  - tab
+                                  - pipe
+                                  - blanks
+                              decimal:
+                                description: "The decimal mark: 3.5 or 3,5."
+                                type: string
+                                enum:
+                                  - point
+                                  - comma
+                              header:
+                                description: Whether the first row has the column names.
+                                type: string
+                                enum:
+                                  - present
+                                  - absent
+                              dates:
+                                description: Whether 3/4/2024 is 3 April (dayFirst) or 4 March (monthFirst).
+                                type: string
+                                enum:
+                                  - dayFirst
+                                  - monthFirst
+                              encoding:
+                                description: "Character encoding, such as windows-1251. Default: Unicode if the file is valid Unicode, else windows-1252."
+                                type: string
+                                minLength: 1
+                                maxLength: 32
+                              sheet:
+                                description: "The sheet of an Excel workbook. Default: the one with train in its name, else the first that has a table."
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                        required:
+                          - node
+                          - cid
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - node
                     schema:
                       description: "Columns, classes and scaling. Default: inferred from data.source. murmur data --schema suggests one."
                       type: object
@@ -2549,6 +2620,9 @@ spec:
                     - rule: (has(self.source) && (has(self.source.builtin) || has(self.source.url) || has(self.source.configMap) || has(self.source.claim) || has(self.source.upload))) || (has(self.partition) && self.partition == 'own')
                       message: "data.source must set exactly one of builtin, url, configMap, claim and upload. Without shared data, set data.partition: own and data.schema."
                       fieldPath: .source
+                    - rule: "!has(self.ownFiles) || (has(self.partition) && self.partition == 'own')"
+                      message: "data.ownFiles requires data.partition: own. Set it, or remove data.ownFiles."
+                      fieldPath: .ownFiles
                     - rule: "!has(self.probe) || (self.probe == 'source') == (has(self.source) && (has(self.source.builtin) || has(self.source.url) || has(self.source.configMap) || has(self.source.claim) || has(self.source.upload)))"
                       message: "data.probe must be source with data.source, and own without it: remove data.probe, or change data.source."
                       fieldPath: .probe

@@ -54,7 +54,7 @@ export class Copies {
       await Promise.all(distinct.map(async ([id, files]) => [id, await this.#copyOf(files)] as const)),
     );
     this.#copies = copies;
-    const dueAt = Math.min(...copies.values().map((copy) => copy.dueAt));
+    const dueAt = Math.min(...[...copies.values()].map((copy) => copy.dueAt));
     return {
       requeueAfterMs: Math.max(1, Math.ceil(dueAt - this.#options.clock.monotonic())),
       content: (content, { recorded }) => ({
@@ -73,7 +73,9 @@ export class Copies {
   }
 
   block(cid: CID): Uint8Array | undefined {
-    const all = this.#copies.values().map((copy) => (copy.is === 'read' ? copy.blocks.get(cid.toString()) : undefined));
+    const all = [...this.#copies.values()].map((copy) =>
+      copy.is === 'read' ? copy.blocks.get(cid.toString()) : undefined,
+    );
     return all.find((bytes) => bytes !== undefined);
   }
 
