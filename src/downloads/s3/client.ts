@@ -24,6 +24,7 @@ const commonSettings = (region: string, dispatcher: Dispatcher) => ({
   sigv4aSigningRegionSet: [region],
   useDualstackEndpoint: false,
   useFipsEndpoint: false,
+  disableClockSkewCorrection: false,
   ignoreConfiguredEndpointUrls: true,
   userAgentAppId: 'murmuration',
 });
