@@ -30,7 +30,7 @@ export const requestHandlerOf = (dispatcher: Dispatcher) => ({
       query,
       headers: sent,
       body: request.body ?? null,
-      signal: abortSignal,
+      signal: abortSignal ?? null,
       headersTimeout: STALL_MS,
       bodyTimeout: STALL_MS,
     });

@@ -120,7 +120,10 @@ function modelTaskOptions(
       const base = model.spec.architecture.pretrained && (await bases.ready(model, signal));
       return { ...(await filesOf(model, signal, onProgress)), base, embeddings: keepers(model, signal) };
     },
-    watchData: (model) => watchFiles(model, files, world.monotonic),
+    watchData(model) {
+      const reach = reachOf(overlay.charter, model.uid, context.limitsOf(model.uid));
+      return watchFiles(model, { ...files, reach }, world.monotonic);
+    },
     ownFiles: (model) =>
       ownFilesOf(model, {
         ...options,
