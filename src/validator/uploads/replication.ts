@@ -1,6 +1,6 @@
 import { CID } from 'multiformats/cid';
 import type { Logger } from 'pino';
-import { backoffMs, errorMessage, shuffle, toError } from '../../base/index.ts';
+import { backoffMs, errorMessage, oneAtATime, shuffle, toError } from '../../base/index.ts';
 import {
   type ChunkNetwork,
   DATA_PROTOCOL,
@@ -34,6 +34,8 @@ export class Replication {
   readonly #options: ReplicationOptions;
   readonly #running = new Map<string, Promise<void>>();
   readonly #failures = new Map<string, Error>();
+  /** Uploads take turns at each peer. It would refuse more requests as busy, and lose reputation for that. */
+  readonly #turns = new Map<string, ReturnType<typeof oneAtATime>>();
   readonly #stop = new AbortController();
 
   constructor(options: ReplicationOptions) {
@@ -89,14 +91,17 @@ export class Replication {
   /** Blocks arrive in order, so a peer that lacks one hardly has those after it. */
   async #fetchAll(upload: string, peer: string): Promise<void> {
     const { store } = this.#options;
-    const [first] = store.missing(upload);
-    if (first === undefined || !(await this.#fetch(upload, first, peer))) return;
-    const rest = store.missing(upload).values();
-    const worker = async (): Promise<void> => {
-      for (const name of rest) if (!(await this.#fetch(upload, name, peer))) return;
-    };
-    const results = await Promise.allSettled(Array.from({ length: PARALLEL_REQUESTS }, worker));
-    for (const result of results) if (result.status === 'rejected') throw result.reason;
+    const inTurn = this.#turns.get(peer) ?? oneAtATime();
+    this.#turns.set(peer, inTurn);
+    for (let count = 1; ; count = PARALLEL_REQUESTS) {
+      const names = store.missing(upload).slice(0, count);
+      if (names.length === 0) return;
+      const results = await inTurn(() => Promise.allSettled(names.map((name) => this.#fetch(upload, name, peer))));
+      for (const result of results) {
+        if (result.status === 'rejected') throw result.reason;
+        if (!result.value) return;
+      }
+    }
   }
 
   /** Whether the peer has sent the block. Rejects if it cannot be stored. */
