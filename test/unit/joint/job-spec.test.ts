@@ -27,6 +27,7 @@ describe('the spec of a job', () => {
   });
 
   it.each([
+    ['data.source.upload', { data: { source: { upload: { cid: `bafyrei${'a'.repeat(52)}`, file: 'ours.csv' } } } }],
     ['data.source.configMap', { data: { source: { configMap: { name: 'ours' } } } }],
     ['data.source.claim', { data: { source: { claim: { claimName: 'ours', path: 'a.csv' } } } }],
     ['data.users', { data: { ...DIGITS.data, users: {} } }],

@@ -19,6 +19,7 @@ describe('a model of an agreement', () => {
   });
 
   it.each([
+    ['data.source.upload', withData({ source: { upload: { cid: `bafyrei${'a'.repeat(52)}`, file: 'ours.csv' } } })],
     ['data.source.configMap', withData({ source: { configMap: { name: 'ours' } } })],
     ['data.source.claim', withData({ source: { claim: { claimName: 'ours', path: 'a.csv' } } })],
     ['data.users', withData({ source: { builtin: 'digits' }, users: {} })],
