@@ -87,6 +87,8 @@ export const MODEL_CONDITIONS = {
   Audited: 'Audited',
   /** No test row or validation row was ever trained on. Models have this condition once their data are read. */
   HeldOut: 'HeldOut',
+  /** The best versions are written to backup.url. The message says how to restore the last one. Only models with backup have this condition. */
+  BackedUp: 'BackedUp',
 } as const;
 export type ModelConditionType = (typeof MODEL_CONDITIONS)[keyof typeof MODEL_CONDITIONS];
 
@@ -295,6 +297,10 @@ export const REASONS = {
   NoRecord: 'NoRecord',
   /** Release 0.3.0 or earlier has trained the model, and kept no record of the rows. */
   EarlierRelease: 'EarlierRelease',
+  /** No validator can write to backup.url. */
+  BackupFailed: 'BackupFailed',
+  /** backup.url has the backup of another Model, from which this one was not restored. */
+  BackupExists: 'BackupExists',
   /** Training has stopped at a plateau, since learning.earlyStopping is set. */
   EarlyStopped: 'EarlyStopped',
   /** Training has stopped for good, since all steps of learning.privacy are spent. */

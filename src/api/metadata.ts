@@ -20,10 +20,6 @@ export const FILE_PATH = /^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-
 export const filePath = (field: string, example: string) =>
   text(FILE_PATH, 1024, `${field} must be the path of a file within the volume, such as "${example}".`);
 
-/** URL of a file. */
-export const fileUrl = (field: string) =>
-  text(/^https?:\/\/[^\s]+$/, 2048, `${field} must begin with http:// or https:// and hold no spaces.`);
-
 /** SHA-256 of a file. */
 export const fileDigest = (field: string) =>
   text(/^[0-9a-f]{64}$/, 64, `${field} must be 64 lower-case hex digits, as sha256sum prints them.`);

@@ -14,7 +14,18 @@ interface Process {
 const processes: readonly Process[] = [
   {
     name: 'validator',
-    features: ['audit', 'evidence', 'jobs', 'joint', 'pipeline', 'privacy', 'receipts', 'settlement', 'users'],
+    features: [
+      'audit',
+      'backup',
+      'evidence',
+      'jobs',
+      'joint',
+      'pipeline',
+      'privacy',
+      'receipts',
+      'settlement',
+      'users',
+    ],
     modules: ['audit', 'chain', 'joint', 'pipeline', 'settlement'],
     startup: ['index.ts', 'start/start.ts', 'start/services.ts'],
   },

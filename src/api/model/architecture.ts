@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { fileDigest, filePath, fileUrl, objectName } from '../metadata.ts';
+import { dataUrl } from '../grants.ts';
+import { fileDigest, filePath, objectName } from '../metadata.ts';
 import { positiveDecimal } from '../quantity.ts';
 import { atMostOne, exactlyOne, integer, withRules } from '../rules.ts';
 import { pretrained } from './pretrained.ts';
@@ -68,9 +69,11 @@ export const Layers = z.array(layer).min(1).max(128);
 
 const from = withRules(
   z.object({
-    url: fileUrl('architecture.from.url')
+    url: dataUrl('architecture.from.url')
       .optional()
-      .describe('URL of the manifest.cbor or model.json. The files with the weights must be in the same folder.'),
+      .describe(
+        'URL of the manifest.cbor or model.json, such as that of a backup in s3://. The files with the weights must be in the same folder.',
+      ),
     claim: z
       .object({
         claimName: objectName('architecture.from.claim.claimName').describe('The PersistentVolumeClaim.'),

@@ -46,6 +46,7 @@ const STEPS: readonly View[] = ['training', 'audit', 'evidence'];
 const ORIGIN: readonly View[] = ['training', 'evidence'];
 const CLAIM: Details = { access: 'volume', fields: ['claimName', 'path'] };
 const SECRET: Details = { access: 'secret', fields: ['name', 'key'] };
+const FILE_URL: Details = { access: 'url', newValues: { '0.4.0': (url) => !isWebUrl(String(url)) } };
 const USE_URL = 'use data.source.url, or remove data.source and set data.schema';
 
 /** A parent comes before its fields. The items of a list have the path of the list. */
@@ -75,7 +76,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
     fields: ['sha256'],
     newValues: { '0.4.0': (_, spec) => fieldAt(spec, 'architecture.pretrained') !== undefined },
   }),
-  'architecture.from.url': agreed('0.1.0', { access: 'url' }),
+  'architecture.from.url': agreed('0.1.0', FILE_URL),
   'architecture.from.claim': { since: '0.1.0', ...CLAIM, instead: 'use architecture.from.url' },
   'architecture.pretrained': agreed('0.3.0', { fields: ['hub', 'revision', 'quantize'] }),
   'architecture.pretrained.claim': { since: '0.3.0', ...CLAIM, instead: 'use architecture.pretrained.hub' },
@@ -90,7 +91,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
 
   data: agreed('0.1.0', { fields: ['shape', 'label', 'classes', 'scale'] }),
   'data.source': agreed('0.1.0', { views: ORIGIN, fields: ['builtin'] }),
-  'data.source.url': agreed('0.1.0', { access: 'url', newValues: { '0.4.0': (url) => !isWebUrl(String(url)) } }),
+  'data.source.url': agreed('0.1.0', FILE_URL),
   'data.source.configMap': { since: '0.1.0', access: 'volume', fields: ['name', 'key'], instead: USE_URL },
   'data.source.claim': { since: '0.1.0', ...CLAIM, instead: USE_URL },
   'data.source.upload': { since: '0.4.0', fields: ['cid', 'file'], instead: USE_URL },
@@ -171,6 +172,9 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   }),
   'serving.receipts': local('0.3.0', { olderReaders: 'ignore', newValues: { '0.3.0': oneOf(['always']) } }),
   'serving.apiKeySecretRef': local('0.3.0', { ...SECRET, sentTo: [] }),
+
+  // One validator that knows it is enough.
+  backup: local('0.4.0', { views: [], olderReaders: 'ignore', fields: ['url'] }),
 };
 
 /** A row with its defaults. `parent` is empty at the top of the spec. */

@@ -6,6 +6,7 @@ import { immutable, integer, type Transition, text, withRules } from '../rules.t
 import { UNSTORED_DEFAULT } from '../structural.ts';
 import { architecture } from './architecture.ts';
 import { auditRules } from './audit.ts';
+import { backup, backupRules } from './backup.ts';
 import { data, type ModelData } from './data.ts';
 import { explicit, GENERAL_DEFAULTS } from './explicit.ts';
 import { featureRules } from './features.ts';
@@ -85,6 +86,9 @@ export const ModelSpec = withRules(
       .optional()
       .describe('Divides a pretrained model into stages, which the holders of its shards run.'),
     serving: serving.optional().describe('Which version answers requests for predictions, and who may ask.'),
+    backup: backup
+      .optional()
+      .describe('Writes each best version to a bucket, from which architecture.from can restore it.'),
   }),
   [
     {
@@ -105,6 +109,7 @@ export const ModelSpec = withRules(
     ...privacyRules,
     ...auditRules,
     ...receiptRules,
+    ...backupRules,
     ...pipelineRules,
     ...featureRules,
   ],

@@ -123,7 +123,7 @@ export const pretrainedRules: readonly Rule<PretrainedFields>[] = [
     holds: ({ task, data }) => task !== 'generation' || data?.partition !== 'byLabel',
   },
   ...refuse(
-    ['learning.target', 'learning.earlyStopping', 'learning.classWeights', 'architecture.from'],
+    ['learning.target', 'learning.earlyStopping', 'learning.classWeights', 'architecture.from', 'backup'],
     WITHOUT_DATA,
     ', since nothing is trained: remove it.',
   ),

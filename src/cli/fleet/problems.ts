@@ -83,6 +83,7 @@ export function problemsOf(listed: Listed, now: number): readonly Problem[] {
       problemOf(object, now),
       separateProblemOf(object, NODE_CONDITIONS.Trusted),
       separateProblemOf(object, NODE_CONDITIONS.OwnDataFit),
+      separateProblemOf(object, MODEL_CONDITIONS.BackedUp),
       lostVersionOf(object),
       servingProblemOf(object),
     ].filter((one) => one !== undefined),

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { z } from 'zod';
-import { type ArchitectureSource, FILE_PATH } from '../../api/index.ts';
+import { type ArchitectureSource, FILE_PATH, isWebUrl } from '../../api/index.ts';
 import {
   DataError,
   type DataSource,
@@ -9,6 +9,7 @@ import {
   localSource,
   ModelError,
   mounted,
+  remoteSource,
   type SourceContext,
   urlSource,
 } from '../../data/index.ts';
@@ -25,7 +26,7 @@ const manifest = z.object({
   weightsManifest: z.array(z.object({ paths: z.array(z.string().max(1024)) })).max(MAX_FILES),
 });
 
-export type StartContext = Pick<SourceContext, 'fetch' | 'signal' | 'deadlineMilliseconds'> & {
+export type StartContext = Pick<SourceContext, 'fetch' | 'list' | 'signal' | 'deadlineMilliseconds'> & {
   /** Directory in which the claim is mounted. */
   readonly claim?: string | undefined;
 };
@@ -97,6 +98,7 @@ function checkDigest({ sha256 }: ArchitectureSource, found: string, subject: str
 }
 
 function sourceOf({ url, claim }: ArchitectureSource, context: StartContext): DataSource {
+  if (url !== undefined && !isWebUrl(url)) return remoteSource(url);
   if (url !== undefined)
     return urlSource(
       url,

@@ -11,6 +11,7 @@ import {
 } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
+import { backupCondition } from './backup-condition.ts';
 import { differingData } from './data-status.ts';
 import { shardCountOf } from './division.ts';
 import type { Findings } from './findings.ts';
@@ -49,6 +50,7 @@ export function modelConditions(
     ...parts.map((part) => part.condition?.(found)),
     ...kstatusOf(ready),
     heldOutCondition(found, found.reports),
+    backupCondition(found),
   ].filter((one) => one !== undefined);
 }
 

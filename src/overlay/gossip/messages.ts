@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import {
+  BackupReport,
   BaseVersion,
   HeldOutReport,
   LayerRange,
@@ -114,6 +115,7 @@ const report = z.object({
         privacy: z.object({ holder: holderText, left: count, seen: count }).exactOptional(),
         commitment: bytesUpTo(MAX_COMMITMENT_BYTES).exactOptional(),
         credit: z.object({ claimed: count, audited: count, failed: count, credited: count }).exactOptional(),
+        backup: BackupReport.exactOptional(),
         unaudited: Unaudited.exactOptional(),
         problem: problem.exactOptional(),
         loading: z.string().max(reportLimits.loading).exactOptional(),

@@ -1,4 +1,5 @@
 import type {
+  BackupReport,
   BaseVersion,
   HeldOutReport,
   LayerRange,
@@ -109,6 +110,8 @@ export interface ModelReport {
   readonly credit?: Credit;
   /** With `learning.audit`: why the sender makes no claims. */
   readonly unaudited?: Unaudited;
+  /** With `backup`, unless the sender leaves it to another validator. */
+  readonly backup?: BackupReport;
   readonly problem?: ProblemReport;
   /** How far its data are read, while it is being loaded: `reading train.csv, 40 %`. */
   readonly loading?: string;

@@ -95,7 +95,7 @@ async function load(
   const common = { dataDir: dataDirOf(options), fetch, list, uploads, signal, scratch, onProgress, maxBytes };
   const { from } = spec.architecture;
   const startClaim = from?.claim && path.join(mounts, 'claim', from.claim.claimName);
-  const start = from && (await loadStart(from, { fetch, signal, claim: startClaim }));
+  const start = from && (await loadStart(from, { fetch, list, signal, claim: startClaim }));
   const ownFile = ownSourceOf(model, options);
   const ownReading = ownFile?.reading;
   const loadOwn = (source: OwnSource) =>

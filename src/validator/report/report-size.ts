@@ -11,7 +11,7 @@ const MIN_COMMITMENTS = 8;
 
 /**
  * Encodes a report within the limit of gossip, 16 KiB. What does not fit is left out, the least important first: all pins but
- * one, buffer maps from the end of the list, most tallies, notes on data, the ends of long messages, some commitments, reputation from the end, metrics of other owners from the end, metrics, splits, the rest of audits, evidence, the state of bases. A missing map only means that others keep
+ * one, buffer maps from the end of the list, most tallies, notes on data, the ends of long messages, some commitments, reputation from the end, metrics of other owners from the end, metrics, splits, the rest of audits, evidence, backups, the state of bases. A missing map only means that others keep
  * their copies longer, and the operator keeps the notes that it knows.
  * @throws MalformedError when the report is invalid for another reason than its size
  */
@@ -33,7 +33,9 @@ function smallerThan(report: Report): Report | undefined {
   const { held, problems, models, reputation, owners = [], audits = [] } = report;
   const isLong = [
     ...problems,
-    ...models.flatMap(({ problem, unaudited }) => [problem ?? [], unaudited ?? []].flat()),
+    ...models.flatMap(({ problem, unaudited, backup }) =>
+      [problem ?? [], unaudited ?? [], backup?.state === 'failed' ? backup : []].flat(),
+    ),
   ].some(({ message }) => message.length > MAX_SHORT_MESSAGE);
   const pinned = models.filter(({ pretrained }) => pretrained?.pin !== undefined);
   if (pinned.length > 1) {
@@ -60,6 +62,7 @@ function smallerThan(report: Report): Report | undefined {
         ...model,
         ...(model.problem && { problem: shortened(model.problem) }),
         ...(model.unaudited && { unaudited: shortened(model.unaudited) }),
+        ...(model.backup?.state === 'failed' && { backup: shortened(model.backup) }),
       })),
     };
   }
@@ -81,6 +84,8 @@ function smallerThan(report: Report): Report | undefined {
     const { evidence, convictions, ...rest } = report;
     return rest;
   }
+  if (models.some(({ backup }) => backup !== undefined))
+    return { ...report, models: models.map(({ backup, ...model }) => model) };
   const last = models.findLast(({ pretrained }) => pretrained !== undefined);
   if (last === undefined) return undefined;
   const { pretrained, ...plain } = last;

@@ -3,6 +3,7 @@
 import { systemClock } from '../../base/index.ts';
 import { localEngine, pipelineEngine } from '../../inference/index.ts';
 import { buildAudits } from '../audit/build-audits.ts';
+import { buildBackup } from '../backup/build-backup.ts';
 import { evaluationService } from '../evaluation/evaluation-service.ts';
 import { buildEvidence } from '../evidence/build-evidence.ts';
 import { buildGateway, buildHttp } from '../http/build-servers.ts';
@@ -111,6 +112,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     learning,
     jobs: buildJobs(context, { ...core, settling, isShared: joint.isShared }),
     privacy: buildPrivacy(context, tasks, versions),
+    backup: learning && buildBackup(context, core),
     users,
     audits,
     settlement: learning && voting && followChain(context, { ...core, learning, voting, accusations, settling }),

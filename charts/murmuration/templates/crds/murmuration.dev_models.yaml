@@ -219,12 +219,12 @@ spec:
                       type: object
                       properties:
                         url:
-                          description: URL of the manifest.cbor or model.json. The files with the weights must be in the same folder.
+                          description: URL of the manifest.cbor or model.json, such as that of a backup in s3://. The files with the weights must be in the same folder.
                           type: string
                           maxLength: 2048
                           x-kubernetes-validations:
-                            - rule: self.matches(r'^https?:\/\/[^\s]+$')
-                              message: architecture.from.url must begin with http:// or https:// and hold no spaces.
+                            - rule: self.matches(r'^(https?:\/\/[^\s]+|s3:\/\/[a-z0-9][-._a-z0-9]+[a-z0-9](\/.*)?|hf:\/\/datasets\/[A-Za-z0-9][-._A-Za-z0-9]*\/[A-Za-z0-9][-._A-Za-z0-9]*(@[^/]+)?(\/.*)?)$')
+                              message: architecture.from.url must begin with http:// or https:// and hold no spaces, or be s3://BUCKET/PATH or hf://datasets/OWNER/NAME/PATH.
                         claim:
                           description: A model in a PersistentVolumeClaim that all validators can mount.
                           type: object
@@ -1468,6 +1468,19 @@ spec:
                               message: serving.apiKeySecretRef.key must be a key of the Secret.
                       required:
                         - name
+                backup:
+                  description: Writes each best version to a bucket, from which architecture.from can restore it.
+                  type: object
+                  properties:
+                    url:
+                      type: string
+                      maxLength: 1024
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^(s3:\/\/[a-z0-9][-._a-z0-9]+[a-z0-9](\/.*)?)$')
+                          message: backup.url must name a bucket and a prefix, such as s3://models/churn.
+                      description: "A folder for this Model alone, such as s3://models/loans. Validators need a grant for it with write: true."
+                  required:
+                    - url
               x-kubernetes-validations:
                 - rule: "!has(self.architecture) || !has(self.architecture.preset) || self.architecture.preset != 'pegasos' || (has(self.data) && has(self.data.classes) && self.data.classes == 2)"
                   message: "architecture.preset pegasos supports two classes only: set data.classes to 2, or use preset: logistic."
@@ -1568,6 +1581,9 @@ spec:
                 - rule: "!((has(self.architecture) && has(self.architecture.pretrained)) && !has(self.data)) || !(has(self.architecture) && has(self.architecture.from))"
                   message: "architecture.from cannot be used without data, since nothing is trained: remove it."
                   fieldPath: .architecture.from
+                - rule: "!((has(self.architecture) && has(self.architecture.pretrained)) && !has(self.data)) || !(has(self.backup))"
+                  message: "backup cannot be used without data, since nothing is trained: remove it."
+                  fieldPath: .backup
                 - rule: "!((has(self.architecture) && has(self.architecture.pretrained)) && !has(self.data)) || !(has(self.serving) && has(self.serving.version)) || self.serving.version == 'best' || self.serving.version == 'latest'"
                   message: "serving.version cannot name a version without data, since there is only the pretrained model: remove it."
                   fieldPath: .serving.version
@@ -1640,6 +1656,9 @@ spec:
                 - rule: "!(has(self.serving) && has(self.serving.receipts) && self.serving.receipts == 'always') || !has(self.serving.version) || self.serving.version != 'latest'"
                   message: "serving.receipts always cannot be used with serving.version latest, since only certified versions give receipts: set serving.version to best."
                   fieldPath: .serving.receipts
+                - rule: "!(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora)) || !(has(self.backup))"
+                  message: "backup cannot be used with architecture.pretrained.lora, since adapters cannot be restored: remove it, and save them with murmur pull."
+                  fieldPath: .backup
                 - rule: "!has(self.pipeline) || (has(self.architecture) && has(self.architecture.pretrained))"
                   message: "pipeline needs a transformer: set architecture.pretrained, or remove pipeline."
                   fieldPath: .pipeline

@@ -1,0 +1,45 @@
+import { defined } from '../../base/index.ts';
+import { grantsOf, openBucket } from '../../downloads/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
+import type { Service } from '../service.ts';
+import type { ValidatorContext } from '../start/context.ts';
+import type { StoredVersions } from '../versions/stored-versions.ts';
+import { Backups } from './backups.ts';
+
+const CHECK_MS = 1000;
+
+interface BackupParts {
+  readonly stored: StoredVersions;
+  readonly onNews: () => void;
+}
+
+/** Writes the best versions of Models with `backup` to their buckets. Of the validators that can, the one with the first peer id does. */
+export function buildBackup(
+  { options, overlay, neighbours, roster, state, world, log }: ValidatorContext,
+  { stored, onNews }: BackupParts,
+): Service {
+  const hasSaved = (peer: string, uid: string): boolean =>
+    neighbours.report(peer)?.models.find((one) => one.uid === uid)?.backup?.state === 'saved';
+  const backups = new Backups({
+    stored,
+    async read(cid, signal) {
+      const weights = await stored.read(cid, signal);
+      const manifestBlock = await state.chunks.get(cid);
+      if (manifestBlock === undefined) throw new Error('The version was deleted meanwhile. Wait for the next attempt.');
+      return { ...weights, manifestBlock };
+    },
+    // `backup` is a local field, so the URL is never that of another owner or of a buyer.
+    open: (url) => openBucket(url, 'write', grantsOf(options)),
+    isDoneByOther: (uid) => roster.validators().some(({ peerId }) => peerId < overlay.peerId && hasSaved(peerId, uid)),
+    onNews,
+    monotonic: world.monotonic,
+    log,
+  });
+  const backupOf = (model: CharterModel) => defined({ backup: backups.reportOf(model) });
+  const run = (until: AbortSignal) => backups.update(overlay.charter?.models ?? [], until);
+  return {
+    loops: [{ what: 'back up versions', everyMs: CHECK_MS, run }],
+    modelReport: backupOf,
+    modelStatus: backupOf,
+  };
+}

@@ -1,0 +1,60 @@
+import path from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { backupFolderOf } from '../../../../src/api/index.ts';
+import type { TrainingModel } from '../../../../src/membership/index.ts';
+import { startValidator } from '../../../../src/validator/index.ts';
+import { CAN_RUN_SEAWEEDFS, type SeaweedFs, startSeaweedFs } from '../../downloads/seaweedfs.ts';
+import { digits, eventually, Flock } from '../flock.ts';
+
+const FOLDER = 's3://lake/models';
+const url = `${FOLDER}/digits`;
+
+const modelOf = (name: string, spec: object): TrainingModel => ({
+  ...digits({ versions: { everyAge: 100 }, serving: { version: 'best' }, backup: { url }, ...spec }),
+  uid: name,
+  name,
+});
+
+/** Starts a validator with new keys and an empty volume. Gives a function that waits for the status of a model. */
+async function start(flock: Flock, s3: SeaweedFs, models: readonly TrainingModel[]) {
+  const bird = await flock.hatch('flock-0');
+  const granted = await s3.granted(
+    [{ url: FOLDER, write: true }, { url: 's3://lake/data' }],
+    path.join(bird.folder, 'mounts'),
+  );
+  await flock.charter([bird.member], models);
+  await flock.start(bird, {}, (options) => startValidator({ ...options, ...granted }));
+  return (name: string, isThere: (model: Awaited<ReturnType<Flock['status']>>) => unknown) =>
+    eventually(`the backup of ${name}`, 60, async () =>
+      (await flock.status(bird.name)).models.find((one: TrainingModel) => one.name === name && isThere(one)),
+    );
+}
+
+test.runIf(CAN_RUN_SEAWEEDFS)('a new fleet starts from the backup of a lost one, and goes on writing it', async () => {
+  const s3 = await startSeaweedFs();
+  onTestFinished(() => s3.stop());
+  {
+    await using lost = await Flock.make();
+    const seen = await start(lost, s3, [modelOf('first', {})]);
+    await seen('first', ({ backup }) => backup?.state === 'saved');
+  }
+
+  await using flock = await Flock.make();
+  const seen = await start(flock, s3, [modelOf('fresh', {}), modelOf('stray', { backup: { url: 's3://lake/data' } })]);
+  const { backup } = await seen('fresh', (model) => model.backup);
+  expect(backup.state).toBe('taken');
+  expect((await seen('stray', (model) => model.backup)).backup.message).toContain('write: true');
+
+  const from = { url: `${url}/${backupFolderOf(backup)}/manifest.cbor`, sha256: backup.sha256 };
+  // At this rate, a Model knows only what it has started with.
+  const learning = { waitMilliseconds: 20, optimizer: { learningRate: '0.000001' } };
+  await flock.charter(
+    [flock.birds.get('flock-0')!.member],
+    [modelOf('restored', { architecture: { from }, learning })],
+  );
+  const restored = await seen(
+    'restored',
+    (model) => model.accuracy && model.backup?.state === 'saved' && model.backup.sha256 !== from.sha256,
+  );
+  expect(restored.accuracy).toBeGreaterThan(0.8);
+});
