@@ -23,6 +23,7 @@ export { type Cell, featuresOf, type Instance, isToken, MAX_INSTANCES, overflowM
 export { concatTables, memoryTable } from './joined-tables.ts';
 export { concatLabels, labelsAt } from './label-arrays.ts';
 export { misfitsOf } from './own/misfits.ts';
+export { newCategories } from './own/new-categories.ts';
 export { ownFingerprint } from './own/own-fingerprint.ts';
 export { Refusal } from './problems.ts';
 export { rowsWhere } from './row-arrays.ts';
@@ -32,6 +33,7 @@ export type { SourceColumn, TableSchema } from './schema.ts';
 export { tableSchema } from './schema-shape.ts';
 export { dataFingerprint, type LoadedFile, loadData, loadLocalData, loadOwnUpload, loadWhole } from './sources/load.ts';
 export { localSource, mounted } from './sources/local.ts';
+export { remoteSource } from './sources/remote.ts';
 export type { DataSource, FetchLike, ListFiles, OpenUpload, RemoteFile, SourceContext } from './sources/source.ts';
 export { dataSourceOf, fileNameOf } from './sources/sources.ts';
 export { urlSource } from './sources/url.ts';
