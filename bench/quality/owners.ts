@@ -32,7 +32,7 @@ function tableOf({ rows, signal, shift }: Coins, random: Random, owner?: number)
 }
 
 /** The best version among validators with different validation rows. */
-function election(engines: readonly Engine[]): (weights: Snapshot) => Snapshot {
+export function election(engines: readonly Engine[]): (weights: Snapshot) => Snapshot {
   const versions: Snapshot[] = [];
   let best: Candidate | undefined;
   return (weights) => {

@@ -47,6 +47,7 @@ export {
   pinOf,
 } from './model/pretrained.ts';
 export { BATCH_NORMALIZATION_REFUSED, BUDGET_FIELDS, type Privacy } from './model/privacy.ts';
+export { weighsByRows } from './model/row-weights.ts';
 export type { DataSchema } from './model/schema.ts';
 export { type ServingPolicy, servingPolicyOf } from './model/serving.ts';
 export * from './model/spec-fields.ts';

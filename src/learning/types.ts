@@ -83,6 +83,8 @@ export interface Updated {
   readonly unused?: number;
   /** With `learning.audit`: no claim was made, so the update earns nothing. */
   readonly isUnclaimed?: true;
+  /** With `learning.weighByRows`: the number of training rows. */
+  readonly rows?: number;
 }
 
 /** The sender of a message. */

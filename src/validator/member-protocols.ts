@@ -6,15 +6,23 @@ import { count, uidText } from '../membership/index.ts';
 
 const mib = 1024 * 1024;
 
-/** A neighbour's compressed model: `{v, model, frame}` in, `{v, age}` (of the receiver) back. */
+/** A neighbour's compressed model: `{v, model, frame, rows?}` in, `{v, age}` (of the receiver) back. */
 export const LEARN_PROTOCOL = '/murmuration/learn/1.0.0';
 /** 64 MiB: a model of 16 million weights in float32, or four times as many in int8. */
 export const MAX_LEARN_BYTES = 64 * mib;
-const learn = z.object({ v: z.literal(1), model: uidText, frame: bytesUpTo(MAX_LEARN_BYTES) });
+const learn = z.object({
+  v: z.literal(1),
+  model: uidText,
+  frame: bytesUpTo(MAX_LEARN_BYTES),
+  rows: count.exactOptional(),
+});
 const learned = z.object({ v: z.literal(1), age: count });
 
-export const encodeLearn = (model: string, frame: Uint8Array): Uint8Array =>
-  encodeChecked({ v: 1, model, frame }, learn, { what: 'a model', maxBytes: MAX_LEARN_BYTES });
+export const encodeLearn = (model: string, frame: Uint8Array, rows?: number): Uint8Array =>
+  encodeChecked({ v: 1, model, frame, ...(rows !== undefined && { rows }) }, learn, {
+    what: 'a model',
+    maxBytes: MAX_LEARN_BYTES,
+  });
 /** @throws MalformedError */
 export const decodeLearn = (bytes: Uint8Array): z.output<typeof learn> =>
   decodeChecked(bytes, learn, { what: 'a model', maxBytes: MAX_LEARN_BYTES });

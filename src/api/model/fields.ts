@@ -132,6 +132,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'learning.explicit': agreed('0.4.0'),
   // It decides only when steps are taken.
   'learning.pace': agreed('0.4.0', { views: [], olderReaders: 'ignore' }),
+  'learning.weighByRows': agreed('0.4.0'),
   'learning.optimizer': agreed('0.1.0', { fields: ['name', 'learningRate', 'decaySteps'] }),
   'learning.optimizer.explicit': agreed('0.4.0'),
   // The default optimizer has momentum. Steps without it minimise the same loss.

@@ -201,6 +201,13 @@ export const learning = withRules(
           'the model with more updates is used as it is. Default: ageWeighted.',
       ),
     mergeLimit: integer(1, 1_000_000_000).optional().describe('For merge: limited. Maximum difference, in updates.'),
+    weighByRows: z
+      .boolean()
+      .optional()
+      .describe(
+        'For data.partition: own and strategy: gossip, without privacy. true: validators and owners tell each other their ' +
+          'number of rows, and count in proportion to it. Default: true with preset: tabular.',
+      ),
     peers: z
       .enum(['random', 'exponential', 'permutation'])
       .default(WITNESS_DEFAULTS.peers)

@@ -16,6 +16,7 @@ import { pipeline, pipelineRules } from './pipeline.ts';
 import { pretrainedStatus } from './pretrained.ts';
 import { architectureTransitions, pretrainedRules } from './pretrained-rules.ts';
 import { privacyRules, privacyStatus, privacyTransition } from './privacy.ts';
+import { rowWeightsRule } from './row-weights.ts';
 import { schemaRules } from './schema-rules.ts';
 import { receiptRules, serving } from './serving.ts';
 import { taskRules } from './task-rules.ts';
@@ -107,6 +108,7 @@ export const ModelSpec = withRules(
     ...pretrainedRules,
     ...schemaRules,
     ...privacyRules,
+    rowWeightsRule,
     ...auditRules,
     ...receiptRules,
     ...backupRules,

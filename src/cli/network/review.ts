@@ -1,5 +1,5 @@
 /** Describes an agreement to the administrator who is to sign it. Pure. */
-import { type DataSchema, hasAdaptivePace, loraSettingsOf, ModelSpec } from '../../api/index.ts';
+import { type DataSchema, hasAdaptivePace, loraSettingsOf, ModelSpec, weighsByRows } from '../../api/index.ts';
 import { cut, deepEqual, FULL_FACTOR, isRecord } from '../../base/index.ts';
 import { bytes, count, plural } from '../../client/numbers.ts';
 import {
@@ -127,7 +127,7 @@ export function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost |
     reads: `your own rows${columns === undefined ? '' : `: ${columns.join(', ')}`}${data?.label === undefined ? '' : `; label ${data.label}`}`,
     privacy:
       privacy === undefined
-        ? 'none. Rows stay here, but the weights reveal information about them'
+        ? `none. Rows stay here, but the weights reveal information about them${weighsByRows(spec) ? '. The others learn their number' : ''}`
         : `epsilon ${privacy.epsilon}, delta ${privacy.delta}; spent again whenever the model starts again`,
     downloads: downloads.join(', ') || 'nothing',
   };

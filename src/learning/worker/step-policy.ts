@@ -1,3 +1,4 @@
+import { weighsByRows } from '../../api/index.ts';
 import type { Examples } from '../../data/index.ts';
 import { TrainingDivergedError } from '../errors.ts';
 import type { Trainee } from '../exchange/trainee.ts';
@@ -21,7 +22,7 @@ export interface StepContext {
 /** Trains on the next rows of the validator. */
 export const plainSteps = (context: StepContext): StepPolicy => ({
   train: trainOn(context, () => context.rows.next()),
-  update: (run) => run(),
+  update: (run) => ({ ...run(), ...(weighsByRows(context.model.spec) && { rows: context.rows.size }) }),
 });
 
 /** Takes `learning.localSteps` steps of the optimizer. */

@@ -26,6 +26,7 @@ export class TrainingRows {
   #partition: PartitionSlot;
   #userRows: Dataset | undefined;
   #batches: Batches;
+  #size = 0;
 
   /** @throws DataError if the part has no rows */
   constructor(options: TrainingRowsOptions, partition: PartitionSlot) {
@@ -38,6 +39,11 @@ export class TrainingRows {
 
   get partition(): PartitionSlot {
     return this.#partition;
+  }
+
+  /** Rows of users included. */
+  get size(): number {
+    return this.#size;
   }
 
   get hasUserRows(): boolean {
@@ -69,6 +75,7 @@ export class TrainingRows {
       this.#userRows === undefined
         ? [table, part]
         : [concatTables(table, this.#userRows), withLast(part, table.rows, this.#userRows.rows)];
+    this.#size = all.length;
     return new Batches(source, all, scaling, learning.batchSize, random);
   }
 }

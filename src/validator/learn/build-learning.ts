@@ -166,9 +166,9 @@ function modelTaskOptions(
     reports: (uid) => neighbours.reportsOf(uid),
     trust: (peer) => trustInModels(reputation, peer, topology().peers()),
     isConvicted: (peer) => reputation.isConvicted(peer),
-    send: async (peer, { uid }, frame, signal) => {
+    send: async (peer, { uid }, frame, signal, rows) => {
       const limits = { timeoutMs: SEND_MS, maxReplyBytes: 256, signal };
-      await overlay.request(peer, LEARN_PROTOCOL, encodeLearn(uid, frame), limits);
+      await overlay.request(peer, LEARN_PROTOCOL, encodeLearn(uid, frame, rows), limits);
     },
     judged: (peer, gain) => reputation.mergeEffect(peer, gain),
     random: world.random,

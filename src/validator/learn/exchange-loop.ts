@@ -2,6 +2,7 @@ import type { MergeOutcome, OwnerTurns, Routing, Sender, SendPolicy, Updated, Vi
 import { Wakeup } from '../wakeup.ts';
 import type { World } from '../world.ts';
 import type { AdaptivePace } from './pace/adaptive-pace.ts';
+import type { RowWeights } from './row-weights.ts';
 import type { Exchanging } from './training-gate.ts';
 
 /** What the loop works with. */
@@ -21,6 +22,8 @@ export interface ExchangeLoopOptions extends Pick<World, 'random' | 'sleep' | 'm
   readonly neighbours: () => readonly string[];
   /** 0..1: how far to move towards a peer's model. */
   readonly trust: (peer: string) => number;
+  /** Present with `learning.weighByRows`. */
+  readonly rowWeights?: RowWeights | undefined;
   /** Whether there is evidence against a validator. Its models are dropped. Default: against none. */
   readonly isConvicted?: ((peer: string) => boolean) | undefined;
   /** Ages of the model that the other validators report, to check that of a sender. Without it every age is believed. */
@@ -84,9 +87,10 @@ export class ExchangeLoop {
   }
 
   /** Takes a neighbour's model for the next round, in place of an older one of the same neighbour or, on a seat, the same owner. */
-  receive(peer: string, message: Uint8Array): void {
-    const { seat, isConvicted, sendPolicy, pace } = this.#options;
+  receive(peer: string, message: Uint8Array, rows?: number): void {
+    const { seat, isConvicted, sendPolicy, pace, rowWeights } = this.#options;
     if (isConvicted?.(peer)) return;
+    rowWeights?.heard(peer, rows);
     const owner = seat?.ownerOf(peer);
     this.#inbox.set(seat?.turns.queueOf(peer, owner) ?? peer, { peer, owner, message });
     pace?.received();
@@ -146,6 +150,7 @@ export class ExchangeLoop {
     // Without a wait, the receiver of the last message is still busy. It may be free after the update.
     const preparing = pace !== undefined && this.#sending.size > 0 ? updating.then(prepare) : prepare();
     const [updated, sendings] = await Promise.all([updating, preparing, merging]);
+    this.#options.rowWeights?.trained(updated.rows);
     on.updated({ ...updated, milliseconds: monotonic() - started });
     for (const { to, message } of sendings) for (const peer of to) this.#sendTo(peer, message, signal);
   }
@@ -170,11 +175,12 @@ export class ExchangeLoop {
   }
 
   #senderOf({ peer, owner }: Received): Sender {
-    const { routing, trust, ages, seat } = this.#options;
+    const { routing, rowWeights, ages, seat } = this.#options;
+    const trust = this.#options.trust(peer) * (rowWeights?.weightOf(peer) ?? 1);
     const relation = routing.relation(peer, this.#view());
     if (seat !== undefined && owner !== undefined)
-      return { relation, peer, trust: trust(peer), foreign: { provenAge: seat.provenAge() } };
-    return { relation, peer, trust: trust(peer) * (seat?.turns.weightOfOwn(peer) ?? 1), ages: ages?.(peer) ?? [] };
+      return { relation, peer, trust, foreign: { provenAge: seat.provenAge() } };
+    return { relation, peer, trust: trust * (seat?.turns.weightOfOwn(peer) ?? 1), ages: ages?.(peer) ?? [] };
   }
 
   /** Makes `count` messages from the weights after the update, and chooses their receivers. */

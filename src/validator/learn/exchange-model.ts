@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import { weighsByRows } from '../../api/index.ts';
 import {
   createRouting,
   type Learner,
@@ -14,6 +15,7 @@ import type { ValidatorMetrics } from '../report/metrics.ts';
 import type { World } from '../world.ts';
 import type { Deliveries } from './deliveries.ts';
 import { ExchangeLoop, type ExchangeLoopOptions } from './exchange-loop.ts';
+import { RowWeights } from './row-weights.ts';
 import type { TrainingGate } from './training-gate.ts';
 
 /** What an exchange of models with neighbours needs; the same for all models of a validator. */
@@ -30,7 +32,13 @@ export interface NeighbourOptions
     readonly ownerOf: (peer: string) => string | undefined;
     readonly provenAge: (uid: string) => number;
   };
-  readonly send: (peer: string, model: TrainingModel, message: Uint8Array, signal: AbortSignal) => Promise<void>;
+  readonly send: (
+    peer: string,
+    model: TrainingModel,
+    message: Uint8Array,
+    signal: AbortSignal,
+    rows?: number,
+  ) => Promise<void>;
   /** A neighbour's model was scored on the reference set. */
   readonly judged: (peer: string, gain: number) => void;
   /** Absent: all models are trained, but those with `learning.privacy` take no step, since their learners get no lease. */
@@ -63,6 +71,9 @@ export function exchangeLoopOf(
   const { uid, name } = model;
   const { learning } = model.spec;
   const { waitMilliseconds, tokens, fanout } = learning;
+  const rowWeights = weighsByRows(model.spec)
+    ? new RowWeights({ members: options.members, isForeign: (peer) => seat?.ownerOf(peer) !== undefined })
+    : undefined;
   return new ExchangeLoop({
     ...options,
     learner: gate?.meter?.(model, learner) ?? learner,
@@ -70,6 +81,7 @@ export function exchangeLoopOf(
     sendPolicy: tokens === undefined ? STEADY : new TokenAccount(tokens, random),
     waitMilliseconds,
     pace: options.pace?.(model),
+    rowWeights,
     isPaused: gate && (() => gate.state(uid) !== 'train'),
     ages: (sender) => ages(uid, sender),
     seat: seat && {
@@ -77,7 +89,7 @@ export function exchangeLoopOf(
       ownerOf: seat.ownerOf,
       provenAge: () => seat.provenAge(uid),
     },
-    send: (peer, message, signal) => send(peer, model, message, signal),
+    send: (peer, message, signal) => send(peer, model, message, signal, rowWeights?.claimTo(peer)),
     on: {
       sent: (peer, bytes, error) => {
         if (error === undefined) deliveries.taken();

@@ -140,8 +140,8 @@ export class ModelTask {
   }
 
   /** Takes a neighbour's model, which is merged in the next round. */
-  receive(from: string, message: Uint8Array): void {
-    this.#loop?.receive(from, message);
+  receive(from: string, message: Uint8Array, rows?: number): void {
+    this.#loop?.receive(from, message, rows);
   }
 
   /** Stops learning and saves what was learned. With `keepsWeights`, they stay in {@link ModelTask.last}. */

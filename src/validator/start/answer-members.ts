@@ -59,12 +59,12 @@ export function answerMembers(overlay: Pick<Overlay, 'handle'>, options: AnswerM
     (request, from, signal) =>
       refusingMalformed(async () => {
         if (!options.isValidator(from)) throw new Refusal('not-allowed', 'only validators may send models');
-        const { model, frame } = decodeLearn(request);
+        const { model, frame, rows } = decodeLearn(request);
         if (options.task(model)?.learner === undefined && !waiting.has(from)) {
           waiting.add(from);
           await untilStarted(model, options, signal).finally(() => waiting.delete(from));
         }
-        return takeModel(options.task(model), from, frame);
+        return takeModel(options.task(model), from, frame, rows);
       }),
   );
 }
@@ -76,7 +76,7 @@ async function untilStarted(model: string, { task, sleep }: AnswerMembersOptions
   }
 }
 
-function takeModel(task: ModelTask | undefined, from: string, frame: Uint8Array): Uint8Array {
+function takeModel(task: ModelTask | undefined, from: string, frame: Uint8Array, rows?: number): Uint8Array {
   if (task?.learner === undefined)
     throw new Refusal('not-here', 'this validator is not training the model, or not yet');
   if (frame.byteLength > task.learner.maxMessageBytes) {
@@ -85,6 +85,6 @@ function takeModel(task: ModelTask | undefined, from: string, frame: Uint8Array)
       `the message has ${frame.byteLength} bytes, the limit for this model is ${task.learner.maxMessageBytes}`,
     );
   }
-  task.receive(from, frame);
+  task.receive(from, frame, rows);
   return encodeLearned(task.progress.age);
 }

@@ -681,6 +681,7 @@ const MODELS: readonly Case[] = [
     { waitMilliseconds: 0 },
     'waitMilliseconds in body should be greater than or equal to 10',
   ),
+  learning('that weighs shared data by rows', { weighByRows: true }, 'weighByRows needs data.partition: own'),
   learning(
     'with a float as learning rate',
     { optimizer: { learningRate: 0.3 } },

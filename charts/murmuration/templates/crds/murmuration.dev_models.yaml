@@ -1068,6 +1068,9 @@ spec:
                       minimum: 1
                       maximum: 1000000000
                       format: int32
+                    weighByRows:
+                      description: "For data.partition: own and strategy: gossip, without privacy. true: validators and owners tell each other their number of rows, and count in proportion to it. Default: true with preset: tabular."
+                      type: boolean
                     peers:
                       description: "For strategy: gossip or outer. Which validator to send to. random: any. exponential: those 1, 2, 4, 8 ... places further in the list of members, in turn. permutation: chosen so that each validator receives one model per wait. Default: random."
                       type: string
@@ -1650,6 +1653,9 @@ spec:
                 - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.learning.batchSize) && self.learning.batchSize != 32)"
                   message: "learning.batchSize cannot be used with learning.privacy: remove it, and set learning.privacy.samplingRate."
                   fieldPath: .learning.batchSize
+                - rule: "!((has(self.learning) && has(self.learning.weighByRows)) && self.learning.weighByRows) || ((has(self.data) && has(self.data.partition)) && self.data.partition == 'own' && (!has(self.learning.strategy) || self.learning.strategy == 'gossip') && !has(self.learning.privacy))"
+                  message: "learning.weighByRows needs data.partition: own and strategy: gossip, and cannot be used with learning.privacy, which hides the number of rows: remove it."
+                  fieldPath: .learning.weighByRows
                 - rule: "!has(self.learning) || !has(self.learning.audit) || has(self.data)"
                   message: "learning.audit needs data, since it audits training: set data, or remove learning.audit."
                   fieldPath: .learning.audit

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { seeded } from '../../../../src/base/index.ts';
 import { createRouting, OwnerTurns, STEADY } from '../../../../src/learning/index.ts';
 import { ExchangeLoop } from '../../../../src/validator/learn/exchange-loop.ts';
+import { RowWeights } from '../../../../src/validator/learn/row-weights.ts';
 import { digits } from '../flock.ts';
 
 interface Fleet {
@@ -9,6 +10,8 @@ interface Fleet {
   readonly seats: number;
   /** Whether its seats send each model to all seats. */
   readonly floods?: boolean;
+  /** What each of its validators says that it has. */
+  readonly rows?: number;
 }
 
 const { learning } = digits().spec;
@@ -37,7 +40,10 @@ async function simulate(fleets: readonly Fleet[], rounds: number) {
         validators: members.length,
       };
       const isSeat = seats[owner]!.includes(self);
+      const { rows } = fleets[owner]!;
+      const rowWeights = new RowWeights({ members: () => members, isForeign: (peer) => !members.includes(peer) });
       const loop = new ExchangeLoop({
+        rowWeights,
         learner: {
           message: async () => new Uint8Array(own.slice().buffer),
           async merge(bytes, sender) {
@@ -48,7 +54,7 @@ async function simulate(fleets: readonly Fleet[], rounds: number) {
           },
           async update() {
             own[owner]! += 1;
-            return { age: 0, loss: 0 };
+            return { age: 0, loss: 0, ...(rows && { rows }) };
           },
         },
         routing: createRouting(learning, { self, uid: 'uid', random, waitMilliseconds: 1 }),
@@ -59,7 +65,8 @@ async function simulate(fleets: readonly Fleet[], rounds: number) {
         },
         async send(peer, message) {
           const floods = isSeat && fleets[owner]!.floods === true;
-          for (const to of floods ? seats.flat() : [peer]) if (to !== self) loops.get(to)!.receive(self, message);
+          for (const to of floods ? seats.flat() : [peer])
+            if (to !== self) loops.get(to)!.receive(self, message, rowWeights.claimTo(to));
         },
         sendPolicy: STEADY,
         waitMilliseconds: 1,
@@ -101,5 +108,26 @@ describe('the share of an owner in what another one learns', () => {
     const { merges } = await simulate([{ validators: 3, seats: 3, floods: true }, ONE, ONE], 200);
     expect(merges[0]).toBeLessThanOrEqual(101);
     expect(merges[1]).toBeGreaterThan(90);
+  });
+});
+
+describe('with learning.weighByRows, the share of an owner', () => {
+  it('is that of its rows', async () => {
+    const { shares } = await simulate(
+      [7000, 2000, 1000].map((rows) => ({ ...ONE, rows })),
+      200,
+    );
+    expect(shares).toEqual([0.7, 0.2, 0.1].map((share) => expect.closeTo(share, 1)));
+  });
+
+  it('counts the rows of all its validators', async () => {
+    const { shares } = await simulate(
+      [
+        { validators: 3, seats: 3, rows: 1000 },
+        { ...ONE, rows: 3000 },
+      ],
+      200,
+    );
+    expect(Math.abs(shares[0]! - 0.5)).toBeLessThan(0.15);
   });
 });

@@ -1,0 +1,27 @@
+import { has, type Rule } from '../rules.ts';
+import type { Architecture } from './architecture.ts';
+import type { ModelData } from './data.ts';
+import type { Learning } from './learning.ts';
+import { isTabular } from './tabular.ts';
+
+interface WeighedSpec {
+  readonly architecture: Pick<Architecture, 'preset'>;
+  readonly data?: Pick<ModelData, 'partition'> | undefined;
+  readonly learning: Pick<Learning, 'weighByRows' | 'strategy' | 'privacy'>;
+}
+
+const canWeigh = ({ data, learning }: WeighedSpec): boolean =>
+  data?.partition === 'own' && learning.strategy === 'gossip' && learning.privacy === undefined;
+
+/** Whether validators tell each other their numbers of rows, and merge by them. */
+export const weighsByRows = (spec: WeighedSpec): boolean =>
+  canWeigh(spec) && (spec.learning.weighByRows ?? isTabular(spec));
+
+export const rowWeightsRule: Rule<WeighedSpec> = {
+  cel:
+    `!(${has('learning.weighByRows')} && self.learning.weighByRows) || (${has('data.partition')} && self.data.partition == 'own' && ` +
+    `(!has(self.learning.strategy) || self.learning.strategy == 'gossip') && !has(self.learning.privacy))`,
+  says: 'learning.weighByRows needs data.partition: own and strategy: gossip, and cannot be used with learning.privacy, which hides the number of rows: remove it.',
+  at: '.learning.weighByRows',
+  holds: (spec) => spec.learning.weighByRows !== true || canWeigh(spec),
+};
