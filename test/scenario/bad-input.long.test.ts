@@ -70,7 +70,7 @@ describe.concurrent('wrong input leads to a condition with a reason and a fix, a
     const manifest = `${home.folder}/learner.yaml`;
     await writeFile(manifest, node('learner', ''));
     await home.done('up', '--cluster', 'embedded', '--manifest', manifest);
-    // Read it before the tests: their models add a volume, so the pod is replaced and for a moment does not exist.
+    // Read it before the tests: a token adds a volume, so the pod is replaced and for a moment does not exist.
     image = await eventually('the pod', 60, async () => (await home.find(Pod, 'learner'))?.spec?.containers[0]?.image);
     await home.client.create(ConfigMap, {
       apiVersion: 'v1',
@@ -80,6 +80,14 @@ describe.concurrent('wrong input leads to a condition with a reason and a fix, a
     });
   });
   afterAll(() => home.remove());
+
+  test('a Model with a new ConfigMap learns in the same pod', { concurrent: false }, async () => {
+    const { uid } = (await home.find(Pod, 'learner'))!.metadata;
+    await home.apply(model('good', 'good.csv'));
+    await accepted(Model, 'good', 'Learning');
+    expect((await home.find(Pod, 'learner'))?.metadata.uid).toBe(uid);
+    await home.client.delete(Model, { namespace: 'default', name: 'good' });
+  });
 
   test('a gated pretrained model without its token: HubAccessDenied', () => serveGatedModel(home));
 

@@ -1,0 +1,118 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { TrainingSpec, viewOf } from '../../../../src/api/index.ts';
+import { giveOwnData, type OwnDataOptions } from '../../../../src/client/upload/own-data.ts';
+import { agreedSpecOf, withLocalFields } from '../../../../src/joint/index.ts';
+import type { Charter } from '../../../../src/membership/index.ts';
+import { createServer } from '../../../../src/validator/http/json-server.ts';
+import { loadFiles } from '../../../../src/validator/learn/load-files.ts';
+import { serveUploads } from '../../../../src/validator/uploads/routes.ts';
+import { wantedUploads } from '../../../../src/validator/uploads/wanted.ts';
+import { holder, signal, temporaryFolder } from '../../validator/uploads/holder.ts';
+
+const ROWS = await readFile('samples/own-data/ward-a.csv', 'utf8');
+const WITH_REFERENCE = { source: { builtin: 'digits' }, partition: 'own' };
+
+async function validator(name: string) {
+  const [one, http] = [await holder(), createServer()];
+  serveUploads(http, one.store);
+  onTestFinished(() => http.close());
+  return { ...one, name, port: Number(new URL(await http.listen({ host: '127.0.0.1', port: 0 })).port) };
+}
+
+/** Two validators, whose charter follows one Model at once. */
+async function network(data: object = WITH_REFERENCE) {
+  const [east, west] = [await validator('east'), await validator('west')];
+  const all = [east, west];
+  const folder = await temporaryFolder();
+  const model = { uid: 'u', name: 'm', generation: 1, probeSeed: 1, spec: TrainingSpec.parse({ data }) };
+  const charter = { members: all.map(({ name }) => ({ name, peerId: name })), models: [model] } as unknown as Charter;
+  const get = async () => ({ metadata: { name: 'm' }, spec: model.spec });
+  const patch = (_kind: unknown, _key: unknown, { spec }: { spec: TrainingSpec }) => {
+    model.spec = TrainingSpec.parse({ data: { ...data, ownFiles: spec.data.ownFiles ?? undefined } });
+    for (const { store, name } of all) store.follow(wantedUploads(charter, name), true);
+    return get();
+  };
+  const items = all.map(({ name }) => ({
+    metadata: { name },
+    spec: { network: 'default' },
+    status: { podName: name },
+  }));
+  const connection = {
+    client: { get, patch, list: async () => ({ items }) },
+    tunnels: { to: async (pod: string) => all.find(({ name }) => name === pod)!.port },
+  } as unknown as OwnDataOptions['connection'];
+  const io = { env: { MURMURATION_CACHE: folder }, folder, now: () => 0, wait: async () => {}, note() {} };
+  return {
+    ...{ east, west, model },
+    async give(rows: string, options: Partial<OwnDataOptions> = {}, until = signal) {
+      await writeFile(path.join(folder, 'rows.csv'), rows);
+      return giveOwnData(
+        { connection, model: 'm', node: 'west', file: 'rows.csv', ...options },
+        { ...io, signal: until },
+      );
+    },
+    /** What west reads for the Model. Its ValidatorNode has a file too. */
+    async read() {
+      const ofNode = { ownData: 'samples/own-data/ward-b.csv', ownReading: { label: 'last' } };
+      const options = { ...ofNode, name: 'west', mounts: folder, env: {}, uploads: west.open };
+      const { data: first, ownData = first, ownReading } = await loadFiles(model, options, signal);
+      return { rows: Buffer.from(ownData as Uint8Array).toString(), ...ownReading };
+    },
+  };
+}
+
+describe('own data for a Model', () => {
+  it('reach one validator, which prefers them to those of its ValidatorNode and passes them to nobody', async () => {
+    const { give, read, east, west } = await network();
+    await give(ROWS);
+    expect(await read()).toEqual({ rows: ROWS });
+    expect([east.store.wanted, east.blocks.names()]).toEqual([[], []]);
+    expect(await Promise.all(west.blocks.names().map((name) => west.store.readShared(name)))).toEqual([
+      undefined,
+      undefined,
+    ]);
+  });
+
+  it('have another CID for each validator and each sender, and are not sent twice', async () => {
+    const [one, other] = [await network(), await network()];
+    await one.give(ROWS);
+    await one.give(ROWS, { node: 'east' });
+    await other.give(ROWS);
+    const { spec } = one.model;
+    expect(new Set([...spec.data.ownFiles!, ...other.model.spec.data.ownFiles!].map(({ cid }) => cid)).size).toBe(3);
+    expect(await one.give(ROWS)).toEqual({ sentBytes: 0 });
+    expect(one.model.spec).toBe(spec);
+  });
+
+  it('are replaced by a new export, which is read like the last one, unless it is interrupted', async () => {
+    const { give, read } = await network();
+    await give('first', { reading: { label: 'result' } });
+    await give('second');
+    const abort = new AbortController();
+    await expect(give('third', { onProgress: () => abort.abort() }, abort.signal)).rejects.toThrow(/aborted/);
+    expect(await read()).toEqual({ rows: 'second', label: 'result' });
+  });
+
+  it('are not sent if they do not fit the schema', async () => {
+    const schema = { columns: [{ name: 'weight' }], classes: ['home', 'admitted'] };
+    const { give, model } = await network({ partition: 'own', label: 'outcome', schema });
+    await expect(give(ROWS)).rejects.toThrow(/weight/);
+    expect(model.spec.data.ownFiles).toBeUndefined();
+  });
+
+  it('are refused if its validators share their data', async () => {
+    const { give } = await network({ source: { builtin: 'digits' } });
+    await expect(give(ROWS)).rejects.toThrow('The Model m does not train on own data.');
+  });
+
+  it('stay on the Model of an agreement, and are in nothing that other owners see', async () => {
+    const { give, model } = await network();
+    await give(ROWS, { reading: { dialect: { decimal: 'comma' } } });
+    const agreed = agreedSpecOf(model.spec).spec;
+    expect(withLocalFields(agreed, model.spec).data?.ownFiles).toEqual(model.spec.data.ownFiles);
+    const views = (['training', 'validation', 'audit', 'evidence'] as const).map((view) => viewOf(model.spec, view));
+    expect(JSON.stringify([agreed, views])).not.toContain('ownFiles');
+  });
+});
