@@ -9,6 +9,7 @@ import { type LearnerInit, loadStart } from '../../learning/index.ts';
 import { usageError } from '../errors.ts';
 import { projectFolder } from '../folders.ts';
 import { printable } from '../pod/exchange.ts';
+import { openLocalData } from '../upload/local-data.ts';
 
 export interface ClaimFiles {
   /** The data file, and its file of labels. */
@@ -49,8 +50,15 @@ export async function dataOf(
     opened.defer(loaded.release);
     return loaded.file;
   }
+  const load = async (location: string, flag: string) => {
+    if (data.source.upload === undefined) return loadLocalData(location, undefined, `Correct ${flag}.`, context);
+    // Validators have read an uploaded folder as a tar.
+    const { bytes: size, read } = await openLocalData(location);
+    const uploads = async () => ({ size, parts: read() });
+    return loadData({ ...data, sha256: undefined, labels: undefined }, { ...context, uploads });
+  };
   const local = async (file: string, flag: string) => {
-    const loaded = await loadLocalData(resolve(folder, file), undefined, `Correct ${flag}.`, context);
+    const loaded = await load(resolve(folder, file), flag);
     opened.defer(loaded.release);
     return 'records' in loaded.file ? loaded.file.records : loaded.file;
   };

@@ -3,23 +3,24 @@ import { storeBytes } from '../files/store-bytes.ts';
 import type { DataSource } from './source.ts';
 
 /**
- * A file that was sent to the validators. Without `file`, it is the first of the upload.
+ * A file that was sent to the validators. Without `file`, it is a validator's own file, whose name the charter does not have.
  * @param fix what to do if it does not arrive
  */
 export function uploadSource(
   { cid, file: name }: { readonly cid: string; readonly file?: string },
   fix = 'Send it: murmur train FILE --name MODEL',
+  isOwn = name === undefined,
 ): DataSource {
   const file = name ?? 'the uploaded file';
   return {
     describe: () => ({ file, dataset: file }),
-    sibling: (other) => uploadSource({ cid, file: other }, fix),
+    sibling: (other) => uploadSource({ cid, file: other }, fix, isOwn),
     async open(options) {
       const { uploads, signal, onPart } = options;
       if (uploads === undefined)
         throw new DataError('DataUnreachable', `${file} is an upload, which only validators can read. Use your copy.`);
       try {
-        const { size, parts } = await uploads(cid, name, options);
+        const { size, parts } = await uploads(cid, name, { signal, onPart, isOwn });
         const { bytes, sha256 } = await storeBytes(parts, file, options, (done) => onPart(done, size));
         options.verify(sha256);
         return { bytes, digest: sha256 };

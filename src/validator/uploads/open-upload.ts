@@ -7,10 +7,12 @@ const POLL_MS = 100;
 
 /** Reads uploads for training. A chunk that turns out to be damaged is waited for like one that has not arrived. */
 export function uploadOpener(store: UploadStore, replication: Replication, sleep: World['sleep']): OpenUpload {
-  return async (upload, name, { signal, onPart }) => {
+  return async (upload, name, { signal, onPart, isOwn = false }) => {
     const untilWhole = async (): Promise<void> => {
       replication.check();
       while (!store.isWhole(upload)) {
+        if (!store.isWanted(upload))
+          throw new DataError('DataChanged', 'The data were replaced. The new ones are read next.');
         const failure = replication.failure(upload);
         if (failure !== undefined) throw failure;
         const { bytes, of } = store.progress(upload);
@@ -26,7 +28,10 @@ export function uploadOpener(store: UploadStore, replication: Replication, sleep
       }
     };
     await untilWhole();
-    const files = (await store.manifest(upload))?.files ?? [];
+    const { files = [], salt } = (await store.manifest(upload)) ?? {};
+    // Reports quote cells of shared data, and their embeddings are passed on.
+    if (salt !== undefined && !isOwn)
+      throw new DataError('DataUnreachable', 'The upload has the own data of a validator. Name it in data.own only.');
     const file = files.find((each) => name === undefined || each.name === name);
     if (file === undefined) {
       const names = files.map((each) => each.name).join(' and ');

@@ -3,6 +3,7 @@ import { appendFile, mkdir, rm, symlink, truncate, writeFile } from 'node:fs/pro
 import path from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { TrainingSpec } from '../../../../src/api/index.ts';
+import { dataOf } from '../../../../src/client/evidence/claim-files.ts';
 import { type PackedUpload, packUpload } from '../../../../src/client/upload/pack.ts';
 import { type SendOptions, sendUpload } from '../../../../src/client/upload/send.ts';
 import { memorySource, readAll } from '../../../../src/data/files/byte-source.ts';
@@ -164,6 +165,27 @@ describe('the source', () => {
       load({ source: { upload: upload.source }, labels: { file } }, { uploads: one.open });
     expect((await withLabels('y')).file).toEqual({ records: Buffer.from('records'), labels: Buffer.from('labels') });
     await expect(withLabels('z')).rejects.toThrow('The upload has no file z, only x and y.');
+  });
+
+  it('does not read own data as shared ones', async () => {
+    const [upload, one] = [await packed('a', { salt: new Uint8Array(16) }), await holder()];
+    one.want({ m: upload });
+    await one.take(upload);
+    await expect(load({ source: { upload: upload.source } }, { uploads: one.open })).rejects.toThrow(/own data/);
+  });
+
+  it('does not wait for data that the charter no longer names', async () => {
+    const loading = load({ source: { upload: (await packed('a')).source } }, { uploads: (await holder()).open });
+    await expect(loading).rejects.toMatchObject({ reason: 'DataChanged' });
+  });
+
+  it('has the same bytes for whoever checks evidence with the folder', async () => {
+    const folder = await folderWith({ 'cats/1.png': 'cat' });
+    const { source, chunks } = await packUpload(folder, { signal });
+    await using opened = new AsyncDisposableStack();
+    const spec = TrainingSpec.parse({ data: { source: { upload: source } } });
+    const data = await dataOf(spec, { given: { data: '.' }, folder, fetch: () => expect.unreachable() }, opened);
+    expect([data]).toEqual(await Array.fromAsync(chunks(), ({ bytes }) => bytes));
   });
 
   it('says how to send data that do not arrive', async () => {
