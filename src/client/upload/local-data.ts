@@ -120,5 +120,5 @@ async function* tarBytes(folder: string): AsyncGenerator<Uint8Array> {
     tar.finalize();
   };
   write().catch((error: unknown) => tar.destroy(toError(error)));
-  yield* tar;
+  yield* tar as AsyncIterable<Uint8Array>;
 }

@@ -58,7 +58,7 @@ export async function sendUpload(
         failures.set(pod, failure);
       }
     }
-    if (failures.size > 0 && failures.values().every((failure) => hasStatus(failure, 404)))
+    if (failures.size > 0 && [...failures.values()].every((failure) => hasStatus(failure, 404)))
       throw failed(
         `The validators are of a release that takes no uploads, so ${file} was not sent.`,
         'Upgrade them to 0.4.0 or later.',

@@ -55,7 +55,7 @@ export async function transfer(
   try {
     const missing = await askMissing();
     const lengths = uploadLengths(packed.manifest);
-    let left = missing.values().reduce((sum, name) => sum + (lengths.get(name) ?? 0), 0);
+    let left = [...missing].reduce((sum, name) => sum + (lengths.get(name) ?? 0), 0);
     onSent(0, left);
     if (missing.size === 0) return;
     const chunks = packed.chunks();

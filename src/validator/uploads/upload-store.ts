@@ -34,7 +34,7 @@ export interface UploadStoreOptions {
   readonly retention: Retention;
 }
 
-const sum = (numbers: Iterable<number>): number => Iterator.from(numbers).reduce((a, b) => a + b, 0);
+const sum = (numbers: Iterable<number>): number => [...numbers].reduce((a, b) => a + b, 0);
 const keyOf = (upload: string): string => `uploads/${upload}`;
 
 /** The uploads on a validator. It accepts only blocks of those that the charter names. Uploads and blocks go by the text of their CID. */
@@ -89,7 +89,7 @@ export class UploadStore {
   /** The bytes that are here, and those of all blocks. Both are 0 without the manifest. */
   progress(upload: string): { readonly bytes: number; readonly of: number } {
     const lengths = this.#known.get(upload)?.lengths ?? new Map<string, number>();
-    return { bytes: sum(lengths.keys().map((name) => this.#blocks.sizeOf(name))), of: sum(lengths.values()) };
+    return { bytes: sum([...lengths.keys()].map((name) => this.#blocks.sizeOf(name))), of: sum(lengths.values()) };
   }
 
   /** For this validator's own use. A damaged block is removed, and is missing from then on. */

@@ -43,9 +43,10 @@ const labelMap: Sample = {
   ...stringMap({ team: 'birds' }),
   nonsense: [...(stringMap({}).nonsense ?? []), { a: 'not a value' }, { a: 'x'.repeat(64) }],
 };
+const UPLOAD = `bafyrei${'a'.repeat(52)}`;
 const source = (own: string): Readonly<Record<string, unknown>> =>
   Object.fromEntries(
-    ['builtin', 'url', 'configMap', 'claim']
+    ['builtin', 'url', 'configMap', 'claim', 'upload']
       .filter((one) => one !== own)
       .map((one) => [`data.source.${one}`, undefined]),
   );
@@ -378,6 +379,16 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     valid: ['rows/train.csv'],
     nonsense: ['../up', '/abs'],
     alongside: { ...source('claim'), 'data.source.claim.claimName': BROUGHT.claim },
+  },
+  'Model.data.source.upload.cid': {
+    valid: [UPLOAD],
+    nonsense: [NOTHING, UPLOAD.toUpperCase()],
+    alongside: { ...source('upload'), 'data.source.upload.file': 'train.csv' },
+  },
+  'Model.data.source.upload.file': {
+    valid: ['März 2026.csv'],
+    nonsense: [''],
+    alongside: { ...source('upload'), 'data.source.upload.cid': UPLOAD },
   },
   'Model.data.format': { valid: ['csv'], nonsense: ['idx', 'images'] },
   'Model.data.shape': { valid: [[8, 8, 1], [64]], nonsense: [[], [0], [1, 2, 3, 4, 5], ['8']] },

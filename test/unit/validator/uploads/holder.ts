@@ -1,6 +1,8 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { setImmediate } from 'node:timers/promises';
 import { onTestFinished } from 'vitest';
 import { answerBlock, ChunkStore, UPLOAD_CHUNK_BYTES } from '../../../../src/chunks/index.ts';
@@ -78,12 +80,12 @@ export async function holder(given?: string) {
     },
     async take(upload: PackedUpload, chunks?: number): Promise<void> {
       await store.put(upload.source.cid, upload.source.cid, upload.block);
-      for (const { cid, bytes } of (await Array.fromAsync(upload.chunks())).slice(0, chunks))
+      for (const { cid, bytes } of (await Readable.from(upload.chunks()).toArray()).slice(0, chunks))
         await store.put(upload.source.cid, `${cid}`, bytes);
     },
     async read({ source }: PackedUpload): Promise<Buffer> {
       const { parts } = await open(source.cid, source.file, { signal, onPart: () => undefined });
-      return Buffer.concat(await Array.fromAsync(parts));
+      return buffer(parts);
     },
     /** The number of blocks that are left then. */
     async after(minutes: number): Promise<number> {

@@ -1,6 +1,7 @@
 import { truncateSync } from 'node:fs';
 import { appendFile, mkdir, rm, symlink, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { Readable } from 'node:stream';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { TrainingSpec } from '../../../../src/api/index.ts';
 import { dataOf } from '../../../../src/client/evidence/claim-files.ts';
@@ -13,6 +14,8 @@ import { serveUploads } from '../../../../src/validator/uploads/routes.ts';
 import { contentOf, holder, packed, signal, temporaryFolder } from '../../validator/uploads/holder.ts';
 
 const MIB = 2 ** 20;
+
+const bytesOf = ({ chunks }: PackedUpload) => readAll(Readable.from(chunks()).map(({ bytes }) => bytes));
 
 async function validator(wanted?: PackedUpload, hasRoutes = true) {
   const [one, http] = [await holder(), createServer()];
@@ -72,10 +75,10 @@ describe('packing', () => {
 
   it('makes a tar of a folder, without hidden files', async () => {
     const folder = await folderWith({ ...files, '.env': 'secret', '.git/config': 'secret' });
-    const chunks = await Array.fromAsync((await packUpload(folder, { signal })).chunks(), ({ bytes }) => bytes);
+    const tar = await bytesOf(await packUpload(folder, { signal }));
     const found: Record<string, string> = {};
     const context = { limits: DEFAULT_DATA_LIMITS, scratch: folder };
-    for await (const entry of filesIn(memorySource('tar', Buffer.concat(chunks)), () => true, context))
+    for await (const entry of filesIn(memorySource('tar', tar), () => true, context))
       if (!entry.isFolder) found[entry.path] = `${await readAll(entry.bytes())}`;
     expect(found).toEqual(files);
   });
@@ -181,11 +184,11 @@ describe('the source', () => {
 
   it('has the same bytes for whoever checks evidence with the folder', async () => {
     const folder = await folderWith({ 'cats/1.png': 'cat' });
-    const { source, chunks } = await packUpload(folder, { signal });
+    const upload = await packUpload(folder, { signal });
     await using opened = new AsyncDisposableStack();
-    const spec = TrainingSpec.parse({ data: { source: { upload: source } } });
+    const spec = TrainingSpec.parse({ data: { source: { upload: upload.source } } });
     const data = await dataOf(spec, { given: { data: '.' }, folder, fetch: () => expect.unreachable() }, opened);
-    expect([data]).toEqual(await Array.fromAsync(chunks(), ({ bytes }) => bytes));
+    expect(data).toEqual(await bytesOf(upload));
   });
 
   it('says how to send data that do not arrive', async () => {
