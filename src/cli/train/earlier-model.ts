@@ -57,15 +57,16 @@ export function continuation(model: Model, found: FileInspection, served: Descri
   if (found.kind === 'images' ? takesTables : takesImages) throw nameTaken(model, 'learns from another kind of file.');
   if (model.status?.version === undefined) return 'exists, and has no version yet';
   const { inputs, raw } = served ?? {};
-  const before = new Set(inputs?.schema?.columns.map(({ name = '' }) => name));
-  const different = inputs === undefined ? [] : [...before.symmetricDifference(new Set(found.columns))].filter(Boolean);
+  const [before, now] = [new Set(inputs?.schema?.columns.map(({ name = '' }) => name)), new Set(found.columns)];
+  const different =
+    inputs === undefined ? [] : [...before, ...now].filter((name) => name && before.has(name) !== now.has(name));
   if (different.length > 0)
     throw nameTaken(
       model,
       printable(`its columns differ from those of the file in: ${different.slice(0, 8).join(', ')}.`),
     );
   const classes = inputs?.schema?.classes ?? raw?.classes ?? found.classes;
-  if (classes.length > 0 && new Set(classes).isDisjointFrom(new Set(found.classes)))
+  if (classes.length > 0 && !found.classes.some((name) => classes.includes(name)))
     throw nameTaken(model, printable(`has other classes, such as ${classes[0]}.`));
   const hasOtherWidth = found.kind === 'table' && inputs !== undefined && inputs.columns !== found.shape?.[0];
   if (!hasOtherWidth && classes.length === found.classes.length) return 'goes on from its trained weights';

@@ -114,7 +114,5 @@ export function leaks(column: SampledColumn, label: SampledColumn, isRegression:
   const labels = rows.map((row) => label.cells[row]);
   const cellAt = (i: number): string => column.cells[rows[i] ?? 0] ?? '';
   if (!determines(cellAt, labels) && !determines((i) => Number(cellAt(i)) === 0, labels)) return false;
-  return Map.groupBy(labels, (one) => one)
-    .values()
-    .every(({ length }) => labels.length - length >= MIN_ROWS / 2);
+  return [...Map.groupBy(labels, (one) => one).values()].every(({ length }) => labels.length - length >= MIN_ROWS / 2);
 }

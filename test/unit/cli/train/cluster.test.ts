@@ -1,0 +1,164 @@
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { Model } from '../../../../src/api/index.ts';
+import { continuation } from '../../../../src/cli/train/earlier-model.ts';
+import { chooseFleet } from '../../../../src/cli/train/fleet.ts';
+import { followTraining } from '../../../../src/cli/train/follow.ts';
+import { awaitTraining } from '../../../../src/cli/train/send.ts';
+import { type Connection, withConnection } from '../../../../src/client/cluster/connection.ts';
+import { createModel } from '../../../../src/client/train/write-model.ts';
+import { FakeApi } from '../fake-api.ts';
+import { condition, convergedModel, fleet } from '../fleet/objects.ts';
+import { CHURN, csv, homeWith, train } from './files.ts';
+
+const PATH = '/apis/murmuration.dev/v1alpha1/namespaces/default';
+const upload = { cid: `bafyrei${'a'.repeat(52)}`, file: 'old.csv' };
+const data = { source: { upload }, label: 'churn' };
+const { version } = convergedModel().status!;
+const metadata = { name: 'rows', namespace: 'default', uid: 'u', generation: 2 };
+const modelWith = (spec: object, status: object = {}): Model =>
+  Model.parse({ ...convergedModel(), metadata, spec: { data, ...spec }, status: { observedGeneration: 2, ...status } });
+
+/** A cluster of somebody else, in which no validator runs. @param states of the Model, one for each look at it */
+async function clusterWith(states: Model[], isInterrupted = false) {
+  const io = await homeWith({ 'rows.csv': csv(CHURN) });
+  const list = (items: readonly object[]) => ({ metadata: { resourceVersion: '1' }, items });
+  const write = () => {
+    if (isInterrupted) io.stop.abort();
+    return modelWith({});
+  };
+  const api = await FakeApi.start({
+    [`GET ${PATH}/models`]: () => list(states.length > 1 ? states.splice(0, 1) : states),
+    [`GET ${PATH}/validatorfleets`]: list([fleet(3, 3)]),
+    [`GET ${PATH}/validatornodes`]: list([]),
+    [`GET ${PATH}/modelshards`]: list([]),
+    [`GET ${PATH}/models/rows`]: modelWith({}),
+    [`POST ${PATH}/models`]: write,
+    [`PATCH ${PATH}/models/rows`]: write,
+    [`DELETE ${PATH}/models/rows`]: { kind: 'Status' },
+  });
+  onTestFinished(() => api[Symbol.asyncDispose]());
+  const kubeconfig = await api.kubeconfig(io.folder);
+  return {
+    io,
+    writes: () => api.asked.filter(({ method }) => method !== 'GET'),
+    run: (...words: string[]) => train(io, 'rows.csv', '--kubeconfig', kubeconfig, ...words),
+    connected: <T>(act: (connection: Connection) => Promise<T>) => withConnection({ kubeconfig }, io, act),
+  };
+}
+
+describe('murmur train', () => {
+  it('names a cluster that murmur has not created, and writes nothing without consent', async () => {
+    const { run, writes } = await clusterWith([]);
+    expect((await run()).err).toMatch(/to the cluster "there" at http:\/\/127.*add --yes/s);
+    expect(writes()).toEqual([]);
+  });
+
+  it('removes its new Model if it is interrupted before the data have arrived', async () => {
+    const { run, writes } = await clusterWith([], true);
+    expect((await run('--yes')).err).toMatch(/removed again.*Interrupted/s);
+    expect(writes().map(({ method }) => method)).toEqual(['POST', 'DELETE']);
+  });
+
+  it('puts back the fields of an existing Model in that case', async () => {
+    const { run, writes } = await clusterWith([modelWith({})], true);
+    await run('--yes', '--missing', 'drop');
+    expect(writes().map(({ body }) => JSON.parse(body).spec)).toEqual([
+      { data: { missing: 'drop', source: { upload: { cid: expect.any(String), file: 'rows.csv' } } } },
+      { data: { missing: null, source: { upload } } },
+    ]);
+  });
+
+  it('writes nothing to a Model that was applied from its dry run', async () => {
+    const { out } = await train(await homeWith({ 'rows.csv': csv(CHURN) }), 'rows.csv', '--dry-run', '-o', 'json');
+    const { run, writes } = await clusterWith([modelWith(JSON.parse(out).spec)]);
+    expect((await run('--yes')).err).toContain('No validator of network default runs');
+    expect(writes()).toEqual([]);
+  });
+
+  const privacy = { epsilon: '3', delta: '0.00001', steps: 100, samplingRate: '0.01' };
+  it.each([
+    ['other data', { data: { source: { builtin: 'digits' } } }, [], 'Choose another --name'],
+    ['another label', {}, ['--label', 'age'], 'has --label churn'],
+    [
+      'a privacy budget',
+      { data: { ...data, partition: 'own' }, learning: { privacy } },
+      [],
+      'reset its privacy budget',
+    ],
+  ])('leaves a Model with %s alone, also with --yes', async (_, spec, words, message) => {
+    const { run, writes } = await clusterWith([modelWith(spec)]);
+    expect(await run('--yes', ...words)).toMatchObject({ code: 2, err: expect.stringContaining(message) });
+    expect(writes()).toEqual([]);
+  });
+});
+
+describe('following a Model', () => {
+  const plateau = { version, conditions: [condition('Improving', 'False', 'Plateau')] };
+  const failing = (reason: string) => modelWith({}, { conditions: [condition('Ready', 'False', reason)] });
+
+  it('waits through the plateau of the earlier export, and through data that were missing', async () => {
+    const states = [
+      modelWith({}, { ...plateau, observedGeneration: 1 }),
+      failing('DataUnreachable'),
+      modelWith({}, { ...plateau, updates: 900 }),
+    ];
+    const { connected, io } = await clusterWith(states);
+    await connected((connection) => followTraining(connection, modelWith({}), 5000, io));
+    expect(io.written.err()).toContain('no longer improves after 900 updates');
+  });
+
+  it.each([
+    ['DataMalformed', failing('DataMalformed'), ['POST', 'DELETE']],
+    ['no progress for 2 s', modelWith({}), ['POST']],
+    ['Somebody else has changed', modelWith({ data: { source: { builtin: 'digits' } } }), ['POST']],
+  ])('ends with "%s"', async (message, state, methods) => {
+    const { connected, io, writes } = await clusterWith([state]);
+    const following = connected(async (to) => awaitTraining(to, await createModel(to.client, state), 2000, io));
+    await expect(following).rejects.toThrow(message);
+    expect(writes().map(({ method }) => method)).toEqual(methods);
+  });
+});
+
+describe('a file for a trained Model', () => {
+  const classes = ['no', 'yes'];
+  const found = {
+    kind: 'table',
+    task: 'classification',
+    data: {},
+    rows: 60,
+    notes: [],
+    classes,
+    columns: ['age'],
+    shape: [1],
+  } as const;
+  const inputs = { columns: 1, schema: { classes, columns: [{ name: 'age', kind: 'number' as const }] } };
+  const goOn = (change: object) => continuation(modelWith({}, { version }), { ...found, ...change }, { inputs });
+
+  it('is refused if it has other columns or labels', () => {
+    expect(() => goOn({ columns: ['size'] })).toThrow('age, size');
+    expect(() => goOn({ classes: ['cat', 'dog'] })).toThrow('other classes');
+  });
+
+  it('is told whether the weights are kept', () => {
+    expect(goOn({})).toContain('goes on');
+    expect(goOn({ classes: [...classes, 'maybe'] })).toContain('trained anew');
+  });
+});
+
+describe('the fleet', () => {
+  const listed = { fleets: [fleet(4, 4)], nodes: [], models: [], shards: [] };
+  const options = { bytes: 1000, isPretrained: false, isOwnCluster: true };
+
+  it('is the current one if it has room, or belongs to somebody else', () => {
+    for (const change of [{}, { isOwnCluster: false, isPretrained: true }])
+      expect(chooseFleet(listed, { ...options, ...change })).toEqual({ network: 'default', validators: 4 });
+  });
+
+  it.each([{ isPretrained: true }, { bytes: 2 ** 30 }])('is a new one for %o', (change) => {
+    expect(chooseFleet(listed, { ...options, ...change }).fleet?.metadata.name).toBe('trainers');
+  });
+
+  it('is never created in the cluster of somebody else', () => {
+    expect(() => chooseFleet({ ...listed, fleets: [] }, { ...options, isOwnCluster: false })).toThrow('no validators');
+  });
+});
