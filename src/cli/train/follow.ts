@@ -5,6 +5,7 @@ import type { Connection } from '../../client/cluster/connection.ts';
 import { type Listed, listFleets } from '../../client/cluster/list.ts';
 import { CommandError, failed, reasonOf, timedOut } from '../../client/errors.ts';
 import { duration, plural } from '../../client/numbers.ts';
+import { isAboutPresentData } from '../../client/train/ask-validators.ts';
 import { type FleetState, fleetState } from '../fleet/state.ts';
 import type { Io } from '../io.ts';
 import { problemsText } from '../render/fleet.ts';
@@ -59,7 +60,7 @@ async function untilDone(
     if (listed === undefined) continue;
     const model = currentOf(written, listed);
     if ((model.status?.observedGeneration ?? 0) < (model.metadata.generation ?? 0)) continue;
-    if (isDone(model)) return model;
+    if (isDone(model) && (await isAboutPresentData(connection, model, listed, io))) return model;
     const nodes = listed.nodes.filter(({ spec }) => spec.network === model.spec.network);
     const state = fleetState({ models: [model], nodes, fleets: [], shards: [] }, io.now());
     const fault = state.problems.find(
@@ -116,6 +117,6 @@ const trainingText = ({ models }: FleetState): string =>
     .flatMap(({ updates = 0, mainMetric, metrics, servedVersion: best }) => [
       plural(updates, 'update'),
       metricText(mainMetric, metrics),
-      ...(best === undefined ? [] : [`best version after ${plural(best.updates, 'update')}`]),
+      ...(best?.metrics[mainMetric] === undefined ? [] : [`best version: ${metricText(mainMetric, best.metrics)}`]),
     ])
     .join(', ');

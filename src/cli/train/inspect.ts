@@ -18,7 +18,7 @@ import { type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
 import type { Io } from '../io.ts';
 
 /** Fewer leave no rows for testing and validation. */
-const MIN_ROWS = 20;
+const MIN_ROWS = 10;
 const SHOWN_NAMES = 6;
 
 export interface InspectFlags extends ReadingFlags {
@@ -60,7 +60,8 @@ export async function inspectFile(
     }),
   );
   const { rows, classes, leaks = [] } = found;
-  if (rows < MIN_ROWS)
+  // A long text is split into many rows.
+  if (rows < MIN_ROWS && found.kind !== 'conversations')
     throw failed(
       `${flags.file} has only ${plural(rows, 'usable row')}.`,
       `Training and testing need at least ${MIN_ROWS}.`,

@@ -54,7 +54,7 @@ export async function prepare(flags: InspectFlags, earlier: TrainingSpec | undef
       `${source.file}: ${plural(rows, kind === 'images' ? 'image' : 'row')}, ${bytes(size)}`,
   );
   const pretrained = earlier === undefined ? baseOf(found, flags.base) : earlier.architecture.pretrained?.hub;
-  detail('task', taskText(found), io);
+  detail('task', taskText({ ...found, data: { label: earlier?.data.label, ...found.data } }), io);
   if (pretrained !== undefined) detail('base', pretrained, io);
   for (const note of found.notes) detail('note', note, io);
   return { found, packed, isPretrained: pretrained !== undefined };

@@ -7,7 +7,7 @@ import { table } from '../render/table.ts';
 import type { FileInspection } from './inspect.ts';
 
 const SHOWN_MISTAKES = 5;
-const NEARLY_PERFECT = 0.995;
+const NEARLY_PERFECT = 0.99;
 
 const indented = (lines: readonly string[]): readonly string[] => lines.map((line) => `  ${line}`);
 

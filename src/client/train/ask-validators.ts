@@ -2,7 +2,7 @@
 import type { Model, ModelEvaluation } from '../../api/index.ts';
 import { chooseValidators, runningIn } from '../cluster/choose.ts';
 import type { Connection } from '../cluster/connection.ts';
-import { listFleets } from '../cluster/list.ts';
+import { type Listed, listFleets } from '../cluster/list.ts';
 import { failed } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import type { Result } from '../pod/exchange.ts';
@@ -46,6 +46,19 @@ export async function servedInputs(
   const ask: Ask<Description> = (pod) =>
     describeVersion({ ...connection, pod }, metadata.name, undefined, io.signal, isPretrained);
   return firstAnswer(connection, model, ask, io);
+}
+
+/** After a change of data, a status goes on to show the earlier best version and its plateau, until the next one is certified. */
+export async function isAboutPresentData(
+  connection: Connection,
+  { metadata, spec, status }: Model,
+  listed: Listed,
+  { signal }: ClientIo,
+): Promise<boolean> {
+  if (status?.serving?.policy !== 'best') return true;
+  const pods = runningIn(spec.network, listed).map(({ pod }) => pod);
+  const result = await fetchEvaluation({ ...connection, pods }, metadata.name, signal);
+  return 'value' in result ? result.value.version.cid === status.servedVersion?.cid : result.refusal.startsWith('403');
 }
 
 /** How the served version does on the test rows. */

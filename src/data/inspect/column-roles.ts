@@ -56,6 +56,20 @@ export class SampledColumn {
     return new Set(this.#present.filter(isWord)).size >= Math.min(MIN_ROWS, this.#distinct);
   }
 
+  /** Whether it has few values, of which some are numbers and many are not: 1, 2, 3+. */
+  get hasMixedCodes(): boolean {
+    const kinds = Map.groupBy(
+      this.#present.filter((cell) => !isNullWord(cell)),
+      (cell) => kindOf(cell, this.#decimal),
+    );
+    const words = kinds.get('text')?.filter((cell) => Number.isNaN(quantityOf(cell, this.#decimal))) ?? [];
+    return (
+      this.#distinct <= 2 * FEW_CLASSES &&
+      kinds.has('number') &&
+      words.length > Math.max(2, 0.02 * this.#present.length)
+    );
+  }
+
   /** Whether it names or counts the rows. */
   get isIdentifier(): boolean {
     if (!this.isUnique(0.9)) return false;
@@ -97,19 +111,24 @@ export function guessLabel(file: string, columns: readonly SampledColumn[]): Sam
   );
 }
 
+/** By Spearman's correlation, which also finds a logarithm of the labels, and which one outlier cannot raise. */
+function isMonotonic(values: readonly number[], labels: readonly number[]): boolean {
+  const pairs = values.map((x, row) => ({ x, y: labels[row] ?? 0 })).filter(({ x, y }) => !Number.isNaN(x + y));
+  if (pairs.length < MIN_ROWS) return false;
+  const [x, y] = [ranksOf(pairs.map((pair) => pair.x)), ranksOf(pairs.map((pair) => pair.y))];
+  return isCorrelated((row) => x[row] ?? 0, y);
+}
+
+/** Equal numbers have the mean of their ranks. */
+function ranksOf(numbers: readonly number[]): readonly number[] {
+  const sorted = numbers.toSorted((a, b) => a - b);
+  const places = Map.groupBy(sorted.keys(), (at) => sorted[at]);
+  return numbers.map((value) => places.get(value) ?? []).map(({ 0: first = 0, length }) => first + length / 2);
+}
+
 /** Whether a column restates the label, by its values or by where it has none. */
 export function leaks(column: SampledColumn, label: SampledColumn, isRegression: boolean): boolean {
-  if (isRegression) {
-    const [values, labels] = [column.numbers, label.numbers];
-    const rows = [...labels.keys()].filter((row) => !Number.isNaN(Number(values[row]) + Number(labels[row])));
-    return (
-      rows.length >= MIN_ROWS &&
-      isCorrelated(
-        (i) => values[rows[i] ?? 0] ?? 0,
-        rows.map((row) => labels[row] ?? 0),
-      )
-    );
-  }
+  if (isRegression) return isMonotonic(column.numbers, label.numbers);
   const rows = [...label.cells.keys()].filter((row) => label.cells[row] !== '');
   const labels = rows.map((row) => label.cells[row]);
   const cellAt = (i: number): string => column.cells[rows[i] ?? 0] ?? '';

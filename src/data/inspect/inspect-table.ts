@@ -128,13 +128,17 @@ function guessSettings(
   if (text !== undefined)
     return { task, data: { label: label.name, text: [...text], missing: spec.missing ?? 'drop' }, notes: [] };
 
-  const ignore = [...(spec.ignore ?? []), ...namesOf(unused)];
+  const used = features.filter((one) => !unused.includes(one));
+  const categories = extended(
+    spec.categories,
+    used.filter((one) => one.hasMixedCodes),
+  );
   // A label cannot be filled. With `fill`, later exports and rows to predict may have gaps too.
   const missing = spec.missing ?? (label.cells.includes('') ? 'drop' : 'fill');
   return {
     task,
-    data: defined({ label: label.name, ignore: ignore.length === 0 ? undefined : ignore, missing }),
-    leaks: namesOf(features.filter((one) => !unused.includes(one) && leaks(one, label, isRegression))),
+    data: defined({ label: label.name, ignore: extended(spec.ignore, unused), categories, missing }),
+    leaks: namesOf(used.filter((one) => leaks(one, label, isRegression))),
     notes: [
       ...(unused.length === 0
         ? []
@@ -145,6 +149,10 @@ function guessSettings(
 }
 
 const namesOf = (columns: readonly SampledColumn[]): readonly string[] => columns.map(({ name }) => name);
+
+/** A list of the spec with further columns. It must not be empty. */
+const extended = (given: string[] | undefined, columns: readonly SampledColumn[]): string[] | undefined =>
+  columns.length === 0 ? given : [...new Set([...(given ?? []), ...namesOf(columns)])];
 
 /** Those with several words, such as subject and body, or else those with any. @throws DataError if there is none */
 function textColumns(file: string, features: readonly SampledColumn[]): readonly string[] {

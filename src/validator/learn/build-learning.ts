@@ -149,6 +149,10 @@ function modelTaskOptions(
       }),
     split: buildSplits(context, () => versions.stored),
     catchUp: (model, age, signal) => versions.catchUp(model, age, signal),
+    async readBest(uid, signal) {
+      const best = versions.stored.best(uid);
+      return best && versions.stored.read(best.cid, signal);
+    },
     async newestManifest(uid, signal) {
       const { stored } = versions;
       const newest = stored.certified(uid).find(({ cid }) => state.chunks.has(cid));

@@ -37,6 +37,8 @@ export interface ModelTaskOptions
   readonly catchUp: (model: TrainingModel, age: number, signal: AbortSignal) => Promise<Snapshot | undefined>;
   /** The manifest of the newest certified version that is stored here. */
   readonly newestManifest?: (uid: string, signal: AbortSignal) => Promise<Manifest | undefined>;
+  /** The weights of the best version, if there is one. */
+  readonly readBest?: (uid: string, signal: AbortSignal) => Promise<Pick<Snapshot, 'tensors'> | undefined>;
   /** The age has grown; called after every update. */
   readonly aged: (task: { readonly model: TrainingModel; readonly progress: ModelProgress }) => void;
   readonly hooks?: readonly LearnerHooks[];

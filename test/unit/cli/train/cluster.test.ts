@@ -100,6 +100,7 @@ describe('following a Model', () => {
     const states = [
       modelWith({}, { ...plateau, observedGeneration: 1 }),
       failing('DataUnreachable'),
+      modelWith({}, { ...plateau, serving: { policy: 'best' } }),
       modelWith({}, { ...plateau, updates: 900 }),
     ];
     const { connected, io } = await clusterWith(states);
