@@ -10,9 +10,7 @@ async function commandsOf(page: string): Promise<readonly string[]> {
   const lines = text
     .split('\n')
     .flatMap((line) => /^(?: {4}(?:\$ )?|\$ )((?:\.\/murmur|kubectl|helm) .*)$/.exec(line)?.[1] ?? []);
-  return [...new Set(lines)].filter(
-    (line) => !/^\.\/murmur (top|predict tickets|up --manifest manifests\/text-)/.test(line),
-  );
+  return [...new Set(lines)].filter((line) => !/^\.\/murmur (top|predict tickets|train samples\/text-)/.test(line));
 }
 
 export const docs = (): void => {
@@ -29,6 +27,13 @@ export const docs = (): void => {
       for (const line of commands) {
         const said = await command('bash', ['-c', `export KUBECONFIG=${inject('kubeconfig')}; ${line} 2>&1`]);
         expect(said, line).not.toBe('');
+        if (!line.startsWith('./murmur train')) continue;
+        expect(said).toMatch(/ KiB sent .* held-out rows/s);
+        // The other tests expect one Model.
+        await command('bash', [
+          '-c',
+          `KUBECONFIG=${inject('kubeconfig')} kubectl delete mdl customers --cascade=foreground`,
+        ]);
       }
     });
 

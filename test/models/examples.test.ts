@@ -4,7 +4,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import OpenAI from 'openai';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { readManifest } from '../../src/cli/up/manifest.ts';
+import { parse, stringify } from 'yaml';
 import { Pod } from '../../src/kube/index.ts';
 import { Model, ValidatorFleet } from '../../src/operator/kinds.ts';
 import { FULL } from '../full-form.ts';
@@ -51,16 +51,6 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
   const kubectl = () => execFileSync('tools/get.sh', ['kubectl'], { encoding: 'utf8' }).trim();
   const kubectlEnv = () => ({ ...home.env, KUBECONFIG: join(home.folder, 'cache', 'kubeconfig-murmuration') });
 
-  /** Builds the manifest of a tutorial and starts it. @param change adapts the manifest to the short form */
-  async function train(sample: string, name: string, change = async (manifest: string) => manifest): Promise<void> {
-    const file = join(home.folder, name);
-    run.add(`kubectl kustomize samples/${sample} -o ${name}`);
-    execFileSync(kubectl(), ['kustomize', `samples/${sample}`, '-o', file], { env: home.env });
-    await writeFile(file, await change(await readFile(file, 'utf8')));
-    const { err } = await shown(`./murmur up --manifest ${name}`, '--manifest', file, '--cluster', 'embedded');
-    expect(err).toContain('converged after');
-  }
-
   /** OpenAI's client for the Service of a Model, on a free port. */
   async function openAi(model: string): Promise<OpenAI> {
     run.add(`kubectl port-forward service/${model}-serving 8080:8080`);
@@ -78,13 +68,26 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
   }
 
   describe('the tutorial with a table', () => {
-    afterAll(() => stop('clinic'));
+    test('creates a cluster, and a model that beats the baseline, predicts and can be pulled', async () => {
+      const trained = await shown('./murmur train samples/customers.csv --label churn');
+      expect(trained.out).toMatch(
+        /always "no"\n +accuracy +0\.[89]\d+ +0\.700\n.*taken for.*murmur predict customers/s,
+      );
+      const { out } = await shown('./murmur predict customers --file samples/new-customers.csv');
+      expect(out).toMatch(/^2 +yes .*\n3 +no /m);
+      const folder = join(home.folder, 'customers');
+      await shown('./murmur pull customers --format onnx --out customers-model', '--out', folder);
+      expect(await readdir(folder)).toContain('model.onnx');
+    });
 
-    test('reaches its target, and predicts new rows', async () => {
-      expect((await shown('./murmur data samples/table/patients.csv --label outcome')).out).toContain('testRows: 36');
-      await train('table', 'patients.yaml');
-      const { out } = await shown('./murmur predict patients --file samples/table/new.csv');
-      expect(out).toMatch(/^2 +home .*\n3 +admitted /m);
+    test('goes on with a new export, and stays as good', async () => {
+      const { version, servedVersion } = (await home.find(Model, 'customers'))!.status!;
+      const file = join(home.folder, 'march.csv');
+      await writeFile(file, `${await readFile('samples/customers.csv', 'utf8')}C9,44,monthly,2,99,5,yes\n`);
+      const result = JSON.parse((await home.done('train', file, '--name', 'customers', '-o', 'json')).out);
+      expect(result).toMatchObject({ kind: 'TrainingResult', rows: 1001, warnings: [] });
+      expect(result.version.age).toBeGreaterThan(version!.age);
+      expect(result.metrics.loss).toBeLessThan(1.3 * Number(servedVersion!.metrics!.loss));
     });
   });
 
@@ -116,23 +119,14 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
   });
 
   describe('the tutorial with texts', () => {
-    afterAll(() => stop('sorter'));
-
-    test('reaches its target, and sorts tickets that it has not seen', async () => {
-      const reading = await shown('./murmur data samples/text-classifier/tickets.csv --text text --label category');
-      expect(reading.out).toContain('5 classes');
-      await train('text-classifier', 'tickets.yaml');
+    test('finds the columns, and sorts tickets that it has not seen', async () => {
+      const { err } = await shown('./murmur train samples/text-classifier/tickets.csv');
+      expect(err).toMatch(/classification of category .* from the text in text/);
       const { out } = await shown(
         './murmur predict tickets --text "My package never showed up"',
         ...['--text', 'How do I change the password of my account?'],
       );
       expect(out).toMatch(/^1 +delivery .*\n2 +account /m);
-    });
-
-    test('has applied the same objects as the command in the README', async () => {
-      run.add('./murmur up --manifest manifests/text-classifier.yaml');
-      const applied = await readManifest(join(home.folder, 'tickets.yaml'));
-      expect(new Set(await readManifest('manifests/text-classifier.yaml'))).toEqual(new Set(applied));
     });
 
     test('is found by its task', async () => {
@@ -189,51 +183,46 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
     let tinyHub: MockHub | undefined;
     afterAll(() => tinyHub?.[Symbol.asyncDispose]());
 
-    /** The example with a tiny model of the same family, whose perplexity starts at 1000. The real one trains for minutes. */
-    async function withTinyModel(manifest: string): Promise<string> {
+    /** Applies the dry run with a tiny model of the same family, whose perplexity starts at 1000. The real one trains for minutes. */
+    async function applyTinyModel(line: string): Promise<void> {
       tinyHub = await MockHub.start({ 'test/llama': tinyFolder('llama') });
-      return (
-        manifest
-          .replace(/^( +)hub: .*$/m, `$1hub: test/llama\n$1endpoint: "${tinyHub.url}"`)
-          .replace(/(?<=metric: perplexity\s+value: )"\d+"/, '"100"')
-          // At this rate, it begins its answers correctly after about 100 steps.
-          .replace(/(?<=learningRate: )"[\d.]+"/, '"0.015"')
-          .replace('  learning:\n', '$&    waitMilliseconds: 100\n')
-          .replace(/everyAge: \d+/, 'everyAge: 100')
+      const model = parse((await shown(line, '--dry-run', '--base', 'test/llama', '--network', 'trainers')).out);
+      model.spec.architecture.pretrained.endpoint = tinyHub.url;
+      // At this rate, it begins its answers correctly after about 100 steps.
+      model.spec.learning.optimizer = { learningRate: '0.015' };
+      model.spec.learning.earlyStopping.patience = 100;
+      await home.apply(
+        stringify({ ...model, spec: { ...model.spec, versions: { everyAge: 100 }, shards: { replicas: 2 } } }),
       );
     }
 
-    test('reaches its target, and then answers in the style of its chats', async () => {
-      await train('lora', 'pirate.yaml', FULL ? undefined : withTinyModel);
-      // The first certified version may be from before the target was reached.
-      const chat = async () => (await shown(`./murmur chat pirate "${QUESTION}" --temperature 0`)).out;
-      await expect.poll(chat, { timeout: patient(120_000) }).toMatch(ANSWER);
+    test('answers in the style of its chats', async () => {
+      const line = './murmur train samples/lora/chats.jsonl --name pirate';
+      if (!FULL) await applyTinyModel(line);
+      expect((await shown(line)).out).toMatch(/before training\n +perplexity +\d/);
+      expect((await shown(`./murmur chat pirate "${QUESTION}" --temperature 0`)).out).toMatch(ANSWER);
     });
 
     test("chats with OpenAI's client, also as a stream", async () => {
       const { completions } = (await openAi('pirate')).chat;
       const messages = [{ role: 'user' as const, content: QUESTION }];
       const request = { model: 'pirate', messages, temperature: 0, max_tokens: 24 };
-      // Training goes on, so the two requests may meet different versions.
-      await eventually('the same answer with and without a stream', 120, async () => {
-        const { choices, usage } = await completions.create(request);
-        const finish_reason = FULL ? 'stop' : expect.stringMatching(/^(stop|length)$/);
-        expect(choices).toMatchObject([{ message: { content: expect.stringMatching(ANSWER) }, finish_reason }]);
-        expect(usage?.completion_tokens).toBeGreaterThan(5);
-        const pieces: string[] = [];
-        for await (const chunk of await completions.create({ ...request, stream: true }))
-          pieces.push(chunk.choices[0]?.delta.content ?? '');
-        expect(pieces.length).toBeGreaterThan(5);
-        expect(pieces.join('')).toBe(choices[0]!.message.content);
-        return true;
-      });
+      const { choices, usage } = await completions.create(request);
+      const finish_reason = FULL ? 'stop' : expect.stringMatching(/^(stop|length)$/);
+      expect(choices).toMatchObject([{ message: { content: expect.stringMatching(ANSWER) }, finish_reason }]);
+      expect(usage?.completion_tokens).toBeGreaterThan(5);
+      const pieces: string[] = [];
+      for await (const chunk of await completions.create({ ...request, stream: true }))
+        pieces.push(chunk.choices[0]?.delta.content ?? '');
+      expect(pieces.length).toBeGreaterThan(5);
+      expect(pieces.join('')).toBe(choices[0]!.message.content);
     });
 
     test('has a certified adapter, which is saved for peft', async () => {
       const folder = join(home.folder, 'adapter');
       const line = './murmur pull pirate --format peft --out pirate-adapter';
       const { signedBy } = JSON.parse((await shown(line, '--out', folder, '-o', 'json')).out);
-      expect(signedBy.toSorted()).toEqual(['crew-0', 'crew-1']);
+      expect(signedBy.toSorted()).toEqual(['trainers-0', 'trainers-1']);
       expect(await readdir(folder)).toContain('adapter_model.safetensors');
       const { hub } = (await home.find(Model, 'pirate'))!.spec.architecture.pretrained!;
       const config = JSON.parse(await readFile(join(folder, 'adapter_config.json'), 'utf8'));

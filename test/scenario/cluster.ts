@@ -95,7 +95,8 @@ export class Home {
   async done(...words: readonly string[]): Promise<End> {
     const end = await this.murmur(...words);
     if (end.code !== 0) throw new Error(`murmur ${words.join(' ')} ended with ${end.code}:\n${end.err}`);
-    if (words[0] === 'up') this.#client ??= Client.from(await loadKubeConfig({}, { env: this.env, folder: root }));
+    if (words[0] === 'up' || (words[0] === 'train' && !words.includes('--dry-run')))
+      this.#client ??= Client.from(await loadKubeConfig({}, { env: this.env, folder: root }));
     return end;
   }
 

@@ -31,10 +31,3 @@ it.each(['own-data', 'text-classifier', 'lora'])(
     await expect(manifestOf(sample)).toMatchFileSnapshot(`../../../manifests/${sample}.yaml`);
   },
 );
-
-it.each(['table', 'texts', 'chat'])('shows parts of the real Model in the tutorial %s', (tutorial) => {
-  const page = readFileSync(`docs/tutorials/${tutorial}.md`, 'utf8');
-  const [, folder] = /kubectl kustomize (\S+)/.exec(page)!;
-  const [, shown] = /```yaml\n([^`]+)/.exec(page)!;
-  expect(parse(readFileSync(`${folder}/model.yaml`, 'utf8'))).toMatchObject(parse(shown!));
-});

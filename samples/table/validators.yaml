@@ -1,9 +1,0 @@
-apiVersion: murmuration.dev/v1alpha1
-kind: ValidatorFleet
-metadata:
-  name: clinic
-spec:
-  replicas: 2
-  template:
-    spec:
-      network: patients
