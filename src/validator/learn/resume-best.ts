@@ -1,9 +1,10 @@
 import type { Logger } from 'pino';
 import type { TrainingSpec } from '../../api/index.ts';
 import { errorMessage } from '../../base/index.ts';
-import { FetchStalledError, type Manifest, VolumeFullError } from '../../chunks/index.ts';
+import { FetchStalledError, type Manifest } from '../../chunks/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { ModelError } from '../../data/index.ts';
+import { VolumeFullError } from '../../disk/index.ts';
 import { convertWeights, describeModel, descriptionOf, type Learner, type Snapshot } from '../../learning/index.ts';
 
 export interface ResumeBestOptions {
