@@ -20,7 +20,20 @@ const layers = [
 /** Folders of modules that have some: each may import those before it, and files beside them. */
 const folders: Readonly<Record<string, readonly string[]>> = {
   kube: ['objects', 'client', 'cache', 'manager'],
-  client: ['pod', 'cluster', 'predict', 'chat', 'embed', 'search', 'pull', 'upload', 'user', 'evidence', 'results'],
+  client: [
+    'pod',
+    'cluster',
+    'predict',
+    'chat',
+    'embed',
+    'search',
+    'pull',
+    'upload',
+    'train',
+    'user',
+    'evidence',
+    'results',
+  ],
   pretrained: ['checkpoint', 'hub', 'encoder', 'decoder', 'lora', 'stages'],
   learning: ['task', 'model', 'export', 'runtime', 'privacy', 'head', 'exchange', 'audit', 'worker'],
   inference: ['layers', 'scheduler', 'runners', 'pretrained', 'engines', 'stages'],

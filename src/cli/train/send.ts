@@ -19,8 +19,10 @@ export async function sendData(
   io: Io,
 ): Promise<void> {
   const { network } = written.model.spec;
-  const send = (report: Report) =>
-    sendUpload(packed, { connection, network, onProgress: byteProgress(report, io) }, io);
+  const send = (report: Report) => {
+    report.say('waiting for a validator');
+    return sendUpload(packed, { connection, network, onProgress: byteProgress(report, io) }, io);
+  };
   try {
     await runStep('upload', io, send, ({ sentBytes }) =>
       sentBytes === 0 ? 'the validators have these data already' : `${bytes(sentBytes)} sent`,

@@ -1,7 +1,8 @@
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { onTestFinished } from 'vitest';
 import { run } from '../../../../src/cli/run.ts';
-import { temporaryFolder } from '../../validator/uploads/holder.ts';
 import { type FakeIo, fakeIo } from '../fake-io.ts';
 
 export type Columns = Readonly<Record<string, (row: number) => unknown>>;
@@ -17,7 +18,8 @@ export const csv = (columns: Columns, rows = 60): string =>
 
 /** A home with these files and no cluster. */
 export async function homeWith(files: Readonly<Record<string, string | Uint8Array>>): Promise<FakeIo> {
-  const folder = await temporaryFolder();
+  const folder = await mkdtemp(join(tmpdir(), 'murmur-train-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
   for (const [name, content] of Object.entries(files)) {
     await mkdir(dirname(join(folder, name)), { recursive: true });
     await writeFile(join(folder, name), content);
