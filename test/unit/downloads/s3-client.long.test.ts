@@ -1,5 +1,7 @@
 // What a real store cannot show. The store, STS, the agent of the node and the proxy are mocks on loopback.
+import { execFile } from 'node:child_process';
 import { text } from 'node:stream/consumers';
+import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import type { Grant } from '../../../src/api/index.ts';
 import { grantsOf, openBucket } from '../../../src/downloads/index.ts';
@@ -7,6 +9,9 @@ import { folderWith, granted, secretRef, serve, signal } from './granted.ts';
 
 const KEYS = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret', AWS_SESSION_TOKEN: 'session' };
 const Expiration = new Date(Date.now() + 3_600_000).toISOString();
+const ASSUMED = `<AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
+    <AccessKeyId>role</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken><Expiration>${Expiration}</Expiration>
+    </Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>`;
 const store = () => serve((_, response) => response.end('rows'));
 const tokenFile = async () => `${await folderWith({ token: 'of-the-pod' })}/token`;
 
@@ -29,12 +34,7 @@ async function webIdentity(status: number, answer: string) {
 
 it('signs with the role that STS gives for the token of the pod', async () => {
   const { url: endpoint, requests } = await store();
-  const { bodies, env } = await webIdentity(
-    200,
-    `<AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
-    <AccessKeyId>role</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken><Expiration>${Expiration}</Expiration>
-    </Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>`,
-  );
+  const { bodies, env } = await webIdentity(200, ASSUMED);
   expect(await read({ endpoint, podIdentity: true }, { ...env, AWS_REGION: 'eu-west-1' })).toBe('rows');
   expect(bodies).toEqual([expect.stringMatching(/RoleArn=reader.*WebIdentityToken=of-the-pod/)]);
   expect(requests[0]?.headers.authorization).toMatch(/Credential=role\/\d+\/eu-west-1\/s3/);
@@ -106,4 +106,22 @@ it('lists all pages, without the markers of folders', async () => {
     grantsOf(await granted([{ url: 's3://lake', endpoint }])),
   );
   expect(await bucket.list('', signal)).toMatchObject([{ key: '1' }, { key: '2' }]);
+});
+
+it('loads the SDK only on first use, and keeps it out of ~/.aws', async () => {
+  const { env, mounts } = await granted([{ url: 's3://lake', endpoint: (await store()).url, podIdentity: true }]);
+  const script = `
+    const files = require('node:fs/promises');
+    const { readFile } = files;
+    files.readFile = (file, ...rest) => (/[/][.]aws[/]/.test(file) && console.log(file), readFile(file, ...rest));
+    const showSdk = () => console.log(Object.keys(require.cache).some((file) => file.includes('@aws-sdk')));
+    import('./src/downloads/index.ts').then(async ({ grantsOf, openBucket }) => {
+      showSdk();
+      await using bucket = await openBucket('s3://lake', 'read', grantsOf({ env: process.env, mounts: '' }));
+      await bucket.get('a.csv', new AbortController().signal);
+      showSdk();
+    });`;
+  const role = await webIdentity(200, ASSUMED);
+  const options = { env: { ...env, ...role.env, HOME: mounts } };
+  expect((await promisify(execFile)(process.execPath, ['-e', script], options)).stdout).toBe('false\ntrue\n');
 });
