@@ -1,7 +1,7 @@
 import { seeded, shuffle } from '../base/index.ts';
 import type { Dataset, Labels } from './dataset.ts';
 import { DataError, ModelError } from './errors.ts';
-import { rowsWhere, sortedRows, withTemporary } from './row-arrays.ts';
+import { free, rowsWhere, sortedRows, withTemporary } from './row-arrays.ts';
 
 /** Partition `index` of `of` equal partitions of the training rows. */
 export interface PartitionSlot {
@@ -136,6 +136,7 @@ export function scalingOf(dataset: Dataset, rows: Rows, scale: number | undefine
   eachValue(dataset, ordered, (value, c) => {
     squares[c] = (squares[c] as number) + (value - (means[c] as number)) * (value - (means[c] as number));
   });
+  free(ordered);
   squares.forEach((square, c) => {
     const deviation = Math.sqrt(square / rows.length);
     offset[c] = means[c] as number;

@@ -15,13 +15,13 @@ import type { TargetScaling } from '../types.ts';
 export function fitTask(spec: LearnableModelSpec, table: Dataset, rows: Rows, given?: TargetScaling): Task {
   const { task, architecture, learning } = spec;
   const { classes, schema } = table;
-  const labels = labelsAt(table.labels, rows);
+  const labels = () => labelsAt(table.labels, rows);
   if (task === 'regression') {
     const target = spec.data.schema?.target;
     const declared = target && { offset: Number(target.offset), factor: Number(target.factor) };
     if (declared?.factor === 0)
       throw new ModelError('data.schema.target.factor is 0. Set it to 1 / standard deviation of the labels.');
-    return taskOf({ task, architecture, classes, targetScaling: given ?? declared ?? targetScalingOf(labels) });
+    return taskOf({ task, architecture, classes, targetScaling: given ?? declared ?? targetScalingOf(labels()) });
   }
   if (learning.target?.metric === 'auc' && classes !== 2) {
     throw new ModelError(
@@ -30,5 +30,5 @@ export function fitTask(spec: LearnableModelSpec, table: Dataset, rows: Rows, gi
   }
   if (learning.classWeights === undefined) return taskOf({ architecture, classes });
   const names = Array.from({ length: classes }, (_, label) => schema?.classes?.[label] ?? String(label));
-  return taskOf({ architecture, classes, classWeights: classWeightsOf(learning.classWeights, names, labels) });
+  return taskOf({ architecture, classes, classWeights: classWeightsOf(learning.classWeights, names, labels()) });
 }
