@@ -1,6 +1,9 @@
 // Datasets: sources and file formats, read into rows and a schema, and split for training and testing.
 // It imports base, api, codec and disk. Files are fetched by a function that is passed in. Other modules import only this file.
 
+export * from './bins/encoding.ts';
+export { declaredEncoding, fitEncoding } from './bins/fit-encoding.ts';
+export { suggestArchitecture } from './bins/suggest-bins.ts';
 export { type Conversation, conversationFormOf, readConversations } from './conversations/conversations.ts';
 export type { Dataset, Labels, ReadContext } from './dataset.ts';
 export { TableBuilder } from './dataset.ts';

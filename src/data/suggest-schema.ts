@@ -1,6 +1,8 @@
 /** Suggests `data.schema` for a table. Others will read it, so its numbers are rounded, and rare names are pointed out. Pure. */
 import type { DataSchema } from '../api/index.ts';
 import { cut } from '../base/index.ts';
+import { columnsOf, sampledRows } from './bins/column-statistics.ts';
+import { suggestArchitecture, suggestBins } from './bins/suggest-bins.ts';
 import type { Dataset } from './dataset.ts';
 import type { SourceColumn } from './schema.ts';
 import { scalingOf } from './split.ts';
@@ -15,6 +17,8 @@ const MAX_SHOWN = 5;
 const MAX_DECIMALS = 18;
 
 export interface Suggestion {
+  /** For the Model, beside `data`. The bins of the schema need it. */
+  readonly architecture?: { readonly preset: 'tabular' };
   readonly schema: DataSchema;
   /** For images and arrays. */
   readonly shape?: readonly number[];
@@ -49,6 +53,9 @@ export function suggestSchema(table: Dataset, isText: boolean): Suggestion {
     };
   }
   const sums = sumsOf(table, all);
+  const model = suggestArchitecture(table);
+  const sample = model.architecture && columnsOf(table, sampledRows(all, table.columns));
+  const numbers = schema.columns.filter(({ kind }) => kind === 'number' || kind === 'date').length;
   let at = 0;
   const columns = schema.columns.map((column, i) => {
     const { name = `column${i + 1}`, kind, categories, unit = table.timeUnits?.get(name), fill, origin = 0 } = column;
@@ -59,17 +66,20 @@ export function suggestSchema(table: Dataset, isText: boolean): Suggestion {
       return { name, categories: [...categories], ...(fill === undefined ? {} : { fill: String(fill) }) };
     }
     const scaling = kind === 'boolean' ? undefined : rounded((means[start] ?? 0) + origin, deviationOf(factors[start]));
+    const values = scaling && sample?.[start];
+    const bins = values && suggestBins(values, origin, numbers)?.map(plain);
     return {
       name,
       ...(kind === 'number' ? {} : { kind }),
       ...(unit === undefined ? {} : { unit }),
       ...(fill === undefined ? {} : { fill: fillOf(column, scaling?.offset) }),
       ...scaling,
+      ...(bins && { bins }),
     };
   });
   if (schema.columns.every(({ name }) => name === undefined))
     warnings.push('The table has no header, so all files must have their columns in this order.');
-  return { schema: { columns, ...ofLabels }, warnings };
+  return { ...model, schema: { columns, ...ofLabels }, warnings };
 }
 
 const deviationOf = (factor = 0): number => (factor === 0 ? 0 : 1 / factor);

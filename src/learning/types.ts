@@ -4,6 +4,7 @@ import type { NamedTensor } from '../codec/index.ts';
 import type {
   DataFile,
   DataLimits,
+  Encoding,
   InputScaling,
   Instance,
   Labels,
@@ -118,6 +119,8 @@ export interface ModelInput {
   /** Instead of `layers`, if that is a pulled version of a preset or a Keras model. */
   readonly architecture?: Architecture | undefined;
   readonly scaling: InputScaling;
+  /** For preset tabular. */
+  readonly encoding?: Encoding | undefined;
   /** Number of classes; 0 for regression. Releases up to 0.2.0 leave it out, since their specs state it. */
   readonly classes?: number | undefined;
   readonly targetScaling?: TargetScaling | undefined;
@@ -199,6 +202,7 @@ export interface LearnerInit {
   readonly pipeline?: Pick<Pipeline, 'train'> | undefined;
   /** How features are scaled, if not computed from `data`: for a model that others train on other rows. */
   readonly scaling?: ModelInput['scaling'] | undefined;
+  readonly encoding?: Encoding | undefined;
   /** The same for the labels of a regression. */
   readonly targetScaling?: TargetScaling | undefined;
   /** Columns and classes of the model's table, if `data` is a different table. */

@@ -1,6 +1,6 @@
 import type { Architecture, TaskName } from '../api/index.ts';
 import type { NamedTensor } from '../codec/index.ts';
-import type { InputScaling, TableSchema } from '../data/index.ts';
+import type { Encoding, InputScaling, TableSchema } from '../data/index.ts';
 import type { TargetScaling } from './task/task-options.ts';
 
 /** What the weights of a version mean. With them, it is all that is needed to predict. It is part of the version's manifest. */
@@ -15,6 +15,8 @@ export interface ModelDescription {
   /** Shape of a record, if it is not a flat row. */
   readonly shape?: readonly number[];
   readonly scaling: InputScaling;
+  /** For preset tabular. */
+  readonly encoding?: Encoding;
   readonly schema?: TableSchema;
   readonly targetScaling?: TargetScaling;
   /** The columns of `data.text`. Their cells are joined with line breaks. */

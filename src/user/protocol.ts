@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { Layers, ModelSpec } from '../api/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../codec/index.ts';
-import { tableSchema } from '../data/index.ts';
+import { encodingSchema, tableSchema } from '../data/index.ts';
 import { count, uidText } from '../membership/index.ts';
 
 /** The protocol between users and validators: one request, one response. */
@@ -72,6 +72,8 @@ const offer = z.strictObject({
     z.strictObject({ factor: finite }),
     z.strictObject({ factor: z.array(finite).max(1_000_000), offset: z.array(finite).max(1_000_000) }),
   ]),
+  /** For preset tabular. */
+  encoding: encodingSchema.optional(),
   /** This user's remaining row quota, and the number of its rows that the validator already holds. */
   rowsFree: count,
   rowsHeld: count,

@@ -117,6 +117,7 @@ export class OwnModel {
       dataName: file,
       split: 'none',
       scaling: offer.scaling,
+      encoding: offer.encoding,
       targetScaling: offer.targetScaling,
       schema,
       backend,

@@ -7,6 +7,7 @@ import { WITNESS_DEFAULTS } from './learning.ts';
 import { chosenLoraRate } from './lora-defaults.ts';
 import type { ModelSpec } from './model.ts';
 import { DEFAULT_OPTIMIZER } from './optimizer.ts';
+import { isTabular } from './tabular.ts';
 
 /** Values that a spec has although nobody chose them, as text, by the path of their field. */
 export type Defaulted = Readonly<Record<string, string>>;
@@ -19,7 +20,7 @@ export const isComplete = (written: unknown): boolean =>
 
 /** Whether some defaults of this model are not the general ones. */
 export const hasOwnDefaults = ({ architecture, data }: ModelSpec): boolean =>
-  data !== undefined && (architecture.pretrained !== undefined || hasOwnProbe(data));
+  data !== undefined && (architecture.pretrained !== undefined || hasOwnProbe(data) || isTabular({ architecture }));
 
 /** Adds the defaults that the API server leaves out. */
 export function withDefaults(spec: ModelSpec): ModelSpec {
@@ -42,7 +43,10 @@ function ambiguousFields(spec: ModelSpec, written: unknown): readonly string[] {
   const { architecture, learning, versions, data } = withDefaults(spec);
   if (data === undefined || !hasOwnDefaults(spec)) return [];
   const choices = {
-    'data.split.testRows': chosen(data.split, 'testRows'),
+    ...((architecture.pretrained !== undefined || hasOwnProbe(data)) && {
+      'data.split.testRows': chosen(data.split, 'testRows'),
+    }),
+    ...(isTabular(spec) && { 'learning.batchSize': chosen(learning, 'batchSize') }),
     ...(architecture.pretrained && { [RATE]: chosen(learning.optimizer, 'learningRate') }),
     ...(architecture.pretrained?.lora && {
       [RATE]: chosenLoraRate(learning.optimizer),

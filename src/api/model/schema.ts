@@ -46,8 +46,8 @@ const column = withRules(
       .max(256)
       .optional()
       .describe(
-        'For preset: tabular. Edges of the bins, as decimal texts in the unit of the column. Numbers beyond them count as the nearest ' +
-          'edge. Default: fixed multiples of 1 / factor around offset.',
+        'For preset: tabular. Edges of the bins, as decimal texts in the unit of the column. Numbers far beyond them are ' +
+          'clipped. Default: fixed multiples of 1 / factor around offset.',
       ),
   }),
   [

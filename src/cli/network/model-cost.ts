@@ -2,7 +2,7 @@
 import { DEFAULT_HUB, ModelSpec, type Pretrained, urlsOf } from '../../api/index.ts';
 import { systemClock } from '../../base/index.ts';
 import { reasonOf } from '../../client/errors.ts';
-import { ModelError } from '../../data/index.ts';
+import { declaredEncoding, ModelError } from '../../data/index.ts';
 import { type AgreedModel, modelProblems, printable } from '../../joint/index.ts';
 import { graphOf } from '../../learning/index.ts';
 import type { PretrainedSource } from '../../pretrained/index.ts';
@@ -61,7 +61,8 @@ function weightsOf({ task, architecture, data }: ModelSpec): number | undefined 
   const columns = features ?? (shape && product(shape));
   const classes = task === 'regression' ? 0 : (schema?.classes?.length ?? data?.classes);
   if (architecture.from !== undefined || columns === undefined || classes === undefined) return undefined;
-  const { layers } = graphOf({ task, architecture, classes, columns, shape });
+  const encoding = architecture.preset === 'tabular' ? schema?.columns && declaredEncoding(schema.columns) : undefined;
+  const { layers } = graphOf({ task, architecture, classes, columns, shape, encoding });
   return layers.flatMap(({ weights }) => weights).reduce((sum, weight) => sum + product(weight.shape), 0);
 }
 

@@ -1,7 +1,7 @@
 /** Determines a model's input by a majority of validators, for versions whose manifest does not describe it. Pure. */
 import { z } from 'zod';
 import { Layers, ModelSpec } from '../../api/index.ts';
-import { type TableSchema, tableSchema } from '../../data/index.ts';
+import { encodingSchema, type TableSchema, tableSchema } from '../../data/index.ts';
 import type { ModelInput } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 
@@ -19,6 +19,7 @@ export const inputSchema = z.object({
     z.object({ factor: finite, offset: z.undefined().optional() }),
     z.object({ factor: z.array(finite), offset: z.array(finite) }),
   ]),
+  encoding: encodingSchema.optional(),
   classes: z.int().min(0).max(65_536).optional(),
   targetScaling: z.object({ offset: finite, factor: finite }).optional(),
   // A later release may describe tables in another way. Weights and scaling are usable without it.

@@ -47,7 +47,7 @@ export const schemaFile = (description: ModelDescription): PulledFile => ({
 
 /** What a row consists of, and what the outputs mean. The names are left out if the data have none. */
 function schemaOf(description: ModelDescription): object {
-  const { task, columns: features, shape, scaling, schema, targetScaling } = description;
+  const { task, columns: features, shape, scaling, encoding, schema, targetScaling } = description;
   const { columns = [], label } = schema ?? {};
   return {
     apiVersion: 'murmuration.dev/schema/v1',
@@ -56,6 +56,7 @@ function schemaOf(description: ModelDescription): object {
     features,
     shape,
     scaling,
+    encoding,
     label,
     classes: classNamesOf(description),
     targetScaling,

@@ -1,5 +1,6 @@
 import { ModelError } from '../../data/index.ts';
 import type { ModelDescription } from '../model/description.ts';
+import { encodingLayers } from '../model/encoding-layers.ts';
 import { graphOf } from '../model/graph.ts';
 import { GRAPH_INPUT, type GraphLayer, type Shape } from '../model/graph-layer.ts';
 import type { JsonObject } from '../model/layer-json.ts';
@@ -52,7 +53,11 @@ export function checkTensors(description: ModelDescription, tensors: readonly Om
 export function completeGraph({ description, tensors }: ExportedModel): readonly WeightedLayer[] {
   checkTensors(description, tensors);
   const values = new Map(tensors.map(({ name, data }) => [name, data]));
-  const front = inputScaling(description);
+  const scaled = inputScaling(description);
+  const front = [
+    ...scaled,
+    ...encodingLayers(description.encoding, description.columns, scaled.at(-1)?.name ?? FEATURES),
+  ];
   const renamed = (name: string): string => (name === GRAPH_INPUT ? (front.at(-1)?.name ?? FEATURES) : name);
   const layers = graphOf(description).layers.map((layer) => ({
     ...layer,

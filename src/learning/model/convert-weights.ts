@@ -1,6 +1,7 @@
 /** Converts weights for data whose columns, categories or classes are in another order, or are scaled in another way. Pure. */
 import { deepEqual } from '../../base/index.ts';
 import type { NamedTensor } from '../types.ts';
+import { convertRamps, type EarlierFeature } from './convert-ramps.ts';
 import type { ModelDescription } from './description.ts';
 import { scalingAt } from './feature-scaling.ts';
 import { GRAPH_INPUT, type GraphLayer, graphOf } from './graph.ts';
@@ -12,16 +13,22 @@ interface Dense {
   readonly units: number;
 }
 
-/** Whether the weights of one model fit the other, but mean something else there. */
+/** Whether the weights of one model can be used for the other, but mean something else there. */
 export function needsConversion(from: ModelDescription, to: ModelDescription): boolean {
-  const form = ({ task, architecture, columns, classes, shape }: ModelDescription) => [
+  const form = ({ task, architecture, columns, classes, shape, encoding }: ModelDescription) => [
     task,
     architecture,
-    columns,
+    encoding === undefined && columns,
     classes,
     shape,
   ];
-  const meaning = (one: ModelDescription) => [featureNames(one), one.schema?.classes, one.scaling, one.targetScaling];
+  const meaning = (one: ModelDescription) => [
+    featureNames(one),
+    one.schema?.classes,
+    one.scaling,
+    one.encoding,
+    one.targetScaling,
+  ];
   return (
     to.architecture.pretrained?.lora === undefined &&
     deepEqual(form(from), form(to)) &&
@@ -40,7 +47,7 @@ export function convertWeights(
   to: ModelDescription,
   isRescaled: boolean,
 ): NamedTensor[] {
-  const copy = tensors.map((tensor) => ({ ...tensor, data: tensor.data.slice() }));
+  const copy = tensors.map((tensor): NamedTensor => ({ ...tensor, data: tensor.data.slice() }));
   const denseOf = ({ name, className, shape }: GraphLayer): Dense[] => {
     const [kernel, bias] = ['kernel', 'bias'].map((own) => copy.find((one) => one.name === `${name}/${own}`)?.data);
     return className === 'Dense' && kernel !== undefined ? [{ kernel, bias, units: shape.at(-1) ?? 0 }] : [];
@@ -49,12 +56,38 @@ export function convertWeights(
   const { layers } = graphOf(isHead ? { ...to, architecture: { preset: 'logistic' } } : to);
   const readers = layers.filter(({ inputs }) => inputs.includes(GRAPH_INPUT));
   const first = readers.flatMap(denseOf);
-  if (first.length === readers.length) for (const layer of first) convertInput(layer, from, to, isRescaled);
+  const [reader] = first;
+  if (from.encoding !== undefined && to.encoding !== undefined && reader?.bias !== undefined) {
+    const data = convertRamps(
+      reader.kernel,
+      reader.bias,
+      { from: from.encoding, to: to.encoding },
+      earlierFeatures(from, to, isRescaled),
+    );
+    const shape = [to.encoding.length, reader.units];
+    for (const [i, tensor] of copy.entries()) if (tensor.data === reader.kernel) copy[i] = { ...tensor, shape, data };
+  } else if (first.length === readers.length) for (const layer of first) convertInput(layer, from, to, isRescaled);
   for (const layer of layers.slice(-1).flatMap(denseOf)) {
     reorderClasses(layer, from, to);
     if (isRescaled) rescaleTarget(layer, from, to);
   }
   return copy;
+}
+
+function earlierFeatures(
+  from: ModelDescription,
+  to: ModelDescription,
+  isRescaled: boolean,
+): (feature: number) => EarlierFeature {
+  const sources = sourcesOf(featureNames(from), featureNames(to), Math.max(from.columns, to.columns));
+  return (present) => {
+    const feature = sources[present] ?? present;
+    const [before, now] = [scalingAt(from.scaling, feature), scalingAt(to.scaling, present)];
+    return {
+      feature,
+      valueAt: (x) => (isRescaled ? (x / now.factor + now.offset - before.offset) * before.factor : x),
+    };
+  };
 }
 
 function convertInput(

@@ -9,7 +9,7 @@ import {
   viewOf,
 } from '../../api/index.ts';
 import { MalformedError } from '../../codec/index.ts';
-import { tableSchema } from '../../data/index.ts';
+import { encodingSchema, tableSchema } from '../../data/index.ts';
 import type { ModelInput } from '../types.ts';
 import type { ModelDescription } from '../version-types.ts';
 
@@ -25,6 +25,7 @@ const descriptionSchema: z.ZodType<ModelDescription> = z.object({
   columns: z.int().min(1).max(MAX_COLUMNS),
   shape: z.array(z.int().min(1).max(65_536)).min(1).max(4).exactOptional(),
   scaling: z.union([z.object({ factor: perColumn, offset: perColumn }), z.object({ factor: z.number() })]),
+  encoding: encodingSchema.exactOptional(),
   schema: tableSchema.exactOptional(),
   targetScaling: z.object({ offset: z.number(), factor: z.number() }).exactOptional(),
   text: z.array(z.string().max(253)).min(1).max(16).exactOptional(),
@@ -33,7 +34,7 @@ const descriptionSchema: z.ZodType<ModelDescription> = z.object({
 /** Describes the model that a learner trains. The result is plain JSON, and equal on all validators with the same spec and data. */
 export function describeModel(
   spec: Pick<ModelSpec, 'task' | 'architecture'> & { readonly data?: Pick<ModelData, 'classes' | 'text'> | undefined },
-  { architecture, layers, classes, columns, shape, scaling, schema, targetScaling }: ModelInput,
+  { architecture, layers, classes, columns, shape, scaling, encoding, schema, targetScaling }: ModelInput,
 ): ModelDescription {
   // A restored head is described like any other.
   const { from, ...head } = viewOf(spec, 'training').architecture ?? {};
@@ -45,6 +46,7 @@ export function describeModel(
     columns,
     shape,
     scaling,
+    encoding,
     schema,
     targetScaling,
     text: spec.data?.text,

@@ -3,7 +3,7 @@ import type { TaskOptions } from '../task/task-options.ts';
 import type { TaskOutput } from '../task/task-output.ts';
 import { taskOf } from '../task/tasks.ts';
 import { cannotBuild, GRAPH_INPUT, type Graph, type GraphLayer, Objections, type Shape } from './graph-layer.ts';
-import { inputShapeOf, type RecordShape } from './input-shape.ts';
+import { inputShapeOf, inputsOf, type RecordShape } from './input-shape.ts';
 import { configOf } from './layer-arguments.ts';
 import { isObject } from './layer-json.ts';
 import { checkActivations, checkWeights, sizesOf } from './layer-sizes.ts';
@@ -20,7 +20,7 @@ const ADDED_LAYERS = /^(Add|Concatenate|ReLU|LeakyReLU|Softmax|LSTM|GRU|(Depthwi
 
 /**
  * The checked layers of a model, in one form for presets, lists of layers and Keras models. Runtimes and exporters read only this.
- * The input is flat rows of scaled features; if the layers need another shape, the first one reshapes them.
+ * The input is flat rows of scaled features, or their encoding; if the layers need another shape, the first one reshapes them.
  * @param description a ModelDescription
  * @throws ModelError that names the layer and the argument, if the layers do not fit each other, the records or the task
  */
@@ -37,6 +37,8 @@ export function graphOf(description: TaskOptions & RecordShape): Graph {
 
 /** The same as {@link graphOf}, for the output of a task. */
 export function graphFor(architecture: Architecture, record: RecordShape, output: TaskOutput): Graph {
+  if (record.encoding?.some(({ feature }) => feature >= record.columns))
+    throw cannotBuild('it has bins of a feature that the records lack', 'Use the data that it was trained on.');
   const given = givenLayersOf(architecture);
   const model = sourceModelOf(given ?? presetLayers(architecture, record, output));
   const isEarlierKind = architecture.keras === undefined && output.activation === 'softmax';
@@ -44,7 +46,7 @@ export function graphFor(architecture: Architecture, record: RecordShape, output
   if (model.input !== undefined) configOf(model.input, objections);
   const shape = given === undefined ? undefined : inputShapeOf(model, record, objections);
   checkEmbeddings(model, objections);
-  const checked = checkedLayers(withReshape(model.layers, shape), record.columns, objections);
+  const checked = checkedLayers(withReshape(model.layers, shape), inputsOf(record), objections);
   const layers = withLogits(withMasks(checked, objections), output, objections);
   const isTrained = ({ config, weights }: GraphLayer) =>
     config.trainable === true && weights.some(({ name }) => !name.startsWith('moving_'));

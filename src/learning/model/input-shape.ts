@@ -1,4 +1,5 @@
 import { elementsOf } from '../../codec/index.ts';
+import type { Encoding } from '../../data/index.ts';
 import type { Objections, Shape } from './graph-layer.ts';
 import { shown } from './layer-json.ts';
 import type { SourceModel } from './topology.ts';
@@ -9,7 +10,12 @@ export interface RecordShape {
   readonly columns: number;
   /** Shape of a record, if it is not a flat row. */
   readonly shape?: readonly number[] | undefined;
+  /** What the first layer gets instead of these numbers. */
+  readonly encoding?: Encoding | undefined;
 }
+
+/** Number of inputs of the first layer. */
+export const inputsOf = ({ columns, encoding }: RecordShape): number => encoding?.length ?? columns;
 
 /** Layers that work on inputs of any rank, and keep it. */
 const ANY_RANK = ['Activation', 'BatchNormalization', 'Dense', 'Dropout', 'LayerNormalization', 'Rescaling'];

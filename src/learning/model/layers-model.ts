@@ -3,6 +3,7 @@ import type { TaskOutput } from '../task/task-output.ts';
 import { taskOf } from '../task/tasks.ts';
 import type { ModelInput, NamedTensor } from '../types.ts';
 import type { ModelDescription } from './description.ts';
+import { encodingLayers } from './encoding-layers.ts';
 import { graphOf } from './graph.ts';
 import { GRAPH_INPUT, type GraphLayer, isChain } from './graph-layer.ts';
 import type { LayerJson, Topology } from './layer-json.ts';
@@ -14,7 +15,7 @@ export const SCALING_LAYER = 'input_scaling';
 export interface LayersModelParts {
   /** `modelTopology` of model.json. The first layer scales the input, the last one is a softmax or scales the predicted quantity. */
   readonly topology: Topology;
-  /** Weights of the scaling layer, if columns are scaled differently. They are not part of a version. */
+  /** Weights of the scaling layer, if columns are scaled differently, and of an encoding. They are not part of a version. */
   readonly scaling: readonly NamedTensor[];
 }
 
@@ -34,17 +35,21 @@ export function layersModelOf(description: ModelDescription): LayersModelParts {
   const front = scalingOf(description);
   // Token ids are not scaled, and an Embedding must read them directly if the training is continued.
   const isScaled = layers[0]?.className !== 'Embedding' || description.scaling.factor !== 1;
+  const bins = encodingLayers(description.encoding, description.columns, SCALING_LAYER);
+  const prepared = bins.at(-1)?.name ?? SCALING_LAYER;
   const nodes: Node[] = [
     ...(isScaled ? [{ ...front.layer, name: SCALING_LAYER, inputs: [GRAPH_INPUT] }] : []),
+    ...bins.map(({ className, config, name, inputs }) => ({ class_name: className, config, name, inputs })),
     ...layers.map((layer) => ({
       ...tfjsLayerOf(layer),
       name: layer.name,
-      inputs: layer.inputs.map((input) => (isScaled && input === GRAPH_INPUT ? SCALING_LAYER : input)),
+      inputs: layer.inputs.map((input) => (isScaled && input === GRAPH_INPUT ? prepared : input)),
     })),
     { ...lastLayerOf(taskOf(description).output), inputs: layers.slice(-1).map(({ name }) => name) },
   ];
   const topology = (isChain(nodes) ? sequential : functional)(nodes, description.columns);
-  return { topology, scaling: front.weights };
+  const ofBins = bins.flatMap(({ name, weights }) => weights.map((one) => ({ ...one, name: `${name}/${one.name}` })));
+  return { topology, scaling: [...front.weights, ...ofBins] };
 }
 
 function sequential(nodes: readonly Node[], columns: number): Topology {

@@ -12,6 +12,10 @@ const REGRESSION_UNITS = 128;
 const CNN_FILTERS = [8, 16] as const;
 /** Size of the embedding in preset text, and units of its hidden layer. */
 const TEXT_UNITS = 16;
+/** Units of both hidden layers of preset tabular. */
+const TABULAR_UNITS = 64;
+/** Its first weights are small, so that bins which say nothing add little noise. */
+const TABULAR_INITIALIZER = { class_name: 'RandomUniform', config: { minval: -0.015, maxval: 0.015 } };
 
 /** The layers of a preset. @throws ModelError if the records for preset cnn are not images */
 export function presetLayers(architecture: Architecture, record: RecordShape, output: TaskOutput): LayerJson[] {
@@ -31,6 +35,14 @@ export function presetLayers(architecture: Architecture, record: RecordShape, ou
         { class_name: 'Dense', config: { units: TEXT_UNITS, activation: 'relu' } },
         last,
       ];
+    case 'tabular': {
+      const config = { units: TABULAR_UNITS, activation: 'relu' };
+      return [
+        { class_name: 'Dense', config: { ...config, kernel_initializer: TABULAR_INITIALIZER } },
+        { class_name: 'Dense', config },
+        last,
+      ];
+    }
     default: {
       const units = output.activation === 'linear' ? REGRESSION_UNITS : MLP_UNITS;
       return [{ class_name: 'Dense', config: { units, activation: 'relu' } }, last];

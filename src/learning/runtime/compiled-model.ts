@@ -1,5 +1,5 @@
 import { BATCH_NORMALIZATION_REFUSED, stepSizeOf } from '../../api/index.ts';
-import { type Labels, ModelError } from '../../data/index.ts';
+import { encoderOf, type Labels, ModelError } from '../../data/index.ts';
 import { type Layout, layoutOf } from '../model/weight-layout.ts';
 import type { LearnableModelSpec } from '../spec.ts';
 import type { Task } from '../task/task.ts';
@@ -29,6 +29,7 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
   /** Why the model is not computed exactly although that was asked for, and what to change. */
   readonly inexact?: string;
   readonly #trainer: Trainer;
+  readonly #encode: (features: Float32Array) => Float32Array;
   readonly #followed: number;
 
   /**
@@ -70,13 +71,15 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
       model.dispose();
       throw new ModelError(BATCH_NORMALIZATION_REFUSED);
     }
+    const { encoding } = model;
+    this.#encode = encoding === undefined ? (features) => features : encoderOf(encoding, columns);
     const { runtime, trainer } = createTrainer({
       backend,
       architecture,
       model,
       layout: this.layout,
       task: this.task,
-      columns,
+      columns: encoding?.length ?? columns,
       batchSize: learning.batchSize,
       isPrivate,
       isExact,
@@ -90,7 +93,12 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
     const inexact = isExact ? runtime.inexact(backend) : undefined;
     if (inexact !== undefined) this.inexact = inexact;
     this.#trainer = trainer;
-    if (isPrivate) this.clipping = trainer;
+    if (isPrivate) {
+      this.clipping = {
+        addClipped: (features, ...rest) => trainer.addClipped(this.#encode(features), ...rest),
+        descend: (gradient, age) => trainer.descend(gradient, age),
+      };
+    }
     this.#followed = followedShare(momentum, learning.localSteps);
   }
 
@@ -124,11 +132,11 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
   }
 
   step(features: Float32Array, labels: Labels, age: number): number {
-    return this.#trainer.step(features, labels, age);
+    return this.#trainer.step(this.#encode(features), labels, age);
   }
 
   logits(features: Float32Array, arithmetic?: 'fastest'): Float32Array {
-    return this.#trainer.logits(features, arithmetic);
+    return this.#trainer.logits(this.#encode(features), arithmetic);
   }
 
   dispose(): void {

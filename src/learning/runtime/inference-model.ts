@@ -47,10 +47,10 @@ export class InferenceModel {
     description: ModelDescription,
     isExact = false,
   ): Promise<InferenceModel> {
-    const { architecture, columns, shape, schema } = description;
+    const { architecture, columns, schema } = description;
     const scaling = givenScaling(description.scaling, columns, name, originsOf(schema));
     const task = taskOf(description);
-    const model = await buildModel(backend, architecture, { columns, ...(shape && { shape }) }, task, 0);
+    const model = await buildModel(backend, architecture, description, task, 0);
     // Plain SGD has no state, so the runtime reserves memory for the weights only.
     const learning = ModelSpec.shape.learning.parse({ optimizer: { name: 'sgd', momentum: '0' } });
     const compiled = new CompiledModel(backend, model, { architecture, learning }, columns, task, isExact);

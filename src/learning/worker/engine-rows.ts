@@ -80,7 +80,7 @@ export function engineRowsOf({ options, tables, split, compiled, input }: Prepar
     return notes.length === 0 ? ofTables : { ...ofTables, notes: [...notes, ...(ofTables.notes ?? [])] };
   };
   return {
-    input: input ?? described(),
+    input: input ?? { ...described(), ...(options.encoding && { encoding: options.encoding }) },
     areInput: input === undefined,
     validationRow(at) {
       const row = validation[Math.floor(at * validation.length)];

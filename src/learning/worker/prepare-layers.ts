@@ -10,6 +10,7 @@ import { buildModel } from '../runtime/tensorflow/build-model.ts';
 import { fitTask } from './fit-task.ts';
 import { heldOutRows } from './held-out-rows.ts';
 import { prepareStart } from './prepare-start.ts';
+import { prepareTabular } from './prepare-tabular.ts';
 import { closeTables, type EngineOptions, type Prepared, withProgress } from './prepared.ts';
 
 /** Builds a model of layers for tables of numbers. It closes the tables if it fails. @throws DataError, ModelError */
@@ -20,7 +21,8 @@ export async function prepareLayers(backend: Backend, given: EngineOptions, tabl
     const split = heldOutRows(withProgress(shared, given), given);
     const task = fitTask(given.model.spec, shared, split.fitted, given.targetScaling);
     const start = prepareStart(given, tables, task.output.scaling);
-    const { options: init, record } = start;
+    const init = prepareTabular(start.options, tables, split.train);
+    const record = { ...start.record, encoding: init.encoding };
     const { spec, uid } = init.model;
     const isScaled = spec.data.schema?.columns?.some(({ offset, factor }) => (offset ?? factor) !== undefined);
     if (isScaled === true && vocabularyOf(spec.architecture) !== undefined)

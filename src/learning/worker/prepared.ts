@@ -22,6 +22,7 @@ export interface EngineOptions
     | 'base'
     | 'embeddings'
     | 'scaling'
+    | 'encoding'
     | 'targetScaling'
     | 'schema'
     | 'scratch'

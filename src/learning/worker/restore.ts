@@ -1,6 +1,13 @@
 /** Makes a Model continue a pulled version: with its architecture, columns, classes and scaling; see docs/adr/0040. */
 import { deepEqual } from '../../base/index.ts';
-import { DataError, type InputScaling, ModelError, type TableSchema, type Tables } from '../../data/index.ts';
+import {
+  DataError,
+  declaredEncoding,
+  type InputScaling,
+  ModelError,
+  type TableSchema,
+  type Tables,
+} from '../../data/index.ts';
 import type { ModelDescription } from '../model/description.ts';
 import { isNear, isSameScaling } from '../model/feature-scaling.ts';
 import type { LearnableModelSpec } from '../spec.ts';
@@ -18,14 +25,14 @@ export const pinsPulled = (options: EngineOptions): boolean =>
 export function restoring(given: EngineOptions, pulled: PulledModel): EngineOptions {
   const { spec } = given.model;
   const { description } = pulled;
-  const { classes, scaling, targetScaling } = description;
+  const { classes, scaling, encoding, targetScaling } = description;
   checkBase(given, pulled);
   checkSpec(spec, description);
   const { from, pretrained } = spec.architecture;
   const architecture = pretrained === undefined ? { ...description.architecture, from } : spec.architecture;
   const data = classes === 0 ? spec.data : { ...spec.data, classes };
   const model = { ...given.model, spec: { ...spec, architecture, data } };
-  return { ...given, model, schema: schemaOf(description, spec), scaling, targetScaling };
+  return { ...given, model, schema: schemaOf(description, spec), scaling, encoding, targetScaling };
 }
 
 /** Readers speak of "the model's data", which here are those that the version was trained on. */
@@ -60,6 +67,14 @@ export function checkTables(tables: Tables, spec: LearnableModelSpec, descriptio
     }
   }
   checkScaling(tables, spec, description.scaling);
+  const declared = spec.data.schema?.columns ?? [];
+  if (
+    declared.some(({ bins }) => bins !== undefined) &&
+    JSON.stringify(declaredEncoding(declared)) !== JSON.stringify(description.encoding)
+  )
+    throw new ModelError(
+      'The model of architecture.from was not trained with these bins. Remove bins from data.schema.columns.',
+    );
 }
 
 /** @throws ModelError if the spec states another scaling than that of the pulled model. It may state that it adds none */

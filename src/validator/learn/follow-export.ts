@@ -3,24 +3,39 @@ import type { TrainingSpec } from '../../api/index.ts';
 import type { Manifest } from '../../chunks/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { ModelError } from '../../data/index.ts';
-import { convertWeights, describeModel, descriptionOf, type Learner, needsConversion } from '../../learning/index.ts';
+import {
+  checkTensors,
+  convertWeights,
+  describeModel,
+  descriptionOf,
+  type Learner,
+  needsConversion,
+  type Snapshot,
+} from '../../learning/index.ts';
 
 /**
  * Keeps what a learner's weights have learned, if the data now have another order or scaling than those of the newest version.
  * The loss on the reference set decides between the conversions, and whether to use one: a checkpoint may be converted already, and
  * another mean can come from other rows or from another unit.
+ * @param certified the weights of the newest version. They are used if the number of bins has changed, since no checkpoint fits then
+ * @returns whether converted weights were loaded
  */
 export async function followExport(
   learner: Pick<Learner, 'input' | 'snapshot' | 'score' | 'load'>,
   spec: TrainingSpec,
   newest: Manifest | undefined,
   log: Pick<Logger, 'info' | 'warn'>,
-): Promise<void> {
+  certified?: Snapshot,
+): Promise<boolean> {
+  let isConverted = false;
   try {
     const from = newest && descriptionOf(newest);
     const to = learner.input && describeModel(spec, learner.input);
-    if (from === undefined || to === undefined || !needsConversion(from, to)) return;
-    const { age, tensors } = await learner.snapshot();
+    if (from === undefined || to === undefined || !needsConversion(from, to)) return false;
+    const { age, tensors: own } = await learner.snapshot();
+    const tensors = from.encoding?.length === to.encoding?.length ? own : certified?.tensors;
+    if (tensors === undefined) return false;
+    if (tensors !== own) checkTensors(from, tensors);
     let { loss } = await learner.score();
     for (const isRescaled of [false, true]) {
       // A learner takes over the memory of the weights that it is given.
@@ -33,9 +48,11 @@ export async function followExport(
         `converted the weights to the ${isRescaled ? 'scaling' : 'order'} of the new data`,
       );
       loss = after;
+      isConverted = true;
     }
   } catch (error) {
     if (!(error instanceof ModelError || error instanceof MalformedError)) throw error;
     log.warn({ why: error.message }, 'the weights cannot be converted for the new data, and are trained as they are');
   }
+  return isConverted;
 }

@@ -203,12 +203,16 @@ export class ModelTask {
       const from = { age: resumed ?? 0, backend: learner.backend, part: `${slot.index + 1} of ${slot.of}` };
       this.#progress.loaded(from);
       this.#log.info(from, resumed === undefined ? 'starts to learn' : 'resumes learning from its checkpoint');
-      this.#origin = await chooseStart(learner, resumed, await options.catchUp(model, from.age, end), this.#log);
+      const certified = await options.catchUp(model, from.age, end);
+      // A learner takes over the memory of weights, even of those that it refuses.
+      const kept = learner.input?.encoding && structuredClone(certified);
+      this.#origin = await chooseStart(learner, resumed, certified, this.#log);
       const newest = await options.newestManifest?.(model.uid, end);
       const readBest = async () => options.readBest?.(model.uid, end);
       const earlier = { spec: model.spec, age: this.#origin.age, dataSha256, newest, readBest, log: this.#log };
-      if (await resumeBest(learner, earlier)) this.hasDiscardedWeights = false;
-      await followExport(learner, model.spec, newest, this.#log);
+      const isBest = await resumeBest(learner, earlier);
+      const isConverted = await followExport(learner, model.spec, newest, this.#log, isBest ? undefined : kept);
+      if (isBest || (isConverted && kept !== undefined)) this.hasDiscardedWeights = false;
       this.#progress.set({ age: this.#origin.age });
       await this.ownData?.take(loaded, learner.misfits ?? [], this.#origin.age);
       this.sameData.check();

@@ -177,7 +177,7 @@ export class UserRequests {
 
   #offer({ member, model, terms, input, task }: RequestContext): Uint8Array {
     const { opener, rows } = this.#options;
-    const { columns, shape, layers, architecture, scaling, targetScaling } = input;
+    const { columns, shape, layers, architecture, scaling, encoding, targetScaling } = input;
     const { factor, offset } = scaling;
     const { accuracy, age } = task.progress;
     return userAnswer.offer.encode({
@@ -193,6 +193,7 @@ export class UserRequests {
       classes: classesOf({ model, input }),
       ...(targetScaling === undefined ? {} : { targetScaling }),
       scaling: offset === undefined ? { factor } : { factor: [...factor], offset: [...offset] },
+      ...(encoding === undefined ? {} : { encoding }),
       rowsFree: rows.capacity(model.uid, terms, member.peerId, columns),
       rowsHeld: rows.count(model.uid, member.peerId),
       retainSeconds: terms.retainSeconds,

@@ -4,7 +4,7 @@ import { errorMessage } from '../../../base/index.ts';
 import { ModelError } from '../../../data/index.ts';
 import { graphFor } from '../../model/graph.ts';
 import { GRAPH_INPUT, type Graph, type GraphLayer } from '../../model/graph-layer.ts';
-import type { RecordShape } from '../../model/input-shape.ts';
+import { inputsOf, type RecordShape } from '../../model/input-shape.ts';
 import { weightOption } from '../../model/weight-options.ts';
 import type { Task } from '../../task/task.ts';
 import { mayBeDense } from '../simd/layers.ts';
@@ -16,7 +16,10 @@ import { InitialWeights } from './initial-weights.ts';
 import { withActivityPenalty } from './regularization.ts';
 
 /** A model of TensorFlow.js, and the graph that it computes. Its layers and weights are in the order of the graph. */
-export type BuiltModel = LayersModel & { readonly graph: Graph; readonly masks: DropoutMasks };
+export type BuiltModel = LayersModel & { readonly graph: Graph; readonly masks: DropoutMasks } & Pick<
+    RecordShape,
+    'encoding'
+  >;
 
 /**
  * Builds the model of a spec. Its first weights depend only on `seed`, so all validators start with the same ones.
@@ -31,12 +34,13 @@ export async function buildModel(
   seed: number,
 ): Promise<BuiltModel> {
   const graph = graphFor(architecture, record, output);
-  const build = async () => modelOf(backend, graph, record.columns, seed);
+  const build = async () => modelOf(backend, graph, record, seed);
   // TensorFlow.js does not train a model of dense layers, so its memory must not reserve space for the weights.
   return mayBeDense(graph) ? outsideWasm(backend, build) : build();
 }
 
-function modelOf(backend: Backend, graph: Graph, columns: number, seed: number): BuiltModel {
+function modelOf(backend: Backend, graph: Graph, record: RecordShape, seed: number): BuiltModel {
+  const columns = inputsOf(record);
   const initial = new InitialWeights(backend.core, seed);
   const masks = new DropoutMasks(backend);
   const input = backend.layers.input({ shape: [columns], name: GRAPH_INPUT });
@@ -59,7 +63,7 @@ function modelOf(backend: Backend, graph: Graph, columns: number, seed: number):
     // The library sorts them by their distance from the output.
     model.layers = [input.sourceLayer, ...created];
     tryOnce(backend, model, columns);
-    return Object.assign(model, { graph, masks });
+    return Object.assign(model, { graph, masks, encoding: record.encoding });
   } catch (error) {
     for (const one of model === undefined ? created : [model]) one.dispose();
     const why = errorMessage(error).replace(/(?<![.\s])[.\s]*$/, '.');

@@ -1,0 +1,14 @@
+"""fetch_table.py REQUIREMENT PATH FOLDER: prints a file of a Python package. The wheel is kept in FOLDER, and is not installed."""
+
+import subprocess
+import sys
+import zipfile
+from pathlib import Path
+
+requirement, path, folder = sys.argv[1:]
+home = Path(folder, requirement)
+if not any(home.glob("*.whl")):
+    download = ["download", "--quiet", "--no-deps", "--only-binary", ":all:", "--dest", home, requirement]
+    subprocess.run([sys.executable, "-m", "pip", *download], check=True, stdout=sys.stderr)
+with zipfile.ZipFile(next(home.glob("*.whl"))) as wheel:
+    sys.stdout.buffer.write(wheel.read(path))
