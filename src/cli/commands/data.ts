@@ -13,6 +13,7 @@ import {
   readConversations,
   readExamples,
   readTable,
+  suggestArchitecture,
   suggestSchema,
   type TableSpec,
 } from '../../data/index.ts';
@@ -60,7 +61,7 @@ export async function data(flags: DataFlags, io: Io): Promise<void> {
     const size = await sizeOf(resolve(io.folder, flags.file));
     const model = {
       ...(spec.task === 'regression' ? { task: spec.task } : {}),
-      ...(spec.text && { architecture: TEXT_ARCHITECTURE }),
+      ...('digests' in shared ? { architecture: TEXT_ARCHITECTURE } : suggestArchitecture(shared)),
       data: specFor(shared, spec, { name: basename(flags.file), size }),
     };
     const own =
@@ -138,14 +139,17 @@ const section = (title: string, fields: object): readonly string[] => [
 
 /** Prints the fields of a Model without shared data. Warnings can quote rows, so they stay out of the YAML. */
 function printSchema(table: Table, spec: TableSpec, { output }: DataFlags, io: Io): void {
-  const { warnings: ofSchema, ...declared } =
-    'digests' in table ? suggestSchema(table.digests, true) : suggestSchema(table, false);
+  const {
+    warnings: ofSchema,
+    architecture = spec.text && TEXT_ARCHITECTURE,
+    ...declared
+  } = 'digests' in table ? suggestSchema(table.digests, true) : suggestSchema(table, false);
   const warnings = [...ofSchema, ...(table.notes ?? [])];
   const { task, text, labels, missing, missingValues } = spec;
   const label = table.schema?.label ?? spec.label;
   const model = {
     ...(task === 'regression' ? { task } : {}),
-    ...(text && { architecture: TEXT_ARCHITECTURE }),
+    ...(architecture && { architecture }),
     data: { partition: 'own', text, label, labels, missing, missingValues, ...declared },
   };
   const [issue] = TrainingSpec.safeParse(model).error?.issues ?? [];

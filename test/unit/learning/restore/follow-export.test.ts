@@ -10,9 +10,9 @@ const ROWS = asked(GRADE).filter(({ region }) => region !== 'east');
 const rich = loans(2).filter(({ income }) => Number(income) > 3300);
 const renamed = (from: string, to: string): Buffer => Buffer.from(String(csv(GRADE)).replaceAll(from, to));
 
-/** Goes on from a checkpoint, with the weights of `certified` as the newest version. */
-async function resumed(certified: Running, given: Case, checkpoint = certified): Promise<Running> {
-  const running = await started({ ...given, options: { resume: checkpoint.engine.snapshot() } });
+/** Goes on from a checkpoint, if one fits, with the weights of `certified` as the newest version. */
+async function resumed(certified: Running, given: Case, checkpoint: Running | null = certified): Promise<Running> {
+  const running = await started({ ...given, options: { resume: checkpoint?.engine.snapshot() } });
   const { engine, spec } = running;
   const learner = {
     input: engine.input,
@@ -20,10 +20,16 @@ async function resumed(certified: Running, given: Case, checkpoint = certified):
     score: async (snapshot?: Snapshot) => engine.score(snapshot),
     load: async (snapshot: Snapshot) => engine.load(snapshot),
   };
-  await followExport(learner, spec, decodeManifest((await pull(certified))['manifest.cbor']!), {
-    info() {},
-    warn() {},
-  });
+  await followExport(
+    learner,
+    spec,
+    decodeManifest((await pull(certified))['manifest.cbor']!),
+    {
+      info() {},
+      warn() {},
+    },
+    certified.engine.snapshot(),
+  );
   return running;
 }
 
@@ -58,4 +64,14 @@ describe('weights that go on from a checkpoint after a new export', () => {
     const after = await resumed(before, { file: csv('debt,income,region,grade', inCents()) });
     expect(answers(after, inCents(ROWS))).toEqual(like(before));
   });
+});
+
+it('preset tabular goes on from the newest version with other bins, another order and a new category', async () => {
+  const model = { architecture: { preset: 'tabular' }, task: 'regression' };
+  const before = train(await started({ ...model, file: csv(LIMIT) }));
+  const more = [...loans(), ...rich.map((row) => ({ ...row, region: 'abroad' }))];
+  const after = await resumed(before, { ...model, file: csv('region,debt,income,limit', more) }, null);
+  expect(after.description.encoding).not.toHaveLength(before.description.encoding!.length);
+  // The answers range from 10 to 30.
+  expect(answers(after)).toEqual(answers(before).map((value) => expect.closeTo(value, 0)));
 });
