@@ -81,8 +81,8 @@ async function measure(rows: number): Promise<Readonly<Record<string, number>>> 
 }
 
 const { values } = commandLine(HELP, { options: { rows: { type: 'string', default: '1000000,10000000' } } });
-// Ctrl-C ends the command. This process then has to remove its cluster.
-process.once('SIGINT', () => undefined);
+// Ctrl-C and `timeout` end the command too. This process then has to remove its cluster.
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => undefined);
 const results = [];
 for (const rows of values.rows.split(',')) results.push(await measure(wholeNumber('rows', rows)));
 const cells = results.map((result) => Object.values(result).map((value) => String(round(value))));

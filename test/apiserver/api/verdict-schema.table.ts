@@ -4,6 +4,7 @@ type Fields = Readonly<Record<string, unknown>>;
 const classes = ['well', 'ill'];
 const target = { offset: '-2.5', factor: '0.1' };
 const AGE = { name: 'age' };
+const FILE = { node: 'west', cid: `bafyrei${'a'.repeat(52)}` };
 const LORA = { pretrained: { hub: 'birds/songs', lora: { rank: 8 } } };
 
 const own = (data: Fields, says?: string, spec: Fields = {}): Case => ({
@@ -22,6 +23,9 @@ export const SCHEMA_CASES: readonly Case[] = [
   own({ probe: 'source' }, 'data.probe must be source with data.source'),
   own({ probe: 'own', source: { builtin: 'digits' } }, 'data.probe must be source with data.source'),
   own({ partition: 'iid' }, 'Without shared data, set data.partition: own'),
+  own({ ownFiles: [FILE] }),
+  own({ ownFiles: [{ ...FILE, cid: 'west.csv' }] }, 'data.ownFiles.cid must be the CID'),
+  own({ ownFiles: [FILE], partition: 'iid', source: { builtin: 'digits' } }, 'data.ownFiles requires data.partition'),
   own({ sha256: 'e'.repeat(64) }, 'cannot be used without data.source'),
   own({ schema: undefined }, 'data.schema is required without data.source'),
   own({ schema: { columns: [AGE] } }, 'data.schema.classes is required with task: classification'),
