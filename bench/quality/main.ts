@@ -1,81 +1,102 @@
-import { readFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
-import { readTable, tableSpecOf } from '../../src/data/index.ts';
-import type { Evaluation } from '../../src/learning/index.ts';
-import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { seeded, shuffle } from '../../src/base/index.ts';
 import { grid } from '../figures.ts';
 import { commandLine, wholeNumber } from '../parts.ts';
-import { runFleet, specOf, type Table } from './fleet.ts';
-import { installScikitLearn, referenceScore } from './reference.ts';
+import { cellsOf, type PublicTable, TUNING, UNSEEN } from './public-tables.ts';
+import { installScikitLearn } from './reference.ts';
 
-const HELP = `Measures the version that a fleet with default settings serves, beside its weights in training and scikit-learn.
+const TABLES = { ...TUNING, ...UNSEEN };
+const HELP = `Measures murmur train on public tables, beside HistGradientBoosting and a linear model. It needs python3.
 
-    npm run bench:quality -- [FILE] [--label COLUMN] [--ignore COLUMN] [--regression] [--seed N] [--runs N] [--exchanges N]
+    npm run bench:quality -- [TABLE...] [--seed N] [--runs N]
 
-  FILE             a table. Default: the built-in dataset spambase. Rows with missing cells are dropped
-  --label COLUMN   its label column
-  --ignore COLUMN  a column to leave out; can be repeated
-  --regression     the label is a quantity. The figures are R² instead of accuracy
-  --seed N         seed of the first run, for the split and the first weights (default 101)
-  --runs N         number of runs, each with the next seed (default 5)
-  --exchanges N    exchanges of each validator (default 3000)
-  --no-reference   leave out scikit-learn, which needs python3
-  --help           show this help`;
+  TABLE     any of ${Object.keys(TABLES).join(', ')}. Default: all
+  --seed N  chooses the held-out fifth of the rows in the first run (default 101)
+  --runs N  number of runs, each with the next seed (default 1)
+  --help    show this help`;
+const MAIN = join(import.meta.dirname, '../../src/cli/main.ts');
+/** The command gets no held-out row, and its own test rows would be lost for training. */
+const OWN_TEST_ROWS = '10';
+
+/** Each list has murmur, the trees and the linear model. */
+type Result = Readonly<Record<'scores' | 'losses', readonly number[]>> & { readonly seconds: number };
 
 const { values, positionals } = commandLine(HELP, {
   allowPositionals: true,
-  allowNegative: true,
-  options: {
-    label: { type: 'string' },
-    ignore: { type: 'string', multiple: true },
-    regression: { type: 'boolean', default: false },
-    seed: { type: 'string', default: '101' },
-    runs: { type: 'string', default: '5' },
-    exchanges: { type: 'string', default: '3000' },
-    reference: { type: 'boolean', default: true },
-  },
+  options: { seed: { type: 'string', default: '101' }, runs: { type: 'string', default: '1' } },
 });
-const [file = join(import.meta.dirname, '../../data/spambase.csv.gz')] = positionals;
-const table: Table = {
-  name: basename(file),
-  bytes: readFileSync(file),
-  data: { label: values.label, ignore: values.ignore, missing: 'drop' },
-  ...(values.regression ? { task: 'regression' } : {}),
-};
-const dataset = await readTable(table.bytes, table.name, tableSpecOf(specOf(table, 0, 1).data, table.task));
-const python = values.reference ? installScikitLearn() : undefined;
-const backend = await loadBackend('wasm', () => undefined);
-const scoreOf = ({ accuracy, metrics }: Evaluation): number => metrics?.r2 ?? accuracy;
+const chosen = Object.entries(TABLES).filter(([name]) => positionals.length === 0 || positionals.includes(name));
+if (chosen.length < positionals.length) throw new Error(`Choose tables among ${Object.keys(TABLES).join(', ')}.`);
+const seeds = Array.from({ length: wholeNumber('runs', values.runs) }, (_, i) => wholeNumber('seed', values.seed) + i);
+const python = installScikitLearn();
+// Ctrl-C ends the running command. This process stays to remove the cluster.
+process.on('SIGINT', () => undefined);
 
-const rows: (readonly number[])[] = [];
-const firstSeed = wholeNumber('seed', values.seed);
-for (let run = 0; run < wholeNumber('runs', values.runs); run++) {
-  const spec = specOf(table, firstSeed + run, Math.floor(dataset.rows / 5));
-  const { served, servedUpdates, training } = await runFleet(
-    backend,
-    table,
-    spec,
-    wholeNumber('exchanges', values.exchanges),
-  );
-  const scores = training.map(scoreOf);
-  const reference = python === undefined ? Number.NaN : referenceScore(python, dataset, spec);
-  rows.push([scoreOf(served), scores.at(-1) ?? Number.NaN, Math.max(...scores), reference]);
-  console.error(`seed ${firstSeed + run}: the served weights have ${servedUpdates} updates`);
+/** Trains in a new embedded cluster. */
+function measure({ label, task }: PublicTable, [header = [], ...rows]: readonly string[][], seed: number): Result {
+  const cwd = mkdtempSync(join(tmpdir(), 'quality-'));
+  const env = {
+    ...process.env,
+    HOME: cwd,
+    MURMURATION_CACHE: cwd,
+    KUBECONFIG: undefined,
+    KUBERNETES_SERVICE_HOST: undefined,
+  };
+  const options = { cwd, env, encoding: 'utf8', maxBuffer: 2 ** 26 } as const;
+  const murmur = (...words: string[]): string => execFileSync(process.execPath, [MAIN, ...words], options);
+  const test = shuffle(rows, seeded(seed)).splice(0, Math.floor(rows.length / 5));
+  writeFileSync(join(cwd, 'train.csv'), [header, ...rows].join('\n'));
+  writeFileSync(join(cwd, 'test.csv'), [header, ...test].join('\n'));
+  try {
+    const began = performance.now();
+    murmur('train', 'train.csv', '--name', 'table', '--label', label, '--task', task, '--test-rows', OWN_TEST_ROWS);
+    const seconds = (performance.now() - began) / 1000;
+    const input = murmur('predict', 'table', '--file', 'test.csv', '-o', 'json');
+    const compare = [join(import.meta.dirname, 'compare.py'), task, 'train.csv', 'test.csv'];
+    return { seconds, ...JSON.parse(execFileSync(python, compare, { ...options, input })) };
+  } finally {
+    murmur('down');
+    rmSync(cwd, { recursive: true });
+  }
 }
-const means = (rows[0] ?? []).map((_, at) => rows.reduce((sum, row) => sum + (row[at] as number), 0) / rows.length);
-const cells = (name: string, row: readonly number[]): string[] => [
-  name,
-  ...row.map((value) => (Number.isNaN(value) ? '' : value.toFixed(3))),
-];
+
+const mean = (all: readonly number[]): number => all.reduce((sum, one) => sum + one, 0) / all.length;
+const shown = (value: number): string => (Number.isNaN(value) ? '' : value.toFixed(3));
+
+function figuresOf(results: readonly Result[]): string[] {
+  const means = (of: 'scores' | 'losses') => [0, 1, 2].map((i) => mean(results.flatMap((one) => one[of][i] ?? [])));
+  const [ours = 0, trees = 0, linear = 0] = means('scores');
+  return [
+    ...[ours, trees, linear, ours - trees, ...means('losses')].map(shown),
+    mean(results.map(({ seconds }) => seconds)).toFixed(0),
+  ];
+}
+
+const measured = chosen.map(([name, table]) => {
+  const cells = cellsOf(table, python);
+  const results = seeds.map((seed) => measure(table, cells, seed));
+  const line = [name, name in TUNING ? 'yes' : 'no', String(cells.length - 1), ...figuresOf(results)];
+  console.error(line.join(' | '));
+  return { line, results };
+});
 console.log(
   grid(
     [
-      'seed',
-      'served',
-      'last weights',
-      'highest during the run',
-      values.regression ? 'MLPRegressor' : 'LogisticRegression',
+      'table',
+      'tuned on',
+      'rows',
+      'murmur',
+      'trees',
+      'linear',
+      'murmur - trees',
+      'log loss',
+      'of trees',
+      'of linear',
+      's',
     ],
-    [...rows.map((row, run) => cells(String(firstSeed + run), row)), cells('mean', means)],
+    [...measured.map(({ line }) => line), ['mean', '', '', ...figuresOf(measured.flatMap(({ results }) => results))]],
   ),
 );

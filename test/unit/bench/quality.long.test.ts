@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 
-const MAIN = join(import.meta.dirname, '../../../bench/quality/main.ts');
+const MAIN = join(import.meta.dirname, '../../../bench/quality/defaults.ts');
 
 it('measures the served version of spambase beside the weights in training', async () => {
   const flags = ['--runs', '1', '--exchanges', '120', '--no-reference'];
