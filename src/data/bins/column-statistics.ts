@@ -41,7 +41,7 @@ export function momentsOf(values: Float32Array): { readonly mean: number; readon
 export function quantileEdges(values: Float32Array, bins: number): number[] {
   const counts = new Map<number, number>();
   for (const value of values.toSorted()) counts.set(value, (counts.get(value) ?? 0) + 1);
-  const total = counts.values().reduce((sum, count) => sum + Math.sqrt(count), 0);
+  const total = [...counts.values()].reduce((sum, count) => sum + Math.sqrt(count), 0);
   const edges: number[] = [];
   let [seen, reached] = [0, -1];
   for (const [value, count] of counts) {
