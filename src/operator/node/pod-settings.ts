@@ -1,4 +1,5 @@
 import { PersistentVolumeClaim, type Stores } from '../../kube/index.ts';
+import { ValidatorNode } from '../kinds.ts';
 import { sourcesOf } from '../model-sources.ts';
 import { canonical } from '../reconcile/digest.ts';
 import { lookup } from '../watch/watched.ts';
@@ -35,7 +36,15 @@ export class PodSettings {
     const models = lookup
       .modelsOf(stores, namespace, network)
       .filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-    const tokens = models.flatMap(({ spec }) => spec.architecture.pretrained?.tokenSecretRef ?? []);
+    // A validator without the grant would send such a Secret wherever the Model says.
+    const isGranted = (secret: string): boolean =>
+      stores
+        .of(ValidatorNode)
+        .list(namespace)
+        .some(({ spec }) => spec.grants?.some(({ secretRef }) => secretRef?.name === secret));
+    const tokens = models
+      .flatMap(({ spec }) => spec.architecture.pretrained?.tokenSecretRef ?? [])
+      .filter(({ name }) => !isGranted(name));
     const sources = models
       .flatMap(sourcesOf)
       .filter(({ configMap, claim }) => configMap !== undefined || claim !== undefined);

@@ -1,0 +1,14 @@
+import { expect, it } from 'vitest';
+import type { Stores } from '../../../../src/kube/index.ts';
+import { PodSettings } from '../../../../src/operator/node/pod-settings.ts';
+
+it('mounts no Secret for a Model that any validator of the namespace has in a grant', () => {
+  const models = ['lake', 'hub'].map((name) => ({
+    metadata: {},
+    spec: { architecture: { pretrained: { tokenSecretRef: { name, key: 'token' } } } },
+  }));
+  const nodes = [{ spec: {} }, { spec: { network: 'other', grants: [{ secretRef: { name: 'lake' } }] } }];
+  const stores = { of: () => ({ byIndex: () => models, list: () => nodes }) } as unknown as Stores;
+  const setting = new PodSettings('image', () => 'authority').of(stores, 'default', 'default');
+  expect(setting?.tokens).toEqual([{ name: 'hub', key: 'token' }]);
+});
