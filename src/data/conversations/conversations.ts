@@ -40,8 +40,10 @@ export async function* readConversations(
   spec: ConversationSpec,
   context: ReadContext,
 ): AsyncGenerator<Conversation> {
-  for await (const { row, file, record } of allRecords(data, name, spec, context, PARTS))
-    yield { row, file, ...contentOf(record, `Row ${row} of ${file}`, spec.text) };
+  for await (const { row, file, record, notes } of allRecords(data, name, spec, context, PARTS)) {
+    const content = contentOf(record, `Row ${row} of ${file}`, spec.text);
+    yield { row, file, ...content, notes: [...notes, ...(content.notes ?? [])] };
+  }
 }
 
 /** The form of the rows, if they are clearly data for generation and not a table with labels. */
@@ -80,15 +82,16 @@ async function* allRecords(
   spec: ConversationSpec,
   context: ReadContext,
   options: PartsOptions,
-): AsyncGenerator<FileRecord & { readonly file: string }> {
+): AsyncGenerator<FileRecord & { readonly file: string; readonly notes: readonly string[] }> {
   const bytes = 'records' in data ? data.records : data;
   const source = 'folder' in bytes ? { ...bytes, name } : watchedSource(sourceOf(bytes, name), context.onProgress);
   const parts =
     'folder' in source || (await isArchive(source, context))
-      ? (await tablePartsIn(source, options, context))?.each()
-      : [{ source, context }];
+      ? await tablePartsIn(source, options, context)
+      : { notes: [], each: () => [{ source, context }] };
   if (parts === undefined)
     throw new DataError('DataFormatUnknown', `${name} has no texts. Add .txt files, or JSON Lines with ${FORMS}.`);
-  for await (const part of parts)
-    for await (const one of recordsOf(part.source, spec, part.context)) yield { ...one, file: part.source.name };
+  for await (const part of parts.each())
+    for await (const one of recordsOf(part.source, spec, part.context))
+      yield { ...one, file: part.source.name, notes: parts.notes };
 }

@@ -20,7 +20,10 @@ interface Chat {
 }
 
 /** A plain text is a completion without a prompt. */
-export type Content = Chat | { readonly prompt: string; readonly completion: string };
+export type Content = (Chat | { readonly prompt: string; readonly completion: string }) & {
+  /** What was left out. */
+  readonly notes?: readonly string[];
+};
 export type Form = 'messages' | 'prompts with completions' | 'instructions with answers' | 'texts';
 /** The values of a row, by `keyOf` their names. */
 type Fields = ReadonlyMap<string, unknown>;
@@ -87,8 +90,13 @@ export function contentOf(record: unknown, place: string, textKeys?: readonly st
   switch (formOf(fields)) {
     case 'texts':
       return { prompt: '', completion: text('text') };
-    case 'prompts with completions':
-      return { prompt: text('prompt'), completion: text('completion') };
+    case 'prompts with completions': {
+      const unused = [...SYSTEMS, ...REQUESTS].filter((key) => key !== 'prompt' && fields.get(key));
+      const notes = unused.map(
+        (key) => `"${key}" is not read beside "completion". For a chat with it, rename "completion" to "response".`,
+      );
+      return { prompt: text('prompt'), completion: text('completion'), notes };
+    }
     case 'messages':
       return withSystem(chatOf(fields, place));
     case 'instructions with answers': {

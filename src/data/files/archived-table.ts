@@ -119,7 +119,13 @@ export const trainingTables = (names: readonly string[]): readonly string[] =>
 /** Of several files, those with `train` in their name or folder, if there are any. */
 export function forTraining(best: readonly string[]): readonly string[] {
   const named = best.filter((name) => TRAINING.test(name.split('/').at(-1) ?? ''));
-  const training = named.length > 0 ? named : best.filter((name) => TRAINING.test(name.split('/').at(-2) ?? ''));
+  // A partition such as `mode=train` is a value of a column, unless that column is the split.
+  const folderOf = (name: string): string =>
+    name
+      .split('/')
+      .slice(0, -1)
+      .findLast((folder) => !folder.includes('=') || /^(split|set|subset)=/i.test(folder)) ?? '';
+  const training = named.length > 0 ? named : best.filter((name) => TRAINING.test(folderOf(name)));
   return best.length > 1 && training.length > 0 ? training : best;
 }
 

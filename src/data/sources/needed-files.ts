@@ -28,6 +28,12 @@ export function neededFiles(
 ): readonly RemoteFile[] {
   if (all.some(({ path }) => TRANSACTION_LOG.test(path)))
     throw new DataError('DataMalformed', `${name} ${HAS_TRANSACTION_LOG}`);
+  const has = (name: string): boolean => all.some(({ path }) => path.split('/').includes(name));
+  if (has('_temporary') && !has('_SUCCESS'))
+    throw new DataError(
+      'DataUnreachable',
+      `${name} is still being written. Wait for the export, or delete its folder _temporary.`,
+    );
   const files = all.filter((file) => isPlainPath(file.path) && matches(file));
   files.sort((a, b) => (a.path < b.path ? -1 : 1));
   const tables = files.filter(mayHaveRows);

@@ -15,7 +15,7 @@ export interface DataWatchOptions {
   /** Digest of the files as they are now. @throws DataError */
   readonly digest: (signal: AbortSignal) => Promise<string | undefined>;
   readonly monotonic: () => number;
-  /** The least time between two polls, if it is longer than usual. */
+  /** The time between two polls of a remote source. Waiting for it takes no CPU time, so a slow poll does not delay the next. */
   readonly everyMs?: number | undefined;
 }
 
@@ -49,7 +49,7 @@ export class DataWatch {
    * @throws DataError if the files have other content now
    */
   async poll(digest: string | undefined, signal: AbortSignal): Promise<number> {
-    const { mark, monotonic, everyMs = 0 } = this.#options;
+    const { mark, monotonic, everyMs } = this.#options;
     const started = monotonic();
     const now = await mark(signal);
     const isStill = now === this.#last;
@@ -61,7 +61,7 @@ export class DataWatch {
       }
       if (found !== undefined) this.#read = now;
     }
-    return Math.max(everyMs, nextPollMs(monotonic() - started));
+    return everyMs ?? nextPollMs(monotonic() - started);
   }
 
   /** Undefined if the files cannot be read now. The data that were read stay in use then. */

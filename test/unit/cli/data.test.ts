@@ -169,6 +169,10 @@ describe('murmur data with a fine-tuning file', () => {
     expect(text).toMatch(/Greet\.[^⟦]+⟦Grüße 🐦[^⟧]+⟧/);
   });
 
+  it('names a column that is not read', async () => {
+    expect(await shown('system,prompt,completion\na,b,c\n', { base })).toContain('! "system" is not read');
+  });
+
   it('suggests a valid Model', async () => {
     expect(TrainingSpec.parse(await json(file, { base })).task).toBe('generation');
   });

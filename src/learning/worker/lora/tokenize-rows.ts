@@ -25,6 +25,7 @@ export async function tokenizeRows(
   const limit = maxTokensOf(model);
   let [rows, tokens, longest, tooLong, split, truncated, empty, plain] = [0, 0, 0, 0, 0, 0, 0, 0];
   let isOutdated = false;
+  const ofReader = new Set<string>();
   for await (const conversation of conversations) {
     const { sequences, isTruncated } = await inRow(conversation.row, conversation.file ?? file, () =>
       tokenize(model, conversation, tokenization),
@@ -37,6 +38,7 @@ export async function tokenizeRows(
     else if (isTruncated) truncated++;
     if (isTruncated) tooLong++;
     rows++;
+    for (const note of conversation.notes ?? []) ofReader.add(note);
     for (const sequence of sequences) {
       tokens += sequence.tokens.length;
       longest = Math.max(longest, sequence.tokens.length);
@@ -51,6 +53,7 @@ export async function tokenizeRows(
   }
   const note = (rows: number, what: string): string[] => (rows === 0 ? [] : [`Rows ${what}: ${rows}.`]);
   const notes = [
+    ...ofReader,
     ...(isOutdated ? [INHERITED_TOKENS_NOTE] : []),
     ...note(
       plain,

@@ -25,12 +25,21 @@ const images = Array.from({ length: 20 }, (_, i) => `${10 + i}.png`);
 it.each([
   ['the parts of Spark', ['day=1/part-0.parquet'], ['_SUCCESS', '_temporary/part-1.parquet', '.part-0.parquet.crc']],
   ['the training split', ['en/train/0.parquet'], ['en/test/0.parquet', 'dataset_infos.json', 'plot.png']],
+  [
+    'the partitions of that split',
+    ['train/mode=bus/0.parquet', 'train/mode=train/0.parquet'],
+    ['test/mode=bus/0.parquet'],
+  ],
   ['conversations', ['chats.json'], ['README.md']],
   ['images with their labels', [...images, 'metadata.csv'], ['.gitattributes']],
   ['keys that stay in the folder', ['a.csv'], ['../b.csv', 'c/../../b.csv', '/b.csv', './a.csv', 'c//b.csv']],
 ])('downloads only %s', (_, needed, others) => {
   const all = [...needed, ...others].toReversed().map((path) => file(path));
   expect(neededFiles(all, 'a').map(({ path }) => path)).toEqual(needed);
+});
+
+it('waits for the end of an export', () => {
+  expect(() => neededFiles([file('part-0.csv'), file('_temporary/part-1.csv')], 'a')).toThrow('still being written');
 });
 
 it.each([
