@@ -49,11 +49,12 @@ export async function giveOwnData(options: OwnDataOptions, io: ClientIo): Promis
   const before = ownFileOf(spec.data, node);
   const entry = { ...before, ...defined(options.reading ?? {}), node, cid: packed.source.cid };
   if (hasOwnProbe(spec.data)) await check(file, { name: options.model, spec }, entry, io.signal);
-  await writeEntry(client, model, node, entry);
+  await writeEntry(client, model, node, () => entry);
   try {
     return await sendUpload(packed, { ...options, network: spec.network }, io);
   } catch (error) {
-    await writeEntry(client, model, node, before).catch((failure: unknown) =>
+    // Another run may have sent its file meanwhile.
+    await writeEntry(client, model, node, (now) => (deepEqual(now, entry) ? before : now)).catch((failure: unknown) =>
       io.note(`The Model ${options.model} still names the file, and ${node} waits for it: ${reasonOf(failure)}`),
     );
     throw error;
@@ -123,10 +124,17 @@ async function check(
 }
 
 /** Replaces or removes the entry of one validator, and keeps those that others write meanwhile. */
-async function writeEntry(client: Client, model: Model, node: string, entry: OwnFile | undefined): Promise<void> {
+async function writeEntry(
+  client: Client,
+  model: Model,
+  node: string,
+  change: (now: OwnFile | undefined) => OwnFile | undefined,
+): Promise<void> {
   for (let conflicts = 0; ; conflicts++) {
     const { metadata, spec } = await client.get(listedKinds.models, keyOf(model));
-    if (deepEqual(ownFileOf(spec.data, node), entry)) return;
+    const now = ownFileOf(spec.data, node);
+    const entry = change(now);
+    if (deepEqual(now, entry)) return;
     const all = [...(spec.data?.ownFiles ?? []).filter((other) => other.node !== node), ...(entry ? [entry] : [])];
     const patch = { metadata: { uid: model.metadata.uid }, spec: { data: { ownFiles: all.length > 0 ? all : null } } };
     try {

@@ -6,11 +6,15 @@ import type { ProblemReport } from '../../../overlay/index.ts';
 import type { World } from '../../world.ts';
 import { nextPollMs, POLL_MS } from '../data-watch.ts';
 import type { LoadedData } from '../start-learner.ts';
-import { contentOf, type OwnFiles } from './own-files.ts';
+import { contentOf, type OwnFiles, type OwnHistory } from './own-files.ts';
 
 /** Stands for an error that can quote rows, wherever others than their owner can read it. */
 export const CONCEALED_ERROR =
   'The data cannot be used. The cause can quote private rows, so it is in the log of the validator: see murmur logs.';
+
+const FALLBACK =
+  'data.ownFiles no longer names the file that was sent, so that of the ValidatorNode is used. Send it again with murmur own-data, ' +
+  'or restart the validator to clear this warning.';
 
 export interface OwnDataOptions extends Pick<World, 'sleep' | 'monotonic'> {
   /** Absent: the files are read only at the start. */
@@ -51,16 +55,17 @@ export class OwnData {
   }
 
   /** A learner has read the files, and starts at this age. */
-  async take(loaded: LoadedData, misfits: readonly string[], age: number): Promise<void> {
+  async take(loaded: LoadedData, found: readonly string[], age: number): Promise<void> {
     const { files, log } = this.#options;
-    for (const misfit of misfits) log.warn({ reason: REASONS.OwnDataMismatch }, `Own data: ${misfit}`);
     this.#content = contentOf(loaded, this.#mark);
-    const first = await files?.firstAge(this.#content, age).catch((error: unknown) => {
+    const history = await files?.record(this.#content, age).catch((error: unknown): OwnHistory => {
       if (!isVolumeFull(error) && errorCode(error) === undefined) throw error;
       log.warn({ err: error }, 'could not record the own data; they count as new after a restart');
-      return age;
+      return { firstAge: age };
     });
-    this.#findings = { misfits, age: first };
+    const misfits = history?.isFallback ? [FALLBACK, ...found] : found;
+    for (const misfit of misfits) log.warn({ reason: REASONS.OwnDataMismatch }, `Own data: ${misfit}`);
+    this.#findings = { misfits, age: history?.firstAge };
   }
 
   /** The problem as anyone may see it, such as a client whose request fails. */

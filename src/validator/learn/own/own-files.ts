@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
-import { hasOwnProbe } from '../../../api/index.ts';
+import { hasOwnProbe, ownFileOf } from '../../../api/index.ts';
 import { OWN_DATA } from '../../../data/index.ts';
 import { type Disk, readIfThere, replaceFile } from '../../../disk/index.ts';
 import { checkData } from '../../../learning/index.ts';
@@ -17,8 +17,15 @@ export interface OwnFiles {
   load(signal: AbortSignal): Promise<LoadedData>;
   /** @throws DataError if a learner would refuse the data */
   check(loaded: LoadedData, signal: AbortSignal): Promise<void>;
-  /** The age of the model when it first had this content: `age`, unless the volume has recorded an earlier one. */
-  firstAge(content: string, age: number): Promise<number>;
+  /** Records on the volume that the model has this content at this age. */
+  record(content: string, age: number): Promise<OwnHistory>;
+}
+
+export interface OwnHistory {
+  /** The age of the model when it first had the content. */
+  readonly firstAge: number;
+  /** Whether the file of the ValidatorNode has just taken the place of one in `data.ownFiles`. */
+  readonly isFallback?: boolean;
 }
 
 export interface OwnFilesOptions extends OwnSourceOptions, Pick<ValidatorOptions, 'scratch'>, Pick<OwnFiles, 'load'> {
@@ -35,18 +42,19 @@ export function ownFilesOf(model: TrainingModel, options: OwnFilesOptions): OwnF
   if (source === undefined) return undefined;
   const dataName = hasOwnProbe(spec) ? OWN_DATA : undefined;
   const record = path.join(folder, 'own-data');
+  const kind = ownFileOf(spec, options.name) === undefined ? '' : ' sent';
   return {
     mark: source.mark,
     load,
     check: ({ data, ownData, ownReading, start }, signal) =>
       checkData({ model, data, dataName, ownData, ownReading, start, scratch }, signal),
-    async firstAge(content, age) {
+    async record(content, age) {
       const text = new TextDecoder().decode(await readIfThere(disk, record));
-      const [, recorded, since] = /^(\w+) (\d+)$/.exec(text) ?? [];
-      if (recorded === content && Number(since) <= age) return Number(since);
+      const [, recorded, since, kindBefore = ''] = /^(\w+) (\d+)( sent)?$/.exec(text) ?? [];
+      if (recorded === content && kindBefore === kind && Number(since) <= age) return { firstAge: Number(since) };
       await mkdir(folder, { recursive: true });
-      await replaceFile(disk, record, Buffer.from(`${content} ${age}`));
-      return age;
+      await replaceFile(disk, record, Buffer.from(`${content} ${age}${kind}`));
+      return { firstAge: age, isFallback: kindBefore !== '' && kind === '' };
     },
   };
 }

@@ -95,6 +95,18 @@ describe('own data for a Model', () => {
     expect(await read()).toEqual({ rows: 'second', label: 'result' });
   });
 
+  it('keep the file of another run when one is interrupted', async () => {
+    const { give, model } = await network();
+    const abort = new AbortController();
+    const ownFiles = [{ node: 'west', cid: `bafyrei${'a'.repeat(52)}` }];
+    const onProgress = () => {
+      model.spec = TrainingSpec.parse({ data: { ...WITH_REFERENCE, ownFiles } });
+      abort.abort();
+    };
+    await expect(give(ROWS, { onProgress }, abort.signal)).rejects.toThrow(/aborted/);
+    expect(model.spec.data.ownFiles).toEqual(ownFiles);
+  });
+
   it('are not sent if they do not fit the schema', async () => {
     const schema = { columns: [{ name: 'weight' }], classes: ['home', 'admitted'] };
     const { give, model } = await network({ partition: 'own', label: 'outcome', schema });

@@ -90,3 +90,24 @@ it('knows after a restart whether the data are new', async () => {
   await write('new');
   expect((await start(300)).findings.age).toBe(300);
 });
+
+it('warns once if the file of the ValidatorNode takes the place of one that was sent', async () => {
+  const loaded = { data: Uint8Array.of(1) };
+  const state = await folder();
+  const options = {
+    name: 'west',
+    ownData: path.join(state, 'own'),
+    folder: state,
+    disk: realDisk,
+    load: async () => loaded,
+  };
+  const warnings = async (data: object) => {
+    const files = ownFilesOf(digits({ data }), options);
+    const own = new OwnData({ files, sleep: new Sleeps().sleep, monotonic: () => 0, log: silent });
+    await own.take(loaded, [], 0);
+    return own.findings.misfits;
+  };
+  expect(await warnings({ ...LOAN_DATA, ownFiles: [{ node: 'west', cid: `bafyrei${'a'.repeat(52)}` }] })).toEqual([]);
+  expect(await warnings(LOAN_DATA)).toEqual([expect.stringContaining('no longer names the file')]);
+  expect(await warnings(LOAN_DATA)).toEqual([]);
+});
