@@ -2534,7 +2534,7 @@ spec:
                                   - rule: self.matches(r'^-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,18})?$')
                                     message: data.schema.columns.factor must be a decimal number in quotes such as "0.05".
                               bins:
-                                description: "For preset: tabular. Edges of the bins, as decimal texts in the unit of the column. Numbers beyond them count as the nearest edge. Default: fixed multiples of 1 / factor around offset."
+                                description: "For preset: tabular. Edges of the bins, as decimal texts in the unit of the column. Numbers far beyond them are clipped. Default: fixed multiples of 1 / factor around offset."
                                 minItems: 2
                                 maxItems: 256
                                 type: array
@@ -3046,6 +3046,13 @@ spec:
                           minimum: 1
                           maximum: 1000000000
                           format: int32
+                        minDelta:
+                          description: "A version counts as better only if it lowers the validation loss by this much, and by 0.1 %. Default: 0."
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.earlyStopping.minDelta must be a decimal number in quotes such as "0.0005".
                     baseline:
                       description: "true: each validator also trains a copy of the model on its rows only, and status.alone shows its metrics. Default: false."
                       type: boolean

@@ -80,10 +80,10 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
       expect(await readdir(folder)).toContain('model.onnx');
     });
 
-    test('goes on with a new export, and stays as good', async () => {
+    test('goes on with a new export that has another category, and stays as good', async () => {
       const { version, servedVersion } = (await home.find(Model, 'customers'))!.status!;
       const file = join(home.folder, 'march.csv');
-      await writeFile(file, `${await readFile('samples/customers.csv', 'utf8')}C9,44,monthly,2,99,5,yes\n`);
+      await writeFile(file, `${await readFile('samples/customers.csv', 'utf8')}C9,44,weekly,2,99,5,yes\n`);
       const result = JSON.parse((await home.done('train', file, '--name', 'customers', '-o', 'json')).out);
       expect(result).toMatchObject({ kind: 'TrainingResult', rows: 1001, warnings: [] });
       expect(result.version.age).toBeGreaterThan(version!.age);

@@ -151,6 +151,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
     newValues: { '0.3.0': oneOf(['balancedAccuracy', 'f1', 'auc', 'rmse', 'mae', 'r2', 'perplexity']) },
   }),
   'learning.earlyStopping': agreed('0.3.0', { fields: ['patience'] }),
+  'learning.earlyStopping.minDelta': agreed('0.4.0'),
   // It trains another copy of the model, which changes no version.
   'learning.baseline': local('0.3.0', { views: ['evidence'], olderReaders: 'ignore' }),
 

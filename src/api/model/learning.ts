@@ -255,6 +255,11 @@ export const learning = withRules(
         patience: integer(1, 1_000_000_000)
           .default(DEFAULT_PATIENCE)
           .describe('Number of updates without a better version after which training stops.'),
+        minDelta: decimal('learning.earlyStopping.minDelta', '0.0005')
+          .optional()
+          .describe(
+            'A version counts as better only if it lowers the validation loss by this much, and by 0.1 %. Default: 0.',
+          ),
       })
       .optional()
       .describe('Stop training when it no longer lowers the loss on the validation rows. Default: training goes on.'),

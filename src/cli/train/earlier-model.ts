@@ -3,9 +3,10 @@ import { isTraining, type Model, type TrainingSpec } from '../../api/index.ts';
 import { type CommandError, usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import type { Description } from '../../client/predict/describe.ts';
+import { quoted } from '../../client/repeated-flags.ts';
 import type { FileInspection, InspectFlags } from './inspect.ts';
 
-export const nameTaken = ({ metadata: { name, namespace } }: Model, why: string): CommandError =>
+const nameTaken = ({ metadata: { name, namespace } }: Model, why: string): CommandError =>
   usageError(
     `The Model ${name} exists, and ${why}`,
     `Choose another --name, or delete the Model with all its versions: kubectl delete mdl ${name} -n ${namespace}`,
@@ -57,18 +58,30 @@ export function continuation(model: Model, found: FileInspection, served: Descri
   if (found.kind === 'images' ? takesTables : takesImages) throw nameTaken(model, 'learns from another kind of file.');
   if (model.status?.version === undefined) return 'exists, and has no version yet';
   const { inputs, raw } = served ?? {};
-  const [before, now] = [new Set(inputs?.schema?.columns.map(({ name = '' }) => name)), new Set(found.columns)];
-  const different =
-    inputs === undefined ? [] : [...before, ...now].filter((name) => name && before.has(name) !== now.has(name));
-  if (different.length > 0)
-    throw nameTaken(
-      model,
-      printable(`its columns differ from those of the file in: ${different.slice(0, 8).join(', ')}.`),
-    );
+  if (inputs !== undefined)
+    checkColumns(model, inputs.schema?.columns.map(({ name = '' }) => name) ?? [], found.columns ?? []);
   const classes = inputs?.schema?.classes ?? raw?.classes ?? found.classes;
   if (classes.length > 0 && !found.classes.some((name) => classes.includes(name)))
     throw nameTaken(model, printable(`has other classes, such as ${classes[0]}.`));
-  const hasOtherWidth = found.kind === 'table' && inputs !== undefined && inputs.columns !== found.shape?.[0];
+  const hasOtherWidth =
+    found.kind === 'table' &&
+    architecture.preset !== 'tabular' &&
+    inputs !== undefined &&
+    inputs.columns !== found.shape?.[0];
   if (!hasOtherWidth && classes.length === found.classes.length) return 'goes on from its trained weights';
   return `is trained anew, since the file has other ${hasOtherWidth ? 'categories' : 'classes'}. Its version answers meanwhile`;
+}
+
+function checkColumns(model: Model, before: readonly string[], now: readonly string[]): void {
+  const without = (names: readonly string[], others: readonly string[]): readonly string[] => {
+    const known = new Set(others.map((name) => name.toLowerCase()));
+    return names.filter((name) => name !== '' && !known.has(name.toLowerCase())).map(printable);
+  };
+  const [lost, added] = [without(before, now), without(now, before)];
+  if (lost.length > 0) throw nameTaken(model, `needs other columns: ${lost.slice(0, 8).join(', ')}.`);
+  if (added.length === 0) return;
+  throw usageError(
+    `The file has columns that the Model ${model.metadata.name} does not know.`,
+    `Go on with --ignore ${quoted(added.join(','))}, or train a new Model with another --name.`,
+  );
 }

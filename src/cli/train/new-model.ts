@@ -12,6 +12,8 @@ const PHOTO_MODEL = 'facebook/dinov2-small';
 /** Images up to this height and width, such as digits, are learned from their pixels. */
 const MAX_ICON_SIDE = 48;
 const MAX_TEST_ROWS = 2000;
+const MANY_ROWS = 5000;
+const SHORT_PATIENCE = 1500;
 const SHARD_REPLICAS = 3;
 
 export interface NewModelOptions {
@@ -47,6 +49,16 @@ export function baseOf({ kind, shape = [] }: FileInspection, given: string | und
   throw usageError('A pretrained model reads texts or images, but the file has numbers.', 'Leave out --base.');
 }
 
+/** A step of a language model takes about a second, and a few dozen chats are learned in one pass. */
+const loraEveryAge = (rows: number): number => Math.min(100, Math.max(20, 10 * Math.round(rows / 50)));
+
+/** Without `minDelta`, training on easy data would never end. Preset tabular has large batches, and needs few. */
+function earlyStoppingOf({ task, rows, architecture }: FileInspection): object {
+  if (task === 'generation') return { patience: 2 * loraEveryAge(rows), minDelta: '0.01' };
+  const patience = architecture !== undefined || rows < MANY_ROWS ? SHORT_PATIENCE : undefined;
+  return defined({ patience, minDelta: task === 'regression' ? '0.0001' : '0.0005' });
+}
+
 /** It has only the fields that differ from the defaults. @throws CommandError if the API server would refuse it */
 export function newModel(found: FileInspection, upload: PackedUpload['source'], options: NewModelOptions) {
   const { kind, task, rows, shape = [] } = found;
@@ -57,8 +69,6 @@ export function newModel(found: FileInspection, upload: PackedUpload['source'], 
   const testRows = options.testRows ?? (isLora ? undefined : Math.min(MAX_TEST_ROWS, Math.floor(rows / 5)));
   if (testRows !== undefined && 2 * testRows > rows)
     throw usageError(`--test-rows is more than half of the ${rows} rows.`, 'Lower it, or leave it out.');
-  // A step of a language model takes about a second, and a few dozen chats are learned in one pass.
-  const everyAge = Math.min(100, Math.max(20, 10 * Math.round(rows / 50)));
   const model = {
     apiVersion: API_VERSION,
     kind: 'Model',
@@ -68,11 +78,11 @@ export function newModel(found: FileInspection, upload: PackedUpload['source'], 
       task: task === 'classification' ? undefined : task,
       architecture:
         hub === undefined
-          ? { preset: kind === 'table' ? 'tabular' : shape.length > 1 ? 'cnn' : 'mlp' }
+          ? (found.architecture ?? { preset: shape.length > 1 ? 'cnn' : 'mlp' })
           : { pretrained: defined({ hub, endpoint, lora: isLora ? { rank: 8 } : undefined }) },
       data: { source: { upload }, ...found.data, ...(testRows && { split: { testRows } }) },
-      learning: { pace: 'adaptive', earlyStopping: isLora ? { patience: 2 * everyAge } : {} },
-      versions: isLora ? { everyAge } : undefined,
+      learning: { pace: 'adaptive', earlyStopping: earlyStoppingOf(found) },
+      versions: isLora ? { everyAge: loraEveryAge(rows) } : undefined,
       shards: validators < SHARD_REPLICAS ? { replicas: validators } : undefined,
     }),
   };

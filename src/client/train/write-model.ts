@@ -34,8 +34,9 @@ export async function createModel(client: Client, object: KubeObject): Promise<W
   };
 }
 
-/** Changes only these fields of `spec.data`, and writes nothing if it has them. So edits and GitOps keep all others. */
-export async function changeData(client: Client, before: Model, data: object): Promise<WrittenModel> {
+/** Sets or removes only these fields of `spec.data`, and writes nothing if it has them. So edits and GitOps keep all others. */
+export async function changeData(client: Client, before: Model, changes: object): Promise<WrittenModel> {
+  const data = Object.fromEntries(Object.entries(changes).map(([name, value]) => [name, value ?? null]));
   const earlier = valuesAt(data, before.spec.data);
   const patch = async (fields: unknown): Promise<Model> =>
     deepEqual(earlier, data)

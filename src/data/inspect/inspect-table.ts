@@ -1,15 +1,17 @@
 /** Guesses the task of a table from a sample, and reads that sample as validators will read all rows. */
 import { defined } from '../../base/index.ts';
+import { suggestArchitecture } from '../bins/suggest-bins.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { readTextExamples } from '../examples/text-examples.ts';
 import { listed } from '../names.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
-import { columnFor } from '../text/column-names.ts';
+import { columnFor, indexOfColumn } from '../text/column-names.ts';
 import { type CsvOptions, noRows, openedTable, readCells } from '../text/csv.ts';
 import type { Layout } from '../text/layout.ts';
 import { hasAllColumns } from '../text/row-writer.ts';
+import { isPlace } from '../text/text-columns.ts';
 import { isListed } from '../text/values.ts';
 import { guessLabel, leaks, SampledColumn } from './column-roles.ts';
 import { classNames, type Inspection, type InspectOptions } from './inspection.ts';
@@ -34,10 +36,11 @@ export async function inspectTable(
   const isWhole = given.beside !== undefined;
   const isSettled = options.isSettled === true || isWhole;
   const label = given.label ?? (isSettled ? undefined : await labelOf(table, given, context));
-  const { source, layout } = openedTable(table, { ...given, label }, context);
+  const present = options.isSettled === true && given.ignore ? { ignore: stillIgnored(table, given, context) } : {};
+  const { source, layout } = openedTable(table, { ...given, ...present, label }, context);
   const { rows, records } = await sampleTable(source, layout, context);
   const guess: Guess = isSettled
-    ? { task: given.task === 'regression' ? given.task : 'classification', data: {}, notes: [] }
+    ? { task: given.task === 'regression' ? given.task : 'classification', data: present, notes: [] }
     : guessSettings(table, layout, records, options);
   const wanted = { ...given, ...guess.data, task: guess.task };
   const isSampled = !isWhole && records.length < rows;
@@ -57,7 +60,7 @@ export async function inspectTable(
     rows: isSampled ? Math.round((rows * read.rows) / records.length) : read.rows,
     classes: classNames(read.classes, read.schema?.classes),
     columns: wanted.text ?? read.schema?.columns.map(({ name = '' }) => name) ?? [],
-    ...('shape' in read && { shape: read.shape }),
+    ...('shape' in read && { shape: read.shape, ...suggestArchitecture(read) }),
     notes: [
       ...(given.label === undefined && !isSettled ? [`To predict another column than ${label}, set data.label.`] : []),
       ...guess.notes,
@@ -65,6 +68,17 @@ export async function inspectTable(
       ...(read.notes ?? []),
     ],
   };
+}
+
+/** A new export need not have the columns that were left out. */
+function stillIgnored(
+  table: CellTable,
+  { ignore = [], ...given }: CsvOptions,
+  context: ReadContext,
+): string[] | undefined {
+  const { names = [] } = openedTable(table, { ...given, label: given.label ?? 'last' }, context).layout;
+  const left = ignore.filter((name) => isPlace(name) || indexOfColumn(names, name) >= 0);
+  return left.length === 0 ? undefined : left;
 }
 
 function columnsIn(

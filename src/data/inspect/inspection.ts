@@ -13,6 +13,8 @@ export interface Inspection {
   readonly columns?: readonly string[];
   /** Of a record, or of the first image. */
   readonly shape?: readonly number[];
+  /** For a table that it can take. */
+  readonly architecture?: { readonly preset: 'tabular' };
   /** Columns that restate the label. */
   readonly leaks?: readonly string[];
   readonly notes: readonly string[];

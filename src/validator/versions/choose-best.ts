@@ -3,6 +3,10 @@
 /** A version replaces the best one only if it lowers a validator's loss by this share. Less is noise, and would reload all servers. */
 export const MIN_GAIN = 0.001;
 
+/** The loss that a better version stays below. @param minDelta that of `learning.earlyStopping` */
+export const betterThan = (loss: number, minDelta = '0'): number =>
+  Math.min(loss * (1 - MIN_GAIN), loss - Number(minDelta));
+
 export interface Candidate {
   readonly cid: string;
   readonly age: number;
@@ -44,12 +48,12 @@ export function incumbentOf({ ballots, validators, certified, isUsable }: Electi
 }
 
 /** A later version replaces the incumbent when more than half of the ballots have a lower loss for it. */
-export function chooseBest(election: Election): Candidate | undefined {
+export function chooseBest(election: Election, minDelta?: string): Candidate | undefined {
   const { ballots, certified, isUsable } = election;
   const beats = (later: Candidate, earlier: Candidate): boolean => {
     const convinced = ballots.filter(({ losses }) => {
       const lossOf = ({ cid }: Candidate): number => losses.find((one) => one.cid === cid)?.loss ?? Number.NaN;
-      return lossOf(later) < lossOf(earlier) * (1 - MIN_GAIN);
+      return lossOf(later) < betterThan(lossOf(earlier), minDelta);
     });
     return 2 * convinced.length > ballots.length;
   };

@@ -57,7 +57,8 @@ export class OwnBest {
     const { learner, run } = task(uid) ?? {};
     const losses: Losses = (run && this.#losses.get(run)) ?? new Map();
     // Also without a learner, so that the best version is served and kept while the data are read.
-    const choose = () => stored.choose(uid, chooseBest(this.#election(uid, losses)));
+    const choose = () =>
+      stored.choose(uid, chooseBest(this.#election(uid, losses), spec.learning.earlyStopping?.minDelta));
     choose();
     if (learner === undefined || run === undefined) return;
     this.#losses.set(run, losses);

@@ -45,7 +45,8 @@ export class Proposals {
     const learner = this.#options.task(uid)?.learner;
     if (model === undefined || context === undefined || learner === undefined) return undefined;
     const offer = () => this.#offers.next(learner, this.#links.lossOfBest(uid));
-    const content = await contentOf(height, learner, context, hasOwnProbe(model.spec.data) ? offer : undefined);
+    const rules = { ...context, minDelta: model.spec.learning.earlyStopping?.minDelta };
+    const content = await contentOf(height, learner, rules, hasOwnProbe(model.spec.data) ? offer : undefined);
     // The data may have been read again meanwhile.
     if (this.#options.task(uid)?.run !== context.run) return undefined;
     const parent = parseBlockCid(this.#links.latest(uid)?.version ?? '');

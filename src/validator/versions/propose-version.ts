@@ -2,7 +2,7 @@ import type { BestVersion, Provenance } from '../../chunks/index.ts';
 import { encode, type NamedTensor } from '../../codec/index.ts';
 import type { Learner, Snapshot } from '../../learning/index.ts';
 import type { TrainingRun } from '../learn/training-run.ts';
-import { MIN_GAIN } from './choose-best.ts';
+import { betterThan } from './choose-best.ts';
 
 /** A description must leave space in the manifest for the largest list of chunks. */
 const MAX_DESCRIPTION_BYTES = 1024 * 1024;
@@ -28,14 +28,14 @@ export const canDescribe = ({ description }: TrainingRun): boolean =>
 export async function contentOf(
   height: number,
   learner: Pick<Learner, 'best' | 'snapshot'>,
-  { run, incumbent, needsFormat1 }: VersionContext,
+  { run, incumbent, needsFormat1, minDelta }: VersionContext & { readonly minDelta?: string | undefined },
   offer?: () => Promise<Snapshot>,
 ): Promise<{ readonly tensors: readonly NamedTensor[]; readonly provenance?: Provenance }> {
   // Format 1 cannot name a base. Members that read only that format cannot train such a model anyway.
   if (run.base === undefined && (needsFormat1 || !canDescribe(run)))
     return { tensors: (await learner.snapshot()).tensors };
   if (offer !== undefined) return { tensors: (await offer()).tensors, provenance: { ...run, updates: height } };
-  const better = await learner.best((incumbent?.validationLoss ?? Number.POSITIVE_INFINITY) * (1 - MIN_GAIN));
+  const better = await learner.best(betterThan(incumbent?.validationLoss ?? Number.POSITIVE_INFINITY, minDelta));
   if (better !== undefined) {
     const { tensors, age, validationLoss } = better;
     return { tensors, provenance: { ...run, updates: Math.min(age, height), validationLoss } };

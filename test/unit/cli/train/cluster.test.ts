@@ -60,11 +60,11 @@ describe('murmur train', () => {
   });
 
   it('puts back the fields of an existing Model in that case', async () => {
-    const { run, writes } = await clusterWith([modelWith({})], true);
+    const { run, writes } = await clusterWith([modelWith({ data: { ...data, ignore: ['gone'] } })], true);
     await run('--yes', '--missing', 'drop');
     expect(writes().map(({ body }) => JSON.parse(body).spec)).toEqual([
-      { data: { missing: 'drop', source: { upload: { cid: expect.any(String), file: 'rows.csv' } } } },
-      { data: { missing: null, source: { upload } } },
+      { data: { missing: 'drop', ignore: null, source: { upload: { cid: expect.any(String), file: 'rows.csv' } } } },
+      { data: { missing: null, ignore: ['gone'], source: { upload } } },
     ]);
   });
 
@@ -136,7 +136,8 @@ describe('a file for a trained Model', () => {
   const goOn = (change: object) => continuation(modelWith({}, { version }), { ...found, ...change }, { inputs });
 
   it('is refused if it has other columns or labels', () => {
-    expect(() => goOn({ columns: ['size'] })).toThrow('age, size');
+    expect(() => goOn({ columns: ['size'] })).toThrow('needs other columns: age');
+    expect(() => goOn({ columns: ['Age', 'size'] })).toThrow('does not know');
     expect(() => goOn({ classes: ['cat', 'dog'] })).toThrow('other classes');
   });
 
