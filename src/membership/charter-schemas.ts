@@ -108,6 +108,7 @@ export const modelsSchema = z
         .exactOptional(),
       configMapCid: cidText.exactOptional(),
       voting: votingEntries.exactOptional(),
+      lostAt: count.exactOptional(),
       factorsFrom: count.exactOptional(),
       privacy: z
         .object({

@@ -82,6 +82,8 @@ export interface CharterModel {
   readonly apiKeyDigest?: string;
   /** CID of its files in `data.source.configMap`, as an upload. Present while a pod does not mount them. */
   readonly configMapCid?: string;
+  /** With `backup`: when its versions were last lost, in unix seconds. Later ones must not replace the backup of earlier ones. */
+  readonly lostAt?: number;
   /** The voting sets of its heights, ascending by `from`. Absent, and for heights below the first entry: the members vote. */
   readonly voting?: readonly VotingEntry[];
   /** The first height for which the earlier factors of the members no longer count. Absent: 0. */

@@ -1,4 +1,4 @@
-import { backupFolderOf, REASONS, type SavedVersion } from '../../api/index.ts';
+import { agreedUidOf, backupFolderOf, REASONS, type SavedVersion } from '../../api/index.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import type { Findings } from './findings.ts';
@@ -11,8 +11,12 @@ export function backupCondition({
 }: Pick<Findings, 'model' | 'reports' | 'isWaiting'>): DesiredCondition | undefined {
   const url = model.spec.backup?.url.replace(/\/$/, '');
   if (url === undefined) return undefined;
-  const from = (version: SavedVersion): string =>
-    `architecture.from: {url: "${url}/${backupFolderOf(version)}/manifest.cbor", sha256: "${version.sha256}"}`;
+  const restoring = (version: SavedVersion): string => {
+    const folder = `${url}/${backupFolderOf(version)}`;
+    return agreedUidOf(model) === undefined
+      ? `replace this Model with one that has architecture.from: {url: "${folder}/manifest.cbor", sha256: "${version.sha256}"}`
+      : `copy ${folder} to a web server, and agree on a Model with its manifest.cbor in architecture.from.`;
+  };
   const all = reports.flatMap(({ node, report }) => (report.backup ? [{ node, ...report.backup }] : []));
   const [found] = ['taken', 'saved', 'failed'].flatMap((state) => all.filter((one) => one.state === state));
   switch (found?.state) {
@@ -20,14 +24,14 @@ export function backupCondition({
       return trueCondition(
         'BackedUp',
         REASONS.Reconciled,
-        `Version ${found.age} is saved. To restore it: ${from(found)}`,
+        `Version ${found.age} is saved. To restore it, ${restoring(found)}`,
       );
     case 'taken':
       return falseCondition(
         'BackedUp',
         REASONS.BackupExists,
-        `${url} has the backup of another Model, so nothing is written. To keep this Model, choose another backup.url. ` +
-          `To continue from the backup, delete this Model, and create it with ${from(found)}`,
+        `${url} has the backup of another Model or of lost versions, so nothing is written. To keep this Model, choose another backup.url. ` +
+          `To continue from the backup, ${restoring(found)}`,
       );
     case 'failed':
       return falseCondition(

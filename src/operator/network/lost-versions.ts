@@ -1,4 +1,4 @@
-import { modelUid } from '../../api/index.ts';
+import { agreedUidOf, modelUid } from '../../api/index.ts';
 import type { CharterModel, Member, RecordedCharter } from '../../membership/index.ts';
 import type { Model } from '../kinds.ts';
 
@@ -15,6 +15,15 @@ export function certifiedOf({ status }: Model, members: readonly Member[]): Cert
     lostVersion === undefined || (isEmpty ? version !== undefined : areAllNewer(members, lostVersion.certifiedAt));
   const named = isOver ? version : lostVersion;
   return named && { version: named.cid, age: named.age };
+}
+
+/** The charter remembers a loss, since the status forgets it with the next version. An agreed model comes back from the other owners. */
+export function lossOf(model: Model, recorded: readonly CharterModel[]): Pick<CharterModel, 'lostAt'> {
+  const lost = model.spec.backup && agreedUidOf(model) === undefined ? model.status?.lostVersion : undefined;
+  const lostAt = lost
+    ? Math.floor(Date.parse(lost.lostAt) / 1000)
+    : recorded.find(({ uid }) => uid === modelUid(model))?.lostAt;
+  return lostAt === undefined ? {} : { lostAt };
 }
 
 function areAllNewer(members: readonly Member[], certifiedAt: string): boolean {

@@ -15,7 +15,7 @@ import { isPodReady } from '../node/pod-state.ts';
 import { withdrawn } from '../node/stopped.ts';
 import { digestOf } from '../reconcile/digest.ts';
 import { FACTOR_SECONDS, type RecordedFactors, withFactors } from './factors.ts';
-import { certifiedOf, startingAgain } from './lost-versions.ts';
+import { certifiedOf, lossOf, startingAgain } from './lost-versions.ts';
 import { type MemberWorld, membersOf, type NetworkNode } from './members.ts';
 import { fittingModels, labelsOf, pretrainedOf } from './model-room.ts';
 import { type CharterContent, type FixedVoting, fixedVotingOf } from './part.ts';
@@ -145,7 +145,10 @@ export function charterContent(world: NetworkWorld): CharterContent {
   const models = fittingModels(wanted, parts).toSorted(byName);
   const plain: CharterContent = {
     members,
-    models: models.map((model) => charterModel(model, members, world.apiKeyDigests?.get(model.metadata.uid ?? ''))),
+    models: models.map((model) => ({
+      ...charterModel(model, members, world.apiKeyDigests?.get(model.metadata.uid ?? '')),
+      ...lossOf(model, recordedModels),
+    })),
     placements: placementsOf({ ...world, models }, peers),
   };
   const earlier = { recorded: recordedModels, newest: recorded?.models ?? [] };

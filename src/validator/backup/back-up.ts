@@ -11,8 +11,8 @@ import { MANIFEST_FILE, weightFilesOf } from '../../learning/index.ts';
 const LATEST_FILE = 'latest.json';
 const MAX_LATEST_BYTES = 4096;
 
-/** `model` is a uid. `height` was the age of its newest version, which grows even if an earlier one becomes the best. */
-const Latest = SavedVersion.extend({ model: z.string(), height: z.int() });
+/** `run` is the training run that wrote it. `height` was the age of its newest version, which grows even if an earlier one becomes the best. */
+const Latest = SavedVersion.extend({ run: z.string(), height: z.int() });
 type Latest = z.output<typeof Latest>;
 
 interface Weights {
@@ -23,7 +23,10 @@ interface Weights {
 
 export interface BackUpOptions {
   readonly bucket: Pick<Bucket, 'get' | 'put'>;
-  readonly uid: string;
+  /** Identifies the training run of the Model. */
+  readonly run: string;
+  /** The runs of all Models in the network that back up to this folder. */
+  readonly liveRuns: readonly string[];
   /** `architecture.from.sha256` of the Model. */
   readonly restoredFrom: string | undefined;
   /** The best version, and the age of the newest. Without it, the bucket is only looked at. */
@@ -34,11 +37,11 @@ export interface BackUpOptions {
 
 /** @returns what the backup holds afterwards; undefined if it is empty. @throws an error that names the cause and the fix */
 export async function backUp(options: BackUpOptions): Promise<BackupReport | undefined> {
-  const { bucket, uid, best, read, signal } = options;
+  const { bucket, run, best, read, signal } = options;
   const before = await readLatest(options);
   if (best === undefined || !mayReplace(before, best, options)) return reportOf(before, options);
   const weights = await read(best.cid, signal);
-  const latest = { age: weights.manifest.age, sha256: digestOf(best.cid), model: uid, height: best.height };
+  const latest = { age: weights.manifest.age, sha256: digestOf(best.cid), run, height: best.height };
   for (const [name, bytes] of filesOf(weights)) await bucket.put(`${backupFolderOf(latest)}/${name}`, bytes, signal);
   // Another validator, or another Model, may have written during the upload.
   const meanwhile = await readLatest(options);
@@ -49,13 +52,13 @@ export async function backUp(options: BackUpOptions): Promise<BackupReport | und
 
 const digestOf = (cid: CID): string => Buffer.from(cid.multihash.digest).toString('hex');
 
-/** A backup belongs to the Model that wrote it, and to one that was restored from its last version. */
-const isOurs = ({ model, sha256 }: Latest, { uid, restoredFrom }: BackUpOptions): boolean =>
-  model === uid || sha256 === restoredFrom;
+/** A backup belongs to the run that wrote it. Once that has ended, it passes to a Model that was restored from its last version. */
+const isOurs = (latest: Latest, { run, liveRuns, restoredFrom }: BackUpOptions): boolean =>
+  latest.run === run || (latest.sha256 === restoredFrom && !liveRuns.includes(latest.run));
 
 function mayReplace(latest: Latest | undefined, best: NonNullable<BackUpOptions['best']>, options: BackUpOptions) {
   if (latest === undefined) return true;
-  if (latest.model !== options.uid) return isOurs(latest, options);
+  if (latest.run !== options.run) return isOurs(latest, options);
   return latest.sha256 !== digestOf(best.cid) && latest.height <= best.height;
 }
 

@@ -35,6 +35,9 @@ interface Attempt {
   readonly report: BackupReport | undefined;
 }
 
+/** A Model whose versions were lost is trained from the start, like another Model. */
+const runOf = ({ uid, lostAt }: CharterModel): string => (lostAt === undefined ? uid : `${uid}@${lostAt}`);
+
 /** Decides when this validator backs up each model, and remembers the results. */
 export class Backups {
   readonly #options: BackupsOptions;
@@ -56,7 +59,7 @@ export class Backups {
     for (const model of models) {
       const url = model.spec.backup?.url;
       if (url === undefined || this.#options.isDoneByOther(model.uid)) this.#last.delete(model.uid);
-      else if (this.#isDue(model, url)) await this.#attempt(model, url, until);
+      else if (this.#isDue(model, url)) await this.#attempt(model, url, models, until);
     }
   }
 
@@ -77,7 +80,7 @@ export class Backups {
     return newest && best && { cid: best.cid, height: newest.manifest.age };
   }
 
-  async #attempt(model: CharterModel, url: string, until: AbortSignal): Promise<void> {
+  async #attempt(model: CharterModel, url: string, all: readonly CharterModel[], until: AbortSignal): Promise<void> {
     const { read, open, onNews, monotonic, log } = this.#options;
     const best = this.#bestOf(model);
     const deadline = AbortSignal.timeout(DEADLINE_MS);
@@ -87,7 +90,8 @@ export class Backups {
       report = await backUp({
         bucket,
         best,
-        uid: model.uid,
+        run: runOf(model),
+        liveRuns: all.filter(({ spec }) => spec.backup?.url === url).map(runOf),
         restoredFrom: model.spec.architecture.from?.sha256,
         read,
         signal: AbortSignal.any([until, deadline]),

@@ -365,6 +365,13 @@ describe('the charter of a model whose version is lost', () => {
     expect(planned([fresh], {})).toEqual([undefined, voting]);
   });
 
+  it('remembers the loss of a Model with a backup after its status has forgotten it', () => {
+    const saved = { ...model, spec: { ...model.spec, backup: { url: 's3://lake/digits' } } };
+    const { models: recordedModels } = charterContent(world({ models: [{ ...saved, status: { lostVersion } }] }));
+    const { models } = charterContent(world({ models: [saved], recordedModels }));
+    expect(models[0]?.lostAt).toBe(Date.parse(lostVersion.lostAt) / 1000);
+  });
+
   it('names the lost version while a key may have voted before (invariant 9)', () => {
     expect(planned([])).toEqual([certified, voting]);
     expect(planned([fresh, { ...validator('b'), hasOwnKey: false }])).toEqual([certified, voting]);

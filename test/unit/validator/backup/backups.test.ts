@@ -23,10 +23,10 @@ const latest = () => JSON.parse(String(objects.get('latest.json')));
 const manifestUrl = `${backup.url}/manifest.cbor`;
 
 /** Gives a function that tells a validator the ages of its best and newest version, and returns its report. */
-function validator(uid: string, { restoredFrom = '', isDoneByOther = false } = {}) {
+function validator(uid: string, { restoredFrom = '', isDoneByOther = false, lostAt = 0, beside = '' } = {}) {
   const architecture = restoredFrom ? { from: { url: manifestUrl, sha256: restoredFrom } } : {};
   const spec = ModelSpec.parse({ ...SPEC, architecture, backup });
-  const model = { uid, name: 'sepsis', generation: 1, probeSeed: 1, spec };
+  const model = { uid, name: 'sepsis', generation: 1, probeSeed: 1, spec, ...(lostAt && { lostAt }) };
   let [best, newest]: (BuiltVersion | undefined)[] = [];
   const backups = new Backups({
     stored: { best: () => best && { cid: best.cid, age: 0, updates: 0 }, newest: () => newest },
@@ -48,7 +48,7 @@ function validator(uid: string, { restoredFrom = '', isDoneByOther = false } = {
     [best, newest] = [age, height].map((age) =>
       age ? buildVersion({ model: uid, network: 'a/b', age, tensors, provenance }) : undefined,
     );
-    await backups.update([model], new AbortController().signal);
+    await backups.update(beside ? [model, { ...model, uid: beside }] : [model], new AbortController().signal);
     return backups.reportOf(model);
   };
 }
@@ -97,6 +97,16 @@ it('gives way to a Model that has finished its backup during the upload', async 
 it('lets a Model go on with the backup that it was restored from', async () => {
   await validator('a')(900);
   expect(await validator('b', { restoredFrom: latest().sha256 })(100)).toMatchObject({ state: 'saved', age: 100 });
+});
+
+it('keeps the backup of a Model that has lost its versions and trains from the start', async () => {
+  await validator('a')(300);
+  expect(await validator('a', { lostAt: 1 })(900)).toMatchObject({ state: 'taken', age: 300 });
+});
+
+it('does not hand the backup of a running Model to a copy of it', async () => {
+  await validator('a')(300);
+  expect(await validator('b', { restoredFrom: latest().sha256, beside: 'a' })(100)).toMatchObject({ state: 'taken' });
 });
 
 it('goes back to an earlier best version, but not for a validator that is behind', async () => {
