@@ -70,6 +70,12 @@ export interface Agreement {
   readonly chain?: AgreedChain;
 }
 
+/** What one owner sends to a second, who makes their first agreement from it. It binds nobody. */
+export interface Invitation {
+  readonly card: Card;
+  readonly model: AgreedModel;
+}
+
 export interface SignedAgreement {
   readonly agreement: Agreement;
   /** Signatures in hex, by authority. */
@@ -111,6 +117,8 @@ const model = z.strictObject({
   name: label(NAME_MAX),
   spec: agreedSpecSchema,
 });
+
+export const invitationSchema: z.ZodType<Invitation> = z.strictObject({ card: cardSchema, model });
 
 const chain = z.strictObject({
   chainId: z.int().min(1),

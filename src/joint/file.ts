@@ -9,6 +9,8 @@ import {
   type Card,
   canonicalJson,
   cardSchema,
+  type Invitation,
+  invitationSchema,
   type SignedAgreement,
 } from './agreement.ts';
 
@@ -60,6 +62,10 @@ export const checkAgreement = (agreement: unknown): Agreement => checked(agreeme
 
 /** @throws MalformedError */
 export const decodeCard = (text: string): Card => checked(jsonOf(text, 'a card', MAX_CARD_BYTES), cardSchema, 'a card');
+
+/** @throws MalformedError */
+export const decodeInvitation = (text: string): Invitation =>
+  checked(jsonOf(text, 'an invitation', MAX_AGREEMENTS_BYTES), invitationSchema, 'an invitation');
 
 function assertFits(text: string, what: string, maxBytes: number): void {
   const bytes = Buffer.byteLength(text);

@@ -7,8 +7,16 @@ import { decodeText } from '../../base/index.ts';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { errorCode } from '../../disk/index.ts';
-import { type Card, decodeAgreements, decodeCard, type SignedAgreement } from '../../joint/index.ts';
+import {
+  type Card,
+  decodeAgreements,
+  decodeCard,
+  decodeInvitation,
+  type Invitation,
+  type SignedAgreement,
+} from '../../joint/index.ts';
 import type { Io } from '../io.ts';
+import { type ManifestObject, parseManifest } from '../up/manifest.ts';
 
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
 
@@ -36,10 +44,19 @@ async function readAs<T>(decode: (text: string) => T, file: string, io: Io, fix:
 export const readCard = (file: string, io: Io): Promise<Card> =>
   readAs(decodeCard, file, io, 'Use a file that `murmur network init` has written.');
 
+export const readInvitation = (file: string, io: Io): Promise<Invitation> =>
+  readAs(decodeInvitation, file, io, 'Use a file that `murmur network invite` has written.');
+
 /** The agreements of some files. Their signatures are not checked yet. */
 export async function readAgreements(files: readonly string[], io: Io): Promise<SignedAgreement[]> {
-  const fix = 'Use a file that `murmur network propose` has written.';
+  const fix = 'Use a file that `murmur network propose` or `murmur network accept` has written.';
   return (await Promise.all(files.map((file) => readAs(decodeAgreements, file, io, fix)))).flat();
+}
+
+export async function readModels(file: string, io: Io): Promise<readonly ManifestObject[]> {
+  const models = parseManifest(await readText(file, io), file).filter(({ kind }) => kind === 'Model');
+  if (models.length > 0) return models;
+  throw usageError(`${file} has no Model.`, 'Set --model to a YAML file with objects of the kind Model.');
 }
 
 /** Writes a file. It replaces only one that `decode` can read, so that a mistyped name destroys nothing else. */

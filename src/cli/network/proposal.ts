@@ -116,9 +116,10 @@ function checkKnown(what: string, asked: readonly string[], known: readonly stri
   throw usageError(`The agreement has no ${what} ${unknown}.`, `It has these: ${known.join(', ') || 'none'}.`);
 }
 
-function modelOf(
+/** The model of a manifest. It keeps its uid in the draft if it can. @throws CommandError */
+export function modelOf(
   { metadata: { name }, spec: given }: ManifestObject,
-  draft: Agreement,
+  draft: Agreement | undefined,
   newUid: () => string,
 ): { readonly model: AgreedModel; readonly notes: readonly string[] } {
   const problems = modelProblems(
@@ -130,7 +131,7 @@ function modelOf(
   const { spec, removed } = agreedSpecOf(given);
   const local = removed.filter((field) => field !== 'network');
   const warnings = specWarnings(ModelSpec.parse(given), { written: given }).map((one) => `Model ${name}: ${one}`);
-  const uid = draft.models.find((one) => one.name === name)?.uid;
+  const uid = draft?.models.find((one) => one.name === name)?.uid;
   const isKept = uid !== undefined && changeProblems({ uid, name, spec }, draft).length === 0;
   return {
     model: { uid: isKept ? uid : newUid(), name, spec },

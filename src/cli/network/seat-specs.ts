@@ -60,7 +60,7 @@ export function seatSpecs(
   return seats;
 }
 
-function serviceOf(type: 'NodePort' | 'LoadBalancer', address: string | undefined): Seats[number]['service'] {
+export function serviceOf(type: 'NodePort' | 'LoadBalancer', address: string | undefined): Seats[number]['service'] {
   if (type === 'LoadBalancer') return { type };
   if (address === undefined) return undefined;
   const nodePort = Number(address.slice(address.lastIndexOf(':') + 1));

@@ -3,6 +3,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { readDuration, readNames, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { RPC_HELP, withPolicyFlags } from './chain-flags.ts';
+import { addTwoOwners } from './two-owner-commands.ts';
 
 const TIMEOUT_MS = 120_000;
 
@@ -47,11 +48,13 @@ export function addNetwork(program: Command, io: Io): void {
     .command('network')
     .description('Train models together with other owners, each in its own cluster.');
   withExamples(network, [
+    ['murmur network invite a.csv --owner a --address a.example.org:30401', 'the short way for two owners'],
     ['murmur network init ward --owner clinic-a --out a.json', 'each owner writes its card'],
     ['murmur network propose a.json b.json --model sepsis.yaml --out ward.json', 'one of them makes the agreement'],
     ['murmur network sign ward.json', 'each owner signs it'],
     ['murmur network join ward.json', 'each owner joins, with all signatures'],
   ]);
+  addTwoOwners(network, io);
   addFounding(network, io);
   addRunning(network, io);
 }

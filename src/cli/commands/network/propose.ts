@@ -18,11 +18,10 @@ import type { ChainFlags } from '../../chain/connect.ts';
 import { hasPolicy, type PolicyFlags } from '../../chain/policy.ts';
 import type { Io } from '../../io.ts';
 import { type ApprovalFlags, approve, checkedCosts, progressOf, progressText } from '../../network/approval.ts';
-import { readCard, readText, writeOwnFile } from '../../network/files.ts';
+import { readCard, readModels, writeOwnFile } from '../../network/files.ts';
 import { authorityOf, type JointNetwork, readNetwork } from '../../network/joint-network.ts';
 import { firstAgreement, type Proposal, successorOf, type Wishes } from '../../network/proposal.ts';
 import { printJson } from '../../render/json.ts';
-import { type ManifestObject, parseManifest } from '../../up/manifest.ts';
 
 export interface ProposeFlags extends ApprovalFlags, ChainFlags, PolicyFlags {
   readonly model?: readonly string[];
@@ -158,10 +157,4 @@ async function writeProposal(
   for (const note of notes) io.err.write(`${note}\n`);
   if (flags.output === 'json') return printJson(io.out, 'AgreementProposed', { ...progress, notes, file });
   io.out.write(`${progressText(progress)}\nEach of them runs: murmur network sign ${out}\n`);
-}
-
-async function readModels(file: string, io: Io): Promise<readonly ManifestObject[]> {
-  const models = parseManifest(await readText(file, io), file).filter(({ kind }) => kind === 'Model');
-  if (models.length > 0) return models;
-  throw usageError(`${file} has no Model.`, 'Set --model to a YAML file with objects of the kind Model.');
 }

@@ -19,6 +19,7 @@ const listOf = (items: readonly object[]) => ({ metadata: { resourceVersion: '1'
 /** The cluster of one owner. Its operator merges and signs whenever a command waits. */
 export class OwnerCluster implements AsyncDisposable {
   network: Network | undefined;
+  fleet: object | undefined;
   record: readonly SignedAgreement[] = [];
   models: readonly object[] = [];
   isOperatorDown = false;
@@ -31,10 +32,23 @@ export class OwnerCluster implements AsyncDisposable {
     this.#folder = folder;
   }
 
-  static async start(party: Party, folder: string): Promise<OwnerCluster> {
+  static async start(party: Party, folder: string, ordinals = [10, 2, 1, 0]): Promise<OwnerCluster> {
     const cluster = new OwnerCluster(party, folder);
-    const nodes = [10, 2, 1, 0].map((at) => ({ metadata: { name: `flock-${at}` }, spec: { network: 'ward' } }));
+    const nodes = ordinals.map((at) => ({ metadata: { name: `flock-${at}` }, spec: { network: 'ward' } }));
+    const set = (change: Partial<OwnerCluster>) => Object.assign(cluster, change).fleet ?? {};
     cluster.#api = await FakeApi.start({
+      'GET /apis/murmuration.dev/v1alpha1': {
+        resources: ['ValidatorFleet', 'Network'].map((kind) => ({
+          kind,
+          name: `${kind.toLowerCase()}s`,
+          namespaced: true,
+        })),
+      },
+      [`GET ${KINDS}/modelshards`]: listOf([]),
+      [`GET ${KINDS}/validatorfleets`]: () => listOf([cluster.fleet ?? []].flat()),
+      [`PATCH ${KINDS}/validatorfleets/ward`]: (_url, body) => set({ fleet: JSON.parse(body) }),
+      [`DELETE ${KINDS}/validatorfleets/ward`]: () => set({ fleet: undefined }),
+      [`DELETE ${KINDS}/networks/ward`]: () => set({ network: undefined }),
       [`GET ${KINDS}/validatornodes`]: listOf(nodes),
       [`GET ${KINDS}/models`]: () => listOf(cluster.models),
       [`GET ${KINDS}/networks`]: () => listOf([cluster.network ?? []].flat()),
@@ -78,11 +92,14 @@ export class OwnerCluster implements AsyncDisposable {
     });
   }
 
-  /** @param answer what is typed; without it there is no terminal */
-  async murmur(line: string, answer?: string) {
+  /** @param answer what is typed, at all questions or at each; without it there is no terminal */
+  async murmur(line: string, answer?: string | string[]) {
     let time = Date.parse('2026-11-21T12:00:00Z');
     const openPrompt: Io['openPrompt'] = () => ({
-      ask: async () => ({ line: answer!, cancelled: new AbortController().signal }),
+      ask: async () => ({
+        line: Array.isArray(answer) ? answer.shift()! : answer!,
+        cancelled: new AbortController().signal,
+      }),
       close: () => undefined,
     });
     const io = fakeIo({

@@ -1,0 +1,167 @@
+/** The last step of two owners. Each part is skipped if it is done, so the command can be repeated. See docs/adr/0066. */
+import { agreedUidOf, findCondition, type Model, parseMetrics, REASONS } from '../../../api/index.ts';
+import { deepEqual } from '../../../base/index.ts';
+import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
+import { listedKinds } from '../../../client/cluster/list.ts';
+import { failed, usageError } from '../../../client/errors.ts';
+import { quoted } from '../../../client/repeated-flags.ts';
+import { giveOwnData } from '../../../client/upload/own-data.ts';
+import { type AgreedModel, printable } from '../../../joint/index.ts';
+import type { Io } from '../../io.ts';
+import { type ApprovalFlags, checkedCosts, progressText } from '../../network/approval.ts';
+import { readAgreements } from '../../network/files.ts';
+import { joinGiven, signGiven, withRecord } from '../../network/given-agreements.ts';
+import { type JointNetwork, waitFor } from '../../network/joint-network.ts';
+import { checkOwnFile, type OwnFileFlags, readingOf } from '../../network/own-table.ts';
+import { printJson } from '../../render/json.ts';
+import { metricsText } from '../../render/metrics.ts';
+import { type Cluster, confirmSending, findCluster, startCluster } from '../../train/cluster.ts';
+import { followTraining } from '../../train/follow.ts';
+import { byteProgress, runStep } from '../../train/steps.ts';
+import { commandsText } from '../../up/next-commands.ts';
+import type { Report } from '../../up/show-steps.ts';
+
+type Flags = ApprovalFlags & OwnFileFlags;
+
+/** Our part in an agreement. */
+interface Part {
+  readonly network: string;
+  readonly node: string;
+  readonly model: AgreedModel;
+}
+
+/** Signs and joins an agreement, gives our validator the file, and follows the training. */
+export async function networkTrain(agreement: string, flags: Flags, io: Io): Promise<void> {
+  const cluster = await findCluster(flags, io);
+  if (cluster.isNew)
+    throw usageError('There is no cluster.', 'Set --kubeconfig to that in which you ran `invite` or `accept`.');
+  try {
+    await startCluster(cluster, io);
+    // Ctrl-C does not abort this connection, so that an unfinished upload can be undone.
+    await withConnection(cluster.flags, { ...io, signal: new AbortController().signal }, async (connection) => {
+      const part = await signAndJoin(connection, { agreement, cluster }, flags, io);
+      // Alone, our validator would overfit its rows and spend its privacy budget, and nothing could be certified.
+      await runStep(
+        'owners',
+        io,
+        (report) => awaitOthers(connection, part, report, io),
+        () => 'connected',
+      );
+      const model = await runStep(
+        'data',
+        io,
+        (report) => giveFile(connection, part, flags, report, io),
+        () => `${flags.file} is with your validator ${part.node}`,
+      );
+      printResult(await followTraining(connection, model, flags.timeout, io), connection, flags, io);
+    });
+  } catch (error) {
+    throw io.signal.aborted ? failed('Interrupted.', 'Run the same command again to go on.') : error;
+  }
+}
+
+async function signAndJoin(
+  connection: Connection,
+  { agreement: file, cluster }: { readonly agreement: string; readonly cluster: Cluster },
+  flags: Flags,
+  io: Io,
+): Promise<Part> {
+  const given = await readAgreements([file], io);
+  const { network, pending, current } = await withRecord(connection, given, flags);
+  const { seats, owner } = network.object.spec;
+  const { models = [] } = pending[0]?.agreement ?? current ?? {};
+  const [[model], [seat]] = [models, seats];
+  if (model === undefined || seat === undefined || Math.max(models.length, seats.length, pending.length) > 1) {
+    throw usageError(
+      'This command is for one agreement with one Model, in which you have one seat.',
+      'Use `murmur network sign` and `join`, and then `murmur own-data` for each Model and validator.',
+    );
+  }
+  const awaited = pending[0]?.missing.filter((name) => name !== owner).join(', ');
+  if (awaited)
+    throw failed(
+      `${file} lacks the signature of ${awaited}.`,
+      'Send it there, and run this with the file that comes back.',
+    );
+  await checkedCosts({ models }, async () => 'not asked');
+  await checkOwnFile(model, flags, io);
+  await confirmSending(cluster, { ...flags, namespace: connection.namespace }, io);
+  // An earlier run may have ended before it wrote our signature.
+  if (given.some(({ agreement, signatures }) => agreement.owners.some(({ authority }) => !(authority in signatures)))) {
+    const progress = await signGiven(connection, given, { ...flags, out: file }, io);
+    io.note(`${progressText(progress)}\nWrote yours to ${file}. Send it back to the other owner now.`);
+  }
+  await joinGiven(connection, given, flags, io);
+  return { network: network.name, node: seat.node, model };
+}
+
+/** Has no time limit, since it waits for a person. */
+async function awaitOthers(connection: Connection, { network }: Part, { say }: Report, io: Io): Promise<void> {
+  const result = ({ object: { spec, status } }: JointNetwork) => {
+    const absent = status?.owners?.find(({ name, connected }) => name !== spec.owner && connected === 0);
+    if (absent === undefined) return status?.owners;
+    say(printable(`waiting until ${absent.name} runs murmur network train. ${absent.problem ?? ''}`.trim()));
+    return undefined;
+  };
+  await waitFor(connection, network, { what: 'connected', timeout: Number.POSITIVE_INFINITY, result }, io);
+}
+
+async function giveFile(
+  connection: Connection,
+  { network, node, model }: Part,
+  flags: Flags,
+  report: Report,
+  io: Io,
+): Promise<Model> {
+  const { client, namespace } = connection;
+  const key = { namespace, name: model.name };
+  const until = (what: string, isThere: (found: Model) => boolean): Promise<Model> => {
+    const result = async () => {
+      const found = await client.find(listedKinds.models, key);
+      return found !== undefined && isThere(found) ? found : undefined;
+    };
+    return waitFor(connection, network, { what, timeout: flags.timeout, result }, io);
+  };
+  const before = await until('created the Model', (found) => agreedUidOf(found) === model.uid);
+  // One validator cannot hold more copies.
+  if (before.spec.data?.ownFiles === undefined)
+    await client.patch(listedKinds.models, key, { spec: { shards: { replicas: 1 } } }, { fieldManager: 'murmur' });
+  const onProgress = byteProgress(report, io);
+  await giveOwnData(
+    { connection, model: model.name, node, file: flags.file, reading: readingOf(flags), onProgress },
+    io,
+  );
+  return until('seen training on the new rows', (found) => !isStale(found, before));
+}
+
+/** After a new export, the status shows the plateau of the earlier rows until the validator has read it. */
+function isStale(now: Model, before: Model): boolean {
+  const hasNewRows = !deepEqual(now.spec.data?.ownFiles, before.spec.data?.ownFiles);
+  const reason = findCondition(now, 'Learning')?.reason;
+  const hasEnded = reason === REASONS.PrivacyBudgetSpent || reason === REASONS.TargetReached;
+  const isAtPlateau = findCondition(now, 'Improving')?.reason === REASONS.Plateau;
+  return hasNewRows && !hasEnded && isAtPlateau && now.status?.version?.cid === before.status?.version?.cid;
+}
+
+function printResult(
+  { metadata: { name, namespace }, status }: Model,
+  { where }: Connection,
+  flags: Flags,
+  io: Io,
+): void {
+  const { cid, age, metrics: measured } = status?.servedVersion ?? {};
+  const metrics = parseMetrics(measured);
+  if (flags.output === 'json') {
+    printJson(io.out, 'JointTrainingResult', { model: name, namespace, version: cid && { cid, age }, metrics });
+    return;
+  }
+  const lines = [
+    `The owners have certified model ${name}.${measured === undefined ? '' : ` On your test rows: ${metricsText(metrics)}`}`,
+    ...commandsText([
+      [`murmur predict ${name} --file ${quoted(flags.file)} ${where}`, 'use the model'],
+      [`murmur pull ${name} ${where}`, 'download it'],
+      [`murmur network status ${name} ${where}`, "each owner's results"],
+    ]),
+  ];
+  io.out.write(`${lines.join('\n')}\n`);
+}

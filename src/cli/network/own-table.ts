@@ -1,0 +1,104 @@
+/** Derives a joint Model from an owner's table, and checks a table against one. Nothing leaves this machine. */
+import { hasOwnProbe, type OwnReading, TrainingSpec, withValue } from '../../api/index.ts';
+import { defined } from '../../base/index.ts';
+import { failed, usageError } from '../../client/errors.ts';
+import { plural } from '../../client/numbers.ts';
+import { asOwn, DataError, misfitsOf, newCategories, readTable, suggestSchema, tableSpecOf } from '../../data/index.ts';
+import { type AgreedModel, printable } from '../../joint/index.ts';
+import { type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
+import type { Io } from '../io.ts';
+import { type InspectFlags, inspectFile, taskText } from '../train/inspect.ts';
+
+/** An owner's file, and how it is written. */
+export type OwnFileFlags = Pick<ReadingFlags, 'file' | 'label' | 'dialect'>;
+
+/** @throws CommandError if the flags are not valid */
+export function readingOf(own: OwnFileFlags): OwnReading {
+  const { label, dialect } = specOf(own);
+  return defined({ label, dialect });
+}
+
+/** The spec of a Model for tables like this one. @throws CommandError */
+export async function suggestSpec(flags: InspectFlags, io: Io) {
+  const found = await inspectFile(flags, io);
+  if (found.kind !== 'table') {
+    throw usageError(
+      `A Model is suggested only for a table of numbers and categories, which ${flags.file} is not.`,
+      'Write one with the fields that `murmur data FILE --schema` prints, and pass it with --model.',
+    );
+  }
+  const { task, data } = found;
+  const table = await withFile({ file: flags.file, spec: { format: 'auto', ...data, task } }, io, readTable);
+  try {
+    const { schema, architecture, warnings } = suggestSchema(table, false);
+    io.note(`${flags.file}: ${taskText(found)}`);
+    for (const note of [...found.notes, ...warnings]) io.note(`! ${printable(note)}`);
+    const { label, missing, missingValues } = data;
+    return {
+      ...defined({ task, architecture }),
+      data: defined({ partition: 'own', label, missing, missingValues, schema }),
+      learning: { pace: 'adaptive', earlyStopping: {} },
+    };
+  } finally {
+    table.close();
+  }
+}
+
+/** Adds the frequent categories that only our table has. The schema of a private Model must not depend on private rows. */
+export async function withOwnCategories(model: AgreedModel, own: OwnFileFlags, io: Io): Promise<AgreedModel> {
+  const { data, architecture, learning } = TrainingSpec.parse(model.spec);
+  const columns = data.schema?.columns;
+  const hasFixedInput = (architecture.layers ?? architecture.keras ?? architecture.from) !== undefined;
+  if (columns === undefined || learning.privacy !== undefined || hasFixedInput) return model;
+  const added = await readAs(model, own, newCategories, io);
+  const wider = columns.map((column, at) => {
+    const more = added[at] ?? [];
+    if (more.length === 0) return column;
+    io.note(printable(`! ${own.file} adds these categories to ${column.name}: ${more.join(', ')}.`));
+    return { ...column, categories: [...(column.categories ?? []), ...more] };
+  });
+  return { ...model, spec: withValue(model.spec, 'data.schema.columns', wider) };
+}
+
+/** Reads a table as our validator will. Of other files, it only checks that they can be opened. @throws CommandError */
+export async function checkOwnFile(model: AgreedModel, own: OwnFileFlags, io: Io): Promise<void> {
+  const { data, task } = TrainingSpec.parse(model.spec);
+  const { schema } = data;
+  if (data.partition !== 'own') {
+    throw usageError(
+      `Model ${model.name} would not learn from ${own.file}.`,
+      'Set its data.partition to own. For shared data, use `murmur network propose`, `sign` and `join`.',
+    );
+  }
+  if (schema?.columns === undefined) return readAs(model, own, async () => undefined, io);
+  const table = await readAs(model, own, readTable, io);
+  try {
+    const absent = (schema.classes ?? []).filter((_, label) => !table.labels.includes(label));
+    if (absent.length > 0 && hasOwnProbe(data)) {
+      throw failed(
+        printable(`${own.file} has no row of these classes: ${absent.join(', ')}.`),
+        'Each owner needs rows of every class. Add some, or ask for an invitation from a file without these classes.',
+      );
+    }
+    io.note(`${own.file} has ${plural(table.rows, 'row')} for model ${model.name}.`);
+    const misfits = misfitsOf({ own: table, schema, hasQuantities: true, isRegression: task === 'regression' });
+    for (const misfit of misfits) io.note(`! ${printable(misfit)}`);
+  } finally {
+    table.close();
+  }
+}
+
+function readAs<T>(model: AgreedModel, own: OwnFileFlags, read: Parameters<typeof withFile<T>>[2], io: Io): Promise<T> {
+  const { data, task } = TrainingSpec.parse(model.spec);
+  return withFile({ file: own.file, spec: { format: data.format } }, io, async (file, name, _, context) => {
+    try {
+      return await read(file, name, asOwn(tableSpecOf(data, task), readingOf(own)), context);
+    } catch (error) {
+      if (!(error instanceof DataError)) throw error;
+      throw failed(
+        `${own.file} does not fit model ${model.name}. ${printable(error.message)}`,
+        'Correct the file, describe it with --label and --dialect, or agree on another Model.',
+      );
+    }
+  });
+}

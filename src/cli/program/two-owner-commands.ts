@@ -1,0 +1,90 @@
+/** `murmur network invite`, `accept` and `train`: the short way for two owners with a file each. */
+import { type Command, Option } from 'commander';
+import { readDuration, readNames, withCluster, withExamples, withOutput } from '../flags.ts';
+import type { Io } from '../io.ts';
+import { withReading } from './reading-flags.ts';
+
+const TIMEOUT_MS = 600_000;
+/** Flags that only shape the suggested Model. */
+const SUGGESTING = ['task', 'classes', 'format', 'text', 'ignore', 'keep', 'categories', 'missing', 'missingValues'];
+
+const inCluster = (command: Command): Command =>
+  withOutput(withCluster(command))
+    .option('-y, --yes', 'do not ask before signing, or before using a cluster that murmur has not created')
+    .addOption(
+      new Option('--timeout <duration>', 'how long to wait without progress')
+        .argParser(readDuration)
+        .default(TIMEOUT_MS, '10m'),
+    );
+
+const withSeat = (command: Command): Command =>
+  command
+    .requiredOption('--owner <name>', 'your name among the owners')
+    .option('--address <host:port>', 'where the other owner reaches you; one of you needs this, or a load balancer')
+    .addOption(
+      new Option('--expose <type>', 'type of your Service (default with --address: NodePort)').choices([
+        'NodePort',
+        'LoadBalancer',
+      ]),
+    )
+    .addOption(
+      new Option('--embedded', 'use this machine, and not the current cluster').conflicts(['kubeconfig', 'context']),
+    );
+
+const withOwnFile = (command: Command): Command =>
+  command
+    .argument('<file>', 'your rows; they stay in your cluster')
+    .option('--label <column>', 'label column of your file (default: that of the Model)')
+    .option('--dialect <field=value...>', 'how your file is written, such as decimal=comma');
+
+export function addTwoOwners(network: Command, io: Io): void {
+  const invite = network
+    .command('invite')
+    .description(
+      'Invite a second owner to train a Model for your file. Creates a validator, and a cluster if there is none.',
+    )
+    .argument('<file>', 'your rows; they stay in your cluster')
+    .option('--name <name>', 'name of the Model, its network and its fleet (default: after the label)')
+    .addOption(
+      new Option('--model <file>', 'manifest with the Model (default: one for your table)').conflicts(SUGGESTING),
+    )
+    .option('--out <file>', 'file for the invitation (default: <name>-invitation.json)');
+  withReading(withSeat(invite), 'fill; drop if labels are missing')
+    .addOption(
+      new Option('--task <task>', 'what is learned (default: guessed)').choices(['classification', 'regression']),
+    )
+    .option('--keep <columns>', 'columns to use although they look like identifiers or give the label away', readNames);
+  withExamples(inCluster(invite), [
+    ['murmur network invite a.csv --label sepsis --owner a --expose LoadBalancer', 'a Model for your table'],
+    ['murmur network invite a.csv --model sepsis.yaml --owner a', 'your own Model; you only dial out'],
+  ]).action(async (file, flags) =>
+    (await import('../commands/network/invite.ts')).networkInvite({ ...flags, file }, io),
+  );
+
+  const accept = network
+    .command('accept')
+    .description(
+      'Make an agreement from an invitation, show it, and sign it. Creates a validator, and a cluster if there is none.',
+    )
+    .argument('<invitation>', 'file of `invite`')
+    .option('--out <file>', 'file for the agreement (default: <name>-agreement.json)');
+  withExamples(inCluster(withOwnFile(withSeat(accept))), [
+    ['murmur network accept sepsis-invitation.json b.csv --owner b', 'check your file, review and sign'],
+    ['murmur network accept sepsis-invitation.json b.csv --owner b --label result', 'your label has another name'],
+  ]).action(async (invitation, file, flags) =>
+    (await import('../commands/network/invite.ts')).networkAccept(invitation, { ...flags, file }, io),
+  );
+
+  const train = network
+    .command('train')
+    .description(
+      'Review and sign an agreement if you have not, wait for the other owner, and train its Model on your file.',
+    )
+    .argument('<agreement>', 'file of `accept`; your signature is added to it');
+  withExamples(inCluster(withOwnFile(train)), [
+    ['murmur network train sepsis-agreement.json a.csv', 'train until the model no longer improves'],
+    ['murmur network train sepsis-agreement.json march.csv', 'go on with a new export'],
+  ]).action(async (agreement, file, flags) =>
+    (await import('../commands/network/train.ts')).networkTrain(agreement, { ...flags, file }, io),
+  );
+}

@@ -1,0 +1,97 @@
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
+import { withValue } from '../../../../src/api/index.ts';
+import { a, b } from '../../joint/owners.ts';
+import { OwnerCluster } from './owner-cluster.ts';
+
+const ACCEPT = 'accept ward-invitation.json b.csv --owner b';
+let folder: string;
+let ours: OwnerCluster;
+let theirs: OwnerCluster;
+let invitation: Record<string, unknown>;
+let rows: string;
+const read = (name: string) => readFile(join(folder, name), 'utf8');
+const write = (name: string, text: string) => writeFile(join(folder, name), text);
+const invite = (path: string, value: unknown) =>
+  write('ward-invitation.json', JSON.stringify(withValue(invitation, path, value)));
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'murmur-invite-'));
+  rows = await readFile('samples/own-data/ward-a.csv', 'utf8');
+  // A small table gets no quantiles.
+  const more = Array.from(
+    { length: 2000 },
+    (_, at) => `${20 + (at % 61)},${50 + (at % 53)},never,${at % 3 ? 'home' : 'admitted'}\n`,
+  );
+  await write('a.csv', rows + more.join(''));
+  ours = await OwnerCluster.start(a, folder, []);
+  const { code, err } = await ours.murmur('invite a.csv --name ward --owner a --address a.example:30401 --yes');
+  expect(code, err).toBe(0);
+  invitation = JSON.parse(await read('ward-invitation.json'));
+});
+beforeEach(async () => {
+  theirs = await OwnerCluster.start(b, folder, []);
+  await write('ward-invitation.json', JSON.stringify(invitation));
+  await write('b.csv', `${rows}${'40,70,pipe,home\n'.repeat(10)}41,71,snuff,home\n42,,never,home\n`);
+});
+afterEach(() => theirs[Symbol.asyncDispose]());
+afterAll(async () => {
+  await ours[Symbol.asyncDispose]();
+  await rm(folder, { recursive: true });
+});
+
+it("shows the second owner's frequent categories to both before they sign, and keeps its rare ones private", async () => {
+  const accepted = await theirs.murmur(ACCEPT, 'yes');
+  const declined = await ours.murmur('train ward-agreement.json a.csv', ['yes', 'no']);
+  for (const { err } of [accepted, declined]) expect(err).toMatch(/bins \(quantiles\).*never, pipe.*Type yes to sign/s);
+  expect(await read('ward-agreement.json')).not.toContain('snuff');
+  expect(ours.network?.spec.approved).toBeUndefined();
+});
+
+it('adds nothing to the schema of a private Model', async () => {
+  const data = {
+    partition: 'own',
+    label: 'outcome',
+    missing: 'drop',
+    schema: { columns: [{ name: 'smoker', categories: ['never', 'daily'] }], classes: ['home', 'admitted'] },
+  };
+  await invite('model.spec', {
+    architecture: { preset: 'mlp' },
+    data: { ...data, source: { url: 'https://a.example/public.csv' }, sha256: '1'.repeat(64) },
+    learning: { privacy: { epsilon: '3', delta: '0.00001' } },
+  });
+  const { code, err } = await theirs.murmur(ACCEPT, 'yes');
+  expect(code, err).toBe(0);
+  expect(await read('ward-agreement.json')).not.toContain('pipe');
+});
+
+it('makes the same agreement when it is accepted again', async () => {
+  const { out } = await theirs.murmur(ACCEPT, 'yes');
+  expect(await theirs.murmur(ACCEPT, 'yes')).toMatchObject({ code: 0, out });
+});
+
+it('does not train before the other owner has signed', async () => {
+  await theirs.murmur(ACCEPT, 'yes');
+  expect((await theirs.murmur('train ward-agreement.json b.csv --yes')).err).toContain('lacks the signature of a');
+});
+
+it('removes its fleet and Network if the owner does not sign', async () => {
+  expect((await theirs.murmur(ACCEPT, ['yes', 'no'])).err).toContain('Nothing was signed');
+  expect([theirs.fleet, theirs.network]).toEqual([undefined, undefined]);
+});
+
+it.each<[string, () => unknown, string?]>([
+  ['pulse', () => write('b.csv', rows.replace('pulse', 'rate'))],
+  ['no row of these classes: admitted', () => write('b.csv', rows.replaceAll('admitted', 'home'))],
+  ['has to reach you', () => invite('card.seats', [{ ...a.card.seats[0], addresses: [] }])],
+  ['backup is not part of', () => invite('model.spec.backup', { url: 's3://lake/ward' })],
+  ['murmur network invite', () => write('ward-invitation.json', rows)],
+  ['the Model ward uses it', () => Object.assign(theirs, { models: [{ metadata: { name: 'ward' }, spec: {} }] })],
+  ['30000 to 32767', () => undefined, ' --address b.example:80'],
+])('creates nothing when it refuses with "%s"', async (words, prepare, flags = '') => {
+  await prepare();
+  expect((await theirs.murmur(ACCEPT + flags, 'yes')).err).toContain(words);
+  expect([theirs.fleet, theirs.network]).toEqual([undefined, undefined]);
+});
