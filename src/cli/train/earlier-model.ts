@@ -6,6 +6,8 @@ import type { Description } from '../../client/predict/describe.ts';
 import { quoted } from '../../client/repeated-flags.ts';
 import type { FileInspection, InspectFlags } from './inspect.ts';
 
+const SHOWN_NAMES = 8;
+
 const nameTaken = ({ metadata: { name, namespace } }: Model, why: string): CommandError =>
   usageError(
     `The Model ${name} exists, and ${why}`,
@@ -68,17 +70,22 @@ export function continuation(model: Model, found: FileInspection, served: Descri
     architecture.preset !== 'tabular' &&
     inputs !== undefined &&
     inputs.columns !== found.shape?.[0];
-  if (!hasOtherWidth && classes.length === found.classes.length) return 'goes on from its trained weights';
-  return `is trained anew, since the file has other ${hasOtherWidth ? 'categories' : 'classes'}. Its version answers meanwhile`;
+  if (hasOtherWidth) throw nameTaken(model, 'its weights do not fit the categories of the file.');
+  const changed = [
+    ...without(found.classes, classes).map((name) => `with the new class ${name}`),
+    ...without(classes, found.classes).map((name) => `without the class ${name}`),
+  ];
+  return ['goes on from its trained weights', ...changed.slice(0, SHOWN_NAMES)].join(', ');
+}
+
+function without(names: readonly string[], others: readonly string[]): readonly string[] {
+  const known = new Set(others.map((name) => name.toLowerCase()));
+  return names.filter((name) => name !== '' && !known.has(name.toLowerCase())).map(printable);
 }
 
 function checkColumns(model: Model, before: readonly string[], now: readonly string[]): void {
-  const without = (names: readonly string[], others: readonly string[]): readonly string[] => {
-    const known = new Set(others.map((name) => name.toLowerCase()));
-    return names.filter((name) => name !== '' && !known.has(name.toLowerCase())).map(printable);
-  };
   const [lost, added] = [without(before, now), without(now, before)];
-  if (lost.length > 0) throw nameTaken(model, `needs other columns: ${lost.slice(0, 8).join(', ')}.`);
+  if (lost.length > 0) throw nameTaken(model, `needs other columns: ${lost.slice(0, SHOWN_NAMES).join(', ')}.`);
   if (added.length === 0) return;
   throw usageError(
     `The file has columns that the Model ${model.metadata.name} does not know.`,

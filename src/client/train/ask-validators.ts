@@ -34,14 +34,14 @@ async function firstAnswer<T>(
   throw failed(`The Model ${metadata.name} does not answer: ${refusal}`, `See why: murmur status ${connection.where}`);
 }
 
-/** The columns and classes of the served version; undefined if there is none, or it asks for an API key. */
+/** The columns and classes of the served version; undefined if there is none. */
 export async function servedInputs(
   connection: Connection,
   model: Model,
   io: ClientIo,
 ): Promise<Description | undefined> {
   const { metadata, spec, status } = model;
-  if (status?.version === undefined || spec.task === 'generation' || spec.serving?.apiKeySecretRef) return undefined;
+  if (status?.version === undefined || spec.task === 'generation') return undefined;
   const isPretrained = spec.architecture.pretrained !== undefined;
   const ask: Ask<Description> = (pod) =>
     describeVersion({ ...connection, pod }, metadata.name, undefined, io.signal, isPretrained);

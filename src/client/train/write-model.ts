@@ -1,12 +1,13 @@
 /** Writes the Model that names an upload, in a way that can be undone. */
 import type { Model } from '../../api/index.ts';
 import { deepEqual, isRecord } from '../../base/index.ts';
-import { AlreadyExists, type Client, type KubeObject, keyOf } from '../../kube/index.ts';
+import { AlreadyExists, type Client, Conflict, type Existing, type KubeObject, keyOf } from '../../kube/index.ts';
 import { listedKinds } from '../cluster/list.ts';
 import { usageError } from '../errors.ts';
 
 const { models } = listedKinds;
 const fieldManager = 'murmur-train';
+const MAX_ATTEMPTS = 5;
 
 export interface WrittenModel {
   readonly model: Model;
@@ -25,12 +26,12 @@ export async function createModel(client: Client, object: KubeObject): Promise<W
   return {
     model,
     isNew: true,
-    async undo() {
-      const now = await client.find(models, keyOf(model));
-      if (now?.status?.version !== undefined) return `The Model ${name} stays, since it has a version.`;
-      if (now !== undefined) await client.delete(models, keyOf(model), { uid: model.metadata.uid });
-      return `The Model ${name} was removed again.`;
-    },
+    undo: () =>
+      whileOurs(client, model, async ({ metadata: { uid, resourceVersion }, status }) => {
+        if (status?.version !== undefined) return 'stays, since it has a version';
+        await client.delete(models, keyOf(model), { uid, resourceVersion });
+        return 'was removed again';
+      }),
   };
 }
 
@@ -38,23 +39,39 @@ export async function createModel(client: Client, object: KubeObject): Promise<W
 export async function changeData(client: Client, before: Model, changes: object): Promise<WrittenModel> {
   const data = Object.fromEntries(Object.entries(changes).map(([name, value]) => [name, value ?? null]));
   const earlier = valuesAt(data, before.spec.data);
-  const patch = async (fields: unknown): Promise<Model> =>
+  const patch = async (metadata: object, fields: unknown): Promise<Model> =>
     deepEqual(earlier, data)
       ? before
-      : client.patch(
-          models,
-          keyOf(before),
-          { metadata: { uid: before.metadata.uid }, spec: { data: fields } },
-          { fieldManager },
-        );
+      : client.patch(models, keyOf(before), { metadata, spec: { data: fields } }, { fieldManager });
+  const model = await patch({ uid: before.metadata.uid }, data);
   return {
-    model: await patch(data),
+    model,
     isNew: false,
-    async undo() {
-      await patch(earlier);
-      return `The Model ${before.metadata.name} is as it was.`;
-    },
+    undo: () =>
+      whileOurs(client, model, async ({ metadata: { resourceVersion } }) => {
+        await patch({ resourceVersion }, earlier);
+        return 'is as it was';
+      }),
   };
+}
+
+/** Undoes a write, unless somebody has given the Model other data since. Each change of its status causes a conflict. */
+async function whileOurs(
+  client: Client,
+  written: Model,
+  undo: (now: Existing<Model>) => Promise<string>,
+): Promise<string> {
+  const { name, uid } = written.metadata;
+  for (let attempt = 1; ; attempt++) {
+    const now = await client.find(models, keyOf(written));
+    if (now === undefined || now.metadata.uid !== uid || !deepEqual(now.spec.data?.source, written.spec.data?.source))
+      return `Somebody else has changed or deleted the Model ${name} meanwhile.`;
+    try {
+      return `The Model ${name} ${await undo(now)}.`;
+    } catch (error) {
+      if (!(error instanceof Conflict) || attempt === MAX_ATTEMPTS) throw error;
+    }
+  }
 }
 
 /** The merge patch that undoes `patch`. */

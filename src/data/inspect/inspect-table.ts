@@ -22,6 +22,7 @@ const SENTENCE_WORDS = 6;
 const TITLE_WORDS = 3;
 /** A table with more features than this besides its texts is learned from those. */
 const MAX_BESIDE_TEXTS = 3;
+const MAX_DROPPED_SHARE = 0.1;
 
 type Guess = Pick<Inspection, 'task' | 'data' | 'leaks' | 'notes'>;
 
@@ -147,8 +148,7 @@ function guessSettings(
     spec.categories,
     used.filter((one) => one.hasMixedCodes),
   );
-  // A label cannot be filled. With `fill`, later exports and rows to predict may have gaps too.
-  const missing = spec.missing ?? (label.cells.includes('') ? 'drop' : 'fill');
+  const missing = spec.missing ?? missingFor(table.name, label, used);
   return {
     task,
     data: defined({ label: label.name, ignore: extended(spec.ignore, unused), categories, missing }),
@@ -160,6 +160,20 @@ function guessSettings(
       ...sentences.slice(0, 1).map(({ name }) => `To learn from the texts instead, set data.text to ${name}.`),
     ],
   };
+}
+
+/** With `fill`, later exports and rows to predict may have gaps too. A label cannot be filled. @throws DataError if `drop` loses much */
+function missingFor(file: string, label: SampledColumn, features: readonly SampledColumn[]): 'fill' | 'drop' {
+  const labelled = [...label.cells.keys()].filter((row) => label.cells[row] !== '');
+  if (labelled.length === label.cells.length) return 'fill';
+  const present = features.filter(({ cells }) => cells.some((cell) => cell !== ''));
+  const lost = labelled.filter((row) => present.some(({ cells }) => cells[row] === '')).length;
+  if (lost <= MAX_DROPPED_SHARE * labelled.length) return 'drop';
+  throw new DataError(
+    'DataMalformed',
+    `Some rows of ${file} have no ${label.name}. Remove them. Or set data.missing to drop, which also leaves out the ` +
+      `${Math.round((100 * lost) / labelled.length)} % of the others that have missing cells.`,
+  );
 }
 
 const namesOf = (columns: readonly SampledColumn[]): readonly string[] => columns.map(({ name }) => name);

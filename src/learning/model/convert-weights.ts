@@ -54,6 +54,9 @@ export function convertWeights(
   };
   const isHead = to.architecture.pretrained !== undefined;
   const { layers } = graphOf(isHead ? { ...to, architecture: { preset: 'logistic' } } : to);
+  const hasOtherClasses = from.classes !== to.classes;
+  for (const [i, tensor] of copy.entries())
+    if (hasOtherClasses && tensor.name.startsWith(`${layers.at(-1)?.name}/`)) copy[i] = withClasses(tensor, from, to);
   const readers = layers.filter(({ inputs }) => inputs.includes(GRAPH_INPUT));
   const first = readers.flatMap(denseOf);
   const [reader] = first;
@@ -68,7 +71,7 @@ export function convertWeights(
     for (const [i, tensor] of copy.entries()) if (tensor.data === reader.kernel) copy[i] = { ...tensor, shape, data };
   } else if (first.length === readers.length) for (const layer of first) convertInput(layer, from, to, isRescaled);
   for (const layer of layers.slice(-1).flatMap(denseOf)) {
-    reorderClasses(layer, from, to);
+    if (!hasOtherClasses) reorderClasses(layer, from, to);
     if (isRescaled) rescaleTarget(layer, from, to);
   }
   return copy;
@@ -108,6 +111,25 @@ function convertInput(
       if (bias !== undefined) bias[unit] = (bias[unit] ?? 0) + weight * (now.offset - before.offset) * before.factor;
     }
   }
+}
+
+/** A kernel or bias of the output for another number of classes. A new class starts as the mean of the others, so it is never predicted. */
+function withClasses(tensor: NamedTensor, from: ModelDescription, to: ModelDescription): NamedTensor {
+  if (tensor.shape.at(-1) !== from.classes) return tensor;
+  const namesOf = ({ schema, classes }: ModelDescription) => schema?.classes ?? [...Array(classes).keys()].map(String);
+  const places = new Map(namesOf(from).map((name, i) => [name, i]));
+  const sources = namesOf(to).map((name) => places.get(name) ?? -1);
+  const rows = tensor.data.length / from.classes;
+  const data = new Float32Array(rows * to.classes);
+  for (let row = 0; row < rows; row++) {
+    const old = tensor.data.subarray(row * from.classes, (row + 1) * from.classes);
+    const mean = old.reduce((sum, value) => sum + value, 0) / from.classes;
+    data.set(
+      sources.map((source) => old[source] ?? mean),
+      row * to.classes,
+    );
+  }
+  return { ...tensor, shape: tensor.shape.with(-1, to.classes), data };
 }
 
 function reorderClasses({ kernel, bias, units }: Dense, from: ModelDescription, to: ModelDescription): void {

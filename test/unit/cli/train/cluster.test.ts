@@ -31,7 +31,7 @@ async function clusterWith(states: Model[], isInterrupted = false) {
     [`GET ${PATH}/validatorfleets`]: list([fleet(3, 3)]),
     [`GET ${PATH}/validatornodes`]: list([]),
     [`GET ${PATH}/modelshards`]: list([]),
-    [`GET ${PATH}/models/rows`]: modelWith({}),
+    [`GET ${PATH}/models/rows`]: () => states[0] ?? modelWith({}),
     [`POST ${PATH}/models`]: write,
     [`PATCH ${PATH}/models/rows`]: write,
     [`DELETE ${PATH}/models/rows`]: { kind: 'Status' },
@@ -66,6 +66,13 @@ describe('murmur train', () => {
       { data: { missing: 'drop', ignore: null, source: { upload: { cid: expect.any(String), file: 'rows.csv' } } } },
       { data: { missing: null, ignore: ['gone'], source: { upload } } },
     ]);
+  });
+
+  it('undoes nothing if the Model has got other data meanwhile', async () => {
+    const other = modelWith({ data: { source: { builtin: 'digits' } } });
+    const { run, writes } = await clusterWith([modelWith({}), other], true);
+    expect((await run('--yes')).err).toContain('Somebody else has changed');
+    expect(writes()).toHaveLength(1);
   });
 
   it('writes nothing to a Model that was applied from its dry run', async () => {
@@ -141,9 +148,9 @@ describe('a file for a trained Model', () => {
     expect(() => goOn({ classes: ['cat', 'dog'] })).toThrow('other classes');
   });
 
-  it('is told whether the weights are kept', () => {
+  it('may have other classes, which are named', () => {
     expect(goOn({})).toContain('goes on');
-    expect(goOn({ classes: [...classes, 'maybe'] })).toContain('trained anew');
+    expect(goOn({ classes: [...classes, 'maybe'] })).toContain('with the new class maybe');
   });
 });
 

@@ -53,6 +53,12 @@ describe('murmur train --dry-run', () => {
     ['no label', { colour, price, ...AGE }, [], 'Set --label to one of: colour, price, age.'],
     ['an unknown label', CHURN, ['--label', 'chrun'], 'its columns are age, churn. Set --label'],
     ['a label that names the rows', { ...AGE, who: (row) => `u${row}` }, ['--label', 'who'], 'these are no classes'],
+    [
+      'to drop many rows',
+      { ...AGE, gaps: (row) => row % 2 || '', label: (row) => (row ? row % 3 : '') },
+      [],
+      'the 49 %',
+    ],
     ['one class', { ...AGE, label: () => 'yes' }, [], 'only the class yes'],
     ['a copy of the label', { left: (row) => row % 3, ...CHURN }, [], 'Use --ignore left.'],
     [

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { decodeManifest } from '../../../../src/chunks/index.ts';
 import type { Snapshot } from '../../../../src/learning/index.ts';
 import { resumeBest } from '../../../../src/validator/learn/resume-best.ts';
-import { csv } from './loans.ts';
+import { asked, csv } from './loans.ts';
 import { pull, started, train } from './pulled-folders.ts';
 
 it.each([
@@ -21,3 +21,30 @@ it.each([
   );
   expect(engine.snapshot()).toMatchObject({ age, tensors: isBest ? best.tensors : tensors });
 });
+
+it.each(['tabular', 'logistic'])(
+  'preset %s keeps the odds of its classes if a new export has one more',
+  async (preset) => {
+    const header = 'income,debt,region,grade';
+    const given = { architecture: { preset }, learning: { earlyStopping: {} } };
+    const before = train(await started({ ...given, file: csv(header) }), 2);
+    const { engine, spec } = await started({
+      ...given,
+      file: Buffer.from(String(csv(header)).replace('fair', 'awful')),
+    });
+    const newest = decodeManifest((await pull(before))['manifest.cbor']!);
+    await resumeBest(
+      { input: engine.input, load: async (snapshot: Snapshot) => engine.load(snapshot) },
+      {
+        spec,
+        age: 9,
+        newest,
+        dataSha256: '',
+        readBest: async () => before.engine.snapshot(),
+        log: { info() {}, warn() {} },
+      },
+    );
+    const odds = (of: typeof engine) => of.predict(asked(header)).map((row) => Math.log(row.at(-1)! / row.at(-2)!));
+    expect(odds(engine)).toEqual(odds(before.engine).map((value) => expect.closeTo(value, 1)));
+  },
+);
