@@ -1,7 +1,7 @@
 import { DEFAULT_PATIENCE, type Metrics } from '../../api/index.ts';
 import type { PartitionSlot, Sample } from '../../data/index.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
-import { BestWeights } from './best-weights.ts';
+import { BestWeights, type Calibrate } from './best-weights.ts';
 import { Evaluator } from './evaluator.ts';
 import type { TrainingRows } from './training-rows.ts';
 
@@ -18,6 +18,7 @@ export interface BaselineOptions {
   readonly test: Sample;
   /** Absent if no rows are held out for validation. */
   readonly validation: Sample | undefined;
+  readonly calibrate: Calibrate | undefined;
   readonly learning: { readonly localSteps: number; readonly batchSize: number };
 }
 
@@ -37,7 +38,7 @@ export class Baseline {
   #metrics: Metrics | undefined;
 
   constructor(options: BaselineOptions) {
-    const { compiled, start, validation, learning } = options;
+    const { compiled, start, validation, calibrate, learning } = options;
     const evaluator = new Evaluator(compiled);
     this.#options = options;
     this.#evaluator = evaluator;
@@ -46,6 +47,7 @@ export class Baseline {
       validation &&
       new BestWeights({
         lossOf: (weights) => evaluator.evaluate(weights, validation).loss,
+        calibrate,
         rows: validation.size,
         batchSize: learning.batchSize,
       });

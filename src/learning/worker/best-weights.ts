@@ -5,9 +5,14 @@ const TRAINING_COST = 3;
 /** A young model changes fast, and is validated whenever its age has grown by this share. */
 const GROWTH = 0.1;
 
+/** A calibrated copy of weights, and its loss on the validation rows. */
+export type Calibrate = (weights: Float32Array) => Omit<Validated, 'age'>;
+
 export interface BestWeightsOptions {
   /** Loss on the validation rows. */
   readonly lossOf: (weights: Float32Array) => number;
+  /** If given, weights are compared and kept after calibration. Restored weights stay as they are. */
+  readonly calibrate?: Calibrate | undefined;
   /** Number of validation rows. */
   readonly rows: number;
   readonly batchSize: number;
@@ -25,16 +30,18 @@ export interface Validated {
 /** Validates the weights in training from time to time, and keeps a copy of those with the lowest loss. */
 export class BestWeights {
   readonly #lossOf: BestWeightsOptions['lossOf'];
+  readonly #calibrate: Calibrate | undefined;
   readonly #maxGap: number;
   readonly #gap: number | undefined;
   #best: Validated | undefined;
   #dueAge: number;
   #isFinal = false;
 
-  constructor({ lossOf, rows, batchSize, gap }: BestWeightsOptions) {
+  constructor({ lossOf, calibrate, rows, batchSize, gap }: BestWeightsOptions) {
     this.#gap = gap;
     this.#dueAge = gap ?? 1;
     this.#lossOf = lossOf;
+    this.#calibrate = calibrate;
     this.#maxGap = rows / (TRAINING_COST * batchSize * TIME_SHARE);
   }
 
@@ -65,11 +72,12 @@ export class BestWeights {
     if (this.#isFinal || (age < this.#dueAge && !isForced)) return;
     const gap = this.#gap;
     this.#dueAge = age + (gap === undefined ? Math.min(this.#maxGap, age * GROWTH) : gap - (age % gap));
-    const loss = this.#lossOf(weights);
+    const calibrated = age === 0 ? undefined : this.#calibrate?.(weights);
+    const loss = calibrated?.loss ?? this.#lossOf(weights);
     // False for NaN.
     if (!(loss < (this.#best?.loss ?? Number.POSITIVE_INFINITY))) return;
     const flat = this.#best?.flat ?? new Float32Array(weights.length);
-    flat.set(weights);
+    flat.set(calibrated?.flat ?? weights);
     this.#best = { flat, age, loss };
   }
 }

@@ -34,6 +34,7 @@ import type {
 import { auditedSteps } from './audited-steps.ts';
 import { Baseline } from './baseline.ts';
 import { BestWeights } from './best-weights.ts';
+import { calibrationOf } from './calibrate.ts';
 import { type EngineRows, engineRowsOf } from './engine-rows.ts';
 import { analysisOf } from './error-analysis.ts';
 import { Evaluator } from './evaluator.ts';
@@ -93,10 +94,12 @@ export class Engine {
 
     this.#rows = engineRowsOf(prepared);
     const { scaling, train, reference, test, validation, sampleOf, trainingRows, own } = this.#rows;
+    const calibrate = calibrationOf(prepared, validation);
     this.#validation =
       validation &&
       new BestWeights({
         lossOf: (weights) => evaluator.evaluate(weights, validation).loss,
+        calibrate,
         rows: validation.size,
         batchSize: spec.learning.batchSize,
         gap: oversight.validationGap,
@@ -119,7 +122,7 @@ export class Engine {
     this.#baseline =
       prepared.copy &&
       new Baseline({
-        ...{ compiled: prepared.copy, start, test, validation, learning: spec.learning },
+        ...{ compiled: prepared.copy, start, test, validation, calibrate, learning: spec.learning },
         rows: trainingRows('baseline'),
       });
     this.#participant = new Participant({
