@@ -7,7 +7,7 @@ import type { Clock } from '../../base/index.ts';
 import { FetchStalledError } from '../../chunks/index.ts';
 import { type Learner, LearnerStoppedError } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
-import { noSuchModel } from '../../serving/index.ts';
+import { checkApiKey, noSuchModel } from '../../serving/index.ts';
 import { refuse } from '../http/json-server.ts';
 import { isComparable, type TrainingRun } from '../learn/training-run.ts';
 import type { Service } from '../service.ts';
@@ -69,24 +69,30 @@ export function evaluationService(options: EvaluationOptions): Required<Pick<Ser
 
   return {
     routes(http) {
-      http.get<{ Params: { name: string } }>('/v1/models/:name/evaluation', async ({ params: { name } }, reply) => {
-        const later = (why: string) => refuse(reply, 503, `Model "${name}" cannot be evaluated now: ${why}.`);
-        const model = models().find((one) => one.name === name);
-        if (model === undefined) return refuse(reply, 404, noSuchModel(name));
-        if (model.spec.data === undefined)
-          return refuse(reply, 404, `Model "${name}" has no data, so it has no test rows.`);
-        const { learner, run } = tasks.get(model.uid) ?? {};
-        if (learner === undefined || run === undefined) return later('its data are not loaded');
-        if (servingPolicyOf(model.spec).kind === 'pinned' && stored.served(model) === undefined)
-          return later('its pinned version is not here');
-        try {
-          return (await evaluateOnce(model, learner, run)) ?? later('its served version was trained on earlier data');
-        } catch (error) {
-          if (error instanceof FetchStalledError) return later('its served version is not here');
-          if (error instanceof LearnerStoppedError) return later('it restarts');
-          throw error;
-        }
-      });
+      http.get<{ Params: { name: string } }>(
+        '/v1/models/:name/evaluation',
+        async ({ params: { name }, headers }, reply) => {
+          const later = (why: string) => refuse(reply, 503, `Model "${name}" cannot be evaluated now: ${why}.`);
+          const model = models().find((one) => one.name === name);
+          if (model === undefined) return refuse(reply, 404, noSuchModel(name));
+          if (model.spec.data === undefined)
+            return refuse(reply, 404, `Model "${name}" has no data, so it has no test rows.`);
+          // Figures of the shared data are open, as its metadata are. Those of a validator's own rows are not.
+          const denied = hasOwnProbe(model.spec.data) ? checkApiKey(model, headers) : undefined;
+          if (denied !== undefined) return reply.code(denied.status).type('application/json').send(denied.body);
+          const { learner, run } = tasks.get(model.uid) ?? {};
+          if (learner === undefined || run === undefined) return later('its data are not loaded');
+          if (servingPolicyOf(model.spec).kind === 'pinned' && stored.served(model) === undefined)
+            return later('its pinned version is not here');
+          try {
+            return (await evaluateOnce(model, learner, run)) ?? later('its served version was trained on earlier data');
+          } catch (error) {
+            if (error instanceof FetchStalledError) return later('its served version is not here');
+            if (error instanceof LearnerStoppedError) return later('it restarts');
+            throw error;
+          }
+        },
+      );
     },
   };
 }

@@ -6,21 +6,23 @@ import { unproxied } from '../../../../src/client/pod/exchange.ts';
 import { fetchEvaluation } from '../../../../src/client/predict/fetch-evaluation.ts';
 import type { TransportRequest } from '../../../../src/kube/index.ts';
 import { LearnerStoppedError } from '../../../../src/learning/index.ts';
+import { apiKeyDigestOf } from '../../../../src/membership/index.ts';
 import { evaluationService } from '../../../../src/validator/evaluation/evaluation-service.ts';
 import { createServer } from '../../../../src/validator/http/json-server.ts';
 import { trainingRunOf } from '../../../../src/validator/learn/training-run.ts';
+import { WARD_DATA } from '../../learning/wards.ts';
 import { digits } from '../flock.ts';
 
 const cid = CID.parse(`bafyrei${'a'.repeat(51)}e`);
 const runOn = (data: string) => trainingRunOf(digits().spec, { columns: 64, scaling: { factor: 1 } }, data);
 
 /** A client asks a validator of release 0.3.0, and then one whose state the test changes. */
-function setUp() {
+function setUp(model = digits()) {
   const state = { now: 0, isCertified: true, run: runOn('first') };
   const analyze = vi.fn(async () => ({ rows: 9, metrics: {}, baseline: { metrics: {}, answer: 'a\u001b[2J' } }));
   const servers = { old: createServer(), new: createServer() };
   evaluationService({
-    models: () => [digits()],
+    models: () => [model],
     tasks: { get: () => ({ run: state.run, learner: { analyze, snapshot: async () => ({ age: 7, tensors: [] }) } }) },
     stored: {
       served: () => (state.isCertified ? { cid, age: 200 } : undefined),
@@ -34,7 +36,12 @@ function setUp() {
     return { status: statusCode, body: Readable.from([rawPayload]) };
   };
   const where = { transport: { request } as never, namespace: 'test', pods: Object.keys(servers) };
-  return { state, analyze, ask: () => fetchEvaluation(where, 'digits', new AbortController().signal) };
+  return {
+    http: servers.new,
+    state,
+    analyze,
+    ask: () => fetchEvaluation(where, 'digits', new AbortController().signal),
+  };
 }
 
 it('evaluates the served version once, and its client gets printable names', async () => {
@@ -68,4 +75,12 @@ it('does not keep a failure', async () => {
   analyze.mockRejectedValueOnce(new LearnerStoppedError());
   expect(await ask()).toEqual({ refusal: expect.stringMatching(/^503/) });
   expect(await ask()).toHaveProperty('value');
+});
+
+it("gives figures of own rows only for the model's API key", async () => {
+  const model = digits({ data: WARD_DATA, serving: { apiKeySecretRef: { name: 'keys' } } });
+  const { http } = setUp({ ...model, apiKeyDigest: apiKeyDigestOf(model.uid, 'key') });
+  const url = '/v1/models/digits/evaluation';
+  expect((await http.inject(url)).statusCode).toBe(401);
+  expect((await http.inject({ url, headers: { 'x-api-key': 'key' } })).json()).toMatchObject({ isOwn: true });
 });
