@@ -1,5 +1,5 @@
 /**
- * The web page that shows the fleets of one namespace, read-only, with the rights of the viewer.
+ * The web page that shows the fleets of one namespace and asks their models, with the rights of the viewer. It changes nothing.
  *
  * `feed.ts` watches the cluster, `view.ts` decides what is shown and is pure, `server.ts` serves it. The modules in `page/` run
  * in the browser. They import each other and, for types, `page-state.ts`. `murmur ui` and the operator serve the same page, and
@@ -25,12 +25,15 @@ export { linearScale, linePath, px, roundUp, scoreAxisStart, timeTicks } from '.
 export type { CurvePoint } from './page-state.ts';
 
 /** Serves the page on loopback until the signal is aborted. @param port 0 for a free one @throws if the port is taken */
-export async function startPage(options: FeedOptions & { readonly port: number }): Promise<RunningPage> {
+export async function startPage(
+  options: FeedOptions & { readonly transport: Transport; readonly port: number },
+): Promise<RunningPage> {
   const feed = new Feed(options);
   const page = await serveLocalPage({
     token: randomBytes(18).toString('base64url'),
     port: options.port,
     feeds: { state: feed.states, curves: feed.curves },
+    viewer: { client: options.client, transport: options.transport, namespace: options.namespace },
     clock: options.clock,
   });
   const running = feed.run();
@@ -83,7 +86,15 @@ export async function startSharedPage(options: SharedOptions): Promise<RunningPa
       }),
   });
   const tokens = new TokenCheck({ now, ask: (token, namespace) => isAccepted(clientOf(token), namespace) });
-  const http = sharedPage({ namespace: options.namespace, tokens, sessions: new Sessions(now), watches, clock });
+  const connect = (token: string) => ({ client: clientOf(token), transport: asViewer(transport, token) });
+  const http = sharedPage({
+    namespace: options.namespace,
+    tokens,
+    sessions: new Sessions(now),
+    watches,
+    connect,
+    clock,
+  });
   const close = async (): Promise<void> => {
     await http.close();
     await watches.close();

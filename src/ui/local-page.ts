@@ -4,6 +4,8 @@
  */
 import { timingSafeEqual } from 'node:crypto';
 import type { Clock } from '../base/index.ts';
+import type { Viewer } from './ask-model.ts';
+import { serveModels } from './model-routes.ts';
 import { type Feeds, pageServer, sendEvents } from './server.ts';
 
 export interface LocalPageOptions {
@@ -11,6 +13,7 @@ export interface LocalPageOptions {
   /** 0 for a free port. */
   readonly port: number;
   readonly feeds: Feeds;
+  readonly viewer: Viewer;
   readonly clock: Clock;
 }
 
@@ -24,7 +27,7 @@ export interface RunningPage {
 const loopbackHosts = new Set(['127.0.0.1', 'localhost', '[::1]']);
 
 /** @throws if the port is taken */
-export async function serveLocalPage({ token, port, feeds, clock }: LocalPageOptions): Promise<RunningPage> {
+export async function serveLocalPage({ token, port, feeds, viewer, clock }: LocalPageOptions): Promise<RunningPage> {
   const http = pageServer(1024);
   http.addHook('onRequest', async (request, reply) => {
     const [, given = ''] = request.url.split(/[/?]/);
@@ -42,6 +45,7 @@ export async function serveLocalPage({ token, port, feeds, clock }: LocalPageOpt
     return undefined;
   });
   http.get('/:place/live', (_, reply) => sendEvents(reply, feeds, clock));
+  serveModels(http, async () => ({ ...viewer, id: token }));
   const origin = await http.listen({ host: '127.0.0.1', port });
   return { url: `${origin}/${token}/`, close: () => http.close() };
 }

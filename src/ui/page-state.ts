@@ -1,7 +1,34 @@
 /** What the page shows, as JSON between server and browser. Types only, so that the page can import them. */
-import type { DepositStatus, JobStatus, MetricName, Metrics, TaskName, WorkStatus } from '../api/index.ts';
+import type {
+  Confusion,
+  DepositStatus,
+  JobStatus,
+  MetricName,
+  Metrics,
+  ModelEvaluation,
+  Residuals,
+  TaskName,
+  WorkStatus,
+} from '../api/index.ts';
+import type { TableSchema } from '../data/index.ts';
 
-export type { MetricName, Metrics, WorkStatus };
+export type { Confusion, MetricName, Metrics, ModelEvaluation, Residuals, WorkStatus };
+export type SourceColumn = TableSchema['columns'][number];
+
+/** What the page can ask of a model. */
+export type ModelRoute = 'evaluation' | 'metadata' | 'predict' | 'embeddings' | 'completions' | 'chat';
+
+/** What the served version takes, from a validator's route `metadata`. */
+export interface ModelMetadata {
+  readonly task: TaskName;
+  /** Number of features, unless it is pretrained. */
+  readonly columns?: number;
+  readonly schema?: TableSchema;
+  readonly modality?: 'text' | 'image';
+  /** The columns of `data.text`. */
+  readonly text?: readonly string[];
+  readonly contextLength?: number;
+}
 
 /** ready: works. waiting: starts, is paused or leaves. troubled: needs attention. */
 export type Health = 'ready' | 'waiting' | 'troubled';
@@ -100,6 +127,7 @@ export interface ShownModel {
   };
   /** URL for predictions inside the cluster. */
   readonly url?: string;
+  readonly needsApiKey?: true;
   readonly warnings: readonly string[];
   readonly updates: number;
   readonly target?: { readonly metric: MetricName; readonly value: number };

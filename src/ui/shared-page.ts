@@ -8,7 +8,9 @@
 import { isIP } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Clock } from '../base/index.ts';
+import { Refusal, type Viewer } from './ask-model.ts';
 import { Broadcast } from './broadcast.ts';
+import { serveModels } from './model-routes.ts';
 import { pageServer, sendEvents } from './server.ts';
 import type { Sessions } from './sessions.ts';
 import type { Checked, Source, TokenCheck } from './token-check.ts';
@@ -20,6 +22,8 @@ export interface SharedPageOptions {
   readonly tokens: Pick<TokenCheck, 'check'>;
   readonly sessions: Sessions;
   readonly watches: Watches;
+  /** A connection with this token, and no other credentials. */
+  readonly connect: (token: string) => Omit<Viewer, 'namespace'>;
   readonly clock: Clock;
 }
 
@@ -36,7 +40,14 @@ const refusals: Readonly<Record<Exclude<Checked, 'accepted'>, readonly [code: nu
 };
 
 /** The caller listens, and closes it. */
-export function sharedPage({ namespace, tokens, sessions, watches, clock }: SharedPageOptions): FastifyInstance {
+export function sharedPage({
+  namespace,
+  tokens,
+  sessions,
+  watches,
+  connect,
+  clock,
+}: SharedPageOptions): FastifyInstance {
   const http = pageServer(16_384);
   // Cross-origin JSON needs a CORS preflight, which this server never allows.
   http.removeContentTypeParser('text/plain');
@@ -66,6 +77,15 @@ export function sharedPage({ namespace, tokens, sessions, watches, clock }: Shar
     const signal = AbortSignal.any([subscription.signal, AbortSignal.timeout(MAX_STREAM_MS)]);
     sendEvents(reply, { access, state: subscription.feed.states, curves: subscription.feed.curves }, clock, signal);
     return reply;
+  });
+
+  serveModels(http, async (request, place) => {
+    const proxied = bearerOf(request);
+    const token = proxied ?? sessions.tokenOf(sessionOf(request));
+    if (token === undefined) throw new Refusal(401, 'You are not signed in. Reload the page.');
+    const checked = await tokens.check(token, place, proxied === undefined ? undefined : sourceOf(request));
+    if (checked !== 'accepted') throw new Refusal(...refusals[checked]);
+    return { ...connect(token), namespace: place, id: token };
   });
 
   http.post<Place & { readonly Body: { readonly token: string } }>(

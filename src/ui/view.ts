@@ -175,6 +175,7 @@ function modelOf(
       metrics: parseMetrics(served.metrics),
     },
     url: status?.serving?.url,
+    needsApiKey: spec.serving?.apiKeySecretRef !== undefined || undefined,
     warnings: [
       ...(status?.warnings ?? []),
       ...heldOutWarnings(model),

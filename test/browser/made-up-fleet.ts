@@ -74,11 +74,10 @@ function networkStatus(text: string) {
   };
 }
 
-/** Creates the objects with their statuses in a namespace. */
-export async function makeUp(api: TestApi, namespace: string, wish: MadeUp): Promise<void> {
-  const { validators, broken = [], text = '', isConverged = true, isRegression = false } = wish;
-  const names = Array.from({ length: validators }, (_, index) => `flock-${index}`);
-  const put = async (plural: string, name: string, kind: string, spec: object, status: object): Promise<void> => {
+/** Creates one object with its status. */
+export const creatorIn =
+  (api: TestApi, namespace: string) =>
+  async (plural: string, name: string, kind: string, spec: object, status: object): Promise<void> => {
     const path = `/apis/${API_VERSION}/namespaces/${namespace}/${plural}`;
     const made = await api.call('POST', path, { apiVersion: API_VERSION, kind, metadata: { name }, spec });
     if (made.code >= 300) throw new Error(`${kind} ${name}: ${made.body.message}`);
@@ -86,6 +85,12 @@ export async function makeUp(api: TestApi, namespace: string, wish: MadeUp): Pro
     const told = await api.call('PATCH', `${path}/${name}/status`, { status }, type);
     if (told.code >= 300) throw new Error(`status of ${kind} ${name}: ${told.body.message}`);
   };
+
+/** Creates the objects with their statuses in a namespace. */
+export async function makeUp(api: TestApi, namespace: string, wish: MadeUp): Promise<void> {
+  const { validators, broken = [], text = '', isConverged = true, isRegression = false } = wish;
+  const names = Array.from({ length: validators }, (_, index) => `flock-${index}`);
+  const put = creatorIn(api, namespace);
   if (wish.isJoint) {
     const spec = { owner: 'north', seats: [{ node: 'flock-0' }] };
     await put('networks', 'default', 'Network', spec, networkStatus(text));

@@ -27,10 +27,11 @@ async function serve(
   pointAt = (part: number): CurvePoint => [part * 100_000, part, 1 - part],
 ): Promise<RunningPage> {
   const config = await loadKubeConfig({ kubeconfig: api.kubeconfig }, { env: {}, folder: '/' });
-  const { client, close } = connectTo(config, namespace, stop.signal);
+  const { client, transport, close } = connectTo(config, namespace, stop.signal);
   const points = Array.from({ length: 100 }, (_, index) => pointAt(index / 100));
   const page = await startPage({
     client,
+    transport,
     cluster: markup,
     namespace,
     problemsOf,

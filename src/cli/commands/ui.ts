@@ -18,9 +18,10 @@ export async function ui(flags: UiFlags, io: Io): Promise<void> {
   const { port = 0 } = flags;
   if (port > 65_535) throw usageError(`--port ${port} is not a port.`, 'Choose a number from 1 to 65535.');
   await withConnection(flags, io, async (connection) => {
-    const { client, namespace, server, embedded } = connection;
+    const { client, transport, namespace, server, embedded } = connection;
     const page = await startPage({
       client,
+      transport,
       cluster: `cluster ${embedded ?? server.replace(/^https?:\/\//, '')}`,
       namespace,
       problemsOf,

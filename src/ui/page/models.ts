@@ -4,7 +4,11 @@ import { type Chart, makeChart } from './chart.ts';
 import { el, set, setText, syncChildren } from './dom.ts';
 import { ago, bytes, count, duration, plural } from './format.ts';
 import { metricLabel, metricNames, metricsText, metricTitle, metricValue } from './metrics.ts';
+import { makePanels } from './panels.ts';
 import { makeShards, type Shards } from './shards.ts';
+
+/** This many models of a network show their errors unasked. Each costs a validator an evaluation. */
+const MAX_OPEN = 3;
 
 interface Card {
   readonly element: HTMLElement;
@@ -28,9 +32,9 @@ export function makeModels(): Models {
       syncChildren(
         element,
         models,
-        ({ name, mainMetric, isServingOnly }) => `${name} ${mainMetric} ${isServingOnly}`,
+        ({ name, task, mainMetric, isServingOnly }) => `${name} ${task} ${mainMetric} ${isServingOnly}`,
         (model) => {
-          const card = makeCard(model);
+          const card = makeCard(model, models.indexOf(model) < MAX_OPEN);
           cards.set(model.name, card);
           return card.element;
         },
@@ -53,7 +57,8 @@ interface Fact {
   readonly title?: string | undefined;
 }
 
-function makeCard({ name, mainMetric, isServingOnly }: ShownModel): Card {
+function makeCard(first: ShownModel, showsErrors: boolean): Card {
+  const { name, mainMetric, isServingOnly } = first;
   const value = el('strong');
   const aim = el('span', { class: 'aim' });
   const standing = el('p', { class: 'standing' });
@@ -63,6 +68,7 @@ function makeCard({ name, mainMetric, isServingOnly }: ShownModel): Card {
   const [factRows, versionRows, noteRows] = [rows(), rows(), rows()];
   const chart = makeChart(name, mainMetric);
   const shards = makeShards();
+  const panels = makePanels(first, showsErrors);
   const element = el(
     'article',
     { class: isServingOnly ? 'card model untrained' : 'card model', 'aria-label': `Model ${name}` },
@@ -71,6 +77,7 @@ function makeCard({ name, mainMetric, isServingOnly }: ShownModel): Card {
     shards.element,
     versions,
     notes,
+    panels.element,
   );
   const update = (model: ShownModel): void => {
     const aimed = model.target === undefined ? '' : `, target ${model.target.value}`;
@@ -86,6 +93,7 @@ function makeCard({ name, mainMetric, isServingOnly }: ShownModel): Card {
     const texts = [...model.warnings, ...(model.plateau === undefined ? [] : [model.plateau.message])];
     syncChildren(notes, texts, String, () => el('li'), setText, noteRows);
     notes.hidden = texts.length === 0;
+    panels.show(model);
   };
   return { element, chart, shards, update };
 }

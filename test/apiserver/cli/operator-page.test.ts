@@ -91,6 +91,20 @@ it('a viewer who has signed in sees the namespace whose role `view` the token ha
   expect(other).not.toContain('secret');
 });
 
+it("a viewer cannot ask a model with the operator's rights", async () => {
+  const apiVersion = 'murmuration.dev/v1alpha1';
+  const objects = `/apis/${apiVersion}/namespaces/${seen}`;
+  const spec = { data: { source: { builtin: 'digits' } } };
+  await must(`${objects}/models`, { apiVersion, kind: 'Model', metadata: { name: 'digits' }, spec });
+  const status = { podName: 'shown' };
+  await api.call('PATCH', `${objects}/validatornodes/shown/status`, { status }, 'application/merge-patch+json');
+  const headers = { authorization: `Bearer ${token}`, origin: page, 'content-type': 'application/json' };
+  const predict = async (namespace: string) =>
+    (await request(`${page}/${namespace}/models/digits/predict`, { method: 'POST', headers, body: '{}' })).body.text();
+  expect(await predict(seen)).toContain('This needs the permission to create pods/proxy');
+  expect(await predict(hidden)).toContain('You may not read the Models');
+});
+
 it('a wrong token shows nothing', async () => {
   const headers = { authorization: `Bearer ${token}x` };
   expect(await sent(seen, headers, 'event:')).toBe('The cluster rejects this token. It is wrong, or it has expired.');

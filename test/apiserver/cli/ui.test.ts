@@ -40,7 +40,7 @@ it('`murmur ui` shows what is in the namespace, and what comes later, until it i
 it('the page works in a cluster without the kind Network', async () => {
   const [namespace, stop] = [await api.namespace('ui'), new AbortController()];
   const config = await loadKubeConfig({ kubeconfig: api.kubeconfig }, { env: {}, folder: '/' });
-  const { client, close } = connect(config, namespace, stop.signal);
+  const { client, transport, close } = connect(config, namespace, stop.signal);
   const list = client.page.bind(client);
   const refused = Promise.withResolvers<void>();
   client.page = (kind, options) =>
@@ -48,7 +48,7 @@ it('the page works in a cluster without the kind Network', async () => {
       ? list({ ...kind, plural: 'absent' }, options).finally(refused.resolve)
       : list(kind, options);
   const page = await startPage({
-    ...{ client, cluster: 'old', namespace, problemsOf: () => [], readCurves: async () => [] },
+    ...{ client, transport, cluster: 'old', namespace, problemsOf: () => [], readCurves: async () => [] },
     ...{ clock: systemClock, random: Math.random, signal: stop.signal, port: 0 },
   });
   await refused.promise;

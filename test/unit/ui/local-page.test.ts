@@ -8,7 +8,13 @@ import { patient } from '../../time-limits.ts';
 const states = new Broadcast();
 let page: RunningPage;
 beforeAll(async () => {
-  page = await serveLocalPage({ token: 'secret', port: 0, feeds: { state: states }, clock: systemClock });
+  page = await serveLocalPage({
+    token: 'secret',
+    port: 0,
+    feeds: { state: states },
+    viewer: {} as never,
+    clock: systemClock,
+  });
 });
 afterAll(() => page.close());
 

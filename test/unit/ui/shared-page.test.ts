@@ -28,7 +28,14 @@ beforeEach(async () => {
     },
   });
   const tokens = new TokenCheck({ now: () => now, ask: async (token) => valid.has(token) });
-  http = sharedPage({ namespace: 'default', tokens, sessions: new Sessions(() => now), watches, clock });
+  http = sharedPage({
+    namespace: 'default',
+    tokens,
+    sessions: new Sessions(() => now),
+    watches,
+    connect: () => expect.unreachable(),
+    clock,
+  });
   http.addHook('onClose', () => watches.close());
   url = await http.listen({ host: '127.0.0.1', port: 0 });
 });

@@ -1,0 +1,60 @@
+/** The fields for one record of a model: a text, a value for each column, or a list of values. */
+import type { ModelMetadata, SourceColumn } from '../page-state.ts';
+import { el } from './dom.ts';
+import { count } from './format.ts';
+
+export interface Fields {
+  readonly elements: readonly HTMLElement[];
+  /** The instance to send. Validators check it, and say what is wrong. */
+  read(): unknown;
+}
+
+/** With more columns, pasting a row is easier than filling in a form. */
+const MAX_FIELDS = 60;
+let lists = 0;
+
+export function fieldsOf({ modality, text = ['Text'], schema, columns: features }: ModelMetadata): Fields {
+  if (modality === 'text') {
+    const areas = text.map(() => el('textarea', { rows: 3 }));
+    return {
+      elements: areas.map((area, at) => el('label', { class: 'wide' }, text[at], area)),
+      read: () => areas.map(({ value }) => value).join('\n'),
+    };
+  }
+  const columns = schema?.columns ?? [];
+  if (columns[0]?.name !== undefined && columns.length <= MAX_FIELDS) {
+    const fields = columns.map(fieldOf);
+    return {
+      elements: fields.map(({ label }) => label),
+      read: () => Object.fromEntries(fields.map(({ column, input }) => [column.name, cellOf(input.value, column)])),
+    };
+  }
+  const area = el('textarea', { rows: 3, required: true, spellcheck: 'false' });
+  return {
+    elements: [
+      el('label', { class: 'wide' }, `${count(columns.length || features)} values, separated by commas`, area),
+    ],
+    read: () => area.value.split(/[,\t]/).map((cell, at) => cellOf(cell, columns[at])),
+  };
+}
+
+function fieldOf(column: SourceColumn) {
+  const { name, kind, unit, fill, categories = kind === 'boolean' ? ['true', 'false'] : undefined } = column;
+  const list =
+    categories &&
+    el('datalist', { id: `categories-${lists++}` }, ...categories.map((value) => el('option', { value })));
+  const input = el('input', {
+    ...(kind === 'number' && { type: 'number', step: 'any' }),
+    list: list?.id,
+    required: fill === undefined,
+    placeholder: kind === 'date' ? 'YYYY-MM-DD' : fill === undefined ? undefined : 'missing',
+    autocomplete: 'off',
+  });
+  return { column, input, label: el('label', {}, unit === undefined ? name : `${name} (${unit})`, input, list) };
+}
+
+function cellOf(text: string, column: SourceColumn | undefined): number | string | null {
+  const cell = text.trim();
+  if (cell === '') return null;
+  return (column?.kind ?? 'number') === 'number' && Number.isFinite(Number(cell)) ? Number(cell) : cell;
+}
