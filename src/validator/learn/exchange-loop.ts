@@ -93,7 +93,7 @@ export class ExchangeLoop {
     rowWeights?.heard(peer, rows);
     const owner = seat?.ownerOf(peer);
     this.#inbox.set(seat?.turns.queueOf(peer, owner) ?? peer, { peer, owner, message });
-    pace?.received();
+    pace?.received(peer);
     if (sendPolicy.reacts || pace !== undefined) this.#wakeup.wake();
   }
 

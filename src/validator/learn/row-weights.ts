@@ -1,7 +1,7 @@
 /** Others need no exact number. */
 const DIGITS = 2;
-/** In the sum of a fleet, no validator counts for more than this multiple of the seat. Otherwise a liar could make it ignore other owners. */
-const MAX_RATIO = 10;
+/** Keeps the sum of a fleet within what a message can carry. */
+const MAX_ROWS = 1e9;
 
 export interface RowWeightsOptions {
   /** The validators of the own owner, this one included. */
@@ -51,7 +51,7 @@ export class RowWeights {
   #ofFleet(own: number): number {
     const members = this.#options.members();
     const claims = members.flatMap((peer) => this.#claims.get(peer) ?? []);
-    const known = claims.reduce((sum, rows) => sum + Math.min(rows, MAX_RATIO * own), own);
+    const known = claims.reduce((sum, rows) => sum + Math.min(rows, MAX_ROWS), own);
     return (known / (claims.length + 1)) * Math.max(1, members.length);
   }
 }

@@ -1,8 +1,8 @@
 import { everyAgeOf, loraSettingsOf, type ModelSpec } from '../../../api/index.ts';
 import type { World } from '../../world.ts';
 
-/** Seats accept 100 requests a second from each other. The rest of them is left to models with a fixed pace. */
-const MIN_ROUND_MS = 15;
+/** Of all models together. Seats accept 100 requests a second from each other. */
+const MAX_ROUNDS_PER_SECOND = 80;
 /** Each version is stored, voted on, replicated, and named in a charter. */
 const MIN_VERSION_MS = 500;
 /** Signers refuse the votes of a model that ages five times as fast. */
@@ -20,8 +20,10 @@ export interface AdaptivePaceOptions extends Pick<World, 'monotonic' | 'cpuMs'> 
   readonly isFullSpeed: () => boolean;
   /** Whether other validators train the model. */
   readonly hasPeers: () => boolean;
-  /** How many models of this validator are at full speed. They share its rate of messages. */
-  readonly fastModels: () => number;
+  /** Whether the models of a peer allow further rounds. */
+  readonly follows: (peer: string) => boolean;
+  /** The other models that this validator trains now. */
+  readonly otherModels: () => readonly { readonly isFullSpeed: boolean; readonly waitMilliseconds: number }[];
 }
 
 /** Says when the next round of a model with `learning.pace: adaptive` may begin. See ADR 64. */
@@ -45,8 +47,8 @@ export class AdaptivePace {
   }
 
   /** The model of a peer has arrived. */
-  received(): void {
-    this.#roundsAlone = 0;
+  received(peer: string): void {
+    if (this.#options.follows(peer)) this.#roundsAlone = 0;
   }
 
   /**
@@ -55,12 +57,20 @@ export class AdaptivePace {
    * validators could wait for each other
    */
   dueAt(isSending: boolean): number {
-    const { isFullSpeed, hasPeers, fastModels, cpuMs, cores } = this.#options;
+    const { isFullSpeed, hasPeers, cpuMs, cores } = this.#options;
     if (this.#last === undefined) return 0;
     const isAhead = hasPeers() && this.#roundsAlone + (isSending ? 1 : 0) >= MAX_ROUNDS_ALONE;
     if (isAhead || !isFullSpeed()) return Number.POSITIVE_INFINITY;
     // The time of the whole process counts, so training gives way to serving.
     const forCpu = (cpuMs() - this.#last.cpuMs) / (CPU_SHARE * cores);
-    return this.#last.at + Math.max(this.#minRoundMs, MIN_ROUND_MS * fastModels(), forCpu);
+    return this.#last.at + Math.max(this.#minRoundMs, 1000 / this.#roundsPerSecond(), forCpu);
+  }
+
+  /** Models at full speed share what the others leave. */
+  #roundsPerSecond(): number {
+    const others = this.#options.otherModels();
+    const slow = others.filter(({ isFullSpeed }) => !isFullSpeed);
+    const left = slow.reduce((rate, { waitMilliseconds }) => rate - 1000 / waitMilliseconds, MAX_ROUNDS_PER_SECOND);
+    return Math.max(0, left) / (1 + others.length - slow.length);
   }
 }

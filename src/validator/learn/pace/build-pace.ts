@@ -27,10 +27,10 @@ export function buildPace(
   { tasks, versions, gate, trainers, isAtPlateau, onNews }: PaceLinks,
 ): Pick<ModelTaskOptions, 'pace' | 'aged'> {
   const peers = (): readonly string[] => trainers().filter((peer) => peer !== overlay.peerId);
-  const isFast = ({ model, progress, learner }: ModelTask): boolean =>
+  const isTraining = ({ model, learner }: ModelTask): boolean =>
+    learner !== undefined && gate.state(model.uid) === 'train';
+  const isFast = ({ model, progress }: ModelTask): boolean =>
     isAdaptive(model) &&
-    learner !== undefined &&
-    gate.state(model.uid) === 'train' &&
     isFullSpeed(model.spec, {
       age: progress.age,
       certifiedAge: versions.latest(model.uid)?.age ?? 0,
@@ -51,9 +51,18 @@ export function buildPace(
         ...world,
         spec: model.spec,
         cores: world.cpuLimit(),
-        isFullSpeed: () => isFast(task),
+        isFullSpeed: () => isTraining(task) && isFast(task),
         hasPeers: () => peers().length > 0,
-        fastModels: () => 1 + tasks.list().filter((other) => other !== task && isFast(other)).length,
+        // The own fleet is nearer, and would let a seat run ahead of the other owners.
+        follows: (peer) => topology().seatView() === undefined || topology().ownerOf(peer) !== undefined,
+        otherModels: () =>
+          tasks
+            .list()
+            .filter((other) => other !== task && isTraining(other))
+            .map((other) => ({
+              isFullSpeed: isFast(other),
+              waitMilliseconds: other.model.spec.learning.waitMilliseconds,
+            })),
       });
     },
     aged({ model, progress: { age } }) {

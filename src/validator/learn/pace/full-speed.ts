@@ -2,8 +2,8 @@
 import { everyAgeOf, type Metrics, type ModelSpec, meets } from '../../../api/index.ts';
 import type { ModelReport } from '../../../overlay/index.ts';
 
-/** Validators that are further ahead of the last certificate would soon open different heights, and split their votes. */
-const MAX_HEIGHTS_AHEAD = 2;
+/** Training goes on during a vote, but not up to the next height: validators could open different ones, and split their votes. */
+const MAX_HEIGHTS_AHEAD = 1.5;
 /** Training could be over before a missing validator has added its rows. But in a large fleet, some are always missing. */
 const MAX_MISSING_SHARE = 0.1;
 

@@ -21,12 +21,11 @@ describe('weights by rows', () => {
   });
 
   it('tell other owners the rounded rows of the fleet', () => {
-    expect(weightsAfter({ anna: 230, bert: 11, north: 5000 }).claimTo('north')).toBe(1200);
+    expect(weightsAfter({ anna: 50_000, bert: 11, north: 5000 }).claimTo('north')).toBe(51_000);
   });
 
-  it('let no liar silence the others', () => {
+  it('let no lying owner silence the others', () => {
     expect(weightsAfter({ south: 1e12, north: 3000 }).weightOf('north')).toBe(1);
-    expect(weightsAfter({ anna: 1e12, bert: 1000, north: 3000 }).weightOf('north')).toBe(0.25);
   });
 });
 

@@ -29,7 +29,13 @@ async function rateOf({ workMs = [1, 1], delayMs = 0, spec = specOf(), ...more }
     const self = String(index);
     const pace = new AdaptivePace({
       ...{ ...world, spec, cores: Number.POSITIVE_INFINITY, cpuMs: () => work * rounds[index]! },
-      ...{ isFullSpeed: () => true, hasPeers: () => members.length > 1, fastModels: () => 1, ...more },
+      ...{
+        isFullSpeed: () => true,
+        hasPeers: () => members.length > 1,
+        follows: () => true,
+        otherModels: () => [],
+        ...more,
+      },
     });
     return new ExchangeLoop({
       ...{ ...world, pace, waitMilliseconds: 200, sendPolicy: STEADY, trust: () => 1 },
@@ -78,12 +84,24 @@ describe('an adaptive pace', () => {
     expect(await rateOf({ delayMs: 60_000 })).toBe(5);
   });
 
+  it('is not hurried by peers that it does not follow', async () => {
+    expect(await rateOf({ follows: () => false })).toBeLessThan(7);
+  });
+
   it('leaves a fifth of the CPU limit unused', async () => {
     expect(await rateOf({ workMs: [10, 10], cores: 0.25 })).toBe(20);
   });
 
-  it.each([1, 4])('keeps %i models below the rate that seats accept', async (models) => {
-    const rate = models * (await rateOf({ fastModels: () => models, spec: specOf(1) }));
+  it.each([
+    [1, 0],
+    [4, 0],
+    [1, 10],
+  ])('keeps %i fast and %i other models below the rate that seats accept', async (fast, slow) => {
+    const others = Array.from({ length: fast + slow - 1 }, (_, at) => ({
+      isFullSpeed: at >= slow,
+      waitMilliseconds: 200,
+    }));
+    const rate = 5 * slow + fast * (await rateOf({ otherModels: () => others, spec: specOf(1) }));
     expect(rate).toBeGreaterThan(MAX_REQUESTS_PER_SECOND / 2);
     expect(rate).toBeLessThan(MAX_REQUESTS_PER_SECOND);
   });

@@ -13,7 +13,7 @@ const isFast = (facts: Partial<TrainingFacts>, more = {}): boolean =>
 
 describe('full speed', () => {
   it.each<[string, Partial<TrainingFacts>]>([
-    ['while the next version is voted on', { age: 1490 }],
+    ['while the next version is voted on', { age: 1240 }],
     ['at the target until a version is certified', { metrics: good, certifiedAge: 0 }],
     ['without one validator of ten', { peers: [undefined, ...new Array(8).fill(peer)] }],
   ])('goes on %s', (_, facts) => {
@@ -23,7 +23,7 @@ describe('full speed', () => {
   it.each<[string, Partial<TrainingFacts>]>([
     ['at the target', { metrics: good }],
     ['at a plateau below the target', { isAtPlateau: true }],
-    ['two heights after the last certificate', { age: 1500 }],
+    ['half a height after a version that is not certified yet', { age: 1250 }],
     ['while a peer is silent', { peers: [peer, undefined] }],
     ['while a peer has not begun', { peers: [peer, { age: 0 }] }],
     ['while a peer reads new data', { peers: [peer, { ...peer, loading: 'reading' }] }],
