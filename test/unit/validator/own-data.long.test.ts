@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { createLearner, type LearnerInit } from '../../../src/learning/index.ts';
 import { patients, WARD_DATA } from '../learning/wards.ts';
 import { digits, eventually, Flock } from './flock.ts';
 import { tapTraffic, tracesOf } from './traffic.ts';
@@ -20,7 +21,7 @@ test('validators with different private files certify versions, agree on the bes
   const model = digits({
     architecture: { preset: 'logistic' },
     data: WARD_DATA,
-    learning: { waitMilliseconds: 50, baseline: true },
+    learning: { waitMilliseconds: 50, baseline: true, weighByRows: true },
     serving: { version: 'best' },
   });
   await flock.charter(
@@ -28,7 +29,14 @@ test('validators with different private files certify versions, agree on the bes
     [model],
     [{ model: model.uid, index: 0, of: 1, holders: members.map((one) => one.peerId) }],
   );
-  await Promise.all(birds.map((bird) => flock.start(bird)));
+  let trusts = (): number[] => [];
+  const watched = (init: LearnerInit) => {
+    const learner = createLearner(init);
+    const { mock } = vi.spyOn(learner, 'merge');
+    trusts = () => mock.calls.map(([, sender]) => sender!.trust);
+    return learner;
+  };
+  await Promise.all(birds.map((bird, i) => flock.start(bird, i === 0 ? { createLearner: watched } : {})));
 
   let first: string | undefined;
   const all = await eventually('all validators to choose one version that has beaten the first', 90, async () => {
@@ -48,6 +56,7 @@ test('validators with different private files certify versions, agree on the bes
     expect(losses.length).toBeGreaterThan(0);
   }
   expect(new Set(all.map(({ best }) => best.metrics.loss)).size).toBe(3);
+  expect(trusts().at(-1), 'the weight of a peer with fewer rows').toBeLessThan(0.9);
 
   const sent = traffic.sent();
   // The schema in a manifest, and a field of reports.
