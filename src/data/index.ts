@@ -1,6 +1,7 @@
 // Datasets: sources and file formats, read into rows and a schema, and split for training and testing.
 // It imports base, api, codec and disk. Files are fetched by a function that is passed in. Other modules import only this file.
 
+export { MAX_TARGET, robustTargetScaling } from './bins/column-statistics.ts';
 export * from './bins/encoding.ts';
 export { declaredEncoding, fitEncoding } from './bins/fit-encoding.ts';
 export { suggestArchitecture } from './bins/suggest-bins.ts';

@@ -1,7 +1,7 @@
 /** Suggests `data.schema` for a table. Others will read it, so its numbers are rounded, and rare names are pointed out. Pure. */
 import type { DataSchema } from '../api/index.ts';
 import { cut } from '../base/index.ts';
-import { columnsOf, sampledRows } from './bins/column-statistics.ts';
+import { columnsOf, momentsOf, robustTargetScaling, sampledRows, withoutOutliers } from './bins/column-statistics.ts';
 import { suggestArchitecture, suggestBins } from './bins/suggest-bins.ts';
 import type { Dataset } from './dataset.ts';
 import type { SourceColumn } from './schema.ts';
@@ -65,9 +65,12 @@ export function suggestSchema(table: Dataset, isText: boolean): Suggestion {
       warnings.push(...rareNames(`Column ${cut(name, 60)} has rare categories`, categories, sums.subarray(start, at)));
       return { name, categories: [...categories], ...(fill === undefined ? {} : { fill: String(fill) }) };
     }
-    const scaling = kind === 'boolean' ? undefined : rounded((means[start] ?? 0) + origin, deviationOf(factors[start]));
-    const values = scaling && sample?.[start];
-    const bins = values && suggestBins(values, origin, numbers)?.map(plain);
+    const values = sample?.[start];
+    const { mean = 0, deviation } = values
+      ? momentsOf(withoutOutliers(values))
+      : { mean: means[start], deviation: deviationOf(factors[start]) };
+    const scaling = kind === 'boolean' ? undefined : rounded(mean + origin, deviation);
+    const bins = scaling && values && suggestBins(values, origin, numbers)?.map(plain);
     return {
       name,
       ...(kind === 'number' ? {} : { kind }),
@@ -105,11 +108,8 @@ function fillOf({ kind, fill }: SourceColumn, offset = '0'): string {
 }
 
 function targetOf(labels: Dataset['labels']): ReturnType<typeof rounded> {
-  let [sum, squares] = [0, 0];
-  for (const label of labels) sum += label;
-  const mean = sum / labels.length;
-  for (const label of labels) squares += (label - mean) ** 2;
-  return rounded(mean, Math.sqrt(squares / labels.length));
+  const { offset, factor } = robustTargetScaling(labels);
+  return rounded(offset, 1 / factor);
 }
 
 /** The sum of each feature, which for a category is its number of rows. */

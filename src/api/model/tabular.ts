@@ -5,7 +5,7 @@ import { chosen } from './explicit.ts';
 import type { Learning } from './learning.ts';
 import { DEFAULT_OPTIMIZER } from './optimizer.ts';
 
-const OPTIMIZER = { name: 'adam', learningRate: '0.004', weightDecay: '0.2' } as const;
+const OPTIMIZER = { ...DEFAULT_OPTIMIZER, weightDecay: '0.01' } as const;
 const BATCH_SIZE = 128;
 
 export const isTabular = ({ architecture }: { readonly architecture: Pick<Architecture, 'preset'> }): boolean =>

@@ -1,9 +1,13 @@
-import type { Dataset } from '../dataset.ts';
+import type { Dataset, Labels } from '../dataset.ts';
 import type { Rows } from '../split.ts';
 
 /** Bins are fitted to a sample, so that time and memory do not grow with the table. */
 const MAX_ROWS = 32_768;
 const MAX_VALUES = 4 * 1024 * 1024;
+/** At each end of a column, one value in this many may be an outlier. */
+const ROWS_PER_OUTLIER = 2000;
+/** Preset tabular clips scaled labels to this size. */
+export const MAX_TARGET = 8;
 
 /** Evenly spaced rows, in the order of the file. */
 export function sampledRows(rows: Rows, columns: number): Rows {
@@ -26,6 +30,18 @@ export function winsorized(values: Float32Array, count: number): Float32Array | 
   const sorted = values.toSorted();
   const [low = 0, high = 0] = [sorted[count], sorted.at(-1 - count)];
   return low < high ? values.map((value) => Math.min(high, Math.max(low, value))) : undefined;
+}
+
+/** In a column that is constant otherwise, the rare values are all that it says, and stay. */
+export const withoutOutliers = (values: Float32Array): Float32Array =>
+  winsorized(values, Math.ceil(values.length / ROWS_PER_OUTLIER)) ?? values;
+
+/** Standardises quantities without their outliers. With a long tail the factor is lower, so that only outliers exceed MAX_TARGET. */
+export function robustTargetScaling(labels: Labels): { readonly offset: number; readonly factor: number } {
+  const values = withoutOutliers(new Float32Array(labels));
+  const { mean, deviation } = momentsOf(values);
+  const spread = values.reduce((most, value) => Math.max(most, Math.abs(value - mean) / MAX_TARGET), deviation);
+  return { offset: mean, factor: 1 / (spread || 1) };
 }
 
 export function momentsOf(values: Float32Array): { readonly mean: number; readonly deviation: number } {

@@ -4,15 +4,13 @@ import type { Dataset } from '../dataset.ts';
 import { originsOf } from '../features.ts';
 import { labelsAt } from '../label-arrays.ts';
 import type { InputScaling, Rows } from '../split.ts';
-import { columnsOf, momentsOf, quantileEdges, sampledRows, winsorized } from './column-statistics.ts';
+import { columnsOf, momentsOf, quantileEdges, sampledRows, withoutOutliers } from './column-statistics.ts';
 import type { Encoding, Ramp } from './encoding.ts';
 import { labelSplits, targetsOf } from './label-splits.ts';
 
 /** The cost of a step grows with the bins of all features together. */
 const MAX_QUANTILE_BINS = { feature: 8, table: 256 } as const;
 const MAX_SPLITS = 128;
-/** At each end of a feature, one value in this many may be an outlier. */
-const ROWS_PER_OUTLIER = 2000;
 /** The standard deviation of a ramp over a whole feature, and the height of one for a feature with two values. */
 const SPREAD = 0.5;
 /** As a share of a bin's width. It limits the height of a ramp that few rows reach. */
@@ -61,7 +59,7 @@ function scaledFeature(given: Float32Array, scale: number | undefined) {
   const [first = 0] = given;
   const second = given.find((value) => value !== first);
   const isNumber = given.some((value) => value !== first && value !== second);
-  const values = isNumber ? (winsorized(given, Math.ceil(given.length / ROWS_PER_OUTLIER)) ?? given) : given;
+  const values = isNumber ? withoutOutliers(given) : given;
   const { mean, deviation } = scale === undefined ? momentsOf(values) : { mean: 0, deviation: scale };
   const [offset, factor] = [Math.fround(mean), deviation > 1e-12 ? Math.fround(1 / deviation) : 0];
   const scaled = (value: number): number => (value - offset) * factor;

@@ -1,6 +1,6 @@
 /** Finds the values of a feature at which the label changes, as a decision tree on this one feature does. Pure. */
 import type { Labels } from '../dataset.ts';
-import { momentsOf } from './column-statistics.ts';
+import { momentsOf, withoutOutliers } from './column-statistics.ts';
 
 const MIN_LEAF_ROWS = 5;
 const MAX_SPLITS = 32;
@@ -18,8 +18,9 @@ export interface Targets {
 export function targetsOf(labels: Labels, classes: number): Targets {
   const values = Float32Array.from(labels);
   if (classes === 0) {
-    const { mean, deviation } = momentsOf(values);
-    const lengths = values.map((label) => (label - mean) / (deviation || 1));
+    const usual = withoutOutliers(values);
+    const { mean, deviation } = momentsOf(usual);
+    const lengths = usual.map((label) => (label - mean) / (deviation || 1));
     return { axes: new Int32Array(labels.length), lengths, dimensions: 1 };
   }
   const counts = new Float64Array(classes);

@@ -22,13 +22,15 @@ export function convertRamps(
   kernel: Float32Array,
   bias: Float32Array,
   { from, to }: Readonly<Record<'from' | 'to', Encoding>>,
-  earlierOf: (feature: number) => EarlierFeature,
+  earlierOf: (feature: number) => EarlierFeature | undefined,
 ): Float32Array {
   const units = bias.length;
   const converted = new Float32Array(to.length * units);
   const before = byFeature(from);
   for (const [feature, ramps] of byFeature(to)) {
-    const { feature: source, valueAt } = earlierOf(feature);
+    const earlier = earlierOf(feature);
+    if (earlier === undefined) continue;
+    const { feature: source, valueAt } = earlier;
     const old = before.get(source) ?? [];
     for (let unit = 0; unit < units; unit++) {
       const sum = (of: typeof ramps, weights: Float32Array, x: number): number =>

@@ -81,10 +81,14 @@ function earlierFeatures(
   from: ModelDescription,
   to: ModelDescription,
   isRescaled: boolean,
-): (feature: number) => EarlierFeature {
+): (feature: number) => EarlierFeature | undefined {
   const sources = sourcesOf(featureNames(from), featureNames(to), Math.max(from.columns, to.columns));
+  const [earlierColumns, columns] = [columnNames(from), columnNames(to)];
   return (present) => {
     const feature = sources[present] ?? present;
+    const [was = '', is = ''] = [earlierColumns[feature], columns[present]];
+    // A category or a column can be renamed, but no category moves to another column.
+    if (was !== is && (columns.includes(was) || earlierColumns.includes(is))) return undefined;
     const [before, now] = [scalingAt(from.scaling, feature), scalingAt(to.scaling, present)];
     return {
       feature,
@@ -156,6 +160,10 @@ function sourcesOf(before: readonly string[], now: readonly string[], length: nu
   const left = [...found.keys()].filter((i) => !taken.has(i)).values();
   return found.map((place, i) => place ?? left.next().value ?? i);
 }
+
+/** The column of each feature. */
+const columnNames = ({ schema }: ModelDescription): string[] =>
+  (schema?.columns ?? []).flatMap(({ name, categories = [''] }, i) => categories.map(() => name ?? String(i)));
 
 const featureNames = ({ schema }: ModelDescription): string[] =>
   (schema?.columns ?? []).flatMap(({ name, categories = [''] }, i) =>

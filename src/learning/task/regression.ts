@@ -1,5 +1,6 @@
 import type * as Core from '@tensorflow/tfjs-core';
-import type { Labels } from '../../data/index.ts';
+import { isTabular } from '../../api/index.ts';
+import { type Labels, MAX_TARGET } from '../../data/index.ts';
 import type { Meter, Task } from './task.ts';
 import type { TargetScaling, TaskOptions } from './task-options.ts';
 
@@ -10,9 +11,10 @@ const BASELINE_LOSS = 1;
  * Predicts a quantity. The model learns standardised targets, so that the same learning rate and the same limits for received models
  * work for any unit. The loss is the mean squared error of those; predictions are in the unit of the labels.
  */
-export function regression({ targetScaling = { offset: 0, factor: 1 } }: TaskOptions): Task {
+export function regression({ architecture, targetScaling = { offset: 0, factor: 1 } }: TaskOptions): Task {
   const { offset, factor } = targetScaling;
-  const targetOf = (label: number): number => (label - offset) * factor;
+  const limit = isTabular({ architecture }) ? MAX_TARGET : Number.POSITIVE_INFINITY;
+  const targetOf = (label: number): number => Math.max(-limit, Math.min(limit, (label - offset) * factor));
   const quantityOf = (outputs: Float32Array): number => (outputs[0] as number) / factor + offset;
   return {
     output: {

@@ -1,4 +1,5 @@
-import { type Dataset, labelsAt, ModelError, type Rows } from '../../data/index.ts';
+import { isTabular } from '../../api/index.ts';
+import { type Dataset, labelsAt, ModelError, type Rows, robustTargetScaling } from '../../data/index.ts';
 import type { LearnableModelSpec } from '../spec.ts';
 import { classWeightsOf } from '../task/class-weights.ts';
 import { targetScalingOf } from '../task/regression.ts';
@@ -21,7 +22,8 @@ export function fitTask(spec: LearnableModelSpec, table: Dataset, rows: Rows, gi
     const declared = target && { offset: Number(target.offset), factor: Number(target.factor) };
     if (declared?.factor === 0)
       throw new ModelError('data.schema.target.factor is 0. Set it to 1 / standard deviation of the labels.');
-    return taskOf({ task, architecture, classes, targetScaling: given ?? declared ?? targetScalingOf(labels()) });
+    const scalingOf = isTabular(spec) ? robustTargetScaling : targetScalingOf;
+    return taskOf({ task, architecture, classes, targetScaling: given ?? declared ?? scalingOf(labels()) });
   }
   if (learning.target?.metric === 'auc' && classes !== 2) {
     throw new ModelError(

@@ -15,7 +15,7 @@ const limits = { architecture, task: 'regression', file: csv(LIMIT) };
 describe('preset tabular', () => {
   it('learns that one exact amount decides the class', async () => {
     const rows = loans(1, 600).map((row, i) => ({ ...row, income: i % 40, outcome: i % 40 === 17 ? 'b' : 'a' }));
-    const { engine } = train(await started({ architecture, file: csv('income,debt,outcome', rows) }));
+    const { engine } = train(await started({ architecture, file: csv('income,debt,outcome', rows) }), 40);
     expect(engine.predict([16, 17, 18].map((income) => [income, 900])).map(([, b]) => Math.round(b!))).toEqual([
       0, 1, 0,
     ]);
@@ -28,6 +28,11 @@ describe('preset tabular', () => {
     expect(engine.evaluate().metrics?.r2).toBeGreaterThan(0.95);
     const [highest, absurd] = engine.predict([3800, 1e9].map((income) => ({ income, debt: 900, region: 'east' })));
     expect(absurd).toEqual(highest);
+  });
+
+  it('learns despite an absurd label', async () => {
+    const file = csv(LIMIT, [...loans(1, 1000), { ...loans(2)[0], limit: 99_999_999 }]);
+    expect(train(await started({ ...limits, file })).engine.evaluate().metrics?.r2).toBeGreaterThan(0.9);
   });
 
   it.each(['manifest.cbor', 'model.json'])(
@@ -55,7 +60,10 @@ describe('preset tabular', () => {
       return completeSpec(ModelSpec.parse(written), { written });
     };
     const choice = { batchSize: 32, optimizer: { name: 'sgd', learningRate: '0.1' } };
-    expect(tabularLearningOf(specOf({}).learning)).toMatchObject({ batchSize: 128, optimizer: { name: 'adam' } });
+    expect(tabularLearningOf(specOf({}).learning)).toMatchObject({
+      batchSize: 128,
+      optimizer: { weightDecay: '0.01' },
+    });
     expect(tabularLearningOf(specOf(choice).learning)).toMatchObject(choice);
     expect(requiredAfter('0.3.0', specOf({}))).toContain('architecture.preset');
   });
@@ -75,6 +83,7 @@ describe('preset tabular among owners', () => {
 
   it('suggests rounded bins without the extremes, and none for few rows', async () => {
     const { columns } = await suggested([...loans(), { ...loans()[0], income: 98_765 }]);
+    expect(columns?.[0]?.factor).toBe('0.002');
     expect(columns?.[0]?.bins?.join(' ')).toMatch(/^([23]\d\d0 ?){5}$/);
     expect((await suggested(loans(1, 60))).columns?.[0]).not.toHaveProperty('bins');
   });
