@@ -11,8 +11,8 @@ import { patchListen } from './listen.ts';
 import { patchLookup } from './lookup.ts';
 import { KUBELET_PIPE_FD, readPodParameters } from './pod-parameters.ts';
 
-/** Interval at which the compile cache is written, ms. A killed process would lose it. */
-const FLUSH_CACHE_MS = 10_000;
+/** When the compile cache is written. A killed process would lose it, and the first validators need that of the operator within seconds. */
+const FLUSH_CACHE_MS = [2000, 4000, 6000, 10_000];
 
 const pod = readPodParameters(import.meta.url);
 const network = new NetworkFiles(pod.network);
@@ -21,7 +21,7 @@ if (isMainThread) {
   kubeletPipe.on('error', () => undefined);
   kubeletPipe.on('close', () => process.kill(process.pid, 'SIGTERM'));
   kubeletPipe.resume().unref();
-  setTimeout(flushCompileCache, FLUSH_CACHE_MS).unref();
+  for (const delay of FLUSH_CACHE_MS) setTimeout(flushCompileCache, delay).unref();
 }
 patchLookup(pod, network);
 patchListen(pod, network);
