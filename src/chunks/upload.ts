@@ -2,7 +2,7 @@
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../codec/index.ts';
-import { cidOf, cidSchema, DAG_CBOR } from './cid.ts';
+import { cidOf, cidSchema, DAG_CBOR, RAW } from './cid.ts';
 
 /** Requests a block of an upload, with the messages of block-protocol.ts. */
 export const DATA_PROTOCOL = '/murmuration/data/1.0.0';
@@ -11,8 +11,11 @@ export const UPLOAD_CHUNK_BYTES = 1024 * 1024;
 
 const LIMITS = { what: 'the manifest of an upload', maxBytes: UPLOAD_CHUNK_BYTES };
 
+/** The CID of a manifest is public. As a chunk of shared data, that of own data would be served. */
+const chunkSchema = cidSchema.refine(({ code }) => code === RAW, 'must be the CID of raw bytes');
+
 const fileSchema = z
-  .strictObject({ name: z.string().min(1).max(1024), bytes: z.int().nonnegative(), chunks: z.array(cidSchema) })
+  .strictObject({ name: z.string().min(1).max(1024), bytes: z.int().nonnegative(), chunks: z.array(chunkSchema) })
   .refine(
     ({ bytes, chunks }) => chunks.length === Math.ceil(bytes / UPLOAD_CHUNK_BYTES),
     'has the wrong number of chunks',

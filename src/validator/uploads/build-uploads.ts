@@ -40,7 +40,8 @@ export async function buildUploads(context: ValidatorContext, opened: AsyncDispo
     log,
   });
   overlay.onCharter((charter) => {
-    store.follow(wantedUploads(charter, overlay.peerId), namesAllUploads(charter, overlay.peerId));
+    const models = charter.models.map(({ uid }) => uid);
+    store.follow(wantedUploads(charter, overlay.peerId), namesAllUploads(charter, overlay.peerId), models);
     replication.check();
   });
   const limits = { maxRequestBytes: MAX_BLOCK_REQUEST_BYTES, timeoutMs: BLOCK_TIMEOUT_MS, maxConcurrentPerPeer: 8 };

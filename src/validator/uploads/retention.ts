@@ -30,6 +30,8 @@ export class Retention {
   readonly #world: Pick<World, 'disk' | 'monotonic'>;
   #lastWhole: LastWhole = {};
   #saved: LastWhole = {};
+  /** The kept uploads that a charter has named since the start. */
+  #seen: ReadonlySet<string> = new Set();
   #deadlines: ReadonlyMap<string, number> = new Map();
 
   private constructor(file: string, world: Pick<World, 'disk' | 'monotonic'>) {
@@ -52,13 +54,32 @@ export class Retention {
     return retention;
   }
 
-  /** Those that are wanted, and those that a Model had before, until its new ones are whole. */
-  async kept(wanted: readonly WantedUpload[], isWhole: (upload: string) => boolean): Promise<ReadonlySet<string>> {
+  /** Call it under a charter that may lack uploads. What is missing afterwards was not seen to be removed. */
+  pause(): void {
+    this.#seen = new Set();
+  }
+
+  /**
+   * Those that are wanted, and those that a Model had before, until its new ones are whole.
+   * @param models uids of Models, also of those without uploads
+   */
+  async kept(
+    wanted: readonly WantedUpload[],
+    models: readonly string[],
+    isWhole: (upload: string) => boolean,
+  ): Promise<ReadonlySet<string>> {
     const next: LastWhole = {};
-    for (const [uid, uploads] of Map.groupBy(wanted, ({ model }) => model)) {
-      const named = uploads.map(({ cid }) => cid);
-      next[uid] = named.every(isWhole) ? named : (this.#lastWhole[uid] ?? []);
+    const byModel = Map.groupBy(wanted, ({ model }) => model);
+    for (const uid of new Set([...models, ...byModel.keys()])) {
+      const named = (byModel.get(uid) ?? []).map(({ cid }) => cid);
+      const before = this.#lastWhole[uid] ?? [];
+      // A rollback of the CRDs prunes the fields that name uploads.
+      const mayBePruned = named.length < before.length && before.some((cid) => !this.#seen.has(cid));
+      const uploads = named.every(isWhole) && !mayBePruned ? named : before;
+      if (uploads.length > 0) next[uid] = uploads;
     }
+    const [current, earlier] = [wanted.map(({ cid }) => cid), Object.values(next).flat()];
+    this.#seen = new Set([...current, ...earlier.filter((cid) => this.#seen.has(cid))]);
     this.#lastWhole = next;
     try {
       if (!deepEqual(next, this.#saved)) await replaceFile(this.#world.disk, this.#file, encode(next));
@@ -66,7 +87,7 @@ export class Retention {
     } catch (error) {
       if (!isVolumeFull(error)) throw error; // deleting must go on, and the next call writes it
     }
-    return new Set([...wanted.map(({ cid }) => cid), ...Object.values(next).flat()]);
+    return new Set([...current, ...earlier]);
   }
 
   /**

@@ -46,6 +46,7 @@ export class UploadStore {
   /** Room is granted and blocks are deleted one after another. */
   readonly #inTurn = oneAtATime();
   #wanted: readonly WantedUpload[] = [];
+  #models: readonly string[] = [];
   #mayDelete = false;
 
   constructor({ blocks, volume, retention }: UploadStoreOptions) {
@@ -59,10 +60,15 @@ export class UploadStore {
     return this.#wanted;
   }
 
-  /** @param mayDelete whether other uploads are known to have no Model */
-  follow(wanted: readonly WantedUpload[], mayDelete: boolean): void {
+  /**
+   * @param mayDelete whether other uploads are known to have no Model
+   * @param models uids of all Models
+   */
+  follow(wanted: readonly WantedUpload[], mayDelete: boolean, models: readonly string[] = []): void {
     if (!deepEqual(wanted, this.#wanted)) this.#wanted = wanted;
     this.#mayDelete = mayDelete;
+    this.#models = models;
+    if (!mayDelete) this.#retention.pause();
   }
 
   isWanted(upload: string): boolean {
@@ -153,9 +159,9 @@ export class UploadStore {
 
   async #sweep({ isFull }: { readonly isFull: boolean }): Promise<number> {
     if (!this.#mayDelete) return 0;
-    const wanted = this.#wanted;
+    const [wanted, models] = [this.#wanted, this.#models];
     for (const { cid } of wanted) await this.manifest(cid);
-    const kept = await this.#retention.kept(wanted, (upload) => this.isWhole(upload));
+    const kept = await this.#retention.kept(wanted, models, (upload) => this.isWhole(upload));
     for (const upload of kept) await this.manifest(upload);
     const uploads = [...this.#known].map(([upload, { lengths }]) => ({
       blocks: lengths.keys(),

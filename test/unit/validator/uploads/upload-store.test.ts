@@ -67,6 +67,15 @@ describe('a validator', () => {
     for (const name of [upload.source.cid, chunk]) expect(await one.store.readShared(name)).toBeUndefined();
   });
 
+  it('does not pass on the manifest of own data as a chunk of others', async () => {
+    const { one, upload } = await holding('a', { salt: new Uint8Array(16) });
+    const block = encode({ v: 1, files: [{ name: 'a', bytes: upload.block.length, chunks: [upload.cid] }] });
+    const cid = `${cidOf(block, DAG_CBOR)}`;
+    one.store.follow([{ model: 'other', cid, from: 'validators' }], true);
+    await expect(one.store.put(cid, cid, block)).rejects.toThrow(/raw/);
+    expect(await one.store.readShared(upload.source.cid)).toBeUndefined();
+  });
+
   it('names the size of volume that an upload needs, and fetches it when it has that', async () => {
     const { one, upload } = await holding('ab');
     const small = await holder();
@@ -100,6 +109,24 @@ describe('data', () => {
     await again.take(next);
     expect(await again.after(1)).toBe(2);
     expect(await again.read(next)).toEqual(contentOf('b'));
+  });
+
+  it('go when they are removed from their Model', async () => {
+    const { one } = await holding('a');
+    await one.after(0);
+    one.store.follow([], true, ['m']);
+    expect(await one.after(1)).toBe(0);
+  });
+
+  it('stay with a Model that has lost their field in a rollback', async () => {
+    const { one } = await holding('a');
+    await one.after(0);
+    await one.close();
+    const again = await holder(one.folder);
+    again.store.follow([], true, ['m']);
+    expect(await again.after(600)).toBe(2);
+    again.want({});
+    expect(await again.after(1)).toBe(0);
   });
 
   it('of an interrupted upload stay for an hour', async () => {
