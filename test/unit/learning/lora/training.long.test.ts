@@ -30,6 +30,15 @@ type DropCache = [string, Parameters<typeof loraEngine>[2], Parameters<typeof lo
 const train = (engine: Engine, rounds: number) => Array.from({ length: rounds }, () => engine.update());
 
 describe('LoRA of a language model', () => {
+  it('has the base model as its baseline', async () => {
+    const engine = await start('llama', { learning });
+    const base = engine.evaluate().loss;
+    train(engine, 3);
+    const { metrics, baseline } = engine.analyze(engine.snapshot());
+    expect(baseline.metrics.loss).toBeCloseTo(base, 5);
+    expect(metrics.loss).toBeLessThan(base);
+  });
+
   it('lowers the perplexity in a fleet, and judges with less than a fifth of the work', async () => {
     const fleet = [0, 1].map((index) => start('llama', { learning }, { partition: { index, of: 2 } }));
     const [a, b] = (await Promise.all(fleet)) as [Engine, Engine];

@@ -24,6 +24,15 @@ describe('a calibration', () => {
     expect(Math.abs(fitScale(rows) * factor - 1)).toBeLessThan(0.1);
   });
 
+  it('keeps the odds that class weights ask for', () => {
+    const rows = draws(4000).map(({ x, label }) => ({
+      logits: Float32Array.of(0, x + Math.log(9)),
+      label,
+      weight: label ? 9 : 1,
+    }));
+    expect(Math.abs(fitScale(rows) - 1)).toBeLessThan(0.1);
+  });
+
   it('does not become certain because ten rows are right', () => {
     const rows = Array.from({ length: 10 }, () => ({ logits: Float32Array.of(0, 2), label: 1, weight: 1 }));
     expect(fitScale(rows)).toBeLessThan(1.2);
