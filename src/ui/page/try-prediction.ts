@@ -9,6 +9,12 @@ import { tableOf } from './table.ts';
 const MAX_CLASSES = 5;
 const MAX_DIMENSIONS = 8;
 
+interface Prediction {
+  readonly predictions: readonly [readonly number[]];
+  readonly classes?: readonly string[];
+  readonly version?: { readonly training?: true };
+}
+
 export function makePrediction(ask: Ask, metadata: ModelMetadata): HTMLElement {
   const isEmbedding = metadata.task === 'embedding';
   const fields = fieldsOf(metadata);
@@ -27,10 +33,17 @@ export function makePrediction(ask: Ask, metadata: ModelMetadata): HTMLElement {
   return form;
 }
 
-async function predict(ask: Ask, instance: unknown, { schema }: ModelMetadata): Promise<HTMLElement> {
+async function predict(ask: Ask, instance: unknown, metadata: ModelMetadata): Promise<HTMLElement> {
   const answer = await ask('predict', { input: { instances: [instance] } });
-  const { predictions, classes }: { predictions: [number[]]; classes?: string[] } = await answer.json();
-  const [values] = predictions;
+  const prediction: Prediction = await answer.json();
+  const note =
+    prediction.version?.training === true
+      ? 'This answer is from the weights in training, not from a certified version.'
+      : '';
+  return el('div', {}, figureOf(prediction, metadata), el('p', { class: 'hint' }, note));
+}
+
+function figureOf({ predictions: [values], classes }: Prediction, { schema }: ModelMetadata): HTMLElement {
   if (values.length === 1) {
     const value = `${Number(values[0]?.toPrecision(6))} ${schema?.labelUnit ?? ''}`;
     return el('p', {}, `${schema?.label ?? 'Prediction'}: `, el('strong', {}, value.trim()));
