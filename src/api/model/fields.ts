@@ -176,7 +176,8 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'serving.apiKeySecretRef': local('0.3.0', { ...SECRET, sentTo: [] }),
 
   // One validator that knows it is enough.
-  backup: local('0.4.0', { views: [], olderReaders: 'ignore', fields: ['url'] }),
+  backup: local('0.4.0', { views: [], olderReaders: 'ignore', fields: [] }),
+  'backup.url': local('0.4.0', { access: 'url', olderReaders: 'ignore' }),
 };
 
 /** A row with its defaults. `parent` is empty at the top of the spec. */
