@@ -45,6 +45,8 @@ export const ANNOTATIONS = {
   resumeUpgrade: 'murmuration.dev/resume-upgrade',
   /** On a Model, from its creation: the uid of the model of an agreement that it stands for. */
   agreedUid: 'murmuration.dev/agreed-uid',
+  /** On a Network: what `murmur network invite` has written. */
+  invitation: 'murmuration.dev/invitation',
   /** On a Model that the operator has created for a job. It names job and deployment. */
   job: 'murmuration.dev/job',
 } as const;

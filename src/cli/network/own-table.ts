@@ -8,6 +8,7 @@ import { type AgreedModel, printable } from '../../joint/index.ts';
 import { type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
 import type { Io } from '../io.ts';
 import { type InspectFlags, inspectFile, taskText } from '../train/inspect.ts';
+import { earlyStoppingOf } from '../train/new-model.ts';
 
 /** An owner's file, and how it is written. */
 export type OwnFileFlags = Pick<ReadingFlags, 'file' | 'label' | 'dialect'>;
@@ -37,7 +38,7 @@ export async function suggestSpec(flags: InspectFlags, io: Io) {
     return {
       ...defined({ task, architecture }),
       data: defined({ partition: 'own', label, missing, missingValues, schema }),
-      learning: { pace: 'adaptive', earlyStopping: {} },
+      learning: { pace: 'adaptive', earlyStopping: earlyStoppingOf(found) },
     };
   } finally {
     table.close();

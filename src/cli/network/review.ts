@@ -1,5 +1,13 @@
 /** Describes an agreement to the administrator who is to sign it. Pure. */
-import { type DataSchema, hasAdaptivePace, loraSettingsOf, ModelSpec, weighsByRows } from '../../api/index.ts';
+import {
+  type DataSchema,
+  hasAdaptivePace,
+  isTabular,
+  loraSettingsOf,
+  ModelSpec,
+  tabularLearningOf,
+  weighsByRows,
+} from '../../api/index.ts';
 import { cut, deepEqual, FULL_FACTOR, isRecord } from '../../base/index.ts';
 import { bytes, count, plural } from '../../client/numbers.ts';
 import {
@@ -112,7 +120,8 @@ export function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost |
     typeof size === 'object' && size.training ? `, of which ${bytes(size.training)} for training` : '';
   const columns = data?.schema?.columns?.map((column) => column.name) ?? data?.text;
   const { privacy } = learning;
-  const { localSteps, batchSize } = pretrained?.lora === undefined ? learning : loraSettingsOf(spec);
+  const settings = isTabular(spec) ? tabularLearningOf(learning) : learning;
+  const { localSteps, batchSize } = pretrained?.lora === undefined ? settings : loraSettingsOf(spec);
   const fullSpeed = hasAdaptivePace(learning) ? 'at full speed until the model is trained, then ' : '';
   const rows = {
     size:

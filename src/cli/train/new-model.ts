@@ -53,7 +53,7 @@ export function baseOf({ kind, shape = [] }: FileInspection, given: string | und
 const loraEveryAge = (rows: number): number => Math.min(100, Math.max(20, 10 * Math.round(rows / 50)));
 
 /** Without `minDelta`, training on easy data would never end. Preset tabular has large batches, and needs few. */
-function earlyStoppingOf({ task, rows, architecture }: FileInspection): object {
+export function earlyStoppingOf({ task, rows, architecture }: FileInspection): object {
   if (task === 'generation') return { patience: 2 * loraEveryAge(rows), minDelta: '0.01' };
   const patience = architecture !== undefined || rows < MANY_ROWS ? SHORT_PATIENCE : undefined;
   return defined({ patience, minDelta: task === 'regression' ? '0.0001' : '0.0005' });

@@ -9,6 +9,7 @@ import type { Io } from '../../io.ts';
 import { checkedCosts, progressText } from '../../network/approval.ts';
 import { readInvitation, readModels, writeOwnFile } from '../../network/files.ts';
 import { signGiven } from '../../network/given-agreements.ts';
+import { recordInvitation } from '../../network/invited-model.ts';
 import { checkOwnFile, type OwnFileFlags, suggestSpec, withOwnCategories } from '../../network/own-table.ts';
 import { firstAgreement, modelOf } from '../../network/proposal.ts';
 import { modelLines } from '../../network/review.ts';
@@ -32,11 +33,12 @@ export async function networkInvite(flags: InviteFlags, io: Io): Promise<void> {
   const costs = await checkedCosts({ models: [model] }, async () => 'not asked');
   await checkOwnFile(model, flags, io);
   await withSeat(model, flags, io, async (connection, card) => {
-    const file = await writeOwnFile(out, `${JSON.stringify({ card, model }, null, 2)}\n`, decodeInvitation, io);
+    const invitation = await recordInvitation(connection, { card, model });
+    const file = await writeOwnFile(out, `${JSON.stringify(invitation, null, 2)}\n`, decodeInvitation, io);
     io.note(['', ...modelLines(model, costs.get(model.uid)), ''].map(printable).join('\n'));
     const { namespace } = connection;
     if (flags.output === 'json')
-      return printJson(io.out, 'NetworkInvitation', { namespace, network: name, card, model, file });
+      return printJson(io.out, 'NetworkInvitation', { namespace, network: name, ...invitation, file });
     const address = (flags.address ?? flags.expose) === undefined ? ' --address HOST:30401' : '';
     io.out.write(
       `Your authority is ${card.authority}. The other owner should see this key when it signs.\n` +

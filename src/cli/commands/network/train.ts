@@ -1,5 +1,5 @@
 /** The last step of two owners. Each part is skipped if it is done, so the command can be repeated. See docs/adr/0066. */
-import { agreedUidOf, findCondition, type Model, parseMetrics, REASONS } from '../../../api/index.ts';
+import { agreedUidOf, findCondition, heldOutWarnings, type Model, parseMetrics, REASONS } from '../../../api/index.ts';
 import { deepEqual } from '../../../base/index.ts';
 import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
 import { listedKinds } from '../../../client/cluster/list.ts';
@@ -11,6 +11,7 @@ import type { Io } from '../../io.ts';
 import { type ApprovalFlags, checkedCosts, progressText } from '../../network/approval.ts';
 import { readAgreements } from '../../network/files.ts';
 import { joinGiven, signGiven, withRecord } from '../../network/given-agreements.ts';
+import { checkAnswer } from '../../network/invited-model.ts';
 import { type JointNetwork, waitFor } from '../../network/joint-network.ts';
 import { checkOwnFile, type OwnFileFlags, readingOf } from '../../network/own-table.ts';
 import { printJson } from '../../render/json.ts';
@@ -83,6 +84,7 @@ async function signAndJoin(
       `${file} lacks the signature of ${awaited}.`,
       'Send it there, and run this with the file that comes back.',
     );
+  for (const { agreement } of pending) checkAnswer(network, agreement);
   await checkedCosts({ models }, async () => 'not asked');
   await checkOwnFile(model, flags, io);
   await confirmSending(cluster, { ...flags, namespace: connection.namespace }, io);
@@ -151,12 +153,20 @@ function printResult(
 ): void {
   const { cid, age, metrics: measured } = status?.servedVersion ?? {};
   const metrics = parseMetrics(measured);
+  const warnings = heldOutWarnings({ status });
   if (flags.output === 'json') {
-    printJson(io.out, 'JointTrainingResult', { model: name, namespace, version: cid && { cid, age }, metrics });
+    printJson(io.out, 'JointTrainingResult', {
+      model: name,
+      namespace,
+      version: cid && { cid, age },
+      metrics,
+      warnings,
+    });
     return;
   }
   const lines = [
     `The owners have certified model ${name}.${measured === undefined ? '' : ` On your test rows: ${metricsText(metrics)}`}`,
+    ...warnings.map((one) => `! ${one}`),
     ...commandsText([
       [`murmur predict ${name} --file ${quoted(flags.file)} ${where}`, 'use the model'],
       [`murmur pull ${name} ${where}`, 'download it'],

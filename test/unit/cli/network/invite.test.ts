@@ -6,6 +6,7 @@ import { withValue } from '../../../../src/api/index.ts';
 import { a, b } from '../../joint/owners.ts';
 import { OwnerCluster } from './owner-cluster.ts';
 
+const INVITE = 'invite a.csv --name ward --owner a --address a.example:30401 --yes';
 const ACCEPT = 'accept ward-invitation.json b.csv --owner b';
 let folder: string;
 let ours: OwnerCluster;
@@ -27,7 +28,7 @@ beforeAll(async () => {
   );
   await write('a.csv', rows + more.join(''));
   ours = await OwnerCluster.start(a, folder, []);
-  const { code, err } = await ours.murmur('invite a.csv --name ward --owner a --address a.example:30401 --yes');
+  const { code, err } = await ours.murmur(INVITE);
   expect(code, err).toBe(0);
   invitation = JSON.parse(await read('ward-invitation.json'));
 });
@@ -67,9 +68,17 @@ it('adds nothing to the schema of a private Model', async () => {
   expect(await read('ward-agreement.json')).not.toContain('pipe');
 });
 
-it('makes the same agreement when it is accepted again', async () => {
+it('makes the same agreement when both owners repeat their commands', async () => {
   const { out } = await theirs.murmur(ACCEPT, 'yes');
+  await ours.murmur(INVITE);
   expect(await theirs.murmur(ACCEPT, 'yes')).toMatchObject({ code: 0, out });
+});
+
+it('does not sign an answer that changes the Model, even with --yes', async () => {
+  await invite('model.spec.learning.localSteps', 1);
+  await theirs.murmur(ACCEPT, 'yes');
+  expect((await ours.murmur('train ward-agreement.json a.csv --yes')).err).toMatch(/localSteps was \d+, and becomes 1/);
+  expect(ours.network?.spec.approved).toBeUndefined();
 });
 
 it('does not train before the other owner has signed', async () => {

@@ -53,8 +53,8 @@ export class OwnerCluster implements AsyncDisposable {
       [`GET ${KINDS}/models`]: () => listOf(cluster.models),
       [`GET ${KINDS}/networks`]: () => listOf([cluster.network ?? []].flat()),
       [`GET ${KINDS}/networks/ward`]: () => cluster.network ?? 404,
-      [`POST ${KINDS}/networks`]: (_url, body) => cluster.#store(JSON.parse(body).spec),
-      [`PATCH ${KINDS}/networks/ward`]: (_url, body) => cluster.#store(JSON.parse(body).spec),
+      [`POST ${KINDS}/networks`]: (_url, body) => cluster.#store(JSON.parse(body)),
+      [`PATCH ${KINDS}/networks/ward`]: (_url, body) => cluster.#store(JSON.parse(body)),
       'GET /api/v1/namespaces/default/configmaps/ward-agreements': () => ({
         metadata: {},
         data: { 'agreements.json': encodeAgreements(cluster.record) },
@@ -63,12 +63,19 @@ export class OwnerCluster implements AsyncDisposable {
     return cluster;
   }
 
-  #store(patch: object): Network {
-    const fields = Object.entries({ ...this.network?.spec, ...patch }).filter(([, value]) => value !== null);
+  #store({ spec, metadata }: Partial<Network>): Network {
+    const fields = Object.entries({ ...this.network?.spec, ...spec }).filter(([, value]) => value !== null);
     const generation = (this.network?.metadata.generation ?? 0) + 1;
     this.network = Network.parse({
       ...{ apiVersion: 'murmuration.dev/v1alpha1', kind: 'Network', status: this.network?.status },
-      metadata: { name: 'ward', namespace: 'default', generation, resourceVersion: String(generation) },
+      metadata: {
+        ...this.network?.metadata,
+        ...metadata,
+        name: 'ward',
+        namespace: 'default',
+        generation,
+        resourceVersion: String(generation),
+      },
       spec: Object.fromEntries(fields),
     });
     return this.network;
