@@ -56,14 +56,6 @@ export const MODELS: Readonly<Record<string, ModelDescription>> = {
   'preset pegasos': classifier({ preset: 'pegasos' }, [4], { classes: 2 }),
   'preset mlp': classifier({ preset: 'mlp' }, [4], standardised),
   'preset mlp for regression': classifier({ preset: 'mlp' }, [4], { ...standardised, ...regression }),
-  'preset tabular': classifier({ preset: 'tabular' }, [4], {
-    ...standardised,
-    encoding: declaredEncoding([
-      { name: 'a', bins: ['-3', '-1', '-0.999', '2'] },
-      { name: 'b', factor: '1' },
-      { name: 'c', categories: ['x', 'y'] },
-    ]),
-  }),
   'preset cnn': classifier({ preset: 'cnn' }, [6, 5, 2]),
   'preset text': classifier({ preset: 'text', vocabulary: VOCABULARY }, [5], tokens),
   'a sigmoid output': classifier(stack(['Dense', { units: 4 }], ['Dense', { units: 1, activation: 'sigmoid' }]), [4], {
@@ -214,4 +206,12 @@ export const MODELS: Readonly<Record<string, ModelDescription>> = {
     ),
     [40],
   ),
+  'preset tabular': classifier({ preset: 'tabular' }, [4], {
+    ...standardised,
+    encoding: declaredEncoding([
+      { name: 'a', bins: ['-3', '-1', '-0.999', '2'] },
+      { name: 'b', factor: '1' },
+      { name: 'c', categories: ['x', 'y'] },
+    ]),
+  }),
 };
