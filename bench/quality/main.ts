@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { seeded, shuffle } from '../../src/base/index.ts';
+import { splitRows } from '../../src/data/index.ts';
 import { grid } from '../figures.ts';
 import { commandLine, wholeNumber } from '../parts.ts';
 import { cellsOf, type PublicTable, TUNING, UNSEEN } from './public-tables.ts';
@@ -47,14 +47,15 @@ function measure({ label, task }: PublicTable, [header = [], ...rows]: readonly 
   };
   const options = { cwd, env, encoding: 'utf8', maxBuffer: 2 ** 26 } as const;
   const murmur = (...words: string[]): string => execFileSync(process.execPath, [MAIN, ...words], options);
-  const test = shuffle(rows, seeded(seed)).splice(0, Math.floor(rows.length / 5));
-  writeFileSync(join(cwd, 'train.csv'), [header, ...rows].join('\n'));
-  writeFileSync(join(cwd, 'test.csv'), [header, ...test].join('\n'));
+  const split = splitRows(rows.length, { seed, testRows: Math.floor(rows.length / 5) });
+  for (const part of ['train', 'test'] as const)
+    writeFileSync(join(cwd, `${part}.csv`), [header, ...Array.from(split[part], (row) => rows[row])].join('\n'));
   try {
     const began = performance.now();
-    murmur('train', 'train.csv', '--name', 'table', '--label', label, '--task', task, '--test-rows', OWN_TEST_ROWS);
+    const flags = ['--name', 'table', '--label', label, '--task', task, '--test-rows', OWN_TEST_ROWS];
+    const { version } = JSON.parse(murmur('train', 'train.csv', ...flags, '-o', 'json'));
     const seconds = (performance.now() - began) / 1000;
-    const input = murmur('predict', 'table', '--file', 'test.csv', '-o', 'json');
+    const input = murmur('predict', 'table', '--version', version.cid, '--file', 'test.csv', '-o', 'json');
     const compare = [join(import.meta.dirname, 'compare.py'), task, 'train.csv', 'test.csv'];
     return { seconds, ...JSON.parse(execFileSync(python, compare, { ...options, input })) };
   } finally {
