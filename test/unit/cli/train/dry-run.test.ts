@@ -75,10 +75,10 @@ describe('murmur train --dry-run', () => {
     expect(await dryRun(csv(columns), ...words)).toMatchObject({ out: '', err: expect.stringContaining(message) });
   });
 
-  it('finds a rare class in a table of which it keeps only a sample', async () => {
-    const label = (row: number) => (row === 4321 ? 'rare' : colour(row));
+  it('finds rare classes in a table of which it keeps only a sample', async () => {
+    const label = (row: number) => (row > 4996 ? `r${row}` : colour(row));
     const { err } = await dryRun(csv({ ...AGE, padding: () => 'x'.repeat(4000), label }, 5000), '--ignore', 'padding');
-    expect(err).toMatch(/5.000 rows.*\(blue, rare, red\).*A sample of 1\d{3} rows/s);
+    expect(err).toMatch(/5.000 rows.*\(blue, r4997, r4998, r4999, red\).*A sample of 1\d{3} rows/s);
   });
 });
 
