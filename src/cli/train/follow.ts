@@ -103,6 +103,9 @@ function isDone(model: Model): boolean {
     findCondition(model, type),
   );
   if (version === undefined || (serving?.policy === 'best' && servedVersion?.cid !== bestVersion?.cid)) return false;
+  // Until a validator has read a new own file, the status shows the plateau of the earlier one.
+  const hasReadFile = findCondition(model, MODEL_CONDITIONS.Ready)?.status === 'True' && Boolean(model.status?.updates);
+  if (model.spec.data?.ownFiles !== undefined && !hasReadFile) return false;
   if (learning?.reason === REASONS.TargetReached || learning?.reason === REASONS.PrivacyBudgetSpent) return true;
   return improving === undefined || improving.reason === REASONS.Plateau;
 }

@@ -1,6 +1,5 @@
 /** The last step of two owners. Each part is skipped if it is done, so the command can be repeated. See docs/adr/0066. */
-import { agreedUidOf, findCondition, heldOutWarnings, type Model, parseMetrics, REASONS } from '../../../api/index.ts';
-import { deepEqual } from '../../../base/index.ts';
+import { agreedUidOf, heldOutWarnings, type Model, parseMetrics } from '../../../api/index.ts';
 import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
 import { listedKinds } from '../../../client/cluster/list.ts';
 import { failed, usageError } from '../../../client/errors.ts';
@@ -117,14 +116,11 @@ async function giveFile(
 ): Promise<Model> {
   const { client, namespace } = connection;
   const key = { namespace, name: model.name };
-  const until = (what: string, isThere: (found: Model) => boolean): Promise<Model> => {
-    const result = async () => {
-      const found = await client.find(listedKinds.models, key);
-      return found !== undefined && isThere(found) ? found : undefined;
-    };
-    return waitFor(connection, network, { what, timeout: flags.timeout, result }, io);
+  const result = async () => {
+    const found = await client.find(listedKinds.models, key);
+    return found !== undefined && agreedUidOf(found) === model.uid ? found : undefined;
   };
-  const before = await until('created the Model', (found) => agreedUidOf(found) === model.uid);
+  const before = await waitFor(connection, network, { what: 'created the Model', timeout: flags.timeout, result }, io);
   // One validator cannot hold more copies.
   if (before.spec.data?.ownFiles === undefined)
     await client.patch(listedKinds.models, key, { spec: { shards: { replicas: 1 } } }, { fieldManager: 'murmur' });
@@ -133,16 +129,7 @@ async function giveFile(
     { connection, model: model.name, node, file: flags.file, reading: readingOf(flags), onProgress },
     io,
   );
-  return until('seen training on the new rows', (found) => !isStale(found, before));
-}
-
-/** After a new export, the status shows the plateau of the earlier rows until the validator has read it. */
-function isStale(now: Model, before: Model): boolean {
-  const hasNewRows = !deepEqual(now.spec.data?.ownFiles, before.spec.data?.ownFiles);
-  const reason = findCondition(now, 'Learning')?.reason;
-  const hasEnded = reason === REASONS.PrivacyBudgetSpent || reason === REASONS.TargetReached;
-  const isAtPlateau = findCondition(now, 'Improving')?.reason === REASONS.Plateau;
-  return hasNewRows && !hasEnded && isAtPlateau && now.status?.version?.cid === before.status?.version?.cid;
+  return client.get(listedKinds.models, key);
 }
 
 function printResult(
