@@ -16,6 +16,8 @@ import { type RunOptions, trainTogether } from './together.ts';
 const MAX_GAP = 0.01;
 /** The accuracy that times are given for. */
 const TIMED_ACCURACY = 0.95;
+/** How many times as long as Flower the owners may take to serve it. */
+const MAX_TIME_RATIO = 1.5;
 
 const HELP = `Trains handwritten digits in a joint network of three owners, each with an embedded cluster in a network namespace. One is behind
 NAT, and there are ${DELAY_MS} ms between them. Compares with one machine, each owner alone, and Flower. Needs root, iproute2, iptables and python3.
@@ -51,18 +53,25 @@ const python = values.flower ? installPython(FLOWER) : undefined;
 
 const HEAD = [
   ...['parts', 'seed', 'one machine', `together: ${OWNERS.join(', ')}`, 'Flower', 'alone'],
-  ...[`seconds to ${TIMED_ACCURACY}, in all`, 'of Flower'],
+  ...['seconds to the first step', `from there to ${TIMED_ACCURACY}, in all`, 'of Flower'],
 ];
 const listed = (...accuracies: readonly number[]): string => accuracies.map((one) => one.toFixed(3)).join(', ');
 const timesOf = (curve: readonly Point[]): string =>
   [secondsToReach(TIMED_ACCURACY, curve), curve.at(-1)?.seconds ?? Number.NaN]
-    .map((seconds) => (Number.isFinite(seconds) ? seconds.toFixed(0) : '-'))
+    .map((seconds) => (Number.isFinite(seconds) ? seconds.toFixed(1) : '-'))
     .join(', ');
 
-/** @returns `gap`: how far the worst owner is below one machine */
-async function run(options: RunOptions): Promise<{ readonly cells: readonly string[]; readonly gap: number }> {
+interface Result {
+  readonly cells: readonly string[];
+  /** How far the worst owner is below one machine. */
+  readonly gap: number;
+  /** The time to `TIMED_ACCURACY`, divided by that of Flower. */
+  readonly ratio: number;
+}
+
+async function run(options: RunOptions): Promise<Result> {
   const { test, parts } = options.rows;
-  const { uid, served, curve } = await trainTogether(options);
+  const { uid, served, curve, startSeconds } = await trainTogether(options);
   options.log('comparing');
   const flower = python === undefined ? [] : await trainWithFlower(uid, python, options);
   // It takes as many steps as all owners together.
@@ -70,13 +79,19 @@ async function run(options: RunOptions): Promise<{ readonly cells: readonly stri
   const alone: number[] = [];
   for (const part of parts) alone.push(await trainAlone(uid, part, test, updates));
   const accuracies = [[central], served, flower.slice(-1).map(({ accuracy }) => accuracy), alone];
-  const cells = [...accuracies.map((some) => listed(...some)), timesOf(curve), timesOf(flower)];
-  return { cells, gap: central - Math.min(...served) };
+  const cells = [
+    ...accuracies.map((some) => listed(...some)),
+    startSeconds.toFixed(1),
+    timesOf(curve),
+    timesOf(flower),
+  ];
+  const ratio = secondsToReach(TIMED_ACCURACY, curve) / secondsToReach(TIMED_ACCURACY, flower);
+  return { cells, ratio, gap: central - Math.min(...served) };
 }
 
 const interrupt = new AbortController();
 for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => interrupt.abort(new Error('Interrupted.')));
-const results: { readonly division: Division; readonly cells: readonly string[]; readonly gap: number }[] = [];
+const results: (Result & { readonly division: Division })[] = [];
 const root = mkdtempSync(join(tmpdir(), 'murmuration-joint-'));
 try {
   await using sites = await openSites();
@@ -85,9 +100,9 @@ try {
       const log = (line: string): void => console.error(`${division}, seed ${seed}: ${line}`);
       const signal = AbortSignal.any([interrupt.signal, AbortSignal.timeout(limitMs)]);
       const folder = mkdtempSync(join(root, 'run-'));
-      const { cells, gap } = await run({ ...sites, rows: divide(division, seed), updates, folder, signal, log });
+      const { cells, ...figures } = await run({ ...sites, rows: divide(division, seed), updates, folder, signal, log });
       log(cells.join(' | '));
-      results.push({ division, gap, cells: [division, String(seed), ...cells] });
+      results.push({ division, ...figures, cells: [division, String(seed), ...cells] });
     }
   }
 } finally {
@@ -101,8 +116,16 @@ console.log(
     [...byDivision.values()].flat().map(({ cells }) => cells),
   ),
 );
+const verdict = (value: number, goal: number): string =>
+  `goal: at most ${goal}, ${value <= goal ? 'reached' : 'NOT reached'}`;
 for (const [division, runs] of byDivision) {
   const gap = mean(runs.map((one) => one.gap));
-  const verdict = `goal: at most ${MAX_GAP}, ${gap <= MAX_GAP ? 'reached' : 'NOT reached'}`;
-  console.log(`${division}: one machine minus the worst owner is ${gap.toFixed(4)} on average (${verdict})`);
+  console.log(
+    `${division}: one machine minus the worst owner is ${gap.toFixed(4)} on average (${verdict(gap, MAX_GAP)})`,
+  );
+  if (python === undefined) continue;
+  const ratio = mean(runs.map((one) => one.ratio));
+  console.log(
+    `${division}: the time to ${TIMED_ACCURACY} is ${ratio.toFixed(2)} times Flower's (${verdict(ratio, MAX_TIME_RATIO)})`,
+  );
 }

@@ -7,9 +7,10 @@ export const NETWORK = 'post';
 export const MODEL = 'digits';
 const apiVersion = 'murmuration.dev/v1alpha1';
 
-/** Everything about learning, versions and serving has its default. */
+/** Apart from the pace, everything about learning, versions and serving has its default. */
 export const SPEC = {
   network: NETWORK,
+  learning: { pace: 'adaptive' },
   data: {
     partition: 'own',
     // The benchmark has its own test rows, so owners need to hold out next to none.

@@ -11,7 +11,9 @@ import { type Command, type Event, NODE_PORTS } from './owner.ts';
 import { accuracyOf, type Digit, OWNERS, type Rows } from './rows.ts';
 import { BEHIND_NAT } from './sites.ts';
 
-const POLL_MS = 1000;
+const POLL_MS = 100;
+/** Time for the owners to choose and load the last version. */
+const SETTLE_MS = 300;
 const OWN_PROCESSES = ['--pid', '--fork', '--kill-child', '--mount-proc'];
 
 export interface RunOptions {
@@ -30,21 +32,30 @@ export interface Together {
   readonly uid: string;
   /** Accuracy of the version that each owner serves at the end. */
   readonly served: readonly number[];
-  /** The lowest of them over time, since all owners have joined. */
+  /** The lowest of them over time, since the first step of any owner. */
   readonly curve: readonly Point[];
+  /** From the end of `murmur network join` to that step. */
+  readonly startSeconds: number;
 }
 
 /** What an owner's validator does at one moment. */
 interface Look {
+  readonly age: number;
   /** Age of the newest certified version. */
   readonly certified: number;
   /** 0 until a certified version answers. */
   readonly accuracy: number;
 }
 
+interface Status {
+  readonly models: readonly { age: number; certified?: { age: number }; best?: { cid: string } }[];
+}
+
 class Owner extends BenchProcess<Command, Event> {
   /** The flags of `murmur network init` that make it reachable. */
   readonly exposure: readonly string[];
+  /** The version that has answered last. Asking it again would only take CPU from the training. */
+  #served: { readonly cid?: string; readonly accuracy: number } = { accuracy: 0 };
 
   constructor(index: number, name: string, { links, folder }: RunOptions) {
     const home = join(folder, name);
@@ -82,13 +93,18 @@ class Owner extends BenchProcess<Command, Event> {
   }
 
   async look(test: readonly Digit[]): Promise<Look> {
-    const status = await this.#ask<{ models: { certified?: { age: number } }[] }>('/status');
+    const { age = 0, certified, best } = (await this.#ask<Status>('/status'))?.models[0] ?? {};
+    if (best?.cid !== this.#served.cid) await this.#predict(test);
+    return { age, certified: certified?.age ?? 0, accuracy: this.#served.accuracy };
+  }
+
+  async #predict(test: readonly Digit[]): Promise<void> {
     const answer = await this.#ask<{ predictions: number[][]; version: { cid?: string } }>(
       `/v1/models/${MODEL}:predict`,
       { instances: test.map(({ pixels }) => pixels) },
     );
-    const accuracy = answer?.version.cid === undefined ? 0 : accuracyOf(answer.predictions, test);
-    return { certified: status?.models[0]?.certified?.age ?? 0, accuracy };
+    if (answer?.version.cid !== undefined)
+      this.#served = { cid: answer.version.cid, accuracy: accuracyOf(answer.predictions, test) };
   }
 
   async #ask<Body>(path: string, body?: object): Promise<Body | undefined> {
@@ -133,17 +149,21 @@ async function agree(owners: readonly Owner[], { rows, folder, log }: RunOptions
 }
 
 async function follow(owners: readonly Owner[], { rows, updates, signal, log }: RunOptions) {
-  const started = performance.now();
+  const joined = performance.now();
+  let started = joined;
   const curve: Point[] = [];
-  for (let height = 0; ; await sleep(POLL_MS, undefined, { signal })) {
+  for (let height = 0; height < updates; await sleep(POLL_MS, undefined, { signal })) {
+    const asked = performance.now();
     const looks = await Promise.all(owners.map((owner) => owner.look(rows.test)));
+    if (looks.every(({ age }) => age === 0)) started = asked;
     const served = looks.map(({ accuracy }) => accuracy);
     const seconds = (performance.now() - started) / 1000;
     curve.push({ seconds, accuracy: Math.min(...served) });
-    // One look after the last certificate gives the owners time to choose and load that version.
-    if (height >= updates) return { served, curve };
     const reached = Math.min(...looks.map(({ certified }) => certified));
-    if (reached > height) log(`version ${reached} after ${seconds.toFixed(0)} s`);
+    if (reached > height) log(`version ${reached} after ${seconds.toFixed(1)} s`);
     height = reached;
   }
+  await sleep(SETTLE_MS, undefined, { signal });
+  const served = await Promise.all(owners.map(async (owner) => (await owner.look(rows.test)).accuracy));
+  return { served, curve, startSeconds: (started - joined) / 1000 };
 }
