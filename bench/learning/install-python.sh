@@ -9,7 +9,7 @@ home=$CACHE/$package-$version
 works() { [[ -x $home/bin/python3 ]] && FLWR_TELEMETRY_ENABLED=0 "$home/bin/python3" -c "import $modules" 2> /dev/null; }
 
 install() {
-  works && return
+  [[ -e $home/complete ]] && works && return
   if ! command -v python3 > /dev/null || ! python3 -c 'import venv, ensurepip' 2> /dev/null; then
     die "$package needs python3 with venv and pip, which are not installed." \
       "Install them (Debian: tools/apt.sh python3-venv), then run this again."
@@ -24,6 +24,7 @@ install() {
         "Use Python 3.11 to 3.13 on Linux, or run the benchmark without it (see --help)."
     }
   works || die "$package $version was installed, but cannot be loaded: $("$home/bin/python3" -c "import $modules" 2>&1 | tail -1)"
+  : > "$home/complete"
 }
 
 once "$package" install
