@@ -171,6 +171,7 @@ it('waits while more validators have read other data, and reads its own again un
   const exchange = digits().spec.learning.waitMilliseconds;
   // As many have read the same.
   await sleeps.next(exchange);
+  await sleeps.until(exchange, 2);
   others.push(report('a'));
   await sleeps.next(2000);
   await sleeps.until(2000, 2);
