@@ -277,7 +277,8 @@ export class Cluster {
       duplicateIdentity: undefined,
       holding: [],
       others: this.list('ValidatorNode').length - 1,
-      received: up ? this.received(name) : undefined,
+      // A terminating pod still reports.
+      received: up ? (this.received(name) ?? receivedReport(name, this.now)) : undefined,
       disruptionBlocker: () => undefined,
       listening: true,
       refused: [],
