@@ -457,7 +457,7 @@ spec:
                               - rule: self.url.startsWith('s3:') || !(has(self.podIdentity) || has(self.region) || has(self.write))
                                 message: "a grant takes podIdentity, region and write only for s3://: remove them."
                               - rule: "!self.url.startsWith('http') || (has(self.secretRef) && !has(self.endpoint))"
-                                message: a grant for a web server needs secretRef, and takes no endpoint.
+                                message: a grant for a web server needs secretRef, and cannot have an endpoint.
                               - rule: "!(has(self.secretRef) && has(self.podIdentity) && self.podIdentity)"
                                 message: "a grant takes secretRef or podIdentity, not both: remove one."
                         cordon:

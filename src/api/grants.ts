@@ -71,7 +71,7 @@ const grant = withRules(
     },
     {
       cel: `!self.url.startsWith('http') || (has(self.secretRef) && !has(self.endpoint))`,
-      says: 'a grant for a web server needs secretRef, and takes no endpoint.',
+      says: 'a grant for a web server needs secretRef, and cannot have an endpoint.',
       holds: (self) => !isWebUrl(self.url) || (self.secretRef !== undefined && self.endpoint === undefined),
     },
     {
