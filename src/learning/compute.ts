@@ -1,5 +1,5 @@
 /**
- * The entry for worker threads of other modules: backends, executors, and models that predict.
+ * The entry for computing in other modules: backends, executors, tokenized rows, and models that predict.
  * It is apart from index.ts because its types reach TensorFlow.js, and those of the users' library must not.
  */
 
@@ -8,3 +8,4 @@ export { chooseExecutor, exactExecutorOf, loadOptionsOf } from './runtime/execut
 export { InferenceModel } from './runtime/inference-model.ts';
 export { type Backend, insideWasm, loadBackend } from './runtime/tensorflow/backend.ts';
 export { collectGarbage } from './worker/free-memory.ts';
+export { type TokenizedRows, tokenizeRows } from './worker/lora/tokenize-rows.ts';

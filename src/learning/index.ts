@@ -56,7 +56,6 @@ export { checkData } from './worker/check-data.ts';
 export { CheckpointStore } from './worker/checkpoint.ts';
 export { freeSnapshot } from './worker/free-memory.ts';
 export { createLearner } from './worker/learner.ts';
-export { type TokenizedRows, tokenizeRows } from './worker/lora/tokenize-rows.ts';
 export { fromWire, memoryOf } from './worker/protocol.ts';
 export { repeatOffline } from './worker/repeat-offline.ts';
 export { TrainingThreads } from './worker/sharing.ts';

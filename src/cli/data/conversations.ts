@@ -7,7 +7,7 @@ import { failed } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import type { Conversation } from '../../data/index.ts';
-import type { TokenizedRows } from '../../learning/index.ts';
+import type { TokenizedRows } from '../../learning/compute.ts';
 import type { DecoderText, Tokenizer, TokenSequence } from '../../pretrained/index.ts';
 import type { Io } from '../io.ts';
 
@@ -52,7 +52,7 @@ export async function summarizeConversations(
   conversations: AsyncIterable<Conversation>,
   file: string,
 ): Promise<ConversationSummary> {
-  const { tokenizeRows } = await import('../../learning/index.ts');
+  const { tokenizeRows } = await import('../../learning/compute.ts');
   let rendered: readonly Span[] | undefined;
   const { notes, ...counts } = await tokenizeRows(model, conversations, { file }, ([first]) => {
     rendered ??= first && spansOf(first, model.tokenizer);
