@@ -111,6 +111,6 @@ export async function complete({ url }: RunningValidator, signal: AbortSignal): 
 }
 
 /** The peak resident memory in bytes, with mapped files. */
-export function peakRssOf({ process }: RunningValidator): number {
+export function peakRssOf({ process }: { readonly process: { readonly pid?: number | undefined } }): number {
   return 1024 * Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${process.pid}/status`, 'utf8'))?.[1]);
 }

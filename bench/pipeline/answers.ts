@@ -2,7 +2,8 @@ import { join } from 'node:path';
 import { median, row } from '../figures.ts';
 import type { Fleet, RunningValidator } from '../learning/processes/fleet.ts';
 import { CpuQuota } from '../models/cpu-quota.ts';
-import { complete, MOUNTED, NAME, reportedByAll } from '../models/stage.ts';
+import { complete, MOUNTED, reportedByAll } from '../models/stage.ts';
+import { gapsOf, streamCompletion, type Token } from '../models/stream.ts';
 import { samplesOf, sum } from '../operator/parse-metrics.ts';
 import { ONE_EACH, type Result, type Setting, STAGES, startStaged, startWhole, validatorOf } from './setting.ts';
 
@@ -15,39 +16,15 @@ const DELAYS_MS = 2 * (STAGES - 1) * DELAY_MS;
 const CLIENTS = 3 * STAGES;
 export const KILLED_AFTER = 10;
 
-interface Token {
-  readonly text: string;
-  /** When the client got it, in milliseconds. */
-  readonly at: number;
-}
-
 /** Streams a greedy completion. @param onToken gets the number of tokens so far */
 async function stream(
   { url }: RunningValidator,
   { tokens: max_tokens, signal }: Setting,
   onToken?: (count: number) => Promise<void>,
 ): Promise<readonly Token[]> {
-  const body = JSON.stringify({ model: NAME, prompt: PROMPT, max_tokens, temperature: 0, stream: true });
-  const response = await fetch(`${url}/v1/completions`, { method: 'POST', body, signal });
-  if (!response.ok || !response.body) throw new Error(`${url} answered ${response.status}: ${await response.text()}`);
-  const tokens: Token[] = [];
-  let rest = '';
-  for await (const piece of response.body.pipeThrough(new TextDecoderStream())) {
-    const events = (rest + piece).split('\n\n');
-    rest = events.pop() ?? '';
-    for (const event of events.filter((one) => one.startsWith('data: {'))) {
-      const { choices } = JSON.parse(event.slice('data: '.length)) as { choices?: { text: string }[] };
-      if (choices === undefined) throw new Error(`The answer broke off: ${event}`);
-      if (!choices[0]?.text) continue;
-      tokens.push({ text: choices[0].text, at: performance.now() });
-      await onToken?.(tokens.length);
-    }
-  }
-  return tokens;
+  return (await streamCompletion(url, { prompt: PROMPT, max_tokens, temperature: 0 }, signal, onToken)).tokens;
 }
 
-const gapsOf = (tokens: readonly Token[]): number[] =>
-  tokens.slice(1).map(({ at }, last) => at - (tokens[last]?.at ?? 0));
 const meanGapOf = (tokens: readonly Token[]): number => gapsOf(tokens).reduce((a, b) => a + b, 0) / (tokens.length - 1);
 
 /** Measures answers. The parts share two fleets, which are started when they are first needed. */

@@ -1,9 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { hubFetcher } from '../../src/downloads/index.ts';
-import { downloadFiles } from '../../src/pretrained/index.ts';
-import { sourceOf } from '../../src/validator/pretrained/sources.ts';
+import { download } from '../../test/models/download.ts';
 import { judged, measured, table } from '../figures.ts';
 import { commandLine, listed, Parts, refuse, wholeNumber } from '../parts.ts';
 import { Answers, KILLED_AFTER } from './answers.ts';
@@ -55,16 +53,7 @@ process.once('exit', () => rmSync(scratch, { recursive: true, force: true, maxRe
 for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => process.exit(1));
 const signal = AbortSignal.timeout(TIMEOUT_MS);
 
-async function download(): Promise<string> {
-  log(`downloading ${HUB}`);
-  await using fetcher = hubFetcher(process.env);
-  const [source, folder] = [sourceOf({ hub: HUB }, '', fetcher.fetch), join(scratch, 'model')];
-  const pin = await source.pin({ checkFamily: () => undefined, signal });
-  await downloadFiles(source, pin, { folder, partial: `${folder}.partial`, signal, onProgress: () => undefined });
-  return folder;
-}
-
-const base = values.model === undefined ? await download() : resolve(values.model);
+const base = values.model === undefined ? await download(HUB, signal) : resolve(values.model);
 const setting: Setting = { base, folder: () => mkdtempSync(join(scratch, 'run-')), tokens, share, steps, signal };
 {
   await using answers = new Answers(setting);

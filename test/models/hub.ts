@@ -1,17 +1,10 @@
-/** Gets real models from huggingface.co, with the code that validators use. */
-import { homedir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'vitest';
 import { hubFetcher } from '../../src/downloads/index.ts';
-import { downloadFiles, PretrainedError, type PretrainedSource } from '../../src/pretrained/index.ts';
+import { PretrainedError } from '../../src/pretrained/index.ts';
 import { sourceOf } from '../../src/validator/pretrained/sources.ts';
-import { patient } from '../time-limits.ts';
+import { pinOf } from './download.ts';
 
-/** Within CACHE of tools/lib.sh. */
-const MODELS = join(process.env.MURMURATION_CACHE || join(homedir(), '.cache', 'murmuration'), 'models');
-
-const pinOf = (source: PretrainedSource) =>
-  source.pin({ checkFamily: () => undefined, signal: AbortSignal.timeout(patient(120_000)) });
+export { download } from './download.ts';
 
 /** Asks the hub for a model. If it is not reachable, this adds a skipped test that says so. */
 export async function hubIsReachable(what: string): Promise<boolean> {
@@ -24,16 +17,4 @@ export async function hubIsReachable(what: string): Promise<boolean> {
     test.skip(`${what} (the hub is not reachable: ${error.message})`);
     return false;
   }
-}
-
-/** Returns the folder with the files of a repository. Files from an earlier run are kept if they have the right hashes. */
-export async function download(hub: string, signal: AbortSignal, isWanted = (_path: string) => true): Promise<string> {
-  await using fetcher = hubFetcher(process.env);
-  const source = sourceOf({ hub }, '', fetcher.fetch);
-  const folder = join(MODELS, hub);
-  const partial = `${folder}.partial`;
-  const pin = await pinOf(source);
-  const files = pin.files.filter(({ path }) => isWanted(path));
-  await downloadFiles(source, { ...pin, files }, { folder, partial, signal, onProgress: () => undefined });
-  return folder;
 }
