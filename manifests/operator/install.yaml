@@ -3203,7 +3203,7 @@ spec:
                           description: The Secret.
                         key:
                           default: apiKey
-                          description: Key of the API key in the Secret.
+                          description: Key of the API key in the Secret. During a rotation, the one under <key>.previous is accepted too.
                           type: string
                           maxLength: 253
                           x-kubernetes-validations:
@@ -3211,6 +3211,27 @@ spec:
                               message: serving.apiKeySecretRef.key must be a key of the Secret.
                       required:
                         - name
+                    service:
+                      description: Settings of the Model's Service.
+                      type: object
+                      properties:
+                        type:
+                          description: "Type of the Service. Default: ClusterIP."
+                          type: string
+                          enum:
+                            - ClusterIP
+                            - NodePort
+                            - LoadBalancer
+                        annotations:
+                          description: Annotations of the Service, such as settings of a load balancer.
+                          type: object
+                          additionalProperties:
+                            type: string
+                            maxLength: 16384
+                          maxProperties: 64
+                          x-kubernetes-validations:
+                            - rule: self.all(name, !name.startsWith('murmuration.dev/'))
+                              message: "names must not begin with murmuration.dev/, which the operator alone sets: choose another name."
                 backup:
                   description: Writes each best version to a bucket, from which architecture.from can restore it.
                   type: object

@@ -85,6 +85,8 @@ const votingEntries = z
   .refine((entries) => entries.slice(0, -1).every(({ set }) => set !== ''), 'closes heights below open ones')
   .readonly();
 
+const keyDigest = z.string().regex(/^[0-9a-f]{64}$/);
+
 export const modelsSchema = z
   .array(
     z.object({
@@ -102,10 +104,8 @@ export const modelsSchema = z
         .refine((labels) => Object.keys(labels).length <= MAX_MODEL_LABELS, 'has too many labels')
         .exactOptional(),
       certified: z.object({ version: cidText, age: count }).exactOptional(),
-      apiKeyDigest: z
-        .string()
-        .regex(/^[0-9a-f]{64}$/)
-        .exactOptional(),
+      apiKeyDigest: keyDigest.exactOptional(),
+      previousApiKeyDigest: keyDigest.exactOptional(),
       configMapCid: cidText.exactOptional(),
       voting: votingEntries.exactOptional(),
       lostAt: count.exactOptional(),

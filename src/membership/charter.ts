@@ -80,6 +80,8 @@ export interface CharterModel {
   readonly certified?: { readonly version: string; readonly age: number };
   /** SHA-256 of the model's uid, a zero byte and the API key, in hex. Absent if the spec names no key, or if it cannot be read. */
   readonly apiKeyDigest?: string;
+  /** That of a second key, during a rotation. Releases before 0.4.0 ignore it. */
+  readonly previousApiKeyDigest?: string;
   /** CID of its files in `data.source.configMap`, as an upload. Present while a pod does not mount them. */
   readonly configMapCid?: string;
   /** With `backup`: when its versions were last lost, in unix seconds. Later ones must not replace the backup of earlier ones. */

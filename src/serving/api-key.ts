@@ -6,7 +6,7 @@ import type { Answer } from './types.ts';
 
 /** The refusal of a request that lacks the model's API key; undefined if it has the key, or needs none. */
 export function checkApiKey(model: CharterModel, headers: IncomingHttpHeaders): Answer | undefined {
-  const { name, uid, spec, apiKeyDigest } = model;
+  const { name, uid, spec, apiKeyDigest, previousApiKeyDigest } = model;
   const secret = spec.serving?.apiKeySecretRef;
   if (secret === undefined) return undefined;
   if (apiKeyDigest === undefined) {
@@ -17,8 +17,9 @@ export function checkApiKey(model: CharterModel, headers: IncomingHttpHeaders): 
     );
   }
   const keys = keysIn(headers);
-  const expected = Buffer.from(apiKeyDigest, 'hex');
-  if (keys.some((key) => timingSafeEqual(Buffer.from(apiKeyDigestOf(uid, key), 'hex'), expected))) return undefined;
+  const isSent = (digest: string): boolean =>
+    keys.some((key) => timingSafeEqual(Buffer.from(apiKeyDigestOf(uid, key), 'hex'), Buffer.from(digest, 'hex')));
+  if (isSent(apiKeyDigest) || (previousApiKeyDigest !== undefined && isSent(previousApiKeyDigest))) return undefined;
   return errorAnswer(
     401,
     keys.length === 0

@@ -4,7 +4,7 @@ import { type Clock, sleep } from '../base/index.ts';
 const RECENT_MS = 60_000;
 /** After this time without a request, the endpoints of the Service and clients with open connections are taken to have moved. */
 const QUIET_MS = 4_000;
-/** When the server stops listening, and when open requests are cut off. A pod has 20 s to stop, and must still save its checkpoints. */
+/** When the server stops listening, and when short requests are cut off. A pod may have only 20 s to stop, and must still save its checkpoints. */
 const MAX_LISTEN_MS = 9_000;
 const MAX_DRAIN_MS = 13_000;
 const POLL_MS = 50;
@@ -14,11 +14,14 @@ const NEVER = new AbortController().signal;
 /** Lets a validator that is stopped answer until its clients have moved to others. */
 export class Drain {
   readonly #clock: Clock;
+  readonly #hasLongRequests: () => boolean;
   #open = 0;
   #lastRequestAt = Number.NEGATIVE_INFINITY;
   #isDraining = false;
 
-  constructor(clock: Clock) {
+  /** @param hasLongRequests whether answers can take minutes. Then only the end of the pod's grace period cuts them off */
+  constructor(clock: Clock, hasLongRequests: () => boolean = () => false) {
+    this.#hasLongRequests = hasLongRequests;
     this.#clock = clock;
   }
 
@@ -41,6 +44,7 @@ export class Drain {
     const clock = this.#clock;
     const start = clock.monotonic();
     const isBefore = (ms: number): boolean => clock.monotonic() - start < ms;
+    const limitMs = this.#hasLongRequests() ? Number.POSITIVE_INFINITY : MAX_DRAIN_MS;
     this.#isDraining = true;
     // Polls are counted instead of time: while the process gets no CPU time, requests wait unseen in their sockets.
     let quietMs = start - this.#lastRequestAt < RECENT_MS ? 0 : QUIET_MS;
@@ -50,6 +54,6 @@ export class Drain {
       quietMs = this.#lastRequestAt === seen ? quietMs + POLL_MS : 0;
     }
     if (this.#open > 0) stopListening();
-    while (this.#open > 0 && isBefore(MAX_DRAIN_MS)) await sleep(clock, POLL_MS, NEVER);
+    while (this.#open > 0 && isBefore(limitMs)) await sleep(clock, POLL_MS, NEVER);
   }
 }

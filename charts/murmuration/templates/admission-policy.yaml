@@ -65,6 +65,11 @@ spec:
         ', which you may not read. Ask for the right to get it, or let somebody who has it make this change.'
     {{- end }}
     - expression: >-
+        !variables.now.?serving.?service.hasValue() || variables.now.?serving.?service == variables.before.?serving.?service ||
+        authorizer.group('').resource('services').namespace(request.namespace).check('create').allowed()
+      reason: Forbidden
+      message: serving.service can expose all Models of the network. Ask for the right to create Services, or let somebody who has it make this change.
+    - expression: >-
         size(variables.podChanges) == 0 ||
         authorizer.group('').resource('secrets').namespace(request.namespace).check('get').allowed()
       reason: Forbidden

@@ -51,6 +51,9 @@ spec:
     - expression: "!variables.now.?stake.?keySecretRef.hasValue() || variables.now.?stake.?keySecretRef == variables.before.?stake.?keySecretRef || authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.now.stake.keySecretRef.name).check('get').allowed()"
       reason: Forbidden
       messageExpression: "'stake.keySecretRef names the Secret ' + string(variables.now.stake.keySecretRef.name) + ', which you may not read. Ask for the right to get it, or let somebody who has it make this change.'"
+    - expression: "!variables.now.?serving.?service.hasValue() || variables.now.?serving.?service == variables.before.?serving.?service || authorizer.group('').resource('services').namespace(request.namespace).check('create').allowed()"
+      reason: Forbidden
+      message: serving.service can expose all Models of the network. Ask for the right to create Services, or let somebody who has it make this change.
     - expression: size(variables.podChanges) == 0 || authorizer.group('').resource('secrets').namespace(request.namespace).check('get').allowed()
       reason: Forbidden
       messageExpression: string(variables.podChanges[0]) + ' can expose Secrets of the namespace, which you may not read. Ask for the right to get them, or let somebody who has it make this change.'

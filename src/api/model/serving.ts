@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { objectName } from '../metadata.ts';
+import { annotations, objectName } from '../metadata.ts';
 import { type Rule, text } from '../rules.ts';
 
 /** Which version of a model answers, and who may ask. */
@@ -26,10 +26,20 @@ export const serving = z.object({
       name: objectName('serving.apiKeySecretRef.name').describe('The Secret.'),
       key: text(/^[-._A-Za-z0-9]+$/, 253, 'serving.apiKeySecretRef.key must be a key of the Secret.')
         .default('apiKey')
-        .describe('Key of the API key in the Secret.'),
+        .describe('Key of the API key in the Secret. During a rotation, the one under <key>.previous is accepted too.'),
     })
     .optional()
     .describe('An API key that requests for predictions must have. Default: none is needed.'),
+  service: z
+    .object({
+      type: z
+        .enum(['ClusterIP', 'NodePort', 'LoadBalancer'])
+        .optional()
+        .describe('Type of the Service. Default: ClusterIP.'),
+      annotations: annotations.optional().describe('Annotations of the Service, such as settings of a load balancer.'),
+    })
+    .optional()
+    .describe("Settings of the Model's Service."),
 });
 
 const ALWAYS = "(has(self.serving) && has(self.serving.receipts) && self.serving.receipts == 'always')";

@@ -31,7 +31,7 @@ import { throttled } from '../reconcile/throttle.ts';
 import { candidatesOf } from '../shard/candidates.ts';
 import { keysOf, labelledFleet, lookup, relevant, watched } from '../watch/watched.ts';
 import { isRestored } from './adoption.ts';
-import { electorateOf, leavingBy } from './electorate.ts';
+import { electorateOf, leavingBy, networkMemberOf } from './electorate.ts';
 import { eventOf } from './events.ts';
 import { planFleet } from './plan.ts';
 import { fleetStatus } from './status.ts';
@@ -223,6 +223,8 @@ function observeFleet({ stores, key }: ReconcileContext, deps: Dependencies): Fl
     spares: () => new Set(candidatesOf(stores, deps, namespace, network).filter((node) => !isCordoned(node))),
     models: lookup.modelsOf(stores, namespace, network),
     received,
+    networkMembers: () =>
+      lookup.nodesOf(stores, namespace, network).map((node) => networkMemberOf(stores, node, deps.leaving)),
     electorate: () => electorateOf(stores, namespace, network, deps.leaving, deps.now()),
   };
 }

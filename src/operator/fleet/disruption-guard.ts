@@ -1,6 +1,7 @@
 import { isTrue, SHARD_CONDITIONS } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
 import { isCertified, isWanted } from '../shard/holders.ts';
+import { type ServingWorld, servingBlocker } from './serving-guard.ts';
 import { keepsQuorumWithout, type Voter } from './votes.ts';
 import type { FleetWorld } from './world.ts';
 
@@ -9,9 +10,10 @@ import type { FleetWorld } from './world.ts';
  * @returns why a validator must not stop now; undefined if it may
  */
 export function disruptionGuard(
-  world: Pick<FleetWorld, 'electorate' | 'shards' | 'spares'>,
+  world: Pick<FleetWorld, 'electorate' | 'shards' | 'spares'> & ServingWorld,
 ): (name: string) => string | undefined {
   let voters: readonly Voter[] | undefined;
+  const stopping = new Set<string>();
   return (name) => {
     voters ??= world.electorate().voters;
     if (!keepsQuorumWithout(voters, name)) {
@@ -23,6 +25,9 @@ export function disruptionGuard(
     const online = new Set(voters.filter((voter) => voter.online && voter.name !== name).map((voter) => voter.name));
     const shard = world.shards.find((one) => isCertified(one) && isLastCopy(one, name, online, world.spares));
     if (shard !== undefined) return `${name} has the only complete copy of ${shard.metadata.name} that is online`;
+    const serving = servingBlocker(world, name, stopping);
+    if (serving !== undefined) return serving;
+    stopping.add(name);
     voters = voters.map((voter) => (voter.name === name ? { ...voter, online: false } : voter));
     return undefined;
   };

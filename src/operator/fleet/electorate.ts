@@ -11,7 +11,7 @@ import { isStopped } from '../node/stopped.ts';
 import type { Action } from '../reconcile/action.ts';
 import { lookup } from '../watch/watched.ts';
 import type { Electorate, Voter } from './votes.ts';
-import type { FleetWorld } from './world.ts';
+import type { FleetWorld, NetworkMember } from './world.ts';
 
 /**
  * `namespace/name` of validators that a fleet is just allowing to be replaced, or uids of pods that are just being replaced. Fleets and
@@ -87,19 +87,29 @@ const hasVote = ({ metadata, status }: ValidatorNode): boolean =>
   status.stake?.reserved === true &&
   !isStopped({ metadata, status });
 
-function voterOf(
+export function networkMemberOf(
   stores: Stores,
   node: Existing<ValidatorNode>,
   leaving: ReadonlySet<string>,
-  now: number,
-): Omit<Voter, 'weight'> {
-  const { name, namespace = '', labels, annotations } = node.metadata;
+): NetworkMember {
+  const { name, namespace = '', annotations } = node.metadata;
   const pod = stores.of(Pod).get({ namespace, name });
   const permission = annotations?.[REPLACE_POD];
   const isReplaced =
     leaving.has(`${namespace}/${name}`) ||
     (pod !== undefined && leaving.has(pod.metadata.uid)) ||
     (!node.spec.paused && permission !== undefined && pod !== undefined && permission !== podHashOf(pod));
+  return { node, pod, isReplaced };
+}
+
+function voterOf(
+  stores: Stores,
+  node: Existing<ValidatorNode>,
+  leaving: ReadonlySet<string>,
+  now: number,
+): Omit<Voter, 'weight'> {
+  const { name, namespace = '', labels } = node.metadata;
+  const { pod, isReplaced } = networkMemberOf(stores, node, leaving);
   return {
     name,
     fleet: labels?.[LABELS.fleet],

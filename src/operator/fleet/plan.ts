@@ -10,6 +10,7 @@ import { buildNode } from './children/node.ts';
 import { planBudget } from './disruption-budget.ts';
 import { disruptionGuard } from './disruption-guard.ts';
 import { annotated, type MemberState, wantedNode, withOwnSwitches } from './member-state.ts';
+import { servingBlocker } from './serving-guard.ts';
 import { isRecorded, isWanted, rolloutOf } from './upgrade/rollout.ts';
 import type { FleetMember, FleetWorld } from './world.ts';
 
@@ -116,10 +117,22 @@ function planShrink(world: FleetWorld): readonly Action[] {
     .filter(({ node }) => !node.spec.cordon || mustStop(node) !== isZero)
     .map(({ node }) => ({ do: 'apply', kind: ValidatorNode, object: cordoned(world, node) }));
   const [highest] = leaving;
-  if (!isZero && highest?.node.spec.cordon && !mustStop(highest.node) && isDrained(highest.node)) {
+  if (
+    !isZero &&
+    highest?.node.spec.cordon &&
+    !mustStop(highest.node) &&
+    isDrained(highest.node) &&
+    !whyShrinkWaits(world)
+  ) {
     actions.push(deletion(ValidatorNode, highest.node));
   }
   return actions;
+}
+
+/** Why the next surplus validator is not deleted, even if it is drained. */
+export function whyShrinkWaits(world: FleetWorld): string | undefined {
+  const highest = surplus(world).find(({ node }) => node.metadata.deletionTimestamp === undefined);
+  return highest && servingBlocker(world, highest.node.metadata.name);
 }
 
 /** Drained, according to a status that is newer than the cordon. */

@@ -22,7 +22,7 @@ import {
 import type { Refusal } from '../reconcile/refusal.ts';
 import { templateHash } from './children/node.ts';
 import type { MemberState } from './member-state.ts';
-import { planUpdates, surplus } from './plan.ts';
+import { planUpdates, surplus, whyShrinkWaits } from './plan.ts';
 import { rolloutOf } from './upgrade/rollout.ts';
 import type { FleetWorld } from './world.ts';
 
@@ -242,6 +242,6 @@ function waitingFor(world: FleetWorld): string {
   const { canary } = world.fleet.spec.updateStrategy;
   if (rolloutOf(world).upgrade?.phase === 'Canary' && canary !== undefined)
     return ` The others follow when ${canary.count} have run for ${canary.minutes} minutes without a regression.`;
-  const { waits } = planUpdates(world);
+  const { waits = whyShrinkWaits(world) } = planUpdates(world);
   return waits === undefined ? '' : ` Waiting: ${waits}.`;
 }

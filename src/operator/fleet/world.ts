@@ -9,6 +9,12 @@ export interface FleetMember {
   readonly pod: Existing<Pod> | undefined;
 }
 
+/** A validator of any fleet of the network, or of none. */
+export interface NetworkMember extends FleetMember {
+  /** Its pod is about to be replaced. */
+  readonly isReplaced: boolean;
+}
+
 /** Everything known about one fleet at one moment. Its plan and its status depend on nothing else. */
 export interface FleetWorld {
   readonly fleet: Existing<ValidatorFleet>;
@@ -40,6 +46,8 @@ export interface FleetWorld {
   readonly models: readonly Model[];
   /** The last report of a validator. */
   readonly received: (node: string) => ReceivedReport | undefined;
+  /** Expensive. */
+  readonly networkMembers: () => readonly NetworkMember[];
   /** All voters of the network, including those of other fleets. Expensive. */
   readonly electorate: () => Electorate;
 }

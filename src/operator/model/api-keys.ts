@@ -1,5 +1,5 @@
 import { modelUid, REASONS } from '../../api/index.ts';
-import { errorMessage } from '../../base/index.ts';
+import { defined, errorMessage } from '../../base/index.ts';
 import { type Client, KubeError, Secret } from '../../kube/index.ts';
 import { apiKeyDigestOf, type CharterModel } from '../../membership/index.ts';
 import type { Model } from '../kinds.ts';
@@ -11,9 +11,11 @@ const READ_EVERY_MS = 30_000;
 /** How often while it has no usable key. */
 const RETRY_MS = 5_000;
 
+export type ApiKeyDigests = Pick<CharterModel, 'apiKeyDigest' | 'previousApiKeyDigest'>;
+
 /** The result of reading a model's API key. It never contains the key. */
 export type ApiKeyState =
-  | { readonly is: 'valid'; readonly digest: string }
+  | ({ readonly is: 'valid' } & ApiKeyDigests)
   | { readonly is: 'wrong'; readonly reason: 'ApiKeyMissing' | 'ApiKeyInvalid'; readonly message: string }
   /** The API server did not say what the Secret contains. */
   | { readonly is: 'unknown'; readonly message: string };
@@ -69,7 +71,7 @@ export class ApiKeys {
    * The digests for a charter, by uid. Without one, validators refuse all requests for a model that needs a key.
    * @param recorded the models of the last charter. Their digests stay until their Secrets have been read
    */
-  digests(models: readonly Model[], recorded: readonly CharterModel[]): ReadonlyMap<string, string> {
+  digests(models: readonly Model[], recorded: readonly CharterModel[]): ReadonlyMap<string, ApiKeyDigests> {
     return new Map(
       models.flatMap((model) => {
         const { uid = '' } = model.metadata;
@@ -79,8 +81,8 @@ export class ApiKeys {
         const last = recorded.find(
           (one) => one.uid === modelUid(model) && isSameRef(one.spec.serving?.apiKeySecretRef, ref),
         );
-        const digest = state?.is === 'valid' ? state.digest : last?.apiKeyDigest;
-        return digest === undefined ? [] : [[uid, digest] as const];
+        const { apiKeyDigest, previousApiKeyDigest } = (state?.is === 'valid' ? state : last) ?? {};
+        return [[uid, defined({ apiKeyDigest, previousApiKeyDigest })] as const];
       }),
     );
   }
@@ -102,6 +104,8 @@ export class ApiKeys {
 
 const CLOSED = 'Until then, validators refuse all requests for predictions.';
 
+const isValid = (apiKey: string): boolean => apiKey.length >= MIN_KEY_LENGTH && /^[\x20-\x7e]+$/.test(apiKey);
+
 function checkKey(uid: string, { name, key }: SecretRef, secret: Secret | undefined): ApiKeyState {
   const wrong = (reason: 'ApiKeyMissing' | 'ApiKeyInvalid', message: string): ApiKeyState => ({
     is: 'wrong',
@@ -118,14 +122,17 @@ function checkKey(uid: string, { name, key }: SecretRef, secret: Secret | undefi
       REASONS.ApiKeyMissing,
       `Secret ${name} has no key ${key}. Add it, or correct serving.apiKeySecretRef.key.`,
     );
-  const apiKey = Buffer.from(data[key] ?? '', 'base64')
-    .toString()
-    .trim();
-  if (apiKey.length >= MIN_KEY_LENGTH && /^[\x20-\x7e]+$/.test(apiKey))
-    return { is: 'valid', digest: apiKeyDigestOf(uid, apiKey) };
+  const read = (entry: string): string =>
+    Buffer.from(data[entry] ?? '', 'base64')
+      .toString()
+      .trim();
+  const [apiKey, previous] = [read(key), read(`${key}.previous`)];
+  const valid = { is: 'valid', apiKeyDigest: apiKeyDigestOf(uid, apiKey) } as const;
+  if (isValid(apiKey) && previous === '') return valid;
+  if (isValid(apiKey) && isValid(previous)) return { ...valid, previousApiKeyDigest: apiKeyDigestOf(uid, previous) };
   return wrong(
     REASONS.ApiKeyInvalid,
-    `The API key in Secret ${name} must be one line of at least ${MIN_KEY_LENGTH} printable ASCII characters. ` +
+    `The ${isValid(apiKey) ? 'previous ' : ''}API key in Secret ${name} must be one line of at least ${MIN_KEY_LENGTH} printable ASCII characters. ` +
       'Replace it, for example with the output of openssl rand -hex 32.',
   );
 }

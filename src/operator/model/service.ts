@@ -1,8 +1,9 @@
-import { LABELS, PORTS, type PretrainedStatus, REASONS, serviceName } from '../../api/index.ts';
+import { LABELS, type ModelSpec, PORTS, type PretrainedStatus, REASONS, serviceName } from '../../api/index.ts';
 import { controllerOf, difference, type Existing, ownerReference, Service } from '../../kube/index.ts';
 import type { Model } from '../kinds.ts';
 import { DEFAULT_VERSION, managed, validatorsOf } from '../labels.ts';
 import { type Action, adoption } from '../reconcile/action.ts';
+import { digestOf } from '../reconcile/digest.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { type DefaultVersion, defaultVersionOf } from './default-version.ts';
 import { isRestored } from './plan.ts';
@@ -12,6 +13,16 @@ export interface ModelService {
   readonly model: Existing<Model>;
   readonly service: Existing<Service> | undefined;
   readonly namespaceTerminating: boolean;
+}
+
+/** Annotation with the digest of `serving.service`, which shows that a setting was removed. */
+const SETTINGS = 'murmuration.dev/service-settings';
+const settingsOf = ({ metadata }: Service): string | undefined => metadata.annotations?.[SETTINGS];
+
+/** The spec without what only the operator needs. */
+export function withoutService(spec: ModelSpec): ModelSpec {
+  const { service, ...serving } = spec.serving ?? {};
+  return service === undefined ? spec : { ...spec, serving };
 }
 
 const isOwn = (service: Service, model: Model): boolean => controllerOf(service)?.uid === model.metadata.uid;
@@ -27,12 +38,13 @@ export function planService(world: ModelService): readonly Action[] {
   const { model, service, namespaceTerminating } = world;
   if (model.metadata.deletionTimestamp !== undefined || namespaceTerminating) return [];
   const object = buildService(model, rememberedDefault(world));
-  if (service === undefined) return [{ do: 'create', kind: Service, object }];
+  // An apply removes only fields that an earlier apply has set.
+  if (service === undefined)
+    return [{ do: settingsOf(object) === undefined ? 'create' : 'apply', kind: Service, object }];
   if (service.metadata.deletionTimestamp !== undefined) return [];
   if (isRestored(service, model)) return [adoption(Service, service, model)];
-  return isOwn(service, model) && difference(object, service) !== undefined
-    ? [{ do: 'apply', kind: Service, object }]
-    : [];
+  const isChanged = difference(object, service) !== undefined || settingsOf(object) !== settingsOf(service);
+  return isOwn(service, model) && isChanged ? [{ do: 'apply', kind: Service, object }] : [];
 }
 
 /** The error if a foreign Service has the name. */
@@ -55,11 +67,12 @@ function routeOf({ metadata, spec }: Model, pretrained: PretrainedStatus | undef
 
 /**
  * The Service selects all ready validators of the network. One that cannot answer forwards the request, so the endpoints are right
- * without the operator. The type is not set, so that users can change it.
+ * without the operator. Unless the spec names a type, users can change it.
  */
 function buildService(model: Model, defaultVersion: DefaultVersion): Service {
   const { name, namespace } = model.metadata;
   const { network } = model.spec;
+  const settings = model.spec.serving?.service;
   return {
     apiVersion: 'v1',
     kind: 'Service',
@@ -67,10 +80,14 @@ function buildService(model: Model, defaultVersion: DefaultVersion): Service {
       name: serviceName(name),
       ...(namespace === undefined ? {} : { namespace }),
       labels: { ...managed, [LABELS.model]: name, [LABELS.network]: network },
-      annotations: { [DEFAULT_VERSION]: defaultVersion },
+      annotations: {
+        ...(settings && { ...settings.annotations, [SETTINGS]: digestOf(settings) }),
+        [DEFAULT_VERSION]: defaultVersion,
+      },
       ownerReferences: [ownerReference(model)],
     },
     spec: {
+      ...(settings?.type && { type: settings.type }),
       selector: validatorsOf(network),
       ports: [{ name: 'http', port: PORTS.http, targetPort: 'http', protocol: 'TCP' }],
     },

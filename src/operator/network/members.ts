@@ -3,6 +3,7 @@ import { parseQuantity } from '../../base/index.ts';
 import type { ConfigMap, Pod } from '../../kube/index.ts';
 import type { Member } from '../../membership/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
+import { isInLongGrace } from '../node/grace-period.ts';
 import { withdrawn } from '../node/stopped.ts';
 import type { CharterPart } from './part.ts';
 import { MAX_USERS, usersOf } from './users.ts';
@@ -39,7 +40,8 @@ export function membersOf({ nodes, users, nowSeconds, operator, parts = [] }: Me
   for (const { node, pod, hasOwnKey } of [...nodes].sort((a, b) => byAge(a.node, b.node))) {
     const { peerId, stake } = node.status ?? {};
     // A validator becomes a member before its pod is created, and stops being one when its pod is finally deleted.
-    if (peerId === undefined || stake?.publicKey === undefined || !stake.reserved || isLeaving(node, pod)) continue;
+    if (peerId === undefined || stake?.publicKey === undefined || !stake.reserved || isLeaving(node, pod, nowSeconds))
+      continue;
     if (seen.has(peerId) || stopped.has(node)) continue;
     seen.add(peerId);
     validators.push(memberOf(node, peerId, stake.publicKey, hasOwnKey));
@@ -65,8 +67,10 @@ export function membersOf({ nodes, users, nowSeconds, operator, parts = [] }: Me
 const byAge = (a: ValidatorNode, b: ValidatorNode): number =>
   (a.metadata.creationTimestamp ?? '') < (b.metadata.creationTimestamp ?? '') ? -1 : 1;
 
-const isLeaving = (node: ValidatorNode, pod: Pod | undefined): boolean =>
-  node.metadata.deletionTimestamp !== undefined && (pod === undefined || pod.metadata.deletionTimestamp !== undefined);
+/** Streams that are forwarded to or by a validator need its membership. */
+const isLeaving = (node: ValidatorNode, pod: Pod | undefined, nowSeconds: number): boolean =>
+  node.metadata.deletionTimestamp !== undefined &&
+  (pod === undefined || (pod.metadata.deletionTimestamp !== undefined && !isInLongGrace(pod, 1000 * nowSeconds)));
 
 function memberOf(node: ValidatorNode, peerId: string, stakeKey: string, hasOwnKey: boolean): Member {
   const { name, namespace = '', creationTimestamp } = node.metadata;

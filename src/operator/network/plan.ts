@@ -10,7 +10,9 @@ import {
 } from '../../membership/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
 import { isManaged } from '../labels.ts';
+import type { ApiKeyDigests } from '../model/api-keys.ts';
 import { effectiveSpec } from '../model/default-version.ts';
+import { withoutService } from '../model/service.ts';
 import { isPodReady } from '../node/pod-state.ts';
 import { withdrawn } from '../node/stopped.ts';
 import { digestOf } from '../reconcile/digest.ts';
@@ -39,7 +41,7 @@ export interface NetworkWorld extends MemberWorld {
   readonly recordedModels?: readonly CharterModel[];
   readonly models: readonly Model[];
   /** Digests of the API keys that are known, by uid of the Model. */
-  readonly apiKeyDigests?: ReadonlyMap<string, string>;
+  readonly apiKeyDigests?: ReadonlyMap<string, ApiKeyDigests>;
   readonly shards: readonly ModelShard[];
   /** Digest of the recorded charter's content; undefined if that charter is damaged or has another signature. */
   readonly recordedContent: string | undefined;
@@ -158,7 +160,7 @@ export function charterContent(world: NetworkWorld): CharterContent {
 const byName = (a: { metadata: { name: string } }, b: { metadata: { name: string } }): number =>
   a.metadata.name < b.metadata.name ? -1 : 1;
 
-function charterModel(model: Model, members: readonly Member[], apiKeyDigest: string | undefined): CharterModel {
+function charterModel(model: Model, members: readonly Member[], apiKeys: ApiKeyDigests | undefined): CharterModel {
   const { name, generation = 0 } = model.metadata;
   const uid = modelUid(model);
   const labels = labelsOf(model);
@@ -167,12 +169,12 @@ function charterModel(model: Model, members: readonly Member[], apiKeyDigest: st
     uid,
     name,
     generation,
-    spec: effectiveSpec(model),
+    spec: withoutService(effectiveSpec(model)),
     ...pretrainedOf(model),
     probeSeed: probeSeed(uid),
     ...(Object.keys(labels).length === 0 ? {} : { labels }),
     ...(certified === undefined ? {} : { certified }),
-    ...(apiKeyDigest === undefined ? {} : { apiKeyDigest }),
+    ...apiKeys,
   };
 }
 

@@ -3,6 +3,7 @@ import { dropOldest } from '../../base/index.ts';
 import type { Change, Existing, Node, Pod } from '../../kube/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
+import { extraGraceSeconds } from './grace-period.ts';
 import { isPodTerminal } from './pod-state.ts';
 
 /**
@@ -17,7 +18,7 @@ export interface ForceDeletedPod {
   readonly isStopping: boolean;
 }
 
-/** Time in which a kubelet that responds stops a pod without an object: terminationGracePeriodSeconds, and 2 s to notice. */
+/** Time in which a kubelet that responds stops a pod without an object: the default grace period, and 2 s to notice. */
 const STOPS_WITHIN_MS = 22_000;
 /** How often a force-deleted pod is checked. */
 export const FORCE_DELETED_POLL_MS = 2_000;
@@ -29,6 +30,7 @@ const MAX_ENTRIES = 20_000;
 export class TerminatedPods {
   readonly #ended = new Set<string>();
   readonly #missedSince = new Map<string, number>();
+  readonly #extraGraceMs = new Map<string, number>();
   readonly #monotonic: () => number;
   readonly #stopsWithinMs: number;
 
@@ -40,6 +42,10 @@ export class TerminatedPods {
 
   /** To be called with each change of a pod. */
   readonly onChange = ({ type, object }: Change<Pod>): void => {
+    const extraMs = 1000 * extraGraceSeconds(object);
+    if (extraMs > (this.#extraGraceMs.get(object.metadata.uid) ?? 0))
+      this.#extraGraceMs.set(object.metadata.uid, extraMs);
+    dropOldest(this.#extraGraceMs, MAX_ENTRIES);
     if (isPodTerminal(object) || (type === 'deleted' && object.spec?.nodeName === undefined))
       this.#remember(object.metadata.uid);
   };
@@ -59,11 +65,12 @@ export class TerminatedPods {
     const since = this.#missedSince.get(uid) ?? now;
     this.#missedSince.set(uid, since);
     dropOldest(this.#missedSince, MAX_ENTRIES);
-    return now - since >= this.#stopsWithinMs;
+    return now - since >= this.#stopsWithinMs + (this.#extraGraceMs.get(uid) ?? 0);
   }
 
   #remember(uid: string): void {
     this.#missedSince.delete(uid);
+    this.#extraGraceMs.delete(uid);
     this.#ended.add(uid);
     dropOldest(this.#ended, MAX_ENTRIES);
   }

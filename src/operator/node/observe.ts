@@ -13,7 +13,7 @@ import { identityAnnouncedBy, parseIdentity } from '../../membership/index.ts';
 import { announcedBy, stakePublicKey } from '../../trust/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { disruptionGuard } from '../fleet/disruption-guard.ts';
-import { electorateOf } from '../fleet/electorate.ts';
+import { electorateOf, networkMemberOf } from '../fleet/electorate.ts';
 import { StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { names } from '../labels.ts';
 import type { KeyKind } from '../reconcile/action.ts';
@@ -72,6 +72,9 @@ export async function observeNode(
     authorityProblem: deps.authority.problem,
     setting: deps.settings.of(stores, namespace, node.spec.network),
     hasOwnFiles: lookup.modelsOf(stores, namespace, node.spec.network).some(({ spec }) => ownFileOf(spec.data, name)),
+    hasLongRequests: lookup
+      .modelsOf(stores, namespace, node.spec.network)
+      .some(({ spec }) => spec.architecture.pretrained),
     isInCharter: node.status?.peerId !== undefined && deps.chartered.has(network, node.status.peerId),
     vote: deps.chartered.voteOf(network, node.status?.peerId ?? ''),
     charterTaken: deps.chartered.isNameTaken(network) ? names.charter(node.spec.network) : undefined,
@@ -82,6 +85,13 @@ export async function observeNode(
     conviction: publicKey === undefined ? undefined : deps.reports.convictionOf(network, publicKey),
     disruptionBlocker: () =>
       disruptionGuard({
+        now,
+        models: lookup.modelsOf(stores, namespace, node.spec.network),
+        received: (other) => deps.reports.received(network, other),
+        networkMembers: () =>
+          lookup
+            .nodesOf(stores, namespace, node.spec.network)
+            .map((other) => networkMemberOf(stores, other, deps.leaving)),
         electorate: () => electorateOf(stores, namespace, node.spec.network, deps.leaving, now),
         shards: lookup.heldBy(stores, namespace, name),
         spares: () => new Set(candidatesOf(stores, deps, namespace, node.spec.network)),

@@ -22,6 +22,7 @@ import { buildReservation, isReservedFor, revokedAt } from './children/reservati
 import { buildService } from './children/service.ts';
 import { buildVolume } from './children/volume.ts';
 import { drainOf } from './drain.ts';
+import { gracefulDeletion } from './grace-period.ts';
 import { wantedPodHash } from './kept-pod.ts';
 import { checkKey, type KeySecret } from './keys.ts';
 import { isControlledBy, isFromPredecessor, isLabelled } from './ownership.ts';
@@ -134,14 +135,14 @@ function planPod(world: NodeWorld): readonly Action[] {
   // This holds on a lost node too: the pod is not replaced until it is gone, or a user confirms that it has stopped.
   if (pod.metadata.deletionTimestamp !== undefined) return confirmedGone(node, pod);
   if (!isControlledBy(pod, node)) return isFromPredecessor(pod, node) ? [deletion(Pod, pod)] : [];
-  if (mustStop(node) && drainOf(world).canTerminate) return [deletion(Pod, pod)];
+  if (mustStop(node) && drainOf(world).canTerminate) return [gracefulDeletion(world, pod)];
   if (isPodTerminal(pod)) return isBackingOff(world, pod) ? [] : [deletion(Pod, pod)];
   if (lostItsKey(world, pod)) return [deletion(Pod, pod)];
   if (setting === undefined || !mayRun(world)) return [];
   const wanted = wantedHash(world, setting);
   const isStuck = hasOldKey(world, pod) || lacksPullSecret(pod, setting.pullSecrets);
   if (!isStuck && (wanted === podHashOf(pod) || !mayReplace(world, wanted))) return [];
-  return [{ ...deletion(Pod, pod), successor: buildPod(node, setting) }];
+  return [{ ...(isStuck ? deletion(Pod, pod) : gracefulDeletion(world, pod)), successor: buildPod(node, setting) }];
 }
 
 const wantedHash = (world: NodeWorld, setting: PodSetting): string =>
@@ -216,7 +217,7 @@ function planRemoval(world: NodeWorld): readonly Action[] {
   if (!hasFinalizer(node)) return [];
   if (pod !== undefined && isControlledBy(pod, node)) {
     if (pod.metadata.deletionTimestamp !== undefined) return confirmedGone(node, pod);
-    return drainOf(world).canTerminate ? [deletion(Pod, pod)] : [];
+    return drainOf(world).canTerminate ? [gracefulDeletion(world, pod)] : [];
   }
   // Until it is certain that the signer has stopped, its key is not free.
   if (world.forceDeleted !== undefined) return [];

@@ -39,6 +39,8 @@ export interface NodeWorld {
   readonly setting: PodSetting | undefined;
   /** Whether a Model names it in `data.ownFiles`. */
   readonly hasOwnFiles?: boolean;
+  /** Whether its network has a pretrained model, whose answers can take minutes. */
+  readonly hasLongRequests?: boolean;
   /** Why there is no authority key. Also undefined while the operator has not read or created it yet. */
   readonly authorityProblem: string | undefined;
   /** The recorded charter contains its peer id. No pod is created before that. */

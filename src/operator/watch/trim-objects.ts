@@ -13,6 +13,7 @@ import type {
 import type { StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { APP_NAME, INSTANCE } from '../labels.ts';
 import { isModelVolume } from '../node/children/data-volumes.ts';
+import { extraGraceSeconds } from '../node/grace-period.ts';
 
 /**
  * Reduces objects to what the controllers read before they are cached, and stores equal parts only once. With ten thousand
@@ -64,7 +65,7 @@ const only = (all: Texts, wanted: (name: string) => boolean): Texts => {
 /** The metadata that controllers read, with the given labels and annotations. */
 function metadataOf({ metadata }: Existing<KubeObject>, labels?: Texts, annotations?: Texts): Metadata {
   const { name, namespace, uid, resourceVersion, generation, creationTimestamp } = metadata;
-  const { deletionTimestamp, finalizers, ownerReferences } = metadata;
+  const { deletionTimestamp, deletionGracePeriodSeconds, finalizers, ownerReferences } = metadata;
   return {
     name: known(name),
     uid: known(uid),
@@ -73,6 +74,7 @@ function metadataOf({ metadata }: Existing<KubeObject>, labels?: Texts, annotati
     ...(namespace === undefined ? {} : { namespace: text(namespace) }),
     ...(generation === undefined ? {} : { generation }),
     ...(deletionTimestamp === undefined ? {} : { deletionTimestamp }),
+    ...(deletionGracePeriodSeconds ? { deletionGracePeriodSeconds } : {}),
     ...(labels === undefined ? {} : { labels }),
     ...(annotations === undefined ? {} : { annotations }),
     ...(finalizers === undefined ? {} : { finalizers: shared(finalizers) }),
@@ -178,6 +180,7 @@ export function trimPod(pod: Existing<Pod>): Existing<Pod> {
     ),
     spec: {
       ...(spec?.nodeName === undefined ? {} : { nodeName: text(spec.nodeName) }),
+      ...(extraGraceSeconds(pod) > 0 && { terminationGracePeriodSeconds: spec?.terminationGracePeriodSeconds }),
       ...(spec?.imagePullSecrets === undefined ? {} : { imagePullSecrets: shared(spec.imagePullSecrets) }),
       ...(spec?.resourceClaims === undefined
         ? {}
@@ -198,8 +201,9 @@ export function trimPod(pod: Existing<Pod>): Existing<Pod> {
 
 /** Keeps every field that the operator sets, so that changes by others are noticed. */
 export function trimService(service: Existing<Service>): Existing<Service> {
-  // Those of seats are few, and their types, annotations and addresses are needed.
-  if (service.metadata.labels?.[LABELS.exposedSeat] !== undefined) return service;
+  // Those of seats and Models are few, and their types, annotations and addresses are needed.
+  if ([LABELS.exposedSeat, LABELS.model].some((label) => service.metadata.labels?.[label] !== undefined))
+    return service;
   const { apiVersion, kind, spec } = service;
   const { labels, annotations } = service.metadata;
   const { clusterIP, publishNotReadyAddresses, selector, ports } = spec ?? {};

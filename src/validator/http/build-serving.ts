@@ -116,7 +116,7 @@ export function buildServing(context: ValidatorContext, links: ServingLinks): Se
     api: {
       model: (name) => models().find((model) => model.name === name),
       answer: (model, call) => server.answer(model, call),
-      drain: new Drain(clock),
+      drain: new Drain(clock, () => models().some(({ spec }) => spec.architecture.pretrained !== undefined)),
       predicted: (model, code, seconds) => metrics.predictionSeconds.observe({ model, code }, seconds),
       completed: (model, code, seconds) => metrics.completionSeconds.observe({ model, code }, seconds),
       clock,

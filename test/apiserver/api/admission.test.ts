@@ -126,6 +126,11 @@ describe.runIf(helm.found)('the admission policy', () => {
     expect(await create(operator, 'ValidatorNode', spec)).toBe('admitted');
   });
 
+  it('lets only those who may create Services change that of a Model', async () => {
+    const spec = { serving: { service: { type: 'LoadBalancer' } } };
+    expect(await edit('Model', { spec })).toMatch(/^403 .* the right to create Services/);
+  });
+
   it('is not misled by a template in a kind that has none', async () => {
     expect(await create(author, 'Model', { ...withToken('theirs'), template: { spec: {} } })).toMatch(/^403/);
   });

@@ -61,6 +61,23 @@ describe('the Service of a Model', () => {
     expect(isSelected(await untilPod('it is replaced', ({ metadata }) => metadata.uid !== uid))).toBe(false);
   });
 
+  it('has the type and the annotations of the spec, and loses them with it', async () => {
+    const untilService = (type: string, annotations: string) =>
+      stage.until(`it is a ${type} with "${annotations}"`, async () => {
+        const { metadata, spec } = (await stage.get(Service, 'digits-serving')) ?? {};
+        const own = Object.keys(metadata?.annotations ?? {}).filter((name) => !name.includes('/'));
+        return spec?.type === type && own.toSorted().join() === annotations;
+      });
+    const change = (service: object | null) =>
+      stage.client.patch(Model, stage.key('digits'), { spec: { serving: { service } } });
+    await stage.apply(model('digits', { serving: { service: { type: 'NodePort', annotations: { a: '1', b: '2' } } } }));
+    await untilService('NodePort', 'a,b');
+    await change({ annotations: { b: null } });
+    await untilService('NodePort', 'a');
+    await change(null);
+    await untilService('ClusterIP', '');
+  });
+
   it('is not taken over from somebody else', async () => {
     const spec = { selector: { app: 'web' }, ports: [{ port: 80 }] };
     await stage.apply({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'digits-serving' }, spec });

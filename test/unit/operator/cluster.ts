@@ -325,6 +325,12 @@ export class Cluster {
       spares: () => new Set(nodes.map(({ metadata }) => metadata.name)),
       models: this.list<Model>('Model').filter((model) => model.spec.network === fleet.spec.template.spec.network),
       received: (node) => this.received(node),
+      networkMembers: () =>
+        nodes.map((node) => {
+          const pod = this.get<Pod>('Pod', node.metadata.name);
+          const permission = node.metadata.annotations?.['murmuration.dev/replace-pod'];
+          return { node, pod, isReplaced: pod !== undefined && (permission ?? podHashOf(pod)) !== podHashOf(pod) };
+        }),
       electorate: () => this.electorate(fleet.spec.template.spec.network),
     };
   }

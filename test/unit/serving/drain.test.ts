@@ -4,9 +4,9 @@ import { ManualClock } from '../chunks/manual-clock.ts';
 import { Stand } from './fixtures.ts';
 
 /** Milliseconds from the start of draining until the server stops listening, and until it may be closed. */
-async function drained(before: (drain: Drain, clock: ManualClock) => unknown) {
+async function drained(before: (drain: Drain, clock: ManualClock) => unknown, hasLongRequests = false) {
   const clock = new ManualClock();
-  const drain = new Drain(clock);
+  const drain = new Drain(clock, () => hasLongRequests);
   await before(drain, clock);
   const start = clock.monotonic();
   const times: { listening?: number; done?: number } = {};
@@ -47,6 +47,10 @@ describe('a validator that is stopped', () => {
       for (let ms = 0; ms < 20_000; ms += 500) clock.after(ms, () => drain.begin());
     });
     expect(times).toEqual({ listening: 9_000, done: 13_000 });
+  });
+
+  it('does not cut off a long completion', async () => {
+    expect(await drained((drain, clock) => clock.after(18_990, drain.begin()), true)).toMatchObject({ done: 19_000 });
   });
 
   it('tells clients to close their connections', async () => {

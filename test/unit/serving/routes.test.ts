@@ -270,7 +270,10 @@ describe('the API key', () => {
   function guarded(hasDigest = true) {
     const stand = new Stand();
     const model = digits({ serving: { apiKeySecretRef: { name: 'keys' } } });
-    stand.model = hasDigest ? { ...model, apiKeyDigest: apiKeyDigestOf(model.uid, `${key}\n`) } : model;
+    const previousApiKeyDigest = apiKeyDigestOf(model.uid, 'the-previous-key');
+    stand.model = hasDigest
+      ? { ...model, previousApiKeyDigest, apiKeyDigest: apiKeyDigestOf(model.uid, `${key}\n`) }
+      : model;
     return stand.http();
   }
 
@@ -279,6 +282,7 @@ describe('the API key', () => {
     [{ authorization: `bearer  ${sent}` }, 200],
     [{ 'x-api-key': sent }, 200],
     [{ authorization: 'Bearer of-a-proxy', 'x-api-key': sent }, 200],
+    [{ 'x-api-key': 'the-previous-key' }, 200],
     [{}, 401],
     [{ authorization: sent }, 401],
     [{ authorization: 'Bearer ' }, 401],

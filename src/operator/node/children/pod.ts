@@ -14,6 +14,7 @@ import type { ValidatorNode } from '../../kinds.ts';
 import { convictedLabels, names, PEER_ID, STAKE_KEY, validatorLabels } from '../../labels.ts';
 import { isConvicted } from '../../network/weights.ts';
 import { canonical, digestOf } from '../../reconcile/digest.ts';
+import { GRACE_SECONDS } from '../grace-period.ts';
 import { type DataVolume, dataVolumes, type ModelFiles } from './data-volumes.ts';
 import { withPullSecrets } from './pull-secrets.ts';
 import { changeSigner, withSignerContext } from './signer-context.ts';
@@ -165,7 +166,7 @@ function podSpec(source: PodSource, setting: PodSetting): PodSpec {
     hostname: name,
     automountServiceAccountToken: false,
     enableServiceLinks: false,
-    terminationGracePeriodSeconds: 20,
+    terminationGracePeriodSeconds: GRACE_SECONDS,
     securityContext: {
       runAsNonRoot: true,
       ...userIds,

@@ -26,7 +26,7 @@ const refresh = (answer: object | undefined) =>
     { find: () => (answer instanceof Error ? Promise.reject(answer) : Promise.resolve(answer)) } as never,
     model,
   );
-const digest = (of = model): string | undefined => keys.digests([of], recorded).get('u');
+const digest = (of = model): string | undefined => keys.digests([of], recorded).get('u')?.apiKeyDigest;
 
 describe('the API key of a Model', () => {
   it('is read without its trailing line break, and again after half a minute', async () => {
@@ -39,7 +39,17 @@ describe('the API key of a Model', () => {
     expect(digest()).toBe(apiKeyDigestOf('u', `new-${KEY}`));
   });
 
+  it('overlaps with the previous one for as long as the Secret has both', async () => {
+    const [apiKeyDigest, previousApiKeyDigest] = [`new-${KEY}`, KEY].map((key) => apiKeyDigestOf('u', key));
+    await refresh({ data: { apiKey: btoa(`new-${KEY}`), 'apiKey.previous': btoa(`${KEY}\r\n`) } });
+    expect(keys.digests([model], recorded).get('u')).toEqual({ apiKeyDigest, previousApiKeyDigest });
+    now = 30_000;
+    expect(await refresh(secret(`new-${KEY}`))).toMatchObject({ isChanged: true });
+    expect(keys.digests([model], recorded).get('u')).toStrictEqual({ apiKeyDigest });
+  });
+
   it.each([
+    ['ApiKeyInvalid', { data: { apiKey: btoa(KEY), 'apiKey.previous': btoa('horse') } }],
     ['ApiKeyMissing', undefined],
     ['ApiKeyMissing', { data: { other: 'eA==' } }],
     ['ApiKeyInvalid', secret('correct-horse-1\n')],
