@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { Tensor, Value } from '../../graph/index.ts';
 import type { Layers, LayersOptions } from '../checkpoint/layers.ts';
 import { malformed, PretrainedError } from '../errors.ts';
-import type { Attention, Heads } from './attention.ts';
+import type { Attention, Heads, Sliding } from './attention.ts';
 
 /** A graph under construction for some tokens of one or more sequences. */
 export interface Pass {
@@ -19,6 +19,7 @@ export interface Architecture extends Pick<LayersOptions, 'spellings' | 'default
   readonly heads: Heads;
   /** The inverse frequencies of rotary position embeddings, if it has those. */
   readonly frequencies?: readonly number[];
+  readonly sliding?: Sliding | undefined;
   /** @param tokens [batch * tokens], as are `positions` */
   embed(layers: Layers, tokens: Value, positions: Value): Value;
   block(pass: Pass, index: number, hidden: Value): Value;

@@ -4,7 +4,7 @@ import { type Graph, GraphBuilder, type Value } from '../../graph/index.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
 import { Layers } from '../checkpoint/layers.ts';
 import { malformed } from '../errors.ts';
-import { Attention, causalMask } from './attention.ts';
+import { Attention, causalMask, SLIDING } from './attention.ts';
 import type { Architecture, Feeds, Pass } from './family.ts';
 import { KeyValueCache } from './key-value-cache.ts';
 import { rotationFeeds } from './rope.ts';
@@ -74,10 +74,10 @@ export class Network {
   }
 
   #pass(g: GraphBuilder, lora: Lora | undefined, isCached: boolean): Pass {
-    const { spellings, defaultTargets, heads, frequencies } = this.architecture;
+    const { spellings, defaultTargets, heads, frequencies, sliding } = this.architecture;
     return {
       layers: new Layers(g, this.#checkpoint, { spellings, defaultTargets, lora }),
-      attention: new Attention(g, heads, { isCached, isRotary: frequencies !== undefined }),
+      attention: new Attention(g, heads, { isCached, isRotary: frequencies !== undefined, sliding }),
     };
   }
 
@@ -94,7 +94,7 @@ export class Network {
   }
 
   #feeds(tokens: Int32Array, batch: number, cache?: KeyValueCache): Feeds {
-    const { heads, frequencies } = this.architecture;
+    const { heads, frequencies, sliding } = this.architecture;
     const each = tokens.length / batch;
     const positions = tokens.map((_, at) => (cache?.length ?? 0) + (at % each));
     return {
@@ -102,6 +102,10 @@ export class Network {
       positions: { shape: [tokens.length], data: positions },
       mask: causalMask(heads, each, cache),
       ...(frequencies === undefined ? {} : rotationFeeds(frequencies, positions, batch, this.#math)),
+      ...(sliding && {
+        [`mask${SLIDING}`]: causalMask(heads, each, cache, sliding.window),
+        ...rotationFeeds(sliding.frequencies, positions, batch, this.#math, SLIDING),
+      }),
     };
   }
 }

@@ -58,11 +58,12 @@ export function rotationFeeds(
   positions: Int32Array,
   batch: number,
   { cos, sin }: Elementary,
+  suffix = '',
 ): Readonly<Record<string, Tensor>> {
   const half = frequencies.length;
   const angles = new Float32Array(positions.length * half).map(
     (_, at) => (positions[Math.floor(at / half)] ?? 0) * Math.fround(frequencies[at % half] ?? 0),
   );
   const shape = [batch, positions.length / batch, half];
-  return { cos: { shape, data: angles.map(cos) }, sin: { shape, data: angles.map(sin) } };
+  return { [`cos${suffix}`]: { shape, data: angles.map(cos) }, [`sin${suffix}`]: { shape, data: angles.map(sin) } };
 }
