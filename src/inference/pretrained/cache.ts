@@ -2,11 +2,18 @@ import { headOf } from '../../learning/index.ts';
 import type { WorkerHandle } from '../../threads/index.ts';
 import { InferenceUnavailableError, OverloadedError } from '../errors.ts';
 import type { BaseUse, CompletionPiece, PretrainedPredictor, Through, TrainedWeights, Work } from '../types.ts';
-import type { PretrainedWorkerOptions, Result } from './protocol.ts';
+import type { PretrainedWorkerOptions, QueueState, Result } from './protocol.ts';
 import { PretrainedThread, type PretrainedThreadOptions, startPretrainedWorker } from './thread.ts';
 
 /** Limits for what is being computed or waits, over all models. */
-const MAX_OPEN = { inputs: 8192, completions: 32 } as const;
+const MAX_OPEN = { inputs: 8192, completions: 64 } as const;
+
+/** The completions of all models. */
+export interface Load extends QueueState {
+  readonly running: number;
+  /** Further ones are refused while this many run or wait. */
+  readonly capacity: number;
+}
 
 /** Computes the layers for one job, outside of the worker. */
 export interface Passes {
@@ -31,6 +38,13 @@ export class PretrainedCache {
 
   constructor(options: PretrainedCacheOptions) {
     this.#options = options;
+  }
+
+  get load(): Load {
+    const open = this.#open.completions;
+    const queue = open > 0 ? this.#thread?.queue : undefined;
+    const waiting = Math.min(open, queue?.waiting ?? 0);
+    return { running: open - waiting, waiting, capacity: MAX_OPEN.completions, cacheUsage: queue?.cacheUsage ?? 0 };
   }
 
   /** See Engine.predictor. @param passesOfJob needed with `use.pipeline` */

@@ -20,6 +20,13 @@ export type Command =
 
 export type Result = BaseInfo | Encoded | CompletionPiece;
 
+/** Of the completions that the worker computes itself. */
+export interface QueueState {
+  readonly waiting: number;
+  /** The share of the memory for key-value caches that running completions need, 0..1. */
+  readonly cacheUsage: number;
+}
+
 /** Messages of the worker. */
 export type Notice =
   | { readonly kind: 'result'; readonly job: number; readonly result: Result; readonly isLast: boolean }
@@ -28,4 +35,5 @@ export type Notice =
   | { readonly kind: 'pass'; readonly job: number; readonly pass: number; readonly request: Pass }
   /** An encoder has computed this many inputs together. */
   | { readonly kind: 'batch'; readonly inputs: number }
+  | { readonly kind: 'queue'; readonly state: QueueState }
   | { readonly kind: 'log'; readonly entry: Parameters<LearnerLog> };

@@ -3,7 +3,7 @@ import { BadInputError } from '../../data/index.ts';
 import { startWorker, Thread, type WireError, type WorkerHandle } from '../../threads/index.ts';
 import { BaseUnusableError, InferenceUnavailableError, OverloadedError } from '../errors.ts';
 import type { Pass, Work } from '../types.ts';
-import type { Command, Notice, PretrainedWorkerOptions, Result } from './protocol.ts';
+import type { Command, Notice, PretrainedWorkerOptions, QueueState, Result } from './protocol.ts';
 
 /** Converting the weights of a large model takes minutes. */
 const SILENCE_MS = 600_000;
@@ -27,6 +27,8 @@ interface Job extends PromiseWithResolvers<Result> {
 export class PretrainedThread extends Thread<Command, Notice> {
   /** Ids of the weights that the worker has. */
   readonly held = new Set<number>();
+  /** As the worker has last reported it. */
+  queue: QueueState | undefined;
   readonly #jobs = new Map<number, Job>();
   #nextJob = 0;
 
@@ -78,6 +80,7 @@ export class PretrainedThread extends Thread<Command, Notice> {
 
   #onNotice(notice: Notice, { log, onBatch }: PretrainedThreadOptions): void {
     if (notice.kind === 'batch') onBatch?.(notice.inputs);
+    else if (notice.kind === 'queue') this.queue = notice.state;
     else if (notice.kind === 'pass') void this.#pass(notice);
     else if (notice.kind === 'log') log[notice.entry[0]](notice.entry[2] ?? {}, notice.entry[1]);
     else {

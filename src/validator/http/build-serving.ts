@@ -107,6 +107,10 @@ export function buildServing(context: ValidatorContext, links: ServingLinks): Se
   /** Follows new versions, and frees what is not used. */
   const refresh = async (): Promise<void> => {
     server.refresh();
+    const { running, waiting, cacheUsage } = pretrained.load;
+    metrics.requestsRunning.set(running);
+    metrics.requestsWaiting.set(waiting);
+    metrics.cacheUsage.set(cacheUsage);
     await Promise.all([server.isIdle && cache.stopIfIdle(), pretrained.stopIfIdle()]);
   };
   return {

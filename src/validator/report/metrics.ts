@@ -66,6 +66,18 @@ export function createValidatorMetrics(release?: string) {
       labelNames: ['model', 'kind'] as const,
       registers,
     }),
+    requestsRunning: gauge(registry, {
+      name: 'murmuration_requests_running',
+      help: 'Completions that are being computed, over all models.',
+    }),
+    requestsWaiting: gauge(registry, {
+      name: 'murmuration_requests_waiting',
+      help: 'Completions that wait for a place in the batch, or for memory.',
+    }),
+    cacheUsage: gauge(registry, {
+      name: 'murmuration_kv_cache_usage_ratio',
+      help: 'Share of the memory for key-value caches that running completions need, 0..1. Cached prefixes and stages of pipelines do not count.',
+    }),
     batchInputs: new Histogram({
       name: 'murmuration_encoder_batch_inputs',
       help: 'Texts or images that a pretrained encoder has computed together, of one request or several.',

@@ -211,7 +211,7 @@ describe('a language model', () => {
     await expect(chat).rejects.toMatchObject({ status: 400, code: 'no_chat_template' });
   });
 
-  it('answers 429 beyond 32 open completions, and takes more once their clients have left', async () => {
+  it('answers 429 beyond 64 open completions, and takes more once their clients have left', async () => {
     const stand = standOf(llama);
     const { ask } = await stand.listen();
     await ask('/v1/completions', greedy);
@@ -221,7 +221,7 @@ describe('a language model', () => {
       body: JSON.stringify({ ...greedy, max_tokens: 200 }),
       signal: left.signal,
     } as const;
-    const open = Array.from({ length: 32 }, () => stand.server.answer(llama, call));
+    const open = Array.from({ length: 64 }, () => stand.server.answer(llama, call));
     const refused = await stand.server.answer(llama, call);
     left.abort();
     expect(refused).toMatchObject({ status: 429, body: expect.stringContaining('add validators') });
