@@ -2,6 +2,7 @@ import type { Lora } from '../api/index.ts';
 import type { Tokenization } from '../base/index.ts';
 import type { BaseModel, ModelDescription, NamedTensor } from '../learning/index.ts';
 import type { EncoderBatch, Widths } from '../pipeline/index.ts';
+import type { ChatMessage, GenerationStep, Sampling, ToolDefinition } from '../pretrained/index.ts';
 
 /** A way to compute pretrained models. Serving knows nothing else of them. */
 export interface Engine {
@@ -93,26 +94,32 @@ export interface CompletionRequest {
   readonly prompt:
     | { readonly text: string }
     | { readonly tokens: readonly number[] }
-    | { readonly messages: readonly { readonly role: string; readonly content: string }[] };
-  /** As `Sampling` of the decoder. */
-  readonly sampling: {
-    readonly maxTokens?: number | undefined;
-    readonly temperature: number;
-    readonly topP?: number | undefined;
-    readonly topK?: number | undefined;
-    readonly frequencyPenalty?: number | undefined;
-    readonly presencePenalty?: number | undefined;
-    readonly seed: number;
-    readonly stop?: readonly string[] | undefined;
-  };
+    | { readonly messages: readonly ChatMessage[] };
+  readonly sampling: Sampling;
+  readonly tools?: Tools | undefined;
+  /** The text of the answer is JSON that is valid by this JSON Schema. */
+  readonly format?: { readonly schema: object } | undefined;
+  /** Asks for `promptText`. */
+  readonly echo?: boolean | undefined;
+  /** Only requests with the same salt share cached prefixes. */
+  readonly cacheSalt?: string | undefined;
 }
 
-/** New text of a completion, and the tokens so far. The last piece has `finishReason`. */
-export interface CompletionPiece extends Repeatable {
-  readonly text: string;
+export interface Tools {
+  readonly definitions: readonly ToolDefinition[];
+  readonly choice: 'auto' | 'none' | 'required' | { readonly name: string };
+  /** Whether an answer may have several calls. */
+  readonly isParallel: boolean;
+}
+
+/** What is new in a completion, and the tokens so far. The last piece has `finishReason`. */
+export interface CompletionPiece extends GenerationStep, Repeatable {
   readonly promptTokens: number;
   readonly completionTokens: number;
-  readonly finishReason?: 'stop' | 'length' | undefined;
+  /** Tokens of the prompt that were not computed again. */
+  readonly cachedTokens?: number | undefined;
+  /** Present in the first piece after the prompt. */
+  readonly promptText?: string | undefined;
 }
 
 export type Work = Pick<CallOptions, 'tokenization'> &

@@ -1,5 +1,6 @@
 import type { NamedTensor } from '../../learning/index.ts';
 import {
+  type Constraint,
   type DecoderModel,
   type EncoderModel,
   openCheckpoint,
@@ -41,6 +42,8 @@ export type EncoderOutput = Encoded & { readonly values: Float32Array };
 
 export interface GenerationJob extends Job {
   readonly request: CompletionRequest;
+  /** Present if the request has tools or a format. */
+  readonly constraint?: Constraint | undefined;
   /** Called after each step but the last, also if it has no new text. */
   readonly onPiece: (piece: CompletionPiece) => void;
 }

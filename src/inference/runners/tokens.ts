@@ -1,6 +1,13 @@
 import { deepEqual, TOKENIZATION, type Tokenization } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
-import { type DecoderModel, type EncoderModel, type PreparedInput, PretrainedError } from '../../pretrained/index.ts';
+import {
+  type ChatMessage,
+  type DecoderModel,
+  type EncoderModel,
+  type PreparedInput,
+  PretrainedError,
+  type ToolDefinition,
+} from '../../pretrained/index.ts';
 import type { CompletionRequest, RawInput, Work } from '../types.ts';
 import type { GenerationJob, OpenBase } from './runner.ts';
 
@@ -27,22 +34,35 @@ export async function encoderInputOf(model: EncoderModel, raw: RawInput, index: 
 
 /** @throws BadInputError */
 export function tokensOf(
-  { prompt }: CompletionRequest,
+  { prompt, tools, format }: CompletionRequest,
   model: DecoderModel,
   tokenization?: Tokenization,
 ): readonly number[] {
   if ('tokens' in prompt) return prompt.tokens;
-  const characters =
-    'text' in prompt ? prompt.text.length : prompt.messages.reduce((sum, { content }) => sum + content.length, 0);
+  const offered = tools?.choice === 'none' ? [] : (tools?.definitions ?? []);
+  const characters = 'text' in prompt ? prompt.text.length : charactersOf(prompt.messages, offered);
   if (characters > MAX_CHARACTERS_PER_TOKEN * model.contextLength) {
     throw new BadInputError(
       `The prompt has ${characters} characters, but the context of the model has ${model.contextLength} tokens. Shorten the prompt.`,
       { code: 'context_length_exceeded' },
     );
   }
-  return 'text' in prompt
-    ? model.tokenizer.encode(prompt.text, { addSpecialTokens: true, tokenization })
-    : model.chat(prompt.messages, { addGenerationPrompt: true, tokenization });
+  if ('text' in prompt) return model.tokenizer.encode(prompt.text, { addSpecialTokens: true, tokenization });
+  const isJson = format !== undefined;
+  const skipsThinking = isJson || (offered.length > 0 && tools?.choice !== 'auto');
+  return model.chat(prompt.messages, {
+    addGenerationPrompt: true,
+    tokenization,
+    tools: offered,
+    isJson,
+    skipsThinking,
+  });
+}
+
+function charactersOf(messages: readonly ChatMessage[], tools: readonly ToolDefinition[]): number {
+  const calls = messages.flatMap(({ toolCalls = [] }) => toolCalls);
+  const texts = [...messages.map(({ content }) => content), ...[...tools, ...calls].map((one) => JSON.stringify(one))];
+  return texts.reduce((sum, { length }) => sum + length, 0);
 }
 
 /** The prompt, and the limit of its completion. @param fitting tokens for which there is memory @throws BadInputError */

@@ -4,6 +4,7 @@ import { malformed, PretrainedError } from '../errors.ts';
 import type { Checkpoint } from './checkpoint.ts';
 import { type Encoding, encodingOf } from './tokens/encoding.ts';
 import type { AddedToken, Library } from './tokens/library.ts';
+import { tokenBytes } from './tokens/token-bytes.ts';
 import { readWordPieces } from './word-pieces.ts';
 
 interface EncodeOptions {
@@ -25,6 +26,8 @@ export interface Tokenizer extends Pick<Encoding, 'encodeSections'> {
   encode(text: string, options: EncodeOptions): readonly number[];
   /** Leaves out special tokens. */
   decode(ids: readonly number[]): string;
+  /** The UTF-8 of a token within a text, which may be a part of a character. Empty for an unknown id. */
+  bytesOf(id: number): Uint8Array;
   idOf(token: string): number | undefined;
   highestId(): number;
 }
@@ -55,6 +58,7 @@ export async function loadTokenizer(checkpoint: Checkpoint): Promise<Tokenizer> 
       ),
     encodeSections: (...given) => blamingFile(() => encoding.encodeSections(...given)),
     decode: (ids) => (ids.length === 0 ? '' : tokenizer.decode([...ids], decoding)),
+    bytesOf: tokenBytes('decoder' in definition ? definition.decoder : null, tokenizer, library),
     idOf: (token) => tokenizer.token_to_id(token),
     highestId: () => blamingFile(() => [...tokenizer.get_vocab(true).values()].reduce((a, b) => Math.max(a, b), 0)),
   };

@@ -3,13 +3,19 @@ import { errorMessage } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import type { Checkpoint, Tokenizer } from '../checkpoint/index.ts';
 import { limitedTemplate } from './limited-template.ts';
-import type { ChatMessage } from './types.ts';
 
 const SPECIAL_TOKENS = ['bos', 'eos', 'unk', 'sep', 'pad', 'cls', 'mask'].map((kind) => `${kind}_token`);
 const specialToken = z.union([z.string(), z.object({ content: z.string() }).transform(({ content }) => content)]);
 const withTemplate = z.object({
   chat_template: z.union([z.string(), z.array(z.object({ name: z.string(), template: z.string() }))]).nullish(),
 });
+
+/** The variables of a chat template that depend on the request, named as in transformers. */
+export interface Conversation {
+  readonly messages: readonly { readonly role: string; readonly content: string }[];
+  readonly tools?: readonly object[];
+  readonly enable_thinking?: boolean;
+}
 
 /** The texts of `bos_token`, `eos_token` and the like. */
 export async function specialTokensOf(
@@ -43,17 +49,17 @@ export async function loadChatTemplate(
   checkpoint: Checkpoint,
   specialTokens: Readonly<Record<string, string>>,
   isExact = false,
-): Promise<(messages: readonly ChatMessage[], addGenerationPrompt: boolean) => string> {
+): Promise<(conversation: Conversation, addGenerationPrompt: boolean) => string> {
   const source = await chatTemplateOf(checkpoint);
   const render = source === undefined ? undefined : await limitedTemplate(source, undefined, !isExact);
   const hint = isExact && source?.includes('strftime_now') ? ' With exact arithmetic it cannot read the date.' : '';
-  return (messages, addGenerationPrompt) => {
+  return (conversation, addGenerationPrompt) => {
     if (render === undefined)
       throw new BadInputError('This model has no chat template. Use plain text, or a model that is tuned for chat.', {
         code: 'no_chat_template',
       });
     try {
-      return render({ ...specialTokens, messages, add_generation_prompt: addGenerationPrompt });
+      return render({ ...specialTokens, ...conversation, add_generation_prompt: addGenerationPrompt });
     } catch (error) {
       throw new BadInputError(
         `The chat template of the model failed (${errorMessage(error).slice(0, 200)}).${hint} Change the messages, or use plain text.`,

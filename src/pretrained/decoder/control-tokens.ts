@@ -1,8 +1,9 @@
+import { isRecord } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import type { Tokenizer } from '../checkpoint/index.ts';
 import { anyOf, type Section, tokenSplitter } from '../checkpoint/tokens/added-tokens.ts';
 import type { AddedToken } from '../checkpoint/tokens/library.ts';
-import type { ChatMessage } from './types.ts';
+import type { Conversation } from './chat-template.ts';
 
 /** Unicode reserves these characters for the internal use of programs. */
 const MARKS = Array.from({ length: 32 }, (_, at) => String.fromCharCode(0xfdd0 + at));
@@ -43,11 +44,16 @@ export class ControlTokens {
     this.#markAnswer = markerOf(specialOrIn(delimiters), addedTokens);
   }
 
-  marked(messages: readonly ChatMessage[], mark: string): readonly ChatMessage[] {
-    return messages.map(({ role, content }) => ({
-      role: /^\w+$/.test(role) ? role : this.#markOther(role, mark),
-      content: (role === 'assistant' ? this.#markAnswer : this.#markOther)(content, mark),
-    }));
+  marked({ messages, ...variables }: Conversation, mark: string): Conversation {
+    const markOther = (text: string): string => (/^\w+$/.test(text) ? text : this.#markOther(text, mark));
+    return {
+      ...withTexts(variables, markOther),
+      messages: messages.map(({ role, content, ...calls }) => ({
+        role: markOther(role),
+        content: (role === 'assistant' ? this.#markAnswer : this.#markOther)(content, mark),
+        ...withTexts(calls, markOther),
+      })),
+    };
   }
 
   /** Splits a rendered text at the added tokens without a mark, and removes the marks. */
@@ -61,9 +67,17 @@ export class ControlTokens {
   }
 }
 
-/** A character that none of the messages has. @throws BadInputError */
-export function markFor(messages: readonly ChatMessage[]): string {
-  const mark = MARKS.find((one) => !messages.some(({ role, content }) => role.includes(one) || content.includes(one)));
+/** Changes all strings and keys of a JSON value. */
+function withTexts<T>(value: T, change: (text: string) => string): T {
+  if (typeof value === 'string') return change(value) as T;
+  if (Array.isArray(value)) return value.map((item) => withTexts(item, change)) as T;
+  return isRecord(value) ? (Object.fromEntries(withTexts(Object.entries(value), change)) as T) : value;
+}
+
+/** A character that the conversation does not have. @throws BadInputError */
+export function markFor(conversation: Conversation): string {
+  const text = JSON.stringify(conversation);
+  const mark = MARKS.find((one) => !text.includes(one));
   if (mark !== undefined) return mark;
   throw new BadInputError('The messages have all of the noncharacters U+FDD0 to U+FDEF. Remove them.');
 }

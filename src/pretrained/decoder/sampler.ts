@@ -1,33 +1,53 @@
+import { BadInputError } from '../../data/index.ts';
 import type { Sampling } from './types.ts';
 
-/** Chooses the tokens of one completion. Penalties come first, then temperature, top-k and top-p, as in transformers. */
+/** Chooses the tokens of one completion. Biases and penalties come first, then temperature, top-k, top-p and min-p, as in transformers. */
 export class Sampler {
   readonly #sampling: Sampling;
   readonly #random: () => number;
   readonly #exp: (x: number) => number;
   readonly #counts = new Map<number, number>();
+  /** The tokens of prompt and completion, if there is a repetition penalty. */
+  readonly #seen: Set<number> | undefined;
 
   /** @param random uniform in [0, 1) */
-  constructor(sampling: Sampling, random: () => number, exp = Math.exp) {
+  constructor(sampling: Sampling, random: () => number, exp = Math.exp, prompt: readonly number[] = []) {
     this.#sampling = sampling;
     this.#random = random;
     this.#exp = exp;
+    this.#seen = (sampling.repetitionPenalty ?? 1) === 1 ? undefined : new Set(prompt);
   }
 
-  /** Overwrites `logits`. */
-  choose(logits: Float32Array): number {
-    const { temperature, frequencyPenalty = 0, presencePenalty = 0 } = this.#sampling;
-    for (const [token, count] of this.#counts)
-      logits[token] = (logits[token] ?? 0) - count * frequencyPenalty - presencePenalty;
+  /**
+   * Overwrites `logits`.
+   * @param mask has a bit for each token that may be chosen
+   * @throws BadInputError if there is none
+   */
+  choose(logits: Float32Array, mask?: Int32Array): number {
+    const { temperature } = this.#sampling;
+    this.#adjust(logits);
+    if (mask !== undefined) applyMask(logits, mask);
     let best = 0;
     for (let token = 1; token < logits.length; token++) if ((logits[token] ?? 0) > (logits[best] ?? 0)) best = token;
     const token = temperature === 0 ? best : (this.#draw(logits, logits[best] ?? 0) ?? best);
     this.#counts.set(token, (this.#counts.get(token) ?? 0) + 1);
+    this.#seen?.add(token);
     return token;
   }
 
+  #adjust(logits: Float32Array): void {
+    const { logitBias = {}, repetitionPenalty = 1, frequencyPenalty = 0, presencePenalty = 0 } = this.#sampling;
+    for (const [token, bias] of Object.entries(logitBias)) logits[Number(token)] = (logits[Number(token)] ?? 0) + bias;
+    for (const token of this.#seen ?? []) {
+      const logit = logits[token] ?? 0;
+      logits[token] = logit < 0 ? logit * repetitionPenalty : logit / repetitionPenalty;
+    }
+    for (const [token, count] of this.#counts)
+      logits[token] = (logits[token] ?? 0) - count * frequencyPenalty - presencePenalty;
+  }
+
   #draw(weights: Float32Array, largest: number): number | undefined {
-    const { temperature, topK = 0, topP = 1 } = this.#sampling;
+    const { temperature, topK = 0, topP = 1, minP = 0 } = this.#sampling;
     let tokens: Int32Array = new Int32Array(weights.length);
     for (let token = 0; token < weights.length; token++) {
       tokens[token] = token;
@@ -38,12 +58,24 @@ export class Sampler {
       const wanted = topP * sumOf(tokens, weights);
       tokens = heaviest(tokens, weights, (_, sum) => sum >= wanted);
     }
+    // The likeliest token has the weight 1.
+    if (minP > 0) tokens = tokens.filter((token) => (weights[token] ?? 0) >= minP);
     let rest = this.#random() * sumOf(tokens, weights);
     return tokens.find((token) => {
       rest -= weights[token] ?? 0;
       return rest < 0;
     });
   }
+}
+
+function applyMask(logits: Float32Array, mask: Int32Array): void {
+  let hasChoice = false;
+  for (let token = 0; token < logits.length; token++) {
+    if (((mask[token >> 5] ?? 0) >>> (token & 31)) & 1) hasChoice = true;
+    else logits[token] = Number.NEGATIVE_INFINITY;
+  }
+  if (!hasChoice)
+    throw new BadInputError('The model has no token for a character that the schema requires. Change the schema.');
 }
 
 function sumOf(tokens: Int32Array, weights: Float32Array): number {

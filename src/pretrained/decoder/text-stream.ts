@@ -44,6 +44,28 @@ export class TextStream {
   }
 }
 
+/** Decodes the very bytes that a grammar has seen, without a space at the start, which tokenizers like SentencePiece put there. */
+export class ByteStream {
+  readonly #tokenizer: Pick<Tokenizer, 'bytesOf'>;
+  readonly #decoder = new TextDecoder('utf-8', { ignoreBOM: true });
+  #isAtStart = true;
+
+  constructor(tokenizer: Pick<Tokenizer, 'bytesOf'>) {
+    this.#tokenizer = tokenizer;
+  }
+
+  push(token: number): string {
+    const text = this.#decoder.decode(this.#tokenizer.bytesOf(token), { stream: true });
+    const hasSpace = this.#isAtStart && text.startsWith(' ');
+    this.#isAtStart = false;
+    return hasSpace ? text.slice(1) : text;
+  }
+
+  rest(): string {
+    return this.#decoder.decode();
+  }
+}
+
 /** Ends a stream of text before the first stop text. It holds back what may be the start of one. */
 export class StopTexts {
   readonly #stops: readonly string[];

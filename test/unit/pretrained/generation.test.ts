@@ -14,7 +14,10 @@ const model = {
   contextLength: 200,
   vocabulary: 256,
   endTokens: [0],
-  tokenizer: { decode: (ids: readonly number[]) => Buffer.from(ids).toString() },
+  tokenizer: {
+    decode: (ids: readonly number[]) => Buffer.from(ids).toString(),
+    bytesOf: (id: number) => Uint8Array.of(id),
+  },
 };
 
 function saying(text: string, sampling: Partial<Sampling> = {}, prompt = [65]) {

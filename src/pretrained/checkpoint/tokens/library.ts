@@ -19,6 +19,7 @@ export interface LibraryTokenizer {
   readonly post_processor: ((tokens: string[], pair: null, addsSpecialTokens: boolean) => { tokens: string[] }) | null;
   encode(text: string, options: { add_special_tokens: boolean }): { ids: number[] };
   decode(ids: number[], options: { skip_special_tokens: boolean; clean_up_tokenization_spaces: boolean }): string;
+  id_to_token(id: number): string | undefined;
   token_to_id(token: string): number | undefined;
   get_vocab(withAddedTokens: boolean): Map<string, number>;
 }

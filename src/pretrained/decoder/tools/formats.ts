@@ -1,0 +1,48 @@
+/** How a model writes calls: `trigger beforeName NAME afterName ARGUMENTS (between NAME afterName ARGUMENTS)* end`. */
+export interface ToolFormat {
+  /** Tells calls from text. Its first character occurs only once in it. */
+  readonly trigger: string;
+  /** Whether a call is plain JSON. It is then recognized only at the start of an answer. */
+  readonly isBare: boolean;
+  readonly beforeName: string;
+  /** Starts with a quotation mark. */
+  readonly afterName: string;
+  /** Longer than `end`. Absent if an answer has at most one call. */
+  readonly between?: string;
+  readonly end: string;
+}
+
+/** Of Hermes and Qwen. Models without a known format are asked to write this one. */
+export const HERMES = {
+  trigger: '<tool_call>',
+  isBare: false,
+  beforeName: '\n{"name": "',
+  afterName: '", "arguments": ',
+  between: '}\n</tool_call>\n<tool_call>\n{"name": "',
+  end: '}\n</tool_call>',
+} as const satisfies ToolFormat;
+
+const MISTRAL: ToolFormat = {
+  trigger: '[TOOL_CALLS]',
+  isBare: false,
+  beforeName: ' [{"name": "',
+  afterName: '", "arguments": ',
+  between: '}, {"name": "',
+  end: '}]',
+};
+
+const MISTRAL_NEMO: ToolFormat = { ...MISTRAL, beforeName: '[{"name": "' };
+
+const LLAMA_3: ToolFormat = {
+  trigger: '{"name": "',
+  isBare: true,
+  beforeName: '',
+  afterName: '", "parameters": ',
+  end: '}',
+};
+
+export const TOOL_FORMATS: readonly ToolFormat[] = [HERMES, MISTRAL, MISTRAL_NEMO, LLAMA_3];
+
+/** A first call, up to its arguments. */
+export const startOfCall = ({ trigger, beforeName, afterName }: ToolFormat, name: string): string =>
+  trigger + beforeName + name + afterName;
