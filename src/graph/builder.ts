@@ -110,8 +110,10 @@ export class GraphBuilder {
     return this.#op('Concat', parts, parts[0]?.rank ?? 0, { axis });
   }
 
-  /** Splits into parts of equal size. */
-  split(x: Value, parts: number, axis: number): readonly Value[] {
+  /** Splits into a number of equal parts, or into parts of the given sizes. */
+  split(x: Value, parts: number | readonly number[], axis: number): readonly Value[] {
+    if (typeof parts !== 'number')
+      return this.#step('Split', [x, this.#ints(...parts)], [x.rank, ...parts.slice(1).fill(x.rank)], { axis });
     return this.#step('Split', [x], [x.rank, ...Array<number>(parts - 1).fill(x.rank)], { axis, num_outputs: parts });
   }
 

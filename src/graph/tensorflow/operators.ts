@@ -78,7 +78,9 @@ export function operatorsOf(tf: typeof Core): Operators {
       const parts = all.map((_, index) => tensor(index)).filter(({ size }) => size > 0);
       return tf.concat(parts, numberOf(node, 'axis'));
     },
-    Split: ({ tensor }, node) => ({ outputs: tf.split(tensor(0), node.outputs.length, numberOf(node, 'axis')) }),
+    Split: ({ all, tensor, ints }, node) => ({
+      outputs: tf.split(tensor(0), all.length > 1 ? ints(1) : node.outputs.length, numberOf(node, 'axis')),
+    }),
     Slice: ({ tensor, ints }) => {
       const x = tensor(0);
       const axis = ((ints(3)[0] ?? 0) + x.rank) % x.rank;
