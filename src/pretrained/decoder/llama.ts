@@ -1,16 +1,14 @@
 import { z } from 'zod';
 import type { Elementary } from '../../base/index.ts';
 import type { Value } from '../../graph/index.ts';
-import type { Checkpoint } from '../checkpoint/index.ts';
 import type { Layers } from '../checkpoint/layers.ts';
-import { malformed } from '../errors.ts';
-import { type Architecture, quotient, requireSetting, size } from './family.ts';
-import { frequenciesOf } from './rope.ts';
+import type { Sliding } from './attention.ts';
+import { type Architecture, type Pass, quotient, requireSetting, size } from './family.ts';
+import { type RopeParameters, ropeOf } from './rope.ts';
+import { rotaryHeads } from './rotary-heads.ts';
 
-/** Models have heads of 64 to 256. Frequencies are computed before the tensors can contradict this size. */
-const MAX_HEAD_SIZE = 4096;
-
-const schema = z.looseObject({
+/** The settings in config.json that all variations have. */
+export const llamaSchema = z.looseObject({
   vocab_size: size,
   hidden_size: size,
   intermediate_size: size,
@@ -22,78 +20,114 @@ const schema = z.looseObject({
   rms_norm_eps: z.number().positive().default(1e-6),
   tie_word_embeddings: z.boolean().default(false),
   attention_bias: z.boolean().default(false),
-  mlp_bias: z.boolean().default(false),
-  layer_types: z.array(z.string()).nullish(),
 });
 
-/** Which linear layers have a bias. */
-interface Biases {
-  readonly attentionInputs: boolean;
-  readonly attentionOutput: boolean;
-  readonly mlp: boolean;
+/** How a family differs from the plain decoder. */
+export interface Variation {
+  readonly rope: RopeParameters;
+  readonly sliding?: Omit<Sliding, 'frequencies'> | undefined;
+  /** For the layers with a sliding window. Default: `rope`. */
+  readonly slidingRope?: RopeParameters;
+  /** Whether it follows `partial_rotary_factor`. */
+  readonly canRotatePartly?: boolean;
+  /** Which linear layers have a bias. */
+  readonly biases?: Readonly<Partial<Record<'attentionInputs' | 'attentionOutput' | 'mlp', boolean>>>;
+  /** Queries, keys and values come from one matrix, and both inputs of the gate from another. */
+  readonly isFused?: boolean;
+  /** Each head of the queries and keys is normalized. */
+  readonly hasHeadNorms?: boolean;
+  /** The results of attention and MLP are normalized too, and not only their inputs. */
+  readonly hasOutputNorms?: boolean;
+  /** Is added to the weights of all norms. */
+  readonly normOffset?: number;
+  readonly embeddingScale?: number;
+  /** Scores are divided by its square root. Default: the size of a head. */
+  readonly queryScalar?: number;
+  /** Default: silu. */
+  readonly activation?: 'gelu_pytorch_tanh';
 }
 
-/** Llama (Touvron et al., 2023), which SmolLM2 is too. @throws PretrainedError */
-export function llama(checkpoint: Checkpoint, math: Elementary): Architecture {
-  const { attention_bias: bias, mlp_bias: mlp } = checkpoint.config(schema);
-  return withBiases(checkpoint, { attentionInputs: bias, attentionOutput: bias, mlp }, math);
-}
-
-/** Qwen2 is Llama with a bias for queries, keys and values. @throws PretrainedError */
-export function qwen2(checkpoint: Checkpoint, math: Elementary): Architecture {
-  const config = checkpoint.config(schema);
-  requireSetting('use_sliding_window', config.use_sliding_window, [false]);
-  for (const type of config.layer_types ?? []) requireSetting('layer_types', type, ['full_attention']);
-  return withBiases(checkpoint, { attentionInputs: true, attentionOutput: false, mlp: false }, math);
-}
-
-function withBiases(checkpoint: Checkpoint, biases: Biases, math: Elementary): Architecture {
-  const config = checkpoint.config(schema);
-  requireSetting('hidden_act', config.hidden_act, ['silu']);
+/** The decoder of Llama (Touvron et al., 2023), which most later families vary. @throws PretrainedError */
+export function llamaWith(config: z.output<typeof llamaSchema>, variation: Variation, math: Elementary): Architecture {
+  const { sliding, biases = {}, isFused, normOffset, queryScalar, activation } = variation;
   const { hidden_size: hiddenSize, intermediate_size: inner, num_attention_heads: queries } = config;
+  if (activation === undefined) requireSetting('hidden_act', config.hidden_act, ['silu']);
   const keys = config.num_key_value_heads ?? queries;
   quotient(queries, keys, ['num_attention_heads', 'num_key_value_heads']);
   const headSize = config.head_dim ?? quotient(hiddenSize, queries, ['hidden_size', 'num_attention_heads']);
-  if (headSize % 2 !== 0 || headSize > MAX_HEAD_SIZE)
-    throw malformed(`config.json implies a head_dim of ${headSize}, which must be even and at most ${MAX_HEAD_SIZE}`);
+  const rotaryOf = (parameters: RopeParameters) => {
+    if (!variation.canRotatePartly) requireSetting('partial_rotary_factor', parameters.partial_rotary_factor, [1]);
+    const rope = ropeOf(parameters, headSize, config.max_position_embeddings, math);
+    return { contextLength: rope.contextLength, ...rotaryHeads(rope, headSize) };
+  };
+  const [full, local] = [rotaryOf(variation.rope), rotaryOf(variation.slidingRope ?? variation.rope)];
+
   const table = (layers: Layers, module: string): Value =>
     layers.weight(`${module}.weight`, [config.vocab_size, hiddenSize]);
-  const norm = (layers: Layers, module: string, x: Value): Value =>
-    layers.g.rmsNorm(x, layers.weight(`${module}.weight`, [hiddenSize]), config.rms_norm_eps);
+  const scaled = ({ g }: Layers, x: Value, factor = 1): Value => (factor === 1 ? x : g.mul(x, factor));
+  const norm = (layers: Layers, module: string, x: Value, width = hiddenSize): Value => {
+    const weight = layers.weight(`${module}.weight`, [width]);
+    return layers.g.rmsNorm(x, normOffset ? layers.g.add(weight, normOffset) : weight, config.rms_norm_eps);
+  };
+
+  function selfAttention({ layers, attention }: Pass, index: number, x: Value): Value {
+    const { g } = layers;
+    const module = `model.layers.${index}.self_attn`;
+    const [wide, narrow] = [queries * headSize, keys * headSize];
+    const project = (name: string, outputs: number): Value =>
+      layers.linear(`${module}.${name}`, x, hiddenSize, outputs, { hasBias: biases.attentionInputs ?? false });
+    const [query, key, value] = isFused
+      ? (g.split(project('qkv_proj', wide + 2 * narrow), [wide, narrow, narrow], 1) as [Value, Value, Value])
+      : [project('q_proj', wide), project('k_proj', narrow), project('v_proj', narrow)];
+    const prepare = (y: Value, heads: number, headNorm: string): Value => {
+      const normed = variation.hasHeadNorms
+        ? g.reshape(norm(layers, `${module}.${headNorm}`, g.reshape(y, [-1, headSize]), headSize), [
+            -1,
+            heads * headSize,
+          ])
+        : y;
+      return (sliding?.layers.has(index) ? local : full).prepare(g, normed, heads);
+    };
+    const q = scaled(layers, prepare(query, queries, 'q_norm'), Math.sqrt(headSize / (queryScalar ?? headSize)));
+    const mixed = attention.attend(index, q, prepare(key, keys, 'k_norm'), value);
+    return layers.linear(`${module}.o_proj`, mixed, wide, hiddenSize, { hasBias: biases.attentionOutput ?? false });
+  }
+
+  function mlp(layers: Layers, index: number, x: Value): Value {
+    const { g } = layers;
+    const linear = (name: string, y: Value, inputs: number, outputs: number): Value =>
+      layers.linear(`model.layers.${index}.mlp.${name}`, y, inputs, outputs, { hasBias: biases.mlp ?? false });
+    const [gate, up] = isFused
+      ? (g.split(linear('gate_up_proj', x, hiddenSize, 2 * inner), 2, 1) as [Value, Value])
+      : [linear('gate_proj', x, hiddenSize, inner), linear('up_proj', x, hiddenSize, inner)];
+    const active = activation === undefined ? g.mul(gate, g.elementwise('Sigmoid', gate)) : g.gelu(gate, 'tanh');
+    return linear('down_proj', g.mul(active, up), inner, hiddenSize);
+  }
+
   return {
-    contextLength: config.max_position_embeddings,
+    contextLength: full.contextLength,
     vocabulary: config.vocab_size,
     hiddenSize,
     layers: config.num_hidden_layers,
     heads: { queries, keys, size: headSize },
-    frequencies: frequenciesOf(checkpoint, headSize, math),
+    frequencies: full.frequencies,
+    sliding: sliding && { ...sliding, frequencies: local.frequencies },
     spellings: (name) => [name, name.replace(/^model\./, '')],
-    defaultTargets: ['q_proj', 'v_proj'],
+    defaultTargets: isFused ? ['qkv_proj'] : ['q_proj', 'v_proj'],
     tensorOfBlock: (index) => `model.layers.${index}.input_layernorm.weight`,
-    embed: (layers, tokens) => layers.g.gather(table(layers, 'model.embed_tokens'), tokens),
-    block({ layers, attention }, index, hidden) {
+    embed: (layers, tokens) =>
+      scaled(layers, layers.g.gather(table(layers, 'model.embed_tokens'), tokens), variation.embeddingScale),
+    block(pass, index, hidden) {
+      const { layers } = pass;
       const { g } = layers;
-      const block = `model.layers.${index}`;
-      const linear = (module: string, x: Value, inputs: number, outputs: number, hasBias: boolean): Value =>
-        layers.linear(`${block}.${module}`, x, inputs, outputs, { hasBias });
-      const before = norm(layers, `${block}.input_layernorm`, hidden);
-      const project = (module: string, heads: number): Value =>
-        linear(`self_attn.${module}`, before, hiddenSize, heads * headSize, biases.attentionInputs);
-      const mixed = attention.attend(
-        index,
-        project('q_proj', queries),
-        project('k_proj', keys),
-        project('v_proj', keys),
-      );
-      const x = g.add(
-        hidden,
-        linear('self_attn.o_proj', mixed, queries * headSize, hiddenSize, biases.attentionOutput),
-      );
-      const after = norm(layers, `${block}.post_attention_layernorm`, x);
-      const gate = linear('mlp.gate_proj', after, hiddenSize, inner, biases.mlp);
-      const up = linear('mlp.up_proj', after, hiddenSize, inner, biases.mlp);
-      const active = g.mul(g.mul(gate, g.elementwise('Sigmoid', gate)), up);
-      return g.add(x, linear('mlp.down_proj', active, inner, hiddenSize, biases.mlp));
+      const normed = (place: string, x: Value): Value => norm(layers, `model.layers.${index}.${place}_layernorm`, x);
+      const attended = selfAttention(pass, index, normed('input', hidden));
+      if (variation.hasOutputNorms) {
+        const x = g.add(hidden, normed('post_attention', attended));
+        return g.add(x, normed('post_feedforward', mlp(layers, index, normed('pre_feedforward', x))));
+      }
+      const x = g.add(hidden, attended);
+      return g.add(x, mlp(layers, index, normed('post_attention', x)));
     },
     normalize: (layers, hidden) => norm(layers, 'model.norm', hidden),
     head: (layers, hidden) =>

@@ -7,12 +7,12 @@ import { chatOf } from './chat.ts';
 import { chatTemplateOf, loadChatTemplate, specialTokensOf } from './chat-template.ts';
 import { type Architecture, requireSetting } from './family.ts';
 import { gpt2 } from './gpt2.ts';
-import { llama, qwen2 } from './llama.ts';
+import { gemma3Text, llama, mistral, phi3, qwen2, qwen3 } from './llama-variations.ts';
 import { Network } from './network.ts';
 import type { DecoderModel, DecoderText } from './types.ts';
 
 const FAMILIES = new Map<string, (checkpoint: Checkpoint, math: Elementary) => Architecture>(
-  Object.entries({ gpt2, llama, qwen2 }),
+  Object.entries({ gpt2, llama, qwen2, qwen3, mistral, gemma3_text: gemma3Text, phi3 }),
 );
 
 /** The values of `model_type` in config.json that can generate text. */
@@ -60,7 +60,8 @@ export async function openDecoderText(checkpoint: Checkpoint, isExact = false): 
   };
 }
 
-function architectureOf(checkpoint: Checkpoint, math: Elementary): Architecture {
+/** Reads only config.json. @throws PretrainedError */
+export function architectureOf(checkpoint: Checkpoint, math: Elementary): Architecture {
   const family = FAMILIES.get(checkpoint.family);
   if (family === undefined) {
     throw new PretrainedError(

@@ -150,11 +150,12 @@ describe('opening a decoder', () => {
     ['llama', { model_type: 'mamba' }, /"mamba".*gpt2, llama, qwen2/],
     ['llama', { model_type: 'constructor' }, /gpt2, llama, qwen2/],
     ['llama', { hidden_act: 'gelu' }, /hidden_act/],
-    ['llama', { rope_parameters: { rope_type: 'yarn' } }, /rope_type to "yarn"/],
     ['llama', { rope_scaling: { type: 'dynamic' } }, /rope_type to "dynamic"/],
     ['llama', { partial_rotary_factor: 0.5 }, /partial_rotary_factor/],
     ['llama', { quantization_config: { bits: 4 } }, /quantization_config/],
-    ['qwen2', { use_sliding_window: true }, /use_sliding_window/],
+    ['qwen3', { layer_types: ['full_attention', 'linear_attention'] }, /layer_types to "linear_attention"/],
+    ['gemma3_text', { final_logit_softcapping: 30 }, /final_logit_softcapping/],
+    ['gemma3_text', { use_bidirectional_attention: true }, /use_bidirectional_attention/],
     ['gpt2', { scale_attn_by_inverse_layer_idx: true }, /scale_attn_by_inverse_layer_idx/],
     ['gpt2', { activation_function: 'mish' }, /activation_function/],
   ])('refuses %s with %j by name', async (family, config, message) => {
@@ -173,6 +174,10 @@ describe('opening a decoder', () => {
     ['llama', { tie_word_embeddings: false }, /lm_head/],
     ['llama', { attention_bias: true }, /q_proj.bias/],
     ['llama', { rope_scaling: { rope_type: 'llama3', factor: 8 } }, /no original_max_position_embeddings/],
+    ['mistral', { num_hidden_layers: 10_000_000 }, /num_hidden_layers/],
+    ['gemma3_text', { sliding_window: null }, /no sliding_window/],
+    ['gemma3_text', { layer_types: ['full_attention'] }, /1 layer_types for 2 layers/],
+    ['phi3', { rope_scaling: { type: 'longrope', short_factor: [1] } }, /short_factor/],
     ['gpt2', { n_positions: 4096 }, /wpe/],
     ['gpt2', { n_head: 0 }, /n_head/],
   ])('finds that %s with %j is malformed', async (family, config, message) => {
@@ -180,6 +185,13 @@ describe('opening a decoder', () => {
       reason: 'PretrainedMalformed',
       message: expect.stringMatching(message),
     });
+  });
+
+  it.each([
+    ['qwen3', { type: 'yarn', factor: 4, original_max_position_embeddings: 200 }, 800],
+    ['phi3', { type: 'su', partial_rotary_factor: 0.5, short_factor: [1, 2] }, 192],
+  ])('gives %s with %j a context of %i tokens', async (family, rope_scaling, tokens) => {
+    expect((await open(changed(family, { 'config.json': { rope_scaling } }))).contextLength).toBe(tokens);
   });
 
   it('takes end tokens from the tokenizer and from both configurations', async () => {

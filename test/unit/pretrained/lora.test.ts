@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { elementsOf } from '../../../src/graph/index.ts';
 import {
   type AdapterNetwork,
+  DECODER_FAMILIES,
   decoderNetwork,
   encoderNetwork,
   loadAdapterSession,
@@ -64,7 +65,7 @@ describe.each(EXECUTORS)('LoRA on %s', (_name, load) => {
     return { outputs, loss };
   }
 
-  it.each(['gpt2', 'llama', 'qwen2'])('has the loss and the gradients of peft for %s', async (name) => {
+  it.each(DECODER_FAMILIES)('has the loss and the gradients of peft for %s', async (name) => {
     const lora = { ...LORA, targetModules: RECORDED[name]!.targetModules ?? undefined };
     const examples = LENGTHS.map(tokensOf)
       .map((tokens) => ({ tokens, predicted: Int32Array.from(tokens.keys()).filter((at) => at > 0 && at % 3 !== 1) }))

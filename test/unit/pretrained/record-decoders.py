@@ -39,11 +39,19 @@ LLAMA = COMMON | {
     "num_key_value_heads": 2,
     "max_position_embeddings": 256,
 }
+GEMMA = {"head_dim": 16, "query_pre_attn_scalar": 24, "sliding_window": 8, "sliding_window_pattern": 2}
+PHI = {"partial_rotary_factor": 0.75, "original_max_position_embeddings": 192, "sliding_window": 40, "pad_token_id": 0}
 TINY = {
     "gpt2": (hf.GPT2Config(n_embd=32, n_inner=32, n_layer=2, n_head=2, n_positions=160, **COMMON), torch.float32),
     "llama": (hf.LlamaConfig(head_dim=16, tie_word_embeddings=True, rope_theta=500.0, **LLAMA), torch.bfloat16),
     "qwen2": (hf.Qwen2Config(tie_word_embeddings=False, **LLAMA), torch.float16),
+    "qwen3": (hf.Qwen3Config(head_dim=16, tie_word_embeddings=True, **LLAMA), torch.bfloat16),
+    "mistral": (hf.MistralConfig(sliding_window=8, **LLAMA), torch.bfloat16),
+    "gemma3_text": (hf.Gemma3TextConfig(**GEMMA, **LLAMA), torch.bfloat16),
+    "phi3": (hf.Phi3Config(**PHI, **LLAMA), torch.bfloat16),
 }
+YARN = {"rope_type": "yarn", "factor": 4.0, "original_max_position_embeddings": 64}
+LONGROPE = {"type": "longrope", "short_factor": [1.1, 1.5, 2.5], "long_factor": [2.0, 9.0, 30.0]}
 LLAMA3 = {"factor": 8.0, "low_freq_factor": 1.0, "high_freq_factor": 4.0, "original_max_position_embeddings": 64}
 # Changes of config.json. Those with rope_scaling have the form of transformers 4.
 VARIANTS = {
@@ -53,7 +61,27 @@ VARIANTS = {
         {"rope_parameters": None, "rope_theta": 900.0, "rope_scaling": {"type": "linear", "factor": 4.0}},
         {"rope_parameters": None, "rope_theta": 900.0, "rope_scaling": None},
     ],
-    "qwen2": [],
+    "qwen2": [{"use_sliding_window": True, "sliding_window": 8, "max_window_layers": 1, "layer_types": None}],
+    "qwen3": [
+        {"rope_parameters": None, "rope_theta": 900.0, "rope_scaling": YARN},
+        {"rope_parameters": YARN | {"beta_fast": 4.0, "beta_slow": 0.5, "truncate": False, "attention_factor": 1.3}},
+        {"rope_parameters": YARN | {"mscale": 2.0, "mscale_all_dim": 0.5}},
+    ],
+    "mistral": [{"sliding_window": None}],
+    "gemma3_text": [
+        {
+            "layer_types": None,
+            "sliding_window_pattern": 2,
+            "rope_parameters": None,
+            "rope_theta": 900.0,
+            "rope_local_base_freq": 50.0,
+            "rope_scaling": {"rope_type": "linear", "factor": 8.0},
+        }
+    ],
+    "phi3": [
+        {"rope_parameters": None, "partial_rotary_factor": 1.0},
+        {"rope_parameters": None, "partial_rotary_factor": 0.75, "rope_scaling": LONGROPE},
+    ],
 }
 
 
@@ -102,7 +130,10 @@ def tiny_tokenizer():
 def adapted(model, prompt):
     import peft
 
-    model = peft.get_peft_model(model, peft.LoraConfig(r=2, lora_alpha=6, task_type="CAUSAL_LM")).eval()
+    # peft has no default for Phi-3.
+    targets = ["qkv_proj"] if model.config.model_type == "phi3" else None
+    config = peft.LoraConfig(r=2, lora_alpha=6, target_modules=targets, task_type="CAUSAL_LM")
+    model = peft.get_peft_model(model, config).eval()
     tensors = []
     for name, tensor in peft.get_peft_model_state_dict(model).items():
         tensor.normal_(0, 0.1)
@@ -117,8 +148,9 @@ def record_tiny(family):
     torch.manual_seed(1)
     model = hf.AutoModelForCausalLM.from_config(config)
     # With the usual initialization, biases are 0 and scales 1, so that a test would not miss them.
+    # Gemma adds 1 to its scales itself.
     for name, tensor in model.named_parameters():
-        is_scale = tensor.dim() == 1 and name.endswith("weight")
+        is_scale = tensor.dim() == 1 and name.endswith("weight") and family != "gemma3_text"
         tensor.normal_(1 if is_scale else 0, 0.25)
     model.to(dtype).save_pretrained(folder)
     tokenizer = tiny_tokenizer()

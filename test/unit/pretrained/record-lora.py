@@ -11,7 +11,15 @@ from torch.nn import functional
 HERE = Path(__file__).parent
 # The lengths differ so much that the rows need several micro-batches.
 LENGTHS = [60, 9, 7, 3]
-TARGETS = {"gpt2": None, "llama": None, "qwen2": ["k_proj", "o_proj", "gate_proj", "up_proj", "down_proj"]}
+TARGETS = {
+    "gpt2": None,
+    "llama": None,
+    "qwen2": ["k_proj", "o_proj", "gate_proj", "up_proj", "down_proj"],
+    "qwen3": ["q_proj", "k_proj"],
+    "mistral": None,
+    "gemma3_text": None,
+    "phi3": ["qkv_proj", "gate_up_proj"],
+}
 WEIGHTS = [1.0, 2.0, 0.5, 1.0]
 
 
