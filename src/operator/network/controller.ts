@@ -16,6 +16,7 @@ import type { Dependencies } from '../dependencies.ts';
 import type { Feature } from '../feature.ts';
 import { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { isOwnKey } from '../node/children/key-secret.ts';
+import { GRACE_SECONDS, isInLongGrace } from '../node/grace-period.ts';
 import { areAllStopped } from '../node/stopped.ts';
 import { perform } from '../reconcile/perform.ts';
 import { throttled } from '../reconcile/throttle.ts';
@@ -138,6 +139,8 @@ async function reconcileNetwork(
   if (!isConnected || current.isVotingChanging) return { requeueAfterMs: DIAL_MS };
   const now = deps.now();
   const due = [untilRenewal(charter, now), untilFactors(charter, now), untilNextEnd(charter.members, now) ?? HOUR_MS];
+  // On a lost node, no event marks the end of a grace period.
+  if (world.nodes.some(({ pod }) => pod && isInLongGrace(pod, now))) due.push(GRACE_SECONDS * 1000);
   return { requeueAfterMs: Math.min(...due, ...parts.flatMap((part) => part.requeueAfterMs ?? [])) };
 }
 
