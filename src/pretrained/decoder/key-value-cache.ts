@@ -1,5 +1,6 @@
-import type { Tensor } from '../../graph/index.ts';
+import { FLOAT_BYTES, type Tensor } from '../../graph/index.ts';
 import { cacheNames, type Heads } from './attention.ts';
+import type { SequenceCache } from './steps/types.ts';
 
 /** The cache grows by this many slots. Unused ones are masked, so that it need not be copied for each token. */
 const GROWTH = 32;
@@ -11,19 +12,22 @@ interface Part {
   readonly rows: number;
   readonly width: number;
   readonly shape: (slots: number) => readonly number[];
-  /** Has room for all slots that the sequence can need. Those in use come first. */
-  readonly data: Float32Array;
+  data: Float32Array<ArrayBuffer>;
 }
 
-/** The keys and values of one sequence in some layers. */
-export class KeyValueCache {
+/** The keys and values of one sequence in some layers, as the inputs of `cachedGraph`. */
+export class KeyValueCache implements SequenceCache {
   #length = 0;
   #slots = 0;
   readonly #parts: readonly Part[];
+  readonly #heads: Heads;
+  readonly #layers: readonly number[];
 
-  /** @param maxTokens the operating system provides their memory only when it is used */
-  constructor({ keys: heads, size }: Heads, layers: readonly number[], maxTokens: number) {
-    const room = () => new Float32Array(heads * size * slotsFor(maxTokens));
+  constructor(all: Heads, layers: readonly number[]) {
+    this.#heads = all;
+    this.#layers = layers;
+    const { keys: heads, size } = all;
+    const room = () => new Float32Array(0);
     this.#parts = layers.map(cacheNames).flatMap(({ keys, values }): Part[] => [
       { name: keys, rows: heads * size, width: 1, shape: (slots) => [1, heads, size, slots], data: room() },
       { name: values, rows: heads, width: size, shape: (slots) => [1, heads, slots, size], data: room() },
@@ -39,18 +43,35 @@ export class KeyValueCache {
     return this.#slots;
   }
 
+  get bytes(): number {
+    return this.bytesFor(this.#length);
+  }
+
+  bytesFor(tokens: number): number {
+    return slotsFor(tokens) * this.#parts.length * this.#heads.keys * this.#heads.size * FLOAT_BYTES.float32;
+  }
+
+  truncate(tokens: number): void {
+    this.#copyFrom(this, Math.min(tokens, this.#length));
+  }
+
+  fork(tokens: number): KeyValueCache {
+    const copy = new KeyValueCache(this.#heads, this.#layers);
+    copy.#copyFrom(this, Math.min(tokens, this.#length));
+    return copy;
+  }
+
+  free(): void {
+    this.truncate(0);
+  }
+
   feeds(): Readonly<Record<string, Tensor>> {
-    return Object.fromEntries(
-      this.#parts.map(({ name, rows, width, shape, data }) => [
-        name,
-        { shape: shape(this.#slots), data: data.subarray(0, rows * this.#slots * width) },
-      ]),
-    );
+    return Object.fromEntries(this.#parts.map(({ name, shape, data }) => [name, { shape: shape(this.#slots), data }]));
   }
 
   /** Takes the keys and values of new tokens from the outputs of a graph, which cannot be used afterwards. */
   append(outputs: Readonly<Record<string, Tensor>>, tokens: number): void {
-    if (this.#length + tokens > this.#slots) this.#grow(slotsFor(this.#length + tokens));
+    if (this.#length + tokens > this.#slots) this.#copyFrom(this, this.#length, slotsFor(this.#length + tokens));
     for (const { name, rows, width, data } of this.#parts) {
       const added = outputs[name]?.data;
       if (added === undefined) throw new TypeError(`the output ${name} is missing`);
@@ -65,15 +86,20 @@ export class KeyValueCache {
     this.#length += tokens;
   }
 
-  /** Moves the rows apart in place, because copies would wait for the garbage collector. */
-  #grow(slots: number): void {
-    for (const { rows, width, data } of this.#parts) {
-      const [before, after] = [this.#slots * width, slots * width];
-      for (let row = rows - 1; row >= 0; row--) {
-        data.copyWithin(row * after, row * before, (row + 1) * before);
-        data.fill(0, row * after + before, (row + 1) * after);
+  /** Replaces its content by the first tokens of a cache, which may be itself. */
+  #copyFrom(source: KeyValueCache, tokens: number, slots = slotsFor(tokens)): void {
+    if (source === this && tokens === this.#length && slots === this.#slots) return;
+    this.#parts.forEach((part, index) => {
+      const { rows, width, data } = source.#parts[index] ?? part;
+      const copy = new Float32Array(rows * slots * width);
+      for (let row = 0; row < rows; row++) {
+        const start = row * source.#slots * width;
+        copy.set(data.subarray(start, start + tokens * width), row * slots * width);
       }
-    }
+      part.data.buffer.transfer(0);
+      part.data = copy;
+    });
+    this.#length = tokens;
     this.#slots = slots;
   }
 }

@@ -46,7 +46,7 @@ export class Network {
     return { ...this.#feeds(tokens, batch.length), lengths: { shape: [batch.length], data: lengths } };
   }
 
-  /** Continues one sequence. Its outputs are what the cache takes, and the `logits` after the last token, or else `hidden`. */
+  /** Continues one sequence. Its outputs are what the cache takes, and the `logits` of the `wanted` rows, or else `hidden`. */
   cachedGraph(lora?: Lora, range = this.#allLayers): Graph {
     const { architecture } = this;
     const g = new GraphBuilder();
@@ -56,17 +56,19 @@ export class Network {
     // This refuses a target of LoRA that matches no module.
     layers.adapter();
     if (range.to < architecture.layers) return g.build({ ...attention.outputs, hidden });
-    const last = architecture.normalize(layers, g.slice(hidden, 0, -1));
+    const last = architecture.normalize(layers, g.gather(hidden, g.input('wanted', 'int32', ['wanted'])));
     return g.build({ ...attention.outputs, logits: architecture.head(layers, last) });
   }
 
-  cachedFeeds(tokens: readonly number[], cache: KeyValueCache): Feeds {
-    return { ...this.#feeds(Int32Array.from(tokens), 1, cache), ...cache.feeds() };
+  /** @param logits how many of the last tokens need them */
+  cachedFeeds(tokens: readonly number[], cache: KeyValueCache, logits = 1): Feeds {
+    const wanted = { shape: [logits], data: new Int32Array(logits).map((_, at) => tokens.length - logits + at) };
+    return { ...this.#feeds(Int32Array.from(tokens), 1, cache), ...cache.feeds(), wanted };
   }
 
-  emptyCache(maxTokens: number, { from, to } = this.#allLayers): KeyValueCache {
+  emptyCache(_maxTokens: number, { from, to } = this.#allLayers): KeyValueCache {
     const layers = Array.from({ length: to - from }, (_, at) => from + at);
-    return new KeyValueCache(this.architecture.heads, layers, maxTokens);
+    return new KeyValueCache(this.architecture.heads, layers);
   }
 
   get #allLayers(): LayerRange {

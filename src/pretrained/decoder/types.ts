@@ -4,6 +4,7 @@ import type { NamedTensor } from '../../codec/index.ts';
 import type { GraphBuilder, Tensor, Value } from '../../graph/index.ts';
 import type { AdapterInput, Tokenizer } from '../checkpoint/index.ts';
 import type { Network } from './network.ts';
+import type { Stepper } from './steps/types.ts';
 import type { ToolFormat } from './tools/formats.ts';
 
 export interface ChatMessage {
@@ -174,7 +175,7 @@ export interface Generation {
 }
 
 /** A decoder that is loaded. Several generations can take turns. */
-export interface Decoder {
+export interface Decoder extends Stepper {
   /** Bytes that the key-value cache needs for each token. */
   readonly cacheBytesPerToken: number;
   /**
@@ -182,5 +183,4 @@ export interface Decoder {
    * @throws BadInputError if the prompt is empty, has an unknown token, or does not fit into the context with `maxTokens`
    */
   generate(prompt: readonly number[], sampling: Sampling, adapter?: readonly NamedTensor[]): Generation;
-  dispose(): void;
 }

@@ -1,0 +1,33 @@
+import type { LayerRange } from '../../../api/index.ts';
+import type { Session } from '../../../graph/index.ts';
+import { adapterFeeds } from '../../checkpoint/index.ts';
+import { KeyValueCache } from '../key-value-cache.ts';
+import type { Network } from '../network.ts';
+import type { StepPiece, Stepper } from './types.ts';
+
+/** Computes one piece after the other, with operators that every executor has. @param session of `cachedGraph` */
+export function serialStepper(network: Network, session: Session, layers: LayerRange): Stepper {
+  const { hiddenSize, vocabulary, contextLength } = network.architecture;
+  const newCache = (): KeyValueCache => network.emptyCache(contextLength, layers);
+  const empty = newCache();
+  const compute = ({ cache, tokens, hidden, adapter = [], logits }: StepPiece): Float32Array => {
+    if (!(cache instanceof KeyValueCache)) throw new TypeError('the cache belongs to another stepper');
+    // TensorFlow.js cannot multiply a matrix without rows.
+    const count = Math.max(1, logits);
+    const outputs = session.run({
+      ...adapterFeeds(adapter),
+      ...network.cachedFeeds(Array.from(tokens), cache, count),
+      ...(hidden && { hidden: { shape: [tokens.length, hiddenSize], data: hidden } }),
+    });
+    const result = outputs.hidden?.data ?? outputs.logits?.data.subarray(0, logits * vocabulary);
+    if (result === undefined) throw new TypeError('the output logits is missing');
+    cache.append(outputs, tokens.length);
+    return result;
+  };
+  return {
+    newCache,
+    cacheBytes: (tokens) => empty.bytesFor(tokens),
+    step: (pieces) => pieces.map(compute),
+    dispose: () => session.dispose(),
+  };
+}
