@@ -2,13 +2,6 @@
 // signs answers, and forwards what this validator cannot answer. Versions, bases, learners and neighbours are passed in. Other modules import only this file.
 export { checkApiKey } from './api-key.ts';
 export { Drain } from './drain.ts';
-export {
-  answerChecks,
-  answerForwarded,
-  Forwarder,
-  type ForwarderOptions,
-  PRETRAINED_ATTEMPT_MS,
-} from './forwarding.ts';
 export { ModelServer } from './model-server.ts';
 export { type OpenAiRoutesOptions, serveOpenAi } from './openai/routes.ts';
 export { useOf } from './pretrained/pretrained-weights.ts';
@@ -16,5 +9,12 @@ export type { Sign } from './receipts/answer-twice.ts';
 export { Repeater } from './receipts/repeat-answer.ts';
 export { signsAlways } from './receipts/signable.ts';
 export { noSuchModel, type RoutesOptions, servePredictions } from './routes.ts';
+export {
+  answerChecks,
+  answerForwarded,
+  Forwarder,
+  type ForwarderOptions,
+  PRETRAINED_ATTEMPT_MS,
+} from './routing/forwarder.ts';
 export type { Answer, Call, LastWeights, Training, VersionId, VersionStore } from './types.ts';
 export { openAiModelOf } from './verbs.ts';

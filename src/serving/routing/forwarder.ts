@@ -1,12 +1,12 @@
 import { z } from 'zod';
-import { type Receipt, signedReceiptSchema, verifyReceipt } from '../audit/index.ts';
-import { type Clock, deadline, errorMessage, isRecord, type Log, type Random } from '../base/index.ts';
-import { bytesUpTo, decodeChecked, encodeChecked, MalformedError } from '../codec/index.ts';
-import { type CharterModel, cidText, uidText } from '../membership/index.ts';
-import { type HandleOptions, type Overlay, Refusal, RequestError } from '../overlay/index.ts';
-import { errorAnswer } from './answers.ts';
-import type { Answer, Call } from './types.ts';
-import { VERBS } from './verbs.ts';
+import { type Receipt, signedReceiptSchema, verifyReceipt } from '../../audit/index.ts';
+import { type Clock, deadline, errorMessage, isRecord, type Log, type Random } from '../../base/index.ts';
+import { bytesUpTo, decodeChecked, encodeChecked, MalformedError } from '../../codec/index.ts';
+import { type CharterModel, cidText, uidText } from '../../membership/index.ts';
+import { type HandleOptions, type Overlay, Refusal, RequestError } from '../../overlay/index.ts';
+import { errorAnswer } from '../answers.ts';
+import type { Answer, Call } from '../types.ts';
+import { VERBS } from '../verbs.ts';
 
 /** A client's call that the sender cannot answer: see docs/reference/protocols.md. */
 export const PREDICT_PROTOCOL = '/murmuration/predict/1.0.0';

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { silent } from '../../../src/base/index.ts';
-import { encode } from '../../../src/codec/index.ts';
-import { RequestError, type RequestHandler } from '../../../src/overlay/index.ts';
-import { answerForwarded, Forwarder } from '../../../src/serving/index.ts';
-import type { Answer, Call } from '../../../src/serving/types.ts';
-import { ManualClock } from '../chunks/manual-clock.ts';
-import { cidOf } from './fixtures.ts';
+import { silent } from '../../../../src/base/index.ts';
+import { encode } from '../../../../src/codec/index.ts';
+import { RequestError, type RequestHandler } from '../../../../src/overlay/index.ts';
+import { answerForwarded, Forwarder } from '../../../../src/serving/index.ts';
+import type { Answer, Call } from '../../../../src/serving/types.ts';
+import { ManualClock } from '../../chunks/manual-clock.ts';
+import { cidOf } from '../fixtures.ts';
 
 const call: Call = { verb: 'predict', version: '7', body: '{"instances": [[1]]}' };
 const answerOf = (served: string): Answer => ({ status: 200, body: '{"predictions": [[1]]}', served });
