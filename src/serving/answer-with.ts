@@ -1,8 +1,8 @@
 import { BadInputError } from '../data/index.ts';
-import { BaseUnusableError, InferenceUnavailableError } from '../inference/index.ts';
+import { BaseUnusableError, InferenceUnavailableError, OverloadedError } from '../inference/index.ts';
 import { LearnerStoppedError, TrainingDivergedError } from '../learning/index.ts';
 import type { CharterModel } from '../membership/index.ts';
-import { labelOf, metadataAnswer, predictAnswer, statusAnswer } from './answers.ts';
+import { errorAnswer, labelOf, metadataAnswer, predictAnswer, statusAnswer } from './answers.ts';
 import { pretrainedAnswer, refusalOf } from './pretrained/pretrained-answer.ts';
 import { signedAnswer } from './receipts/answer-twice.ts';
 import { isReceiptVerb } from './receipts/signable.ts';
@@ -30,6 +30,7 @@ export async function answerWith(
     return verb === 'metadata' ? metadataAnswer(model.name, servable) : await predictAnswer(servable, call.body);
   } catch (error) {
     if (error instanceof BadInputError) return { ...refusalOf(error), served: labelOf(version) };
+    if (error instanceof OverloadedError) return errorAnswer(429, error.message);
     if (error instanceof TrainingDivergedError || error instanceof BaseUnusableError)
       return unavailable(error.message, false);
     if (error instanceof InferenceUnavailableError) return unavailable(`${error.message} Try again later.`, true);

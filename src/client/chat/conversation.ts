@@ -1,4 +1,5 @@
 /** A conversation with a language model. A model without a chat template continues each prompt by itself. */
+import { randomInt } from 'node:crypto';
 import { usageError } from '../errors.ts';
 import { RejectedError, type Server, type Servers } from '../predict/servers.ts';
 import { type Completion, type CompletionRequest, streamCompletion } from './stream-completion.ts';
@@ -67,7 +68,8 @@ export class Conversation {
   }
 
   #complete(fieldsFor: (server: Server) => object, listener: Listener): Promise<Reply> {
-    const { model, temperature, seed } = this.#settings;
+    // A Model that signs every answer needs a seed.
+    const { model, temperature, seed = randomInt(2 ** 32) } = this.#settings;
     return this.#servers.ask(async (server) => {
       const body = { model, temperature, seed, ...fieldsFor(server) };
       const result = await streamCompletion(server, { ...listener, body });

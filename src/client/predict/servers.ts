@@ -35,12 +35,6 @@ type Verb = 'embed' | 'chat' | 'predict';
 export function checkCommand({ metadata: { name }, spec }: Model, command: Verb): void {
   const { task = 'classification' } = spec;
   const right = task === 'embedding' ? 'embed' : task === 'generation' ? 'chat' : 'predict';
-  if (right === 'chat' && command === 'chat' && spec.serving?.receipts === 'always') {
-    throw usageError(
-      `murmur chat cannot use model ${name}: it streams, and serving.receipts always allows no streams.`,
-      'Use POST /v1/chat/completions with a seed, or remove serving.receipts.',
-    );
-  }
   if (right === command) return;
   throw usageError(`murmur ${command} cannot use model ${name}: its task is ${task}.`, `Use: murmur ${right} ${name}`);
 }

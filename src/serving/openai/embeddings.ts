@@ -7,15 +7,15 @@ import { embeddingsRequestIn, ParameterError } from './requests.ts';
 
 /** Answers `POST /v1/embeddings`. @throws BadInputError, and what the predictor throws */
 export async function embeddingsAnswer({ name, call, version, info, predictor, usage }: Answering): Promise<Answer> {
-  const { input, encoding_format: format, dimensions = info.dimensions } = embeddingsRequestIn(call.body);
-  if (dimensions !== info.dimensions) {
-    throw new ParameterError('dimensions', `Model "${name}" gives ${info.dimensions} dimensions. Remove "dimensions".`);
+  const { input, encoding_format: format, dimensions } = embeddingsRequestIn(call.body);
+  if (dimensions !== undefined && dimensions > (info.dimensions ?? 0)) {
+    throw new ParameterError('dimensions', `Model "${name}" gives ${info.dimensions} dimensions. Lower "dimensions".`);
   }
   const encoded = await predictor.encode(info.modality === 'image' ? input.map(imageIn) : input, call);
   const { width, tokens, tokenization } = encoded;
   usage.tokens(name, tokens, 0);
   const data = input.map((_, index) => {
-    const row = Float32Array.from(encoded.values.subarray(index * width, (index + 1) * width));
+    const row = shortened(Float32Array.from(encoded.values.subarray(index * width, (index + 1) * width)), dimensions);
     return {
       object: 'embedding',
       index,
@@ -24,6 +24,15 @@ export async function embeddingsAnswer({ name, call, version, info, predictor, u
   });
   const body = { object: 'list', data, model: name, usage: { prompt_tokens: tokens, total_tokens: tokens } };
   return { status: 200, body: JSON.stringify(body), served: labelOf(version), tokenization };
+}
+
+/** The first values of an embedding, scaled to length 1. */
+function shortened(row: Float32Array, dimensions = row.length): Float32Array {
+  if (dimensions === row.length) return row;
+  const kept = row.subarray(0, dimensions);
+  // Unlike Math.hypot, this has the same bits everywhere, which receipts need.
+  const length = Math.sqrt(kept.reduce((sum, value) => sum + value * value, 0));
+  return kept.map((value) => value / (length || 1));
 }
 
 function imageIn(url: string, index: number): Uint8Array {

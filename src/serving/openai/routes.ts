@@ -1,10 +1,10 @@
-import { once } from 'node:events';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { type Clock, deadline, errorMessage } from '../../base/index.ts';
+import type { Clock } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import { errorAnswer } from '../answers.ts';
 import { checkApiKey } from '../api-key.ts';
 import { refusalOf } from '../pretrained/pretrained-answer.ts';
+import { signsAlways } from '../receipts/signable.ts';
 import {
   asksForReceipt,
   closeSignalOf,
@@ -18,18 +18,23 @@ import {
 } from '../routes.ts';
 import type { Answer } from '../types.ts';
 import { OPENAI_PATHS, type OpenAiVerb } from '../verbs.ts';
-import { modelNameIn } from './requests.ts';
+import { waitAtMost } from '../wait-at-most.ts';
+import { errorOf } from './errors.ts';
+import { COMPLETION_EVENTS, dropIfStalled, type EventFormat, sendEvents } from './event-stream.ts';
+import { modelNameIn, objectIn } from './requests.ts';
+import { RESPONSE_EVENTS, responseAnswer } from './responses/answer.ts';
 
-/** A client that reads nothing of a stream for this time is disconnected. */
-const STALLED_MS = 30_000;
+/** A stream whose status is not known after this time begins with 200, before a proxy gives up on it. */
+const STATUS_WAIT_MS = 15_000;
 /** The code that metrics have for a client that left before the answer, as in nginx. */
 const CLIENT_CLOSED = 499;
 
-const ERROR_CODES: Readonly<Record<number, string>> = {
-  401: 'invalid_api_key',
-  404: 'model_not_found',
-  429: 'rate_limit_exceeded',
-};
+interface Route {
+  readonly url: string;
+  readonly verb: OpenAiVerb;
+  readonly answer: RoutesOptions['answer'];
+  readonly format: EventFormat;
+}
 
 export interface OpenAiRoutesOptions extends RoutesOptions {
   /** As `predicted`, for completions. They take far longer than predictions may. */
@@ -37,13 +42,16 @@ export interface OpenAiRoutesOptions extends RoutesOptions {
   readonly clock: Clock;
 }
 
-/** `POST /v1/embeddings`, `/v1/completions` and `/v1/chat/completions`, as in OpenAI's API. */
+/** The POST routes of OpenAI's API. */
 export function serveOpenAi(server: FastifyInstance, options: OpenAiRoutesOptions): void {
-  const { model: find, answer, drain, predicted, completed, clock } = options;
-  const send = (reply: FastifyReply, given: Answer): FastifyReply =>
-    sendAnswer(reply, given.status < 400 ? given : { ...given, body: JSON.stringify(errorOf(given)) }, drain);
+  const { model: find, drain, predicted, completed, clock } = options;
+  const send = (reply: FastifyReply, given: Answer): FastifyReply => {
+    dropIfStalled(reply.raw);
+    return sendAnswer(reply, given.status < 400 ? given : { ...given, body: JSON.stringify(errorOf(given)) }, drain);
+  };
 
-  const post = (verb: OpenAiVerb) => async (request: FastifyRequest, reply: FastifyReply) => {
+  const post = (route: Route) => async (request: FastifyRequest, reply: FastifyReply) => {
+    const { verb, answer, format } = route;
     const body = typeof request.body === 'string' ? request.body : '';
     const start = clock.monotonic();
     // Model names from clients must not create new time series.
@@ -56,12 +64,15 @@ export function serveOpenAi(server: FastifyInstance, options: OpenAiRoutesOption
     const model = find(name);
     if (model === undefined) return send(reply, errorAnswer(404, noSuchModel(name.slice(0, 253))));
     label = name;
-    const signal = closeSignalOf(reply);
-    const call = { verb, body, needsReceipt: asksForReceipt(request), signal };
-    const given = checkApiKey(model, request.headers) ?? (await answer(model, call));
-    if (given.events === undefined) return send(reply, given);
-    setHeaders(reply, given, drain);
-    return stream(reply, given.events, signal, clock);
+    const refusal = checkApiKey(model, request.headers);
+    if (refusal !== undefined) return send(reply, refusal);
+    const closed = closeSignalOf(reply);
+    const pending = answer(model, { verb, body, needsReceipt: asksForReceipt(request), signal: closed });
+    const given = await waitAtMost(pending, STATUS_WAIT_MS, clock);
+    const isStream = given === undefined ? objectIn(body).stream === true : given.events !== undefined;
+    if (!isStream) return send(reply, await pending);
+    setHeaders(reply, given ?? { status: 200, body: '' }, drain);
+    return sendEvents(reply, pending, { format, closed, clock });
   };
 
   server.register(async (http) => {
@@ -72,53 +83,26 @@ export function serveOpenAi(server: FastifyInstance, options: OpenAiRoutesOption
         error instanceof BadInputError ? refusalOf(error) : errorAnswer(error.statusCode ?? 500, error.message),
       ),
     );
-    for (const [verb, url] of OPENAI_PATHS) {
-      http.post(url, post(verb));
+    for (const route of routesOf(options)) {
+      http.post(route.url, post(route));
       http.route({
         method: ['GET', ...UNUSED_METHODS],
-        url,
+        url: route.url,
         handler: (request, reply) => send(reply, onlyPost(request)),
       });
     }
   });
 }
 
-/** Sends server-sent events. An error after the first one is an event too. */
-async function stream(
-  reply: FastifyReply,
-  events: NonNullable<Answer['events']>,
-  closed: AbortSignal,
-  clock: Clock,
-): Promise<void> {
-  const { raw } = reply.hijack();
-  for (const [name, value] of Object.entries(reply.getHeaders())) raw.setHeader(name, value ?? '');
-  // The last header keeps nginx from collecting the events.
-  raw.writeHead(200, {
-    'content-type': 'text/event-stream; charset=utf-8',
-    'cache-control': 'no-cache',
-    'x-accel-buffering': 'no',
-  });
-  const framed = (event: object): string => `data: ${JSON.stringify(event)}\n\n`;
-  try {
-    for await (const event of events) {
-      if (raw.write(framed(event))) continue;
-      const limit = deadline(clock, [closed], STALLED_MS);
-      await once(raw, 'drain', { signal: limit.signal }).finally(limit.done);
-    }
-    raw.end('data: [DONE]\n\n');
-  } catch (error) {
-    if (closed.aborted || raw.writableNeedDrain) raw.destroy();
-    else raw.end(framed(errorOf(errorAnswer(503, errorMessage(error)))));
-  }
-}
-
-/** Converts an error of a validator to the form of OpenAI's. */
-function errorOf({ status, body }: Answer): object {
-  const {
-    error: message,
-    param = null,
-    code = ERROR_CODES[status] ?? null,
-  } = JSON.parse(body) as Readonly<Record<string, unknown>>;
-  const type = status >= 500 ? 'server_error' : status === 429 ? 'rate_limit_error' : 'invalid_request_error';
-  return { error: { message, type, param, code } };
+function routesOf({ answer, clock }: OpenAiRoutesOptions): readonly Route[] {
+  const respond: Route['answer'] = (model, call) =>
+    responseAnswer(
+      { ...call, needsReceipt: call.needsReceipt || signsAlways(model) },
+      (chat) => answer(model, chat),
+      clock,
+    );
+  return [
+    ...[...OPENAI_PATHS].map(([verb, url]) => ({ url, verb, answer, format: COMPLETION_EVENTS })),
+    { url: '/v1/responses', verb: 'chat', answer: respond, format: RESPONSE_EVENTS },
+  ];
 }

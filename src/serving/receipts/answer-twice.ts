@@ -1,12 +1,13 @@
 import { arithmeticOf, bodyDigest, type Receipt, type ReceiptVerb, type SignedReceipt } from '../../audit/index.ts';
-import type { Clock } from '../../base/index.ts';
-import { InferenceUnavailableError } from '../../inference/index.ts';
+import { type Clock, TOKENIZATION } from '../../base/index.ts';
+import { InferenceUnavailableError, OverloadedError } from '../../inference/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import { labelOf, predictAnswer } from '../answers.ts';
 import { modelNameIn } from '../openai/requests.ts';
 import { pretrainedAnswer } from '../pretrained/pretrained-answer.ts';
 import type { Usage } from '../pretrained/types.ts';
 import type { Answer, Call, SingleServable, TwinServable } from '../types.ts';
+import { signedStream, transcribed } from './stream-receipt.ts';
 
 /** Adds the network and the validator's keys, and signs. Undefined while it is not in the charter. */
 export type Sign = (
@@ -37,12 +38,14 @@ export async function repeatableAnswer(
   const options = { usage: counted, random: () => 0, clock };
   const signed = { ...call, needsReceipt: true };
   const { tokenization = 1, ...answer } = await pretrainedAnswer(servable, model, signed, options);
-  return { ...answer, arithmetic: arithmeticOf(tokenization) };
+  // Release 0.3.0 cannot check a stream, whichever tokenization it names.
+  const named = answer.events === undefined ? tokenization : (call.tokenization ?? TOKENIZATION);
+  return { ...answer, arithmetic: arithmeticOf(named) };
 }
 
 /**
- * Answers with both copies, and signs only if they agree. Refusals are not signed.
- * @throws as `repeatableAnswer`; InferenceUnavailableError if the copies disagree
+ * Answers with both copies, and signs only if they agree. Refusals are not signed. A stream is sent while the first copy computes it.
+ * @throws as `repeatableAnswer`; InferenceUnavailableError if the copies disagree; OverloadedError
  */
 export async function signedAnswer(
   { version, copies, onMismatch }: TwinServable,
@@ -54,15 +57,24 @@ export async function signedAnswer(
   // One after the other: if there is memory for one base only, the second takes the place of the first.
   const { arithmetic, ...first } = await repeatableAnswer(copies[0], call, { name, clock, usage });
   if (first.status !== 200) return first;
-  const { arithmetic: again, ...second } = await repeatableAnswer(copies[1], call, { name, clock });
-  if (second.status !== 200) return second;
-  const output = bodyDigest(first.body);
-  if (output !== bodyDigest(second.body) || arithmetic !== again || input !== bodyDigest(call.body)) {
-    onMismatch();
-    throw new InferenceUnavailableError(`Two copies of model "${name}" gave different answers, and are loaded again.`);
-  }
-  const receipt = sign({ model: uid, version: labelOf(version), arithmetic, verb: call.verb, input, output });
-  if (receipt === undefined)
+  const confirm = async (body: string): Promise<SignedReceipt> => {
+    const second = await repeatableAnswer(copies[1], call, { name, clock });
+    if (second.status !== 200) throw new OverloadedError(JSON.parse(second.body).error);
+    const output = bodyDigest(body);
+    const again = bodyDigest((await transcribed(second)).body);
+    if (output !== again || arithmetic !== second.arithmetic || input !== bodyDigest(call.body)) {
+      onMismatch();
+      throw new InferenceUnavailableError(
+        `Two copies of model "${name}" gave different answers, and are loaded again.`,
+      );
+    }
+    const receipt = sign({ model: uid, version: labelOf(version), arithmetic, verb: call.verb, input, output });
+    if (receipt !== undefined) return receipt;
     throw new InferenceUnavailableError('This validator is not in the charter, and cannot sign.');
-  return { ...first, receipt };
+  };
+  // A validator that checks a receipt needs the transcript, and not the stream.
+  const isCheck = call.tokenization !== undefined;
+  if (first.events !== undefined && !isCheck) return { ...first, events: signedStream(first.events, confirm) };
+  const whole = await transcribed(first);
+  return { ...whole, receipt: await confirm(whole.body) };
 }

@@ -9,6 +9,7 @@ import type { SingleServable } from '../types.ts';
 import { repeatableAnswer } from './answer-twice.ts';
 import { exactLayers } from './exact-layers.ts';
 import { checkRepeatable } from './signable.ts';
+import { transcribed } from './stream-receipt.ts';
 import { UNDESCRIBED } from './twin-weights.ts';
 
 /** The weights of a receipt's version. The caller has checked them against their CIDs. */
@@ -48,7 +49,7 @@ export class Repeater implements AsyncDisposable {
     this.#loaded = await this.#load(version);
   }
 
-  /** The body of the right answer. @throws BadInputError if no validator would sign one, and what the predictor throws */
+  /** The body or transcript of the right answer. @throws BadInputError if no validator would sign one, and what the predictor throws */
   async answer(body: string, signal: AbortSignal, tokenization?: Tokenization): Promise<string> {
     const { model, verb } = this.#asked;
     const servable = this.#loaded?.servable;
@@ -60,7 +61,7 @@ export class Repeater implements AsyncDisposable {
       { name: model, clock: this.#clock },
     );
     if (answer.status !== 200) throw new BadInputError(`The version gives no answer: ${answer.body}`);
-    return answer.body;
+    return (await transcribed(answer)).body;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

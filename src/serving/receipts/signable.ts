@@ -1,7 +1,9 @@
 import { conflictsOf, servingPolicyOf } from '../../api/index.ts';
 import { RECEIPT_VERBS, type ReceiptVerb } from '../../audit/index.ts';
 import { BadInputError } from '../../data/index.ts';
+import type { CompletionRequest } from '../../inference/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
+import { completionCallIn } from '../openai/completion-request.ts';
 import { objectIn, ParameterError } from '../openai/requests.ts';
 import type { Call } from '../types.ts';
 import type { Verb } from '../verbs.ts';
@@ -40,13 +42,26 @@ export function checkRepeatable({ verb, body }: Pick<Call, 'verb' | 'body'>): vo
     );
   }
   if (verb !== 'completions' && verb !== 'chat') return;
-  if (request.stream === true) throw new ParameterError('stream', 'A stream cannot have a receipt. Remove "stream".');
+  const param = unsignedParameterOf(completionCallIn(body, verb, 0).requests);
+  if (param !== undefined) {
+    throw new ParameterError(
+      param,
+      `Tools and JSON formats give no receipts, since another release could choose other tokens. Remove them from "${param}".`,
+    );
+  }
   if ((request.seed ?? undefined) === undefined && request.temperature !== 0) {
     throw new ParameterError(
       'seed',
       'An answer with a receipt must be repeatable. Set "seed" to any integer, or "temperature" to 0.',
     );
   }
+}
+
+function unsignedParameterOf([request]: readonly CompletionRequest[]): string | undefined {
+  if (request?.tools !== undefined) return 'tools';
+  if (request?.format !== undefined) return 'response_format';
+  const messages = request !== undefined && 'messages' in request.prompt ? request.prompt.messages : [];
+  return messages.some(({ role, toolCalls }) => role === 'tool' || toolCalls !== undefined) ? 'messages' : undefined;
 }
 
 /** Without recursion, since a body can be nested deeply. */

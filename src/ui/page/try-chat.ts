@@ -35,13 +35,15 @@ export function makeChat(ask: Ask, { contextLength = COMPLETION_TOKENS }: ModelM
     for (const button of [send, clear]) button.hidden = next !== undefined;
     log.ariaBusy = String(next !== undefined);
   };
+  // A Model that signs every answer needs a seed.
+  const streamed = () => ({ stream: true, seed: Math.floor(Math.random() * 2 ** 32) });
   const answerTo = (turn: Turn, signal: AbortSignal): Promise<Response> =>
-    ask('chat', { input: { messages: [...history, turn], stream: true }, signal }).catch((error: Error) => {
+    ask('chat', { input: { messages: [...history, turn], ...streamed() }, signal }).catch((error: Error) => {
       if (error.cause === 'context_length_exceeded' && history.length > 0)
         throw new Error('The conversation is too long for this model. Begin a new chat.');
       if (error.cause !== 'no_chat_template') throw error;
       const tokens = Math.min(COMPLETION_TOKENS, Math.ceil(contextLength / 4));
-      return ask('completions', { input: { prompt: turn.content, max_tokens: tokens, stream: true }, signal });
+      return ask('completions', { input: { prompt: turn.content, max_tokens: tokens, ...streamed() }, signal });
     });
 
   form.addEventListener('submit', async (event) => {

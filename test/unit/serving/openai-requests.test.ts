@@ -1,13 +1,21 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BadInputError } from '../../../src/data/index.ts';
-import { completionCallIn, embeddingsRequestIn, modelNameIn } from '../../../src/serving/openai/requests.ts';
+import { completionCallIn } from '../../../src/serving/openai/completion-request.ts';
+import { embeddingsRequestIn, modelNameIn } from '../../../src/serving/openai/requests.ts';
+import { responseRequestIn } from '../../../src/serving/openai/responses/request.ts';
 import { rawInputOf } from '../../../src/serving/pretrained/instances.ts';
 import { batchIn } from '../../../src/serving/request-body.ts';
 
 const messages = [{ role: 'user', content: 'Hello' }];
-const chat = (more: object) => completionCallIn(JSON.stringify({ model: 'm', messages, ...more }), 'chat', 7);
-const complete = (prompt: unknown) => completionCallIn(JSON.stringify({ model: 'm', prompt }), 'completions', 7);
+const chat = (more: object) =>
+  completionCallIn(JSON.stringify({ model: 'm', messages, ...more }), 'chat', 7).requests[0]!;
+const complete = (prompt: unknown, n = 1) =>
+  completionCallIn(JSON.stringify({ model: 'm', prompt, n }), 'completions', 7).requests;
+const respond = (more: object) => responseRequestIn(JSON.stringify({ model: 'm', input: 'Hello', ...more }));
+const schema = { type: 'object', properties: { city: { type: 'string' } } };
+const definition = { name: 'weather', parameters: schema, strict: true };
+const tool = { type: 'function', function: definition };
 
 describe('a request for a completion', () => {
   it('gives each parameter to the sampler', () => {
@@ -15,6 +23,11 @@ describe('a request for a completion', () => {
       temperature: 0.5,
       top_p: 0.9,
       top_k: 4,
+      min_p: 0.1,
+      repetition_penalty: 1.1,
+      logit_bias: { 5: -100 },
+      logprobs: true,
+      top_logprobs: 2,
       frequency_penalty: 1,
       presence_penalty: -1,
       seed: 3,
@@ -25,6 +38,10 @@ describe('a request for a completion', () => {
       temperature: 0.5,
       topP: 0.9,
       topK: 4,
+      minP: 0.1,
+      repetitionPenalty: 1.1,
+      logitBias: { 5: -100 },
+      logprobs: 2,
       frequencyPenalty: 1,
       presencePenalty: -1,
       seed: 3,
@@ -47,9 +64,25 @@ describe('a request for a completion', () => {
   });
 
   it('takes one prompt, as a text or as tokens', () => {
-    const prompts = ['a', ['a'], [1, 2], [[1, 2]]].map((prompt) => complete(prompt).prompt);
+    const prompts = ['a', ['a'], [1, 2], [[1, 2]]].map((prompt) => complete(prompt)[0]!.prompt);
     expect(prompts).toEqual([{ text: 'a' }, { text: 'a' }, { tokens: [1, 2] }, { tokens: [1, 2] }]);
-    expect(() => complete(['a', 'b'])).toThrow('"prompt" is not valid. Send one text, or one list of token ids.');
+  });
+
+  it('gives each choice of a prompt its own seed, up to a limit', () => {
+    const choices = complete(['a', [1]], 2).map(({ prompt, sampling }) => [prompt, sampling.seed]);
+    expect(choices).toEqual([
+      [{ text: 'a' }, 7],
+      [{ text: 'a' }, 8],
+      [{ tokens: [1] }, 7],
+      [{ tokens: [1] }, 8],
+    ]);
+    expect(() => complete(['a', 'b'], 65)).toThrow('128 choices');
+  });
+
+  it('ignores what cannot change the answer', () => {
+    expect(chat({ store: true, metadata: { app: 'shop' }, prompt_cache_key: 'a', service_tier: 'flex' })).toEqual(
+      chat({}),
+    );
   });
 
   it('accepts null, and values that ask for nothing', () => {
@@ -59,10 +92,18 @@ describe('a request for a completion', () => {
   });
 
   it.each([
-    ['n', 2],
+    ['n', 129],
     ['tools', [{ type: 'function' }]],
-    ['logprobs', true],
-    ['response_format', { type: 'json_object' }],
+    ['tools', [tool, tool]],
+    ['tools', [{ type: 'function', function: { name: 'a"b' } }]],
+    ['tool_choice', 'required'],
+    ['tool_choice', tool],
+    ['top_logprobs', 2],
+    ['logit_bias', { word: 1 }],
+    ['logit_bias', { 1: 101 }],
+    ['reasoning_effort', 'high'],
+    ['messages', [{ role: 'tool', content: 'a' }]],
+    ['response_format', { type: 'json_schema', json_schema: {} }],
     ['temprature', 1],
     ['constructor', 1],
     ['temperature', 3],
@@ -72,6 +113,54 @@ describe('a request for a completion', () => {
   ])('refuses %s: %j by name', (param, value) => {
     expect(() => chat({ [param]: value })).toThrow(
       expect.objectContaining({ param, message: expect.stringContaining(`"${param}`) }),
+    );
+  });
+});
+
+describe('a request for a response', () => {
+  it('becomes a chat with its calls, tools and format', () => {
+    const { chat: body } = respond({
+      instructions: 'Be brief.',
+      input: [
+        { role: 'user', content: [{ type: 'input_text', text: 'Hello' }] },
+        ...['1', '2'].map((id) => ({ type: 'function_call', call_id: id, name: 'weather', arguments: '{}' })),
+        { type: 'function_call_output', call_id: '1', output: 'rain' },
+      ],
+      tools: [{ type: 'function', ...definition }],
+      tool_choice: { type: 'function', name: 'weather' },
+      parallel_tool_calls: false,
+      text: { format: { type: 'json_schema', name: 'place', schema } },
+      max_output_tokens: 5,
+      cache_salt: 'tenant',
+    });
+    expect(chat(JSON.parse(body))).toEqual({
+      prompt: {
+        messages: [
+          { role: 'system', content: 'Be brief.' },
+          ...messages,
+          {
+            role: 'assistant',
+            content: '',
+            toolCalls: ['1', '2'].map((id) => ({ id, name: 'weather', arguments: '{}' })),
+          },
+          { role: 'tool', content: 'rain', toolCallId: '1' },
+        ],
+      },
+      tools: { definitions: [definition], choice: { name: 'weather' }, isParallel: false },
+      format: { schema },
+      cacheSalt: 'tenant',
+      sampling: { maxTokens: 5, temperature: 1, seed: 7 },
+    });
+  });
+
+  it.each([
+    ['previous_response_id', 'resp_1', 'not stored'],
+    ['input', [{ type: 'item_reference', id: 'msg_1' }], 'whole items'],
+    ['tools', [{ type: 'web_search' }], 'type function'],
+    ['truncation', 'auto', '"disabled"'],
+  ])('refuses %s: %j by name', (param, value, fix) => {
+    expect(() => respond({ [param]: value })).toThrow(
+      expect.objectContaining({ param, message: expect.stringContaining(fix) }),
     );
   });
 });
@@ -92,6 +181,7 @@ describe('the readers of requests', () => {
   }));
   const readers: readonly (readonly [object, (body: string) => unknown])[] = [
     [{}, modelNameIn],
+    [{ model: 'm', input: 'a' }, responseRequestIn],
     [{ model: 'm', input: 'a' }, embeddingsRequestIn],
     [{ model: 'm', messages }, (body) => completionCallIn(body, 'chat', 0)],
     [{ model: 'm', prompt: 'a' }, (body) => completionCallIn(body, 'completions', 0)],
@@ -122,5 +212,7 @@ describe('the readers of requests', () => {
     const deep = `${'['.repeat(50_000)}${']'.repeat(50_000)}`;
     for (const param of ['tools', 'response_format', 'stop', 'messages'])
       expect(() => completionCallIn(`{"model": "m", "${param}": ${deep}}`, 'chat', 0)).toThrow(BadInputError);
+    const text = `{"format": {"type": "json_schema", "schema": {"const": ${deep}}}}`;
+    expect(() => responseRequestIn(`{"model": "m", "input": "a", "text": ${text}}`)).toThrow('levels deep');
   });
 });

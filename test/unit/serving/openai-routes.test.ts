@@ -6,6 +6,7 @@ import { errorAnswer } from '../../../src/serving/answers.ts';
 import { Drain, serveOpenAi } from '../../../src/serving/index.ts';
 import type { Answer, Call } from '../../../src/serving/types.ts';
 import { createServer } from '../../../src/validator/http/json-server.ts';
+import { ManualClock } from '../chunks/manual-clock.ts';
 import { digits } from '../validator/flock.ts';
 
 const BODY = '{"model": "m"}';
@@ -71,6 +72,30 @@ describe("OpenAI's routes", () => {
     const { body } = await serverOf(() => ({ status: 200, body: '', events: events() })).post();
     const error = { message: 'The worker crashed.', type: 'server_error', param: null, code: null };
     expect(body).toBe(`data: {"text":"a"}\n\ndata: ${JSON.stringify({ error })}\n\n`);
+  });
+
+  it.each([
+    [true, 200, /^(: keep-alive\n\n){2}data: {"error":.*"rate_limit_exceeded"}}\n\n$/],
+    [false, 429, /^{"error":/],
+  ])('begin only a stream before its status is known, and keep it alive (stream: %s)', async (stream, status, body) => {
+    const clock = new ManualClock();
+    const { post } = serverOf(async () => {
+      await clock.pass(26_000);
+      return errorAnswer(429, 'Send fewer.');
+    }, clock);
+    const response = await post(JSON.stringify({ model: 'm', stream }));
+    expect([response.statusCode, response.body]).toEqual([status, expect.stringMatching(body)]);
+  });
+
+  it('write comments while a stream is silent', async () => {
+    const clock = new ManualClock();
+    async function* events() {
+      yield {};
+      await clock.pass(10_000);
+      yield {};
+    }
+    const { body } = await serverOf(() => ({ status: 200, body: '', events: events() }), clock).post();
+    expect(body).toBe('data: {}\n\n: keep-alive\n\ndata: {}\n\ndata: [DONE]\n\n');
   });
 
   it('say when to try again after too many requests', async () => {

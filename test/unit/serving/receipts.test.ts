@@ -2,10 +2,9 @@ import { createHash, createPublicKey, verify } from 'node:crypto';
 import { peerIdFromString } from '@libp2p/peer-id';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import { type Model, ModelSpec } from '../../../src/api/index.ts';
+import { ModelSpec } from '../../../src/api/index.ts';
 import { receiptHeaderOf, receiptInHeader, verifyReceipt } from '../../../src/audit/index.ts';
 import { systemClock } from '../../../src/base/index.ts';
-import { checkCommand } from '../../../src/client/predict/servers.ts';
 import { decodeChecked, encode } from '../../../src/codec/index.ts';
 import { type Answer, Drain, serveOpenAi, servePredictions } from '../../../src/serving/index.ts';
 import { createServer } from '../../../src/validator/http/json-server.ts';
@@ -96,11 +95,6 @@ describe('what cannot be signed is refused:', () => {
     expect((await stand.ask({ version: '100' })).receipt).toBeDefined();
   });
 
-  it('murmur chat, which streams', () => {
-    const model = { metadata: { name: 'llama' }, spec: { task: 'generation', serving: { receipts: 'always' } } };
-    expect(() => checkCommand(model as Model, 'chat')).toThrow('allows no streams');
-  });
-
   it('a request before the first certificate', async () => {
     const answer = await standWith({ model: always, versions: [] }).ask({ needsReceipt: false });
     expect(answer).toMatchObject({ status: 503, body: expect.stringContaining('no certified version yet') });
@@ -113,13 +107,27 @@ describe('what cannot be signed is refused:', () => {
   });
 
   it.each([
-    ['a stream', { seed: 1, stream: true }, {}, 'Remove "stream"'],
+    ['JSON mode', { seed: 1, response_format: { type: 'json_object' } }, {}, 'from "response_format"'],
     ['sampling without a seed', {}, {}, 'Set "seed"'],
     ['an unassigned character', { seed: 1, prompt: '\u{50000}' }, {}, 'Unicode does not assign'],
     ['a quantized model', { seed: 1 }, { quantize: 'int8' }, 'without architecture.pretrained.quantize'],
   ])('%s', async (_what, fields, pretrained, fix) => {
     const post = httpOf(standWith({ model: tinyModel('llama', { task: 'generation' }, pretrained) }));
     const answer = await post('/v1/completions', JSON.stringify({ model: 'llama', prompt: 'a', ...fields }));
+    expect([answer.statusCode, answer.json().error.message]).toEqual([400, expect.stringContaining(fix)]);
+  });
+
+  it.each([
+    [
+      'chat/completions',
+      { messages: [{ role: 'user', content: 'a' }], tools: [{ type: 'function', function: { name: 'f' } }] },
+      'from "tools"',
+    ],
+    ['chat/completions', { messages: [{ role: 'tool', content: 'a', tool_call_id: '1' }] }, 'from "messages"'],
+    ['responses', { input: 'a' }, 'Use POST /v1/chat/completions'],
+  ])('%s with %j, if the spec says always', async (path, fields, fix) => {
+    const post = httpOf(standWith({ model: tinyModel('llama', { task: 'generation', serving: always.spec.serving }) }));
+    const answer = await post(`/v1/${path}`, JSON.stringify({ model: 'llama', seed: 1, ...fields }), {});
     expect([answer.statusCode, answer.json().error.message]).toEqual([400, expect.stringContaining(fix)]);
   });
 

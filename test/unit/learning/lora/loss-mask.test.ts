@@ -5,7 +5,7 @@ import { DEFAULT_DATA_LIMITS, readConversations } from '../../../../src/data/ind
 import { tokensOf } from '../../../../src/inference/runners/tokens.ts';
 import { tokenize } from '../../../../src/learning/worker/lora/sequences.ts';
 import type { DecoderModel, TokenSequence } from '../../../../src/pretrained/index.ts';
-import { completionCallIn } from '../../../../src/serving/openai/requests.ts';
+import { completionCallIn } from '../../../../src/serving/openai/completion-request.ts';
 import { chatModel } from '../../pretrained/chat-models.ts';
 import { jsonLines } from './engines.ts';
 

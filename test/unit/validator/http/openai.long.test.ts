@@ -75,6 +75,13 @@ describe("a validator, with OpenAI's client", () => {
     expect(response.headers.get('murmuration-version')).toBe((await baseOf(flock, NAME)).cid);
   });
 
+  it('shortens an embedding, and scales it to length 1', async () => {
+    const { texts, embeddings } = tinyRecord('bert');
+    const { data } = await client.embeddings.create({ model: 'bert', input: texts![0]!, dimensions: 8 });
+    const kept = embeddings[0]!.slice(0, 8);
+    expect(data[0]!.embedding).toEqual(kept.map((value) => expect.closeTo(value / Math.hypot(...kept), 3)));
+  });
+
   it('chats as transformers does', async () => {
     expect(await client.chat.completions.create(chat)).toMatchObject({
       object: 'chat.completion',
@@ -99,12 +106,12 @@ describe("a validator, with OpenAI's client", () => {
 
   it("refuses in the form of OpenAI's errors", async () => {
     const create = (more: object) => client.chat.completions.create({ ...chat, ...more });
-    await expect(create({ n: 2 })).rejects.toMatchObject({ status: 400, param: 'n', type: 'invalid_request_error' });
+    await expect(create({ n: 0 })).rejects.toMatchObject({ status: 400, param: 'n', type: 'invalid_request_error' });
     await expect(create({ model: 'raven' })).rejects.toMatchObject({ status: 404, code: 'model_not_found' });
     await expect(create({ model: 'bert' })).rejects.toThrow(
       '400 Model "bert" has the task embedding. Use POST /v1/embeddings.',
     );
-    await expect(client.embeddings.create({ model: 'bert', input: 'a', dimensions: 8 })).rejects.toMatchObject({
+    await expect(client.embeddings.create({ model: 'bert', input: 'a', dimensions: 33 })).rejects.toMatchObject({
       param: 'dimensions',
     });
     const stranger = client.withOptions({ apiKey: 'wrong' });
@@ -122,7 +129,7 @@ describe("a validator, with OpenAI's client", () => {
     );
     const { choices } = await other.chat.completions.stream(chat).finalChatCompletion();
     expect(choices[0]!.message.content).toBe(completion);
-    await expect(other.chat.completions.create({ ...chat, n: 2 })).rejects.toMatchObject({ status: 400, param: 'n' });
+    await expect(other.chat.completions.create({ ...chat, n: 0 })).rejects.toMatchObject({ status: 400, param: 'n' });
   });
 
   it('counts requests, tokens and batches', async () => {
