@@ -1,0 +1,66 @@
+/** The worker of a grammar: compiles it with XGrammar, and computes masks. grammar-thread.ts starts it; nothing imports it. */
+
+import { createRequire } from 'node:module';
+import { workerData } from 'node:worker_threads';
+import type * as XGrammar from '@mlc-ai/web-xgrammar';
+import { oneAtATime } from '../../base/index.ts';
+import { serve } from '../../threads/index.ts';
+import { grammarOf } from './ebnf/answer.ts';
+import type { Command, Vocabulary } from './protocol.ts';
+
+const MAX_MEMORY_BYTES = 192 * 2 ** 20;
+const PAGE_BYTES = 2 ** 16;
+
+limitMemory();
+const xgrammar = await loadXGrammar();
+const compiler = await compilerOf(workerData as Vocabulary);
+const matchers = new Map<number, XGrammar.GrammarMatcher>();
+let grammar: XGrammar.CompiledGrammar | undefined;
+const inOrder = oneAtATime();
+serve((command: Command) => inOrder(() => handle(command)));
+
+async function handle(command: Command): Promise<Int32Array | undefined> {
+  if (command.kind === 'mask') return maskOf(command.matcher, command.token);
+  if (command.kind === 'compile') {
+    const ebnf = grammarOf(JSON.parse(command.spec));
+    grammar?.dispose();
+    grammar = await compiler.compileGrammar(ebnf);
+  } else {
+    matchers.get(command.matcher)?.dispose();
+    matchers.delete(command.matcher);
+  }
+  return undefined;
+}
+
+async function maskOf(id: number, token: number | undefined): Promise<Int32Array> {
+  if (grammar === undefined) throw new TypeError('no grammar was compiled');
+  const matcher = matchers.get(id) ?? (await xgrammar.GrammarMatcher.createGrammarMatcher(grammar));
+  matchers.set(id, matcher);
+  if (token !== undefined && !matcher.acceptToken(token)) throw new TypeError(`the token ${token} was not allowed`);
+  return matcher.getNextTokenBitmask();
+}
+
+async function compilerOf({ bytes, ends, endTokens }: Vocabulary): Promise<XGrammar.GrammarCompiler> {
+  const all = Buffer.from(bytes, 'latin1');
+  // The binding takes bytes for a string, and passes them on unchanged.
+  const tokens = Array.from(ends, (end, token) => all.subarray(ends[token - 1] ?? 0, end)) as unknown as string[];
+  const info = await xgrammar.TokenizerInfo.createTokenizerInfo(tokens, 'raw', false, tokens.length, [...endTokens]);
+  return xgrammar.GrammarCompiler.createGrammarCompiler(info, false);
+}
+
+/** Its bundle is UMD in a package of ES modules. It needs the globals of CommonJS, and exports to a global. */
+async function loadXGrammar(): Promise<typeof XGrammar> {
+  Object.assign(globalThis, { require: createRequire(import.meta.url), __filename: import.meta.filename });
+  await import('@mlc-ai/web-xgrammar');
+  return Reflect.get(globalThis, 'xgrammar');
+}
+
+/** The limits of a worker do not cover WebAssembly, and XGrammar would take up to 2 GiB. This changes only this thread. */
+function limitMemory(): void {
+  const { prototype } = WebAssembly.Memory;
+  const { grow } = prototype;
+  prototype.grow = function (this: WebAssembly.Memory, pages: number): number {
+    if (this.buffer.byteLength + pages * PAGE_BYTES > MAX_MEMORY_BYTES) throw new RangeError('out of memory');
+    return grow.call(this, pages);
+  };
+}
