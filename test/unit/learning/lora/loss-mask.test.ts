@@ -27,7 +27,7 @@ const promptOf = ({ tokens, predicted }: TokenSequence) => [...tokens.subarray(0
 function served(prompt: string | readonly object[], model: DecoderModel = llama): readonly number[] {
   const [verb, field] =
     typeof prompt === 'string' ? (['completions', 'prompt'] as const) : (['chat', 'messages'] as const);
-  return tokensOf(completionCallIn(JSON.stringify({ model: 'llama', [field]: prompt }), verb, 0), model);
+  return tokensOf(completionCallIn(JSON.stringify({ model: 'llama', [field]: prompt }), verb, 0).requests[0]!, model);
 }
 
 describe('an answer is learned after the prompt that serving makes', () => {
