@@ -1,6 +1,7 @@
 import type { LayerRange } from '../api/index.ts';
 import { type Random, sleep } from '../base/index.ts';
-import { adapterOf, encodeBatch, type OpenStage, sequenceReader, trainBatch } from './passes.ts';
+import { adapterOf, encodeBatch, type OpenStage, trainBatch } from './passes.ts';
+import { StagedSequence } from './sequence.ts';
 import { type Answer, type SpotCheckOptions, spotCheck, type Verdict } from './spot-check.ts';
 import type { StageLink, Step } from './stage-link.ts';
 import { StageSession } from './stage-session.ts';
@@ -9,6 +10,7 @@ import {
   type EncoderBatch,
   type Pipeline,
   type Sequence,
+  type SequenceOptions,
   type StageCall,
   StageError,
   type TrainingPass,
@@ -39,15 +41,16 @@ export class Driver implements Pipeline {
   /** Holders may still have sessions from before a restart, so numbers start anywhere. */
   #lastSession: number;
   #isChecking = false;
+  /** See KeptSequence.epoch. */
+  #epoch = Symbol();
 
   constructor(options: DriverOptions) {
     this.#options = options;
     this.#lastSession = Math.floor(options.random() * 2 ** 32) * 2 ** 20;
   }
 
-  sequence(options: Parameters<Pipeline['sequence']>[0], signal: AbortSignal): Sequence {
-    const stages = this.#open(this.#options.stages());
-    return { read: sequenceReader(stages, options, signal), end: () => end(stages) };
+  sequence(options: SequenceOptions, signal: AbortSignal): Sequence {
+    return new StagedSequence(this.#open(this.#options.stages()), options, this.#epoch, signal);
   }
 
   async encode(batch: EncoderBatch, signal: AbortSignal): Promise<Float32Array> {
@@ -123,6 +126,7 @@ export class Driver implements Pipeline {
     this.#isChecking = false;
     if (verdict === undefined) return;
     for (const peer of verdict.wrong) holders.avoid(link.layers, peer, 'wrong');
+    if (verdict.outcome !== 'equal') this.#epoch = Symbol();
     onVerdict(link.layers, verdict);
   }
 }

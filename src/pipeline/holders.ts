@@ -8,6 +8,8 @@ const FAILED_MS = 10_000;
 const WRONG_MS = 600_000;
 /** Weight of a new measurement in the moving average of a latency. */
 const SMOOTHING = 0.3;
+/** A holder with the prefix of a sequence is chosen unless it is this many times as costly as another. */
+const PREFIX_ADVANTAGE = 4;
 
 /** A validator that has a stage loaded. */
 export interface Holder {
@@ -52,7 +54,12 @@ export class Holders {
     return this.#of(layers, peer).avoidedUntil > this.#options.clock.monotonic();
   }
 
-  choose(layers: LayerRange, kind: Kind, isExcluded: (peer: string) => boolean): string | undefined {
+  choose(
+    layers: LayerRange,
+    kind: Kind,
+    isExcluded: (peer: string) => boolean,
+    withPrefix?: string,
+  ): string | undefined {
     // A holder that was never measured is assumed to be as fast as the best, so that it gets its chance.
     const fastest = this.fastest(layers, kind) ?? 1;
     const ranked = this.#options
@@ -60,7 +67,8 @@ export class Holders {
       .filter(({ peer }) => !isExcluded(peer))
       .map(({ peer, sessions, reputation }) => {
         const { latencies, sessions: ours } = this.#of(layers, peer);
-        const cost = ((latencies.get(kind) ?? fastest) * (1 + Math.max(sessions, ours))) / Math.max(0.01, reputation);
+        const worth = Math.max(0.01, reputation) * (peer === withPrefix ? PREFIX_ADVANTAGE : 1);
+        const cost = ((latencies.get(kind) ?? fastest) * (1 + Math.max(sessions, ours))) / worth;
         return { peer, isAvoided: this.isAvoided(layers, peer), cost: cost * (1 + this.#options.random() / 4) };
       });
     return ranked.sort((a, b) => Number(a.isAvoided) - Number(b.isAvoided) || a.cost - b.cost)[0]?.peer;

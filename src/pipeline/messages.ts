@@ -19,6 +19,7 @@ const floats = words.transform(floatsOf).refine(areFinite, 'has a number that is
 const integers = z.object({ int32: words }).transform(({ int32 }) => new Int32Array(floatsOf(int32).buffer));
 const input = z.union([floats, integers]);
 const count = z.int().min(0);
+const fork = z.object({ session: count, maxTokens: count });
 const sequences = { isTraining: z.boolean(), sequences: z.int().min(1).max(MAX_BATCH_TOKENS), input, adapter: floats };
 
 const requestSchema = z.object({
@@ -27,12 +28,12 @@ const requestSchema = z.object({
   session: count,
   call: z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('start'), input, maxTokens: count, adapter: floats.optional() }),
-    z.object({ kind: z.literal('continue'), input, position: count }),
+    z.object({ kind: z.literal('continue'), input, position: count, fork: fork.optional() }),
     z.object({ kind: z.literal('encode'), input, lengths: integers }),
     z.object({ kind: z.literal('forward'), ...sequences }),
     z.object({ kind: z.literal('loss'), ...sequences, picked: integers, targets: integers }),
     z.object({ kind: z.literal('backward'), input: floats }),
-    z.object({ kind: z.literal('end') }),
+    z.object({ kind: z.literal('end'), isKept: z.boolean().optional() }),
   ]),
 });
 

@@ -1,19 +1,18 @@
-/** How sequences, batches of an encoder and micro-batches go through the stages. */
+/** How batches of an encoder and micro-batches go through the stages. */
 import type { LayerRange } from '../api/index.ts';
 import type { NamedTensor } from '../codec/index.ts';
-import { MAX_PIECE_TOKENS } from './messages.ts';
 import type { StageSession } from './stage-session.ts';
-import type { Activations, EncoderBatch, MicroBatch, Pipeline, StageCall, TrainingPass } from './types.ts';
+import type { Activations, EncoderBatch, MicroBatch, StageCall, TrainingPass } from './types.ts';
 
 export interface OpenStage {
   readonly layers: LayerRange;
-  readonly session: Pick<StageSession, 'run' | 'end'>;
+  readonly session: Pick<StageSession, 'run' | 'end' | 'keep'>;
 }
 
 const NONE = new Float32Array();
 const nothing = (): readonly StageCall[] => [];
 
-function joined<A extends Activations>(parts: readonly A[]): A {
+export function joined<A extends Activations>(parts: readonly A[]): A {
   const length = parts.reduce((sum, part) => sum + part.length, 0);
   const all = parts[0] instanceof Int32Array ? new Int32Array(length) : new Float32Array(length);
   parts.reduce((at, part) => {
@@ -30,40 +29,6 @@ export function adapterOf(adapter: readonly NamedTensor[], { from, to }: LayerRa
     return from <= layer && layer < to;
   };
   return joined(adapter.filter(isInside).map(({ data }) => data));
-}
-
-/** Returns `Sequence.read`. It remembers what each stage was sent, so that another holder can rebuild the key-value cache. */
-export function sequenceReader(
-  stages: readonly OpenStage[],
-  { maxTokens, widths, adapter }: Parameters<Pipeline['sequence']>[0],
-  signal: AbortSignal,
-): (tokens: Int32Array) => Promise<Float32Array> {
-  const histories = stages.map((stage) => ({ ...stage, inputs: [] as Activations[] }));
-  let position = 0;
-  return async (tokens) => {
-    let input: Activations = tokens;
-    for (const [index, { layers, session, inputs }] of histories.entries()) {
-      const callAt = (at: number, piece: Activations): StageCall =>
-        at === 0
-          ? { kind: 'start', input: piece, maxTokens, adapter: adapter && adapterOf(adapter, layers) }
-          : { kind: 'continue', input: piece, position: at };
-      const [earlier, before] = [inputs.length, position];
-      const replay = (): readonly StageCall[] => {
-        const all = joined(inputs.slice(0, earlier));
-        const width = all.length / before;
-        return Array.from({ length: Math.ceil(before / MAX_PIECE_TOKENS) }, (_, piece) => {
-          const at = piece * MAX_PIECE_TOKENS;
-          return callAt(at, all.slice(at * width, (at + MAX_PIECE_TOKENS) * width));
-        });
-      };
-      const length = index === stages.length - 1 ? widths.output : tokens.length * widths.hidden;
-      const [output = NONE] = await session.run({ call: callAt(before, input), replay, lengths: [length] }, signal);
-      inputs.push(input);
-      input = output;
-    }
-    position += tokens.length;
-    return input as Float32Array;
-  };
 }
 
 export async function encodeBatch(stages: readonly OpenStage[], batch: EncoderBatch, signal: AbortSignal) {

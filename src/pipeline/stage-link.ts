@@ -2,13 +2,15 @@ import type { LayerRange } from '../api/index.ts';
 import type { Clock } from '../base/index.ts';
 import type { Holders } from './holders.ts';
 import { areFinite } from './messages.ts';
-import { type StageCall, StageError, type StageRequest, type StageResult } from './types.ts';
+import { type KeptSession, type StageCall, StageError, type StageRequest, type StageResult } from './types.ts';
 
 /** A call, and what is needed to make it to any holder. */
 export interface Step {
   readonly call: StageCall;
   /** The calls that bring a holder without the session to where this one can follow. */
   readonly replay: () => readonly StageCall[];
+  /** A holder that may have what the replay would compute, and the call that then replaces both. */
+  readonly shortcut?: { readonly peer: string; readonly call: StageCall } | undefined;
   /** The lengths of the arrays in its result. */
   readonly lengths: readonly number[];
 }
@@ -42,10 +44,34 @@ export class HolderSession {
   }
 
   /** Makes the call of a step, after its replay if this is the first. @throws the errors of `send` */
-  async run({ call, replay, lengths }: Step, signal: AbortSignal): Promise<StageResult> {
-    const { holders, layers, clock } = this.#link;
-    for (const earlier of this.#isNew ? replay() : []) await this.#send(earlier, signal);
+  async run({ call, replay, shortcut, lengths }: Step, signal: AbortSignal): Promise<StageResult> {
+    const isNew = this.#isNew;
     this.#isNew = false;
+    if (isNew && shortcut?.peer === this.peer) {
+      try {
+        return await this.#checked(shortcut.call, lengths, signal);
+      } catch (error) {
+        if (!(error instanceof StageError) || error.code !== 'no-session') throw error;
+      }
+    }
+    for (const earlier of isNew ? replay() : []) await this.#send(earlier, signal);
+    return this.#checked(call, lengths, signal);
+  }
+
+  /** Call either this or `keep`, once. */
+  end(): void {
+    this.#link.holders.countSession(this.#link.layers, this.peer, -1);
+    this.#sendEnd({ kind: 'end' });
+  }
+
+  keep(): KeptSession {
+    this.#link.holders.countSession(this.#link.layers, this.peer, -1);
+    this.#sendEnd({ kind: 'end', isKept: true });
+    return { peer: this.peer, session: this.#session, free: () => this.#sendEnd({ kind: 'end' }) };
+  }
+
+  async #checked(call: StageCall, lengths: Step['lengths'], signal: AbortSignal): Promise<StageResult> {
+    const { holders, layers, clock } = this.#link;
     const start = clock.monotonic();
     const result = await this.#send(call, signal);
     const fits = result.length === lengths.length && result.every(({ length }, at) => length === lengths[at]);
@@ -56,17 +82,16 @@ export class HolderSession {
     return result;
   }
 
-  /** Call it once. */
-  end(): void {
-    this.#link.holders.countSession(this.#link.layers, this.peer, -1);
+  #sendEnd(call: StageCall): void {
     // A session that this does not reach expires.
-    if (this.#hasState) this.#send({ kind: 'end' }, new AbortController().signal).catch(() => undefined);
+    if (this.#hasState) this.#send(call, new AbortController().signal).catch(() => undefined);
   }
 
   async #send(call: StageCall, signal: AbortSignal): Promise<StageResult> {
     signal.throwIfAborted();
     const { model, layers, send } = this.#link;
-    this.#hasState ||= call.kind === 'start' || (call.kind === 'forward' && call.isTraining);
+    this.#hasState ||=
+      call.kind === 'start' || call.kind === 'continue' || (call.kind === 'forward' && call.isTraining);
     return send(this.peer, { model, layers, session: this.#session, call }, signal);
   }
 }

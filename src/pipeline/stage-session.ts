@@ -1,6 +1,6 @@
 import { errorMessage, sleep } from '../base/index.ts';
 import { HolderSession, type StageLink, type Step } from './stage-link.ts';
-import { StageError, type StageResult } from './types.ts';
+import { type KeptSession, StageError, type StageResult } from './types.ts';
 
 /** A second holder is asked when a call has taken this many times as long as usual, */
 const PATIENCE = 6;
@@ -56,6 +56,13 @@ export class StageSession {
     this.#current = undefined;
   }
 
+  /** Instead of `end`. */
+  keep(): KeptSession | undefined {
+    const kept = this.#current?.keep();
+    this.#current = undefined;
+    return kept;
+  }
+
   /** Asks one holder after another, the next when the last one fails or is late. The first answer counts. */
   async #askEach(step: Step, errors: Map<string, unknown>, signal: AbortSignal) {
     const { holders, layers, clock } = this.#link;
@@ -69,7 +76,7 @@ export class StageSession {
     try {
       for (let on = this.#resumed(); ; on = undefined) {
         const patience = this.#patience(step, on === undefined);
-        const peer = on?.peer ?? holders.choose(layers, step.call.kind, isExcluded);
+        const peer = on?.peer ?? holders.choose(layers, step.call.kind, isExcluded, step.shortcut?.peer);
         if (peer !== undefined) {
           const session = on ?? new HolderSession(this.#link, peer);
           running.set(session, outcomeOf(session, session.run(step, done.signal)));

@@ -27,7 +27,13 @@ export type StageCall =
       readonly adapter?: Float32Array | undefined;
     }
   /** Adds tokens to the sequence, which has `position` so far. The result is as for `start`. */
-  | { readonly kind: 'continue'; readonly input: Activations; readonly position: number }
+  | {
+      readonly kind: 'continue';
+      readonly input: Activations;
+      readonly position: number;
+      /** Starts the session with the adapter and the first `position` tokens of another one. Release 0.3.0 answers `no-session`. */
+      readonly fork?: { readonly session: number; readonly maxTokens: number } | undefined;
+    }
   /** Runs an encoder: hidden states, or from the last stage embeddings or logits. */
   | { readonly kind: 'encode'; readonly input: Activations; readonly lengths: Int32Array }
   /** Hidden states. With `isTraining` the stage keeps its activations for `backward`. */
@@ -36,7 +42,8 @@ export type StageCall =
   | ({ readonly kind: 'loss'; readonly isTraining: boolean } & Sequences & Labels)
   /** The gradients by the adapter, and by the input unless that is tokens. `input` is the gradient by the output. It ends the session. */
   | { readonly kind: 'backward'; readonly input: Float32Array }
-  | { readonly kind: 'end' };
+  /** With `isKept`, a sequence can still be forked, until the holder needs its memory. */
+  | { readonly kind: 'end'; readonly isKept?: boolean | undefined };
 
 export type StageResult = readonly Float32Array[];
 
@@ -65,9 +72,43 @@ export class StageError extends Error {
 
 /** A sequence whose key-value caches are in the stages. */
 export interface Sequence {
+  /** The tokens so far, including those of a prefix. */
+  readonly length: number;
   /** Adds at most MAX_PIECE_TOKENS tokens, and returns the logits of the next one. One call at a time. */
   read(tokens: Int32Array): Promise<Float32Array>;
   end(): void;
+  /** Ends it, and asks the holders to keep its caches. */
+  keep(): KeptSequence;
+}
+
+export interface SequenceOptions {
+  readonly maxTokens: number;
+  readonly widths: Widths;
+  readonly adapter?: readonly NamedTensor[] | undefined;
+  /** The sequence begins with this many tokens of one that had the same adapter. */
+  readonly prefix?: { readonly of: KeptSequence; readonly length: number } | undefined;
+}
+
+/** A session that has ended, and that its holder may still have. */
+export interface KeptSession {
+  readonly peer: string;
+  readonly session: number;
+  free(): void;
+}
+
+/** A sequence that has ended. A stage that has lost its cache is sent its `input` again. */
+export interface KeptSequence {
+  readonly stages: readonly {
+    readonly layers: LayerRange;
+    readonly input: Activations;
+    readonly session: KeptSession | undefined;
+  }[];
+  readonly length: number;
+  /** It changes when a spot check fails, so that wrong activations do not live on in prefixes. */
+  readonly epoch: symbol;
+  /** In the driver. */
+  readonly bytes: number;
+  free(): void;
 }
 
 /** The widths of a hidden state and of a row of the last stage's output. Answers of other sizes are refused. */
@@ -105,14 +146,7 @@ export interface TrainingResult {
 
 /** One model, whose stages are anywhere. Methods throw a StageError that names the stage if none of its holders answers. */
 export interface Pipeline {
-  sequence(
-    options: {
-      readonly maxTokens: number;
-      readonly widths: Widths;
-      readonly adapter?: readonly NamedTensor[] | undefined;
-    },
-    signal: AbortSignal,
-  ): Sequence;
+  sequence(options: SequenceOptions, signal: AbortSignal): Sequence;
   encode(batch: EncoderBatch, signal: AbortSignal): Promise<Float32Array>;
   /** It waits for holders until it is aborted. */
   train(pass: TrainingPass, signal: AbortSignal): Promise<TrainingResult>;

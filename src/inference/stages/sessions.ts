@@ -1,4 +1,5 @@
 import { StageError } from '../../pipeline/index.ts';
+import { PREFIX_IDLE_MS } from '../scheduler/prefix-cache.ts';
 
 /** A session without a call for this long may be removed. Its driver can replay it. */
 const IDLE_MS = 60_000;
@@ -8,6 +9,14 @@ const MAX_SESSIONS_OF_DRIVER = 64;
 export interface SessionKey {
   readonly driver: string;
   readonly session: number;
+}
+
+interface Entry<Session> {
+  readonly driver: string;
+  readonly state: Session;
+  usedAt: number;
+  /** It has ended, and gives way to any that is open. */
+  isKept: boolean;
 }
 
 const textOf = ({ driver, session }: SessionKey): string => `${driver} ${session}`;
@@ -20,48 +29,96 @@ const mebibytes = (bytes: number): string => `${Math.ceil(bytes / 2 ** 20)}Mi`;
 export class Sessions<Session extends { readonly bytes: number }> {
   maxBytes = 0;
   readonly #now: () => number;
-  readonly #open = new Map<string, { readonly driver: string; readonly state: Session; usedAt: number }>();
+  readonly #free: (state: Session) => void;
+  /** Oldest first. */
+  readonly #entries = new Map<string, Entry<Session>>();
 
-  /** @param now monotonic milliseconds */
-  constructor(now: () => number) {
+  /** @param now monotonic milliseconds @param free gets each session that is removed or refused */
+  constructor(now: () => number, free: (state: Session) => void) {
     this.#now = now;
+    this.#free = free;
   }
 
+  /** Without those that are only kept. */
   get size(): number {
-    return this.#open.size;
+    return this.#open().length;
   }
 
   /** @throws StageError */
   add(key: SessionKey, state: Session): void {
     this.delete(key);
     this.expire();
-    if (state.bytes > this.maxBytes) {
-      throw new StageError(
-        'too-large',
-        `It needs ${mebibytes(state.bytes)}, and the holder has ${mebibytes(this.maxBytes)} for sessions. Use fewer tokens, or raise resources.requests.memory and resources.limits.memory of the validators.`,
-      );
+    const refusal = this.#refusal(key, state);
+    if (refusal !== undefined) {
+      this.#free(state);
+      throw refusal;
     }
-    const all = [...this.#open.values()];
-    const bytes = all.reduce((sum, one) => sum + one.state.bytes, state.bytes);
-    const ofDriver = all.filter(({ driver }) => driver === key.driver).length;
-    if (bytes > this.maxBytes || all.length >= MAX_SESSIONS || ofDriver >= MAX_SESSIONS_OF_DRIVER)
-      throw new StageError('busy', 'The holder has no room for another session.');
-    this.#open.set(textOf(key), { driver: key.driver, state, usedAt: this.#now() });
+    this.#entries.set(textOf(key), { driver: key.driver, state, usedAt: this.#now(), isKept: false });
+    this.#evict();
   }
 
   /** @throws StageError */
   use(key: SessionKey): Session {
-    const found = this.#open.get(textOf(key));
-    if (found === undefined) throw new StageError('no-session', 'The session has expired.');
-    found.usedAt = this.#now();
-    return found.state;
+    return this.#used(key).state;
+  }
+
+  /** Keeps a session that has ended, as long as there is room. @throws StageError */
+  keep(key: SessionKey): void {
+    this.#used(key).isKept = true;
   }
 
   delete(key: SessionKey): void {
-    this.#open.delete(textOf(key));
+    this.#remove(textOf(key));
+  }
+
+  clear(): void {
+    for (const key of this.#entries.keys()) this.#remove(key);
   }
 
   expire(): void {
-    for (const [key, { usedAt }] of this.#open) if (this.#now() - usedAt > IDLE_MS) this.#open.delete(key);
+    for (const [key, { usedAt, isKept }] of this.#entries)
+      if (this.#now() - usedAt > (isKept ? PREFIX_IDLE_MS : IDLE_MS)) this.#remove(key);
+    this.#evict();
+  }
+
+  #refusal(key: SessionKey, { bytes }: Session): StageError | undefined {
+    if (bytes > this.maxBytes) {
+      return new StageError(
+        'too-large',
+        `It needs ${mebibytes(bytes)}, and the holder has ${mebibytes(this.maxBytes)} for sessions. Use fewer tokens, or raise resources.requests.memory and resources.limits.memory of the validators.`,
+      );
+    }
+    const open = this.#open();
+    const total = open.reduce((sum, { state }) => sum + state.bytes, bytes);
+    const ofDriver = open.filter(({ driver }) => driver === key.driver).length;
+    const isFull = total > this.maxBytes || open.length >= MAX_SESSIONS || ofDriver >= MAX_SESSIONS_OF_DRIVER;
+    return isFull ? new StageError('busy', 'The holder has no room for another session.') : undefined;
+  }
+
+  #evict(): void {
+    let bytes = [...this.#entries.values()].reduce((sum, { state }) => sum + state.bytes, 0);
+    for (const [key, { state, isKept }] of this.#entries) {
+      if (bytes <= this.maxBytes && this.#entries.size <= MAX_SESSIONS) return;
+      if (!isKept) continue;
+      bytes -= state.bytes;
+      this.#remove(key);
+    }
+  }
+
+  #open(): readonly Entry<Session>[] {
+    return [...this.#entries.values()].filter(({ isKept }) => !isKept);
+  }
+
+  #used(key: SessionKey): Entry<Session> {
+    const found = this.#entries.get(textOf(key));
+    if (found === undefined) throw new StageError('no-session', 'The session has expired.');
+    found.usedAt = this.#now();
+    return found;
+  }
+
+  #remove(key: string): void {
+    const found = this.#entries.get(key);
+    this.#entries.delete(key);
+    if (found !== undefined) this.#free(found.state);
   }
 }

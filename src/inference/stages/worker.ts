@@ -10,9 +10,8 @@ import { StageEngine } from './stage-engine.ts';
 
 const log: LearnerLog = (...entry) => notify<StageNotice>(entry);
 const executors = inferenceExecutors((workerData as StageWorkerOptions).backend, log);
-const engine = new StageEngine(
-  () => executors(false),
-  () => performance.now(),
-);
+const engine = new StageEngine(() => executors(false), { now: () => performance.now(), soon: setImmediate });
 const inTurn = oneAtATime();
-serve((command: StageCommand) => inTurn(async () => engine.handle(command)));
+serve((command: StageCommand) =>
+  command.kind === 'call' ? engine.handle(command) : inTurn(() => engine.handle(command)),
+);

@@ -1,10 +1,11 @@
 import type { LayerRange } from '../../api/index.ts';
-import { elementsOf, FLOAT_BYTES, type Session } from '../../graph/index.ts';
-import { type Activations, MAX_PIECE_TOKENS, type StageCall } from '../../pipeline/index.ts';
+import type { NamedTensor } from '../../codec/index.ts';
+import { elementsOf } from '../../graph/index.ts';
+import type { Activations } from '../../pipeline/index.ts';
 import type { AdapterInput } from '../checkpoint/index.ts';
 import type { Feeds } from '../decoder/family.ts';
 import type { Network } from '../decoder/network.ts';
-import { areBelow, demand, hiddenOf, outputOf, type StageSession } from './stage.ts';
+import { areBelow, demand, hiddenOf } from './stage.ts';
 
 /** Some layers of a decoder. */
 export interface DecoderPart {
@@ -27,42 +28,13 @@ export function readInput({ network, layers }: DecoderPart, input: Activations):
 }
 
 /** @param flat absent: zeros, which give the results of the base @throws StageError */
-export function readAdapter({ adapter }: DecoderPart, flat: Float32Array | undefined): Feeds {
+export function adapterTensors({ adapter }: DecoderPart, flat: Float32Array | undefined): readonly NamedTensor[] {
   const size = adapter.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
   const values = flat ?? new Float32Array(size);
   demand(values.length === size, 'its adapter has another size');
   let end = 0;
-  const tensors = adapter.map(({ name, shape }) => {
+  return adapter.map(({ name, shape }) => {
     end += elementsOf(shape);
-    return [name, { shape, data: values.subarray(end - elementsOf(shape), end) }];
+    return { name, shape, data: values.subarray(end - elementsOf(shape), end) };
   });
-  return Object.fromEntries(tensors);
-}
-
-/** A sequence with its key-value cache. @param session of `cachedGraph` @throws StageError */
-export function sequenceSession(
-  part: DecoderPart,
-  session: Session,
-  first: Extract<StageCall, { kind: 'start' }>,
-): StageSession {
-  const { network, layers } = part;
-  const { heads, contextLength, layers: all } = network.architecture;
-  const { maxTokens } = first;
-  demand(maxTokens <= contextLength, 'it is longer than the context');
-  const adapter = readAdapter(part, first.adapter);
-  const perToken = 2 * (layers.to - layers.from) * heads.keys * heads.size * FLOAT_BYTES.float32;
-  let cache: ReturnType<Network['emptyCache']> | undefined;
-  return {
-    bytes: maxTokens * perToken + (first.adapter?.byteLength ?? 0),
-    run(call) {
-      demand(call.kind === 'start' || call.kind === 'continue', 'its session is a sequence');
-      cache ??= network.emptyCache(maxTokens, layers);
-      const { tokens, feeds } = readInput(part, call.input);
-      demand(cache.length === (call.kind === 'start' ? 0 : call.position), 'its position is not that of the cache');
-      demand(tokens.length <= Math.min(MAX_PIECE_TOKENS, maxTokens - cache.length), 'it has too many tokens');
-      const outputs = session.run({ ...adapter, ...network.cachedFeeds([...tokens], cache), ...feeds });
-      cache.append(outputs, tokens.length);
-      return [outputOf(outputs, layers.to === all ? 'logits' : 'hidden')];
-    },
-  };
 }

@@ -1,2 +1,2 @@
 export { loadStage } from './load-stage.ts';
-export type { Stage, StageSession } from './stage.ts';
+export type { Stage, StageSequence, StageSequences, StageSession } from './stage.ts';

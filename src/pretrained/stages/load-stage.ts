@@ -1,10 +1,10 @@
 import type { LayerRange, Lora } from '../../api/index.ts';
 import type { Graph, Session } from '../../graph/index.ts';
 import { type Checkpoint, type LoadModelOptions, loadSession } from '../checkpoint/index.ts';
-import { openDecoder } from '../decoder/index.ts';
+import { loadStepper, openDecoder } from '../decoder/index.ts';
 import { openEncoder } from '../encoder/index.ts';
-import { sequenceSession } from './decoder-stage.ts';
 import { encoderStage } from './encoder-stage.ts';
+import { stageSequences } from './sequences.ts';
 import { demand, type Stage } from './stage.ts';
 import { trainingStage } from './training-stage.ts';
 
@@ -20,7 +20,7 @@ export interface StageOptions extends LoadModelOptions {
 /** Loads the weights of some layers, and of no others. @throws PretrainedError, VolumeFullError */
 export async function loadStage(checkpoint: Checkpoint, options: StageOptions): Promise<Stage> {
   const { layers, output, lora } = options;
-  const sessions: Session[] = [];
+  const sessions: Pick<Session, 'dispose'>[] = [];
   const dispose = (): void => {
     for (const session of sessions) session.dispose();
   };
@@ -33,12 +33,13 @@ export async function loadStage(checkpoint: Checkpoint, options: StageOptions): 
   try {
     const { network } = await openDecoder(checkpoint);
     // The graphs of an adapter share their weights, which packed ones cannot.
-    const cached = await loader(lora ? { isPacked: false } : {})(network.cachedGraph(lora, layers));
+    const stepper = await loadStepper(network, { ...options, ...(lora && { isPacked: false }) });
+    sessions.push(stepper);
     const training =
       lora && (await trainingStage(network, layers, lora, loader({ isPacked: false, quantize: undefined })));
     return {
+      sequences: stageSequences(training ?? { network, layers, adapter: [] }, stepper),
       open(first) {
-        if (first.kind === 'start') return sequenceSession(training ?? { network, layers, adapter: [] }, cached, first);
         demand(training !== undefined && (first.kind === 'forward' || first.kind === 'loss'), 'it starts no session');
         return training.open(first);
       },

@@ -1,7 +1,8 @@
 import type { Tensor } from '../../graph/index.ts';
 import { type Activations, type StageCall, StageError, type StageResult } from '../../pipeline/index.ts';
+import type { StepPiece, Stepper } from '../decoder/index.ts';
 
-/** What a stage remembers between the calls of one sequence or micro-batch. */
+/** What a stage remembers between the calls of one micro-batch. */
 export interface StageSession {
   /** The memory that it keeps between calls; 0 if its first call is its only one. */
   readonly bytes: number;
@@ -9,8 +10,30 @@ export interface StageSession {
   run(call: StageCall): StageResult;
 }
 
+/** The key-value cache and the adapter of one sequence. Its methods throw StageError. */
+export interface StageSequence {
+  /** With as many tokens as it may get. */
+  readonly bytes: number;
+  /** Checks the input of a call. */
+  pieceOf(input: Activations, position: number): StepPiece;
+  /** Another sequence, which begins with `length` tokens of this one. */
+  fork(length: number, maxTokens: number): StageSequence;
+  /** It gets no more tokens. */
+  close(): void;
+  free(): void;
+}
+
+export interface StageSequences extends Pick<Stepper, 'step'> {
+  /** The share of the model's layers that the stage has. */
+  readonly share: number;
+  /** @throws StageError */
+  start(adapter: Float32Array | undefined, maxTokens: number): StageSequence;
+}
+
 /** Some layers of a model, loaded. Calls come from peers, and are checked before anything is computed. */
 export interface Stage {
+  /** Only a decoder has them. */
+  readonly sequences?: StageSequences;
   /** A session, whose `run` gets this call first. @throws StageError */
   open(first: StageCall): StageSession;
   dispose(): void;

@@ -8,11 +8,12 @@ import {
   type Tensor,
 } from '../../graph/index.ts';
 import { MAX_BATCH_TOKENS, type StageCall, type StageResult } from '../../pipeline/index.ts';
+import { adapterFeeds } from '../checkpoint/index.ts';
 import type { Feeds } from '../decoder/family.ts';
 import type { Network } from '../decoder/network.ts';
 import { costsOf } from '../lora/costs.ts';
 import { labelFeeds, tokenLosses } from '../lora/networks.ts';
-import { type DecoderPart, readAdapter, readInput } from './decoder-stage.ts';
+import { adapterTensors, type DecoderPart, readInput } from './decoder-stage.ts';
 import { areBelow, demand, hiddenOf, outputOf, type StageSession } from './stage.ts';
 
 /** The estimate of `costsOf` is for a whole step. This share of it waits between the two passes. */
@@ -95,7 +96,7 @@ function feedsOf(part: DecoderPart, call: Batch, vocabulary: number): { feeds: F
   const fits = Number.isInteger(length) && length <= network.architecture.contextLength;
   demand(fits && tokens.length <= MAX_BATCH_TOKENS, 'its sequences are too long, or of different lengths');
   const sequences = Array.from({ length: call.sequences }, (_, at) => tokens.subarray(at * length, (at + 1) * length));
-  const all = { ...network.feeds(sequences), ...feeds, ...readAdapter(part, call.adapter) };
+  const all = { ...network.feeds(sequences), ...feeds, ...adapterFeeds(adapterTensors(part, call.adapter)) };
   if (call.kind === 'forward') return { feeds: all, length };
   const { picked, targets } = call;
   const isAscending = picked.every((row, at) => row > (picked[at - 1] ?? -1));

@@ -15,9 +15,6 @@ import {
 } from '../../pipeline/index.ts';
 import { useOf } from '../../serving/index.ts';
 
-/** Sessions get half of the memory that is left, up to this. */
-const MAX_SESSION_BYTES = 4 * 2 ** 30;
-
 export interface StagePlan {
   /** One with a problem is not loaded. */
   readonly stages: readonly { readonly model: string; readonly use: StageUse; readonly problem?: ProblemReport }[];
@@ -66,7 +63,7 @@ export function planStages({ charter, self, baseOf, memoryLimit }: StageWorld): 
   const isTrained = models.some(({ spec }) => spec.data !== undefined);
   return {
     stages: placed.map(({ bytes: _, ...stage }) => ({ ...stage, use: { ...stage.use, isPacked } })),
-    sessionBytes: Math.min(MAX_SESSION_BYTES, minSessionBytes(isTrained) + left / 2),
+    sessionBytes: minSessionBytes(isTrained) + left / 2,
   };
 }
 

@@ -23,7 +23,7 @@ export function answerStageCalls(
   host: Pick<StageHost, 'call'>,
   isValidator: (peer: string) => boolean,
 ): void {
-  const limits = { maxRequestBytes: MAX_STAGE_MESSAGE_BYTES, timeoutMs: TIMEOUT_MS, maxConcurrentPerPeer: 64 };
+  const limits = { maxRequestBytes: MAX_STAGE_MESSAGE_BYTES, timeoutMs: TIMEOUT_MS, maxConcurrentPerPeer: 128 };
   overlay.handle(STAGE_PROTOCOL, { ...limits, isFrequent: true }, async (bytes, from) => {
     if (!isValidator(from)) throw new Refusal('not-allowed', 'Only validators can call a stage.');
     try {

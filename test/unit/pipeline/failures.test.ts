@@ -63,6 +63,11 @@ describe('an answer has the same tokens', () => {
     expect(staged.failovers).toBe(1);
   });
 
+  it('if the stages compute it together with others', async () => {
+    const driver = staged.driver(new ManualClock());
+    expect(await Promise.all(Array.from({ length: 4 }, () => greedy(driver)))).toEqual(Array(4).fill(expected));
+  });
+
   it('if a holder leaves its stage', async () => {
     expect(await greedy(staged.driver(new ManualClock()), () => staged.gone.add('a1'))).toEqual(expected);
     expect(staged.calls.findLast(({ peer }) => peer === 'a1')?.request.call.kind).toBe('end');
@@ -93,6 +98,57 @@ describe('an answer has the same tokens', () => {
     });
     await clock.pass(1000);
     expect(await answer).toEqual(expected);
+  });
+});
+
+describe('a sequence that begins with a kept one', () => {
+  /** Reads the prompt after one that shared 50 tokens with it. @returns how many tokens the middle stage was sent in each call */
+  async function resumed(between: () => unknown, driver = staged.driver(new ManualClock())) {
+    const options = { maxTokens: 80, widths, adapter };
+    const whole = driver.sequence(options, signal);
+    const logits = await whole.read(PROMPT).finally(() => whole.end());
+    const earlier = driver.sequence(options, signal);
+    await earlier.read(PROMPT.slice().fill(9, 50));
+    const kept = earlier.keep();
+    await between();
+    staged.calls.length = 0;
+    const sequence = driver.sequence({ ...options, prefix: { of: kept, length: 50 } }, signal);
+    expect([...(await sequence.read(PROMPT.slice(sequence.length)))]).toEqual(
+      Array.from(logits, (x) => expect.closeTo(x, 3)),
+    );
+    sequence.end();
+    kept.free();
+    return staged.calls.flatMap(({ peer, request: { call } }) =>
+      peer.endsWith('1') && 'input' in call ? [`${peer}: ${call.input.length / widths.hidden}`] : [],
+    );
+  }
+
+  it('sends only the new tokens', async () => {
+    expect(await resumed(() => undefined)).toEqual(['a1: 10']);
+  });
+
+  it('is replayed if the holder has left', async () => {
+    expect(await resumed(() => staged.gone.add('a1'))).toEqual(['b1: 50', 'b1: 10']);
+  });
+
+  it('is replayed without a failover if the holder has needed the memory', async () => {
+    const evict = () =>
+      Promise.all([0, 2 ** 30].map((sessionBytes) => staged.engine.handle({ kind: 'limit', sessionBytes })));
+    expect(await resumed(evict)).toEqual(['a1: 10', 'a1: 50', 'a1: 10']);
+    expect(staged.failovers).toBe(0);
+  });
+
+  it('starts from nothing after a spot check has failed', async () => {
+    let random = 0.5;
+    const driver = staged.driver(new ManualClock(), () => random);
+    const catchLiar = async () => {
+      staged.faults.set('a0', lying);
+      random = 0;
+      await greedy(driver);
+      random = 0.5;
+      await settled();
+    };
+    expect(await resumed(catchLiar, driver)).toEqual(['a1: 60']);
   });
 });
 
@@ -169,6 +225,8 @@ describe('a holder', () => {
     const call = fc.record({
       ...fields,
       isTraining: fc.boolean(),
+      isKept: fc.boolean(),
+      fork: fc.option(fc.record({ session: small, maxTokens: small }), { nil: undefined }),
       lengths: integers,
       picked: integers,
       targets: integers,
@@ -197,7 +255,10 @@ describe('a holder', () => {
 
   it('limits the memory, the number and the idle time of sessions', () => {
     let now = 0;
-    const sessions = new Sessions(() => now);
+    const sessions = new Sessions(
+      () => now,
+      () => undefined,
+    );
     sessions.maxBytes = 100;
     const key = (session: number, driver = 'one') => ({ driver, session });
     const codeOf = (act: () => unknown) =>

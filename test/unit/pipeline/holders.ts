@@ -37,7 +37,7 @@ export class Staged {
 
   private constructor({ cuts, executor }: StagedOptions) {
     this.stages = cuts.slice(1).map((to, shard) => ({ layers: { from: cuts[shard]!, to }, shard }));
-    this.engine = new StageEngine(executor, () => performance.now());
+    this.engine = new StageEngine(executor, { now: () => performance.now(), soon: queueMicrotask });
   }
 
   static async load(options: StagedOptions): Promise<Staged> {
