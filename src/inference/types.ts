@@ -3,6 +3,7 @@ import type { Tokenization } from '../base/index.ts';
 import type { BaseModel, ModelDescription, NamedTensor } from '../learning/index.ts';
 import type { EncoderBatch, Widths } from '../pipeline/index.ts';
 import type { ChatMessage, GenerationStep, Sampling, ToolDefinition } from '../pretrained/index.ts';
+import type { ScopedTokens } from './scheduler/prefix-cache.ts';
 
 /** A way to compute pretrained models. Serving knows nothing else of them. */
 export interface Engine {
@@ -51,6 +52,8 @@ export interface BaseUse {
   readonly isExact?: boolean | undefined;
   /** Uses with different numbers share no memory, so that a flipped bit changes only one of them. Default: 0. */
   readonly copy?: number | undefined;
+  /** Whether completions reuse what was computed for earlier ones. Models that differ in it still share the base. Default: true. */
+  readonly hasPrefixCache?: boolean | undefined;
   /** The uid of a Model whose layers are in a pipeline. No weights are loaded for it. */
   readonly pipeline?: string | undefined;
 }
@@ -131,8 +134,12 @@ export type Work = Pick<CallOptions, 'tokenization'> &
 
 /** What a job asks of the stages of a pipeline. */
 export type Pass =
-  | { readonly kind: 'read'; readonly tokens: Int32Array; readonly maxTokens: number; readonly widths: Widths }
+  /** Begins the job's sequence. The result is the number of tokens of the prompt that need not be read. */
+  | { readonly kind: 'open'; readonly prompt: ScopedTokens; readonly maxTokens: number; readonly widths: Widths }
+  | { readonly kind: 'read'; readonly tokens: Int32Array }
   | ({ readonly kind: 'encode' } & EncoderBatch);
 
+export type PassResult<P extends Pass = Pass> = P extends { readonly kind: 'open' } ? number : Float32Array;
+
 /** Sends a pass through the stages. */
-export type Through = (pass: Pass) => Promise<Float32Array>;
+export type Through = <P extends Pass>(pass: P) => Promise<PassResult<P>>;

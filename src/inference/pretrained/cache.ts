@@ -1,12 +1,25 @@
+import { totalmem } from 'node:os';
 import { headOf } from '../../learning/index.ts';
+import type { KeptSequence } from '../../pipeline/index.ts';
 import type { WorkerHandle } from '../../threads/index.ts';
 import { InferenceUnavailableError, OverloadedError } from '../errors.ts';
-import type { BaseUse, CompletionPiece, PretrainedPredictor, Through, TrainedWeights, Work } from '../types.ts';
+import { PrefixCache } from '../scheduler/prefix-cache.ts';
+import type {
+  BaseUse,
+  CompletionPiece,
+  Pass,
+  PassResult,
+  PretrainedPredictor,
+  TrainedWeights,
+  Work,
+} from '../types.ts';
 import type { PretrainedWorkerOptions, QueueState, Result } from './protocol.ts';
 import { PretrainedThread, type PretrainedThreadOptions, startPretrainedWorker } from './thread.ts';
 
 /** Limits for what is being computed or waits, over all models. */
 const MAX_OPEN = { inputs: 8192, completions: 64 } as const;
+/** The share of the memory for the activations of `keptSequences`. */
+const KEPT_SHARE = 1 / 16;
 
 /** The completions of all models. */
 export interface Load extends QueueState {
@@ -17,11 +30,13 @@ export interface Load extends QueueState {
 
 /** Computes the layers for one job, outside of the worker. */
 export interface Passes {
-  readonly run: Through;
+  readonly run: (pass: Pass) => Promise<PassResult>;
   end(): void;
 }
 
-export interface PretrainedCacheOptions extends PretrainedWorkerOptions, PretrainedThreadOptions {
+export interface PretrainedCacheOptions extends Omit<PretrainedWorkerOptions, 'memoryLimit'>, PretrainedThreadOptions {
+  /** Bytes. Default: the limit of the container. */
+  readonly memoryLimit?: number | undefined;
   readonly startWorker?: (options: PretrainedWorkerOptions) => WorkerHandle;
 }
 
@@ -30,14 +45,18 @@ export interface PretrainedCacheOptions extends PretrainedWorkerOptions, Pretrai
  * The thread runs only while a model is loaded; after a crash the next call starts another.
  */
 export class PretrainedCache {
-  readonly #options: PretrainedCacheOptions;
+  /** The prefixes of the pipelines that this process drives. Those of other models are in the worker. */
+  readonly keptSequences: PrefixCache<KeptSequence>;
+  readonly #options: PretrainedCacheOptions & PretrainedWorkerOptions;
   readonly #open = { inputs: 0, completions: 0 };
   #thread: PretrainedThread | undefined;
   #nextId = 0;
   #isClosed = false;
 
   constructor(options: PretrainedCacheOptions) {
-    this.#options = options;
+    const { memoryLimit = Math.min(process.constrainedMemory() || totalmem(), totalmem()) } = options;
+    this.#options = { ...options, memoryLimit };
+    this.keptSequences = new PrefixCache(() => options.clock.monotonic());
   }
 
   get load(): Load {
@@ -82,6 +101,13 @@ export class PretrainedCache {
         ),
       unload,
     };
+  }
+
+  /** Frees the prefixes that are old or do not fit any more. Call it regularly. */
+  trim(): void {
+    this.keptSequences.expire(this.#thread?.held ?? new Set());
+    this.keptSequences.shrink(KEPT_SHARE * this.#options.memoryLimit);
+    this.#thread?.send({ kind: 'trim' });
   }
 
   /** Stops the thread if nothing is loaded, to free its memory. */

@@ -7,11 +7,12 @@ import { type LocalRunnerOptions, localRunner } from '../runners/local-runner.ts
 import { pipelineRunner } from '../runners/pipeline-runner.ts';
 import type { OpenBase, Runner, RunningBase } from '../runners/runner.ts';
 import { oldestTokenization } from '../runners/tokens.ts';
-import type { BaseInfo, BaseUse, Encoded, Through, Work } from '../types.ts';
+import type { BaseInfo, BaseUse, Encoded, Pass, PassResult, Through, Work } from '../types.ts';
 import type { Command, Notice, Result } from './protocol.ts';
 
 /** What a Model adds to a base. */
 interface Held {
+  readonly weights: number;
   readonly use: BaseUse;
   readonly runner: Runner;
   readonly adapter: readonly NamedTensor[] | undefined;
@@ -24,13 +25,13 @@ export class PretrainedJobs {
   readonly #runners: Readonly<Record<'local' | 'pipeline', Runner>>;
   readonly #held = new Map<number, Held>();
   readonly #jobs = new Map<number, { readonly cancelled: AbortController; readonly ended: Promise<void> }>();
-  readonly #passes = new Map<number, (output: Float32Array) => void>();
+  readonly #passes = new Map<number, (output: PassResult) => void>();
   #lastPass = 0;
 
   constructor({ send, ...options }: LocalRunnerOptions & { readonly send: (notice: Notice) => void }) {
     this.#send = send;
     this.#runners = {
-      local: localRunner(options, (inputs) => send({ kind: 'batch', inputs })),
+      local: localRunner(options, send),
       pipeline: pipelineRunner(),
     };
   }
@@ -42,10 +43,12 @@ export class PretrainedJobs {
       const adapter = use.lora && trained?.tensors.filter(isAdapterTensor);
       const head = trained && use.output === 'embeddings' ? headOf(trained.description, trained.tensors) : undefined;
       const runner = this.#runners[use.pipeline === undefined ? 'local' : 'pipeline'];
-      this.#held.set(command.weights, { use, runner, adapter, head });
+      this.#held.set(command.weights, { weights: command.weights, use, runner, adapter, head });
     } else if (command.kind === 'drop') {
       this.#held.delete(command.weights);
       this.#unloadUnused();
+    } else if (command.kind === 'trim') {
+      for (const runner of Object.values(this.#runners)) runner.trim?.(new Set(this.#held.keys()));
     } else if (command.kind === 'passed') {
       this.#passes.get(command.pass)?.(command.output);
     } else if (command.kind === 'cancel') {
@@ -89,13 +92,13 @@ export class PretrainedJobs {
 
   /** Passes go to the main thread, which has the connections to the stages. */
   #through(job: number, signal: AbortSignal): Through {
-    return (request) => {
+    return <P extends Pass>(request: P) => {
       signal.throwIfAborted();
       const pass = ++this.#lastPass;
-      const { promise, resolve, reject } = Promise.withResolvers<Float32Array>();
+      const { promise, resolve, reject } = Promise.withResolvers<PassResult<P>>();
       const abort = (): void => reject(signal.reason);
       signal.addEventListener('abort', abort);
-      this.#passes.set(pass, resolve);
+      this.#passes.set(pass, (output) => resolve(output as PassResult<P>));
       this.#send({ kind: 'pass', job, pass, request });
       return promise.finally(() => {
         signal.removeEventListener('abort', abort);
@@ -112,12 +115,15 @@ export class PretrainedJobs {
 
 async function resultOf(
   work: Work,
-  { use, adapter, head }: Held,
+  { weights, use, adapter, head }: Held,
   base: RunningBase,
   signal: AbortSignal,
   onPiece: (piece: Result) => void,
 ): Promise<Result> {
-  if (work.kind === 'generate' && base.kind === 'decoder') return base.generate({ ...work, adapter, signal, onPiece });
+  if (work.kind === 'generate' && base.kind === 'decoder') {
+    const scope = use.hasPrefixCache === false ? undefined : { weights, salt: work.request.cacheSalt };
+    return base.generate({ ...work, adapter, scope, signal, onPiece });
+  }
   if (work.kind !== 'encode' || base.kind !== 'encoder') throw new TypeError(`The ${base.kind} cannot ${work.kind}.`);
   const { output, isExact = false } = use;
   const classifier = output === 'logits' ? base.model.classifier : undefined;

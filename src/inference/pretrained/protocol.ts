@@ -1,12 +1,12 @@
 import type { BackendName, LearnerLog } from '../../learning/index.ts';
 import type { WireError } from '../../threads/index.ts';
-import type { BaseInfo, BaseUse, CompletionPiece, Encoded, Pass, TrainedWeights, Work } from '../types.ts';
+import type { BaseInfo, BaseUse, CompletionPiece, Encoded, Pass, PassResult, TrainedWeights, Work } from '../types.ts';
 
 /** `workerData` of the worker for pretrained models. */
 export interface PretrainedWorkerOptions {
   readonly backend?: BackendName | undefined;
-  /** Bytes. Default: the limit of the container. */
-  readonly memoryLimit?: number | undefined;
+  /** Bytes. */
+  readonly memoryLimit: number;
 }
 
 /** Messages to the worker. `weights` names what `hold` has sent, and `job` one piece of work. */
@@ -15,7 +15,8 @@ export type Command =
   | { readonly kind: 'drop'; readonly weights: number }
   | { readonly kind: 'start'; readonly job: number; readonly weights: number; readonly work: Work }
   | { readonly kind: 'cancel'; readonly job: number }
-  | { readonly kind: 'passed'; readonly pass: number; readonly output: Float32Array }
+  | { readonly kind: 'passed'; readonly pass: number; readonly output: PassResult }
+  | { readonly kind: 'trim' }
   | { readonly kind: 'close' };
 
 export type Result = BaseInfo | Encoded | CompletionPiece;

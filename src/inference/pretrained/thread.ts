@@ -2,7 +2,7 @@ import type { Clock, Log } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import { startWorker, Thread, type WireError, type WorkerHandle } from '../../threads/index.ts';
 import { BaseUnusableError, InferenceUnavailableError, OverloadedError } from '../errors.ts';
-import type { Pass, Work } from '../types.ts';
+import type { Pass, PassResult, Work } from '../types.ts';
 import type { Command, Notice, PretrainedWorkerOptions, QueueState, Result } from './protocol.ts';
 
 /** Converting the weights of a large model takes minutes. */
@@ -20,7 +20,7 @@ export interface PretrainedThreadOptions {
 
 interface Job extends PromiseWithResolvers<Result> {
   readonly onPiece: ((piece: Result) => void) | undefined;
-  readonly onPass: ((pass: Pass) => Promise<Float32Array>) | undefined;
+  readonly onPass: ((pass: Pass) => Promise<PassResult>) | undefined;
 }
 
 /** Sends jobs to one worker for pretrained models. A job is a call, whose results arrive as notices. */

@@ -1,7 +1,7 @@
 /** The worker for pretrained models: runs PretrainedJobs. thread.ts starts it; nothing imports it. */
 
 import { readFileSync } from 'node:fs';
-import { totalmem } from 'node:os';
+import { freemem } from 'node:os';
 import { workerData } from 'node:worker_threads';
 import type { LearnerLog } from '../../learning/index.ts';
 import { notify, serve } from '../../threads/index.ts';
@@ -14,8 +14,10 @@ const send = notify<Notice>;
 const log: LearnerLog = (...entry) => send({ kind: 'log', entry });
 const jobs = new PretrainedJobs({
   executor: inferenceExecutors(backend, log),
-  memoryLimit: memoryLimit ?? Math.min(process.constrainedMemory() || totalmem(), totalmem()),
+  memoryLimit,
   usedBytes,
+  // Other systems count cached files as used.
+  freeBytes: process.platform === 'linux' ? freemem : undefined,
   now: () => performance.now(),
   send,
 });

@@ -1,65 +1,155 @@
-import type { Generation } from '../../pretrained/index.ts';
-import { GenerationScheduler } from '../scheduler/generation-scheduler.ts';
+import type { Decoder, SequenceCache } from '../../pretrained/index.ts';
+import type { QueueState } from '../pretrained/protocol.ts';
+import { GenerationScheduler, type Piece, type Request } from '../scheduler/generation-scheduler.ts';
+import { PrefixCache } from '../scheduler/prefix-cache.ts';
 import type { CompletionPiece } from '../types.ts';
+import { type Completion, completionOf } from './completion.ts';
 import type { LoadedDecoder } from './loaded-bases.ts';
 import type { GenerationJob } from './runner.ts';
-import { promptOf } from './tokens.ts';
 
-interface Entry extends GenerationJob {
+/** The bits of signed answers depend on these two, so they never change. */
+const EXACT_PIECE = 64;
+/** For a prompt that needs the logits after each token, which are large. */
+const SCORED_PIECE = 16;
+
+interface Entry extends Request<SequenceCache> {
+  readonly decoder: Decoder;
+  readonly vocabulary: number;
+  readonly job: GenerationJob;
+  readonly completion: Completion;
   readonly done: PromiseWithResolvers<CompletionPiece>;
-  readonly promptTokens: number;
-  readonly bytes: number;
-  readonly begin: () => Generation;
-  generation?: Generation;
+  readonly tokens: number[];
+  isPaused: boolean;
+  cachedTokens?: number;
+  /** Positions that `scorePrompt` has had. */
+  scored: number;
+}
+
+export interface GenerationQueueOptions {
+  /** The limit for all key-value caches together, given what they take now. */
+  readonly cacheBytes: (allocated: number) => number;
+  /** Monotonic milliseconds. */
+  readonly now: () => number;
+  /** It may have work again. */
+  readonly wake: () => void;
+  readonly onState: (state: QueueState) => void;
 }
 
 /** Computes the steps that a GenerationScheduler chooses. */
 export class GenerationQueue {
-  readonly #cacheBytes: () => number;
-  readonly #scheduler = new GenerationScheduler<Entry>();
+  readonly prefixes: PrefixCache<SequenceCache>;
+  readonly #options: GenerationQueueOptions;
+  readonly #scheduler: GenerationScheduler<Entry, SequenceCache>;
+  #maxBytes = 0;
+  #hasWork = false;
 
-  /** @param cacheBytes the limit for all key-value caches together */
-  constructor(cacheBytes: () => number) {
-    this.#cacheBytes = cacheBytes;
+  constructor(options: GenerationQueueOptions) {
+    this.#options = options;
+    this.prefixes = new PrefixCache(options.now);
+    this.#scheduler = new GenerationScheduler(this.prefixes);
   }
 
   get hasWork(): boolean {
-    return this.#scheduler.requests.length > 0;
+    return this.#hasWork;
   }
 
   /** Resolves with the last piece. @throws BadInputError, or the signal's reason */
   async add({ model, session }: LoadedDecoder, job: GenerationJob): Promise<CompletionPiece> {
-    const { prompt, maxTokens } = promptOf(job, model, Math.floor(this.#cacheBytes() / session.cacheBytesPerToken));
-    const done = Promise.withResolvers<CompletionPiece>();
-    this.#scheduler.add({
-      ...job,
-      done,
-      promptTokens: prompt.length,
-      bytes: (prompt.length + maxTokens) * session.cacheBytesPerToken,
-      begin: () => session.generate(prompt, { ...job.request.sampling, maxTokens }, job.adapter),
-    });
-    return done.promise;
+    this.resize();
+    const completion = completionOf(model, job, Math.floor(this.#maxBytes / session.cacheBytesPerToken));
+    const fixedPiece = completion.scorePrompt ? SCORED_PIECE : model.isExact ? EXACT_PIECE : undefined;
+    const entry: Entry = {
+      job,
+      completion,
+      decoder: session,
+      vocabulary: model.vocabulary,
+      done: Promise.withResolvers(),
+      tokens: [...completion.prompt],
+      promptTokens: completion.prompt.length,
+      scope: fixedPiece === undefined ? job.scope : undefined,
+      fixedPiece,
+      isPaused: false,
+      scored: 0,
+    };
+    this.#scheduler.add(entry);
+    // A stream can now begin, however long it has to wait.
+    job.onPiece({ text: '', promptTokens: entry.promptTokens, completionTokens: 0 });
+    this.#wake();
+    return entry.done.promise;
   }
 
-  /** Runs one step of one generation. Never throws. */
+  /** Follows the memory that the rest of the process leaves. */
+  resize(): void {
+    this.#maxBytes = this.#options.cacheBytes(this.#scheduler.allocatedBytes);
+    this.prefixes.shrink(this.#maxBytes - this.#scheduler.neededBytes);
+  }
+
+  /** Computes one batch. Never throws. */
   step(): void {
-    for (const entry of this.#scheduler.requests)
-      if (entry.signal.aborted) this.#end(entry).reject(entry.signal.reason);
-    const entry = this.#scheduler.schedule(this.#cacheBytes());
-    if (entry === undefined) return;
+    const scheduler = this.#scheduler;
+    for (const entry of scheduler.requests)
+      if (entry.job.signal.aborted) this.#end(entry, 'ended').reject(entry.job.signal.reason);
+    let affected = scheduler.requests;
     try {
-      entry.generation ??= entry.begin();
-      const step = entry.generation.next();
-      const piece = { ...step, promptTokens: entry.promptTokens, completionTokens: entry.generation.tokens.length };
-      if (step.finishReason === undefined) entry.onPiece(piece);
-      else this.#end(entry).resolve(piece);
+      const pieces = scheduler.schedule(this.#maxBytes);
+      affected = pieces.map(({ request }) => request);
+      this.#hasWork = pieces.length > 0;
+      this.#options.onState({
+        waiting: scheduler.waiting,
+        cacheUsage: Math.min(1, scheduler.neededBytes / this.#maxBytes),
+      });
+      this.#compute(pieces);
     } catch (error) {
-      this.#end(entry).reject(error);
+      for (const entry of affected) this.#end(entry, 'failed').reject(error);
     }
   }
 
-  #end(entry: Entry): Entry['done'] {
-    this.#scheduler.remove(entry);
+  #compute(pieces: readonly Piece<Entry, SequenceCache>[]): void {
+    const inputs = pieces.map(({ request, cache, tokens }) => {
+      if (request.scope !== undefined) request.cachedTokens ??= cache.length;
+      const isLast = cache.length + tokens.length === request.tokens.length;
+      const logits = request.completion.scorePrompt ? tokens.length : Number(isLast);
+      return { cache, tokens, logits, adapter: request.job.adapter };
+    });
+    const outputs = pieces[0]?.request.decoder.step(inputs) ?? [];
+    for (const [index, { request, cache }] of pieces.entries())
+      void this.#accept(request, cache, outputs[index] ?? new Float32Array());
+  }
+
+  /** Never rejects. @param rows [count, vocabulary]: the logits after the last tokens of the cache */
+  async #accept(entry: Entry, { length }: SequenceCache, rows: Float32Array): Promise<void> {
+    const { completion, tokens, cachedTokens, vocabulary } = entry;
+    const count = rows.length / vocabulary;
+    entry.isPaused = true;
+    try {
+      for (let row = 0; row < count; row++) {
+        const logits = rows.subarray(row * vocabulary, (row + 1) * vocabulary);
+        const read = length - count + row + 1;
+        if (read === tokens.length) {
+          const piece = { ...(await completion.accept(logits)), ...(cachedTokens !== undefined && { cachedTokens }) };
+          tokens.push(...completion.tokens.slice(-1));
+          if (piece.finishReason !== undefined) return this.#end(entry, 'ended').resolve(piece);
+          entry.job.onPiece(piece);
+        } else if (read > entry.scored && read < entry.promptTokens) {
+          entry.scored = read;
+          completion.scorePrompt?.(logits);
+        }
+      }
+    } catch (error) {
+      this.#end(entry, 'failed').reject(error);
+    } finally {
+      entry.isPaused = false;
+      this.#wake();
+    }
+  }
+
+  #wake(): void {
+    this.#hasWork = true;
+    this.#options.wake();
+  }
+
+  #end(entry: Entry, outcome: 'ended' | 'failed'): Entry['done'] {
+    this.#scheduler.remove(entry, outcome);
     return entry.done;
   }
 }

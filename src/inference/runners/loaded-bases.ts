@@ -14,9 +14,10 @@ import type { BaseUse } from '../types.ts';
 import { type OpenDecoder, type OpenEncoder, openBase } from './runner.ts';
 
 const MIB = 2 ** 20;
-/** Limits for the key-value caches of all generations together. The lower one is part of what `memoryFor` allows for. */
+/** The key-value caches together get this, which is part of what `memoryFor` allows for, */
 const MIN_CACHE_BYTES = 48 * MIB;
-const MAX_CACHE_BYTES = 1024 * MIB;
+/** and this share of the memory that is left. The rest is for activations, and for what else grows meanwhile. */
+const CACHE_SHARE = 0.75;
 /** An answer is signed only if this many copies have given it. */
 const SIGNING_COPIES = 2;
 
@@ -45,11 +46,14 @@ export interface LoadedBasesOptions {
   readonly memoryLimit: number;
   /** Bytes that the whole process uses now, also for training. */
   readonly usedBytes: () => number;
+  /** Bytes that the machine has left, if that is known. Validators without a limit may share one. */
+  readonly freeBytes?: (() => number) | undefined;
 }
 
 /** The encoders and decoders of the worker. One that no job uses is unloaded when another needs its memory. */
 export class LoadedBases {
   readonly #options: LoadedBasesOptions;
+  readonly #onChange: () => void;
   /** Least recently used first. */
   readonly #entries = new Map<string, Entry>();
   /** Loads take turns, so that each knows how much memory the others have taken. */
@@ -59,13 +63,17 @@ export class LoadedBases {
   /** The sizes of the ordinary copies that were loaded and may be needed again. */
   readonly #ordinaryBytes = new Map<string, number>();
 
-  constructor(options: LoadedBasesOptions) {
+  /** @param onChange called before a base is loaded or unloaded */
+  constructor(options: LoadedBasesOptions, onChange: () => void) {
+    this.#onChange = onChange;
     this.#options = options;
   }
 
-  /** Bytes for key-value caches: half of the remaining memory, since a cache is copied when it grows. */
-  get cacheBytes(): number {
-    return Math.min(MAX_CACHE_BYTES, MIN_CACHE_BYTES + Math.max(0, this.#remaining()) / 2);
+  /** The limit for all key-value caches together. @param allocated the bytes that they take now */
+  cacheBytes(allocated: number): number {
+    const { memoryLimit, usedBytes, freeBytes } = this.#options;
+    const free = Math.min(memoryLimit - usedBytes(), freeBytes?.() ?? Infinity);
+    return MIN_CACHE_BYTES + CACHE_SHARE * Math.max(0, Math.min(this.#remaining(), free + allocated - MIN_CACHE_BYTES));
   }
 
   /** Runs `job` with a base, which is loaded if necessary, and kept meanwhile. @throws PretrainedError, OverloadedError */
@@ -127,6 +135,7 @@ export class LoadedBases {
     if (memoryFor(reserved + (copy + 1) * bytes) > memoryLimit)
       throw noRoomForExact(memoryFor(reserved + SIGNING_COPIES * bytes), memoryLimit);
     own.weightBytes = bytes;
+    this.#onChange();
     const used = usedBytes();
     const growth = (): number => Math.max(0, this.#weightBytes(arithmetic) - this.#mostWeightBytes[arithmetic]);
     const mayGrow = (): boolean =>
@@ -165,6 +174,7 @@ export class LoadedBases {
 
   #unload(key: string, { users, loaded }: Entry): void {
     if (users > 0) return;
+    this.#onChange();
     loaded?.session.dispose();
     this.#entries.delete(key);
   }

@@ -1,4 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Notice } from '../pretrained/protocol.ts';
 import { timeShare } from '../scheduler/time-share.ts';
 import { EncoderQueue } from './encoder-queue.ts';
 import { GenerationQueue } from './generation-queue.ts';
@@ -10,11 +11,17 @@ export interface LocalRunnerOptions extends LoadedBasesOptions {
   readonly now: () => number;
 }
 
-/** Loads bases, and computes them on this thread. @param onBatch gets the number of inputs that an encoder has computed together */
-export function localRunner(options: LocalRunnerOptions, onBatch: (inputs: number) => void): Runner {
-  const bases = new LoadedBases(options);
-  const encoders = new EncoderQueue(onBatch);
-  const generations = new GenerationQueue(() => bases.cacheBytes);
+/** Loads bases, and computes them on this thread. */
+export function localRunner(options: LocalRunnerOptions, send: (notice: Notice) => void): Runner {
+  // Prefixes give way to a new base, and must not outlive their own.
+  const bases: LoadedBases = new LoadedBases(options, () => generations.prefixes.shrink(0));
+  const encoders = new EncoderQueue((inputs) => send({ kind: 'batch', inputs }));
+  const generations: GenerationQueue = new GenerationQueue({
+    cacheBytes: (allocated) => bases.cacheBytes(allocated),
+    now: options.now,
+    wake: () => void run(),
+    onState: (state) => send({ kind: 'queue', state }),
+  });
   // Between two steps the thread reads its messages: new requests join, and cancelled ones leave.
   const run = timeShare(encoders, generations, options.now, nextTurn);
   const computed = <T>(queued: Promise<T>): Promise<T> => {
@@ -26,8 +33,12 @@ export function localRunner(options: LocalRunnerOptions, onBatch: (inputs: numbe
       bases.using(use, (base) =>
         base.kind === 'encoder'
           ? work({ ...base, encode: (job) => computed(encoders.add(base, job)) })
-          : work({ ...base, generate: (job) => computed(generations.add(base, job)) }),
+          : work({ ...base, generate: (job) => generations.add(base, job) }),
       ),
     keepOnly: (uses) => bases.keepOnly(uses),
+    trim(held) {
+      generations.prefixes.expire(held);
+      generations.resize();
+    },
   };
 }

@@ -1,8 +1,9 @@
-import { MAX_BATCH_TOKENS } from '../../pipeline/index.ts';
-import { batchesOf, type DecoderModel, type EncoderModel, generationSteps } from '../../pretrained/index.ts';
-import type { CompletionPiece, RawInput, Through } from '../types.ts';
+import { MAX_BATCH_TOKENS, MAX_PIECE_TOKENS } from '../../pipeline/index.ts';
+import { batchesOf, type DecoderModel, type EncoderModel } from '../../pretrained/index.ts';
+import type { CompletionPiece, Pass, RawInput, Through } from '../types.ts';
+import { completionOf } from './completion.ts';
 import { type EncoderOutput, type GenerationJob, type OpenBase, openBase, type Runner } from './runner.ts';
-import { type EncoderInput, encoderInputOf, promptOf } from './tokens.ts';
+import { type EncoderInput, encoderInputOf } from './tokens.ts';
 
 /** Inputs that are prepared at once, and batches of them that are in the pipeline at once. */
 const WINDOW_INPUTS = 128;
@@ -31,16 +32,27 @@ export function pipelineRunner(): Runner {
 }
 
 async function generateThrough(model: DecoderModel, job: GenerationJob, through: Through): Promise<CompletionPiece> {
-  const { prompt, maxTokens: most } = promptOf(job, model);
-  const tokens: number[] = [];
-  const steps = generationSteps(model, prompt, { ...job.request.sampling, maxTokens: most }, tokens);
-  const sizes = { maxTokens: prompt.length + most, widths: { hidden: model.hiddenSize, output: model.vocabulary } };
-  for (;;) {
-    const step =
-      steps.finished() ??
-      steps.accept(await through({ kind: 'read', tokens: Int32Array.from(steps.unread()), ...sizes }));
-    const piece = { ...step, promptTokens: prompt.length, completionTokens: tokens.length };
-    if (step.finishReason !== undefined) return piece;
+  const { prompt, maxTokens, tokens, scorePrompt, accept } = completionOf(model, job);
+  const promptTokens = prompt.length;
+  const scope = scorePrompt ? undefined : job.scope;
+  const cachedTokens = await through({
+    kind: 'open',
+    prompt: { scope, tokens: prompt, promptTokens },
+    maxTokens: promptTokens + maxTokens,
+    widths: { hidden: model.hiddenSize, output: model.vocabulary },
+  });
+  const read = (piece: readonly number[]) => through({ kind: 'read', tokens: Int32Array.from(piece) });
+  // Stages return only the logits after the last token of a piece.
+  const size = scorePrompt ? 1 : MAX_PIECE_TOKENS;
+  let position = cachedTokens;
+  for (; position + size < promptTokens; position += size) {
+    const logits = await read(prompt.slice(position, position + size));
+    scorePrompt?.(logits);
+    job.onPiece({ text: '', promptTokens, completionTokens: 0 });
+  }
+  for (let unread = prompt.slice(position); ; unread = tokens.slice(-1)) {
+    const piece = { ...(await accept(await read(unread))), ...(scope && { cachedTokens }) };
+    if (piece.finishReason !== undefined) return piece;
     job.onPiece(piece);
   }
 }
@@ -50,7 +62,7 @@ export async function encodeThrough(
   model: EncoderModel,
   inputs: readonly RawInput[],
   width: number,
-  through: Through,
+  through: (pass: Extract<Pass, { kind: 'encode' }>) => Promise<Float32Array>,
 ): Promise<EncoderOutput> {
   const values = new Float32Array(inputs.length * width);
   let total = 0;

@@ -7,6 +7,7 @@ import {
   openDecoder,
   openEncoder,
 } from '../../pretrained/index.ts';
+import type { Scope } from '../scheduler/prefix-cache.ts';
 import type { BaseUse, CallOptions, CompletionPiece, CompletionRequest, Encoded, RawInput, Through } from '../types.ts';
 
 /** The part of an engine that runs in the worker for pretrained models. */
@@ -15,6 +16,8 @@ export interface Runner {
   using<T>(use: BaseUse, work: (base: RunningBase) => Promise<T>, through: Through): Promise<T>;
   /** Frees the other bases, unless a job uses them. */
   keepOnly(uses: readonly BaseUse[]): void;
+  /** Frees the prefixes that are old, do not fit any more, or belong to other weights than these. */
+  trim?(held: ReadonlySet<number>): void;
 }
 
 export type OpenEncoder = { readonly kind: 'encoder'; readonly model: EncoderModel };
@@ -44,7 +47,9 @@ export interface GenerationJob extends Job {
   readonly request: CompletionRequest;
   /** Present if the request has tools or a format. */
   readonly constraint?: Constraint | undefined;
-  /** Called after each step but the last, also if it has no new text. */
+  /** Without one, it shares no prefix. */
+  readonly scope?: Scope | undefined;
+  /** Called once the request is accepted, and for each token but the last, also without new text. */
   readonly onPiece: (piece: CompletionPiece) => void;
 }
 

@@ -1,43 +1,177 @@
-/** More generations at once would only make each slower. */
-const MAX_RUNNING = 8;
+import {
+  type Computed,
+  MIN_PREFIX_TOKENS,
+  type PrefixCache,
+  type ScopedTokens,
+  sharedTokens,
+  supersedes,
+} from './prefix-cache.ts';
 
-interface Request {
-  /** The largest size of its key-value cache. */
-  readonly bytes: number;
+/** More generations at once would only make each slower. */
+const MAX_RUNNING = 16;
+/** Tokens of prompts in one step. Large pieces are faster, but streams wait for them. */
+const PROMPT_BUDGET = { alone: 256, besideStreams: 32 } as const;
+/** Attention needs memory for each pair of a new and an earlier token, so pieces shrink late in a long prompt. */
+const MAX_ATTENTION_PAIRS = 2 ** 19;
+/** A request starts only if all can grow by this many tokens, so that it is not preempted at once. */
+const HEADROOM_TOKENS = 32;
+
+export interface Cache<C> extends Computed {
+  truncate(length: number): void;
+  /** A copy of the first tokens. */
+  fork(length: number): C;
 }
 
-/** Lets generations take turns, step by step. One waits until there is memory for its whole key-value cache. */
-export class GenerationScheduler<T extends Request> {
-  readonly #waiting = new Set<T>();
-  /** The first one has the next turn. */
-  readonly #running = new Set<T>();
+/** Its owner appends to `tokens` what it generates. */
+export interface Request<C> extends ScopedTokens {
+  /** The requests of one decoder are computed together. */
+  readonly decoder: { newCache(): C; cacheBytes(tokens: number): number };
+  /** With this, it is computed alone: the prompt in pieces of this size, and then token by token. Its bits then do not depend on the load. */
+  readonly fixedPiece?: number | undefined;
+  /** Its next token is being chosen. Steps go on without it. */
+  readonly isPaused?: boolean;
+}
+
+/** Tokens that a step adds to the cache of a request. */
+export interface Piece<T, C> {
+  readonly request: T;
+  readonly cache: C;
+  readonly tokens: readonly number[];
+}
+
+/**
+ * Continuous batching: a step has one token of each stream, and pieces of prompts. Memory is taken as sequences grow. When it runs out,
+ * cached prefixes go first. Then the youngest request waits, and is computed again later. The oldest always goes on, so all end.
+ */
+export class GenerationScheduler<T extends Request<C>, C extends Cache<C>> {
+  readonly #prefixes: PrefixCache<C>;
+  /** Both are in the order of arrival, and all that run came before all that wait. */
+  #running: T[] = [];
+  #waiting: T[] = [];
+  readonly #caches = new Map<T, C>();
+  /** For each batch: when it had its last step, and how many it has had. */
+  readonly #turns = new WeakMap<object, { readonly last: number; readonly count: number }>();
+  #steps = 0;
+
+  constructor(prefixes: PrefixCache<C>) {
+    this.#prefixes = prefixes;
+  }
 
   get requests(): readonly T[] {
-    return [...this.#waiting, ...this.#running];
+    return [...this.#running, ...this.#waiting];
+  }
+
+  get waiting(): number {
+    return this.#waiting.length;
+  }
+
+  /** What the running requests need for the tokens that they have. */
+  get neededBytes(): number {
+    return this.#bytesOf(this.#running);
+  }
+
+  /** What all caches take now, including the prefixes. */
+  get allocatedBytes(): number {
+    return [...this.#caches.values()].reduce((sum, { bytes }) => sum + bytes, this.#prefixes.bytes);
   }
 
   add(request: T): void {
-    this.#waiting.add(request);
+    this.#waiting.push(request);
   }
 
-  remove(request: T): void {
-    this.#waiting.delete(request);
-    this.#running.delete(request);
+  /** The cache of a request that has `ended` becomes a prefix. One that has `failed` may be half written. */
+  remove(request: T, outcome: 'ended' | 'failed'): void {
+    this.#running = this.#running.filter((one) => one !== request);
+    this.#waiting = this.#waiting.filter((one) => one !== request);
+    const cache = this.#caches.get(request);
+    this.#caches.delete(request);
+    if (cache !== undefined && outcome === 'ended') this.#prefixes.add(request, cache);
+    else cache?.free();
   }
 
-  /** The request that takes the next step. @param cacheBytes the limit for all key-value caches together */
-  schedule(cacheBytes: number): T | undefined {
-    // In the order of arrival, so that a large request is not overtaken for ever.
-    for (const request of this.#waiting) {
-      const bytes = [...this.#running].reduce((sum, { bytes }) => sum + bytes, request.bytes);
-      if (this.#running.size >= MAX_RUNNING || (this.#running.size > 0 && bytes > cacheBytes)) break;
-      this.#waiting.delete(request);
-      this.#running.add(request);
+  /** The next step, which is for one decoder. @param maxBytes for all caches together */
+  schedule(maxBytes: number): readonly Piece<T, C>[] {
+    this.#preempt(maxBytes);
+    this.#admit(maxBytes);
+    for (const request of this.#running)
+      if (!this.#caches.has(request) && !this.#awaitsPrefix(request))
+        this.#caches.set(request, this.#cacheFor(request, maxBytes - this.neededBytes));
+    this.#prefixes.shrink(maxBytes - this.neededBytes);
+    return this.#pieces();
+  }
+
+  #bytesOf(requests: readonly T[], growth = 0): number {
+    return requests.reduce(
+      (sum, one) =>
+        sum + Math.max(one.decoder.cacheBytes(one.tokens.length + growth), this.#caches.get(one)?.bytes ?? 0),
+      0,
+    );
+  }
+
+  #preempt(maxBytes: number): void {
+    for (const youngest of this.#running.slice(1).reverse()) {
+      if (this.neededBytes <= maxBytes) return;
+      this.remove(youngest, 'ended');
+      this.#waiting.unshift(youngest);
     }
-    const [next] = this.#running;
-    if (next === undefined) return undefined;
-    this.#running.delete(next);
-    this.#running.add(next);
-    return next;
   }
+
+  /** In the order of arrival, so that a large request is not overtaken for ever. */
+  #admit(maxBytes: number): void {
+    for (const request of this.#waiting.slice(0, MAX_RUNNING - this.#running.length)) {
+      if (this.#running.length > 0 && this.#bytesOf([...this.#running, request], HEADROOM_TOKENS) > maxBytes) return;
+      this.#waiting.shift();
+      this.#running.push(request);
+    }
+  }
+
+  /** Whether another request is still computing tokens that this one can then copy. */
+  #awaitsPrefix(request: T): boolean {
+    return [...this.#caches].some(([other, { length }]) => sharedTokens(request, other) >= length + MIN_PREFIX_TOKENS);
+  }
+
+  /** @param room the bytes that are left for prefixes */
+  #cacheFor(request: T, room: number): C {
+    const running = Array.from(this.#caches, ([other, cache]) => ({ ...other, cache }));
+    const found = this.#prefixes.find(request, running);
+    if (found === undefined) return request.decoder.newCache();
+    const { prefix, length } = found;
+    if ((supersedes(request, prefix) || prefix.cache.bytes > room) && this.#prefixes.take(prefix)) {
+      prefix.cache.truncate(length);
+      return prefix.cache;
+    }
+    this.#prefixes.shrink(room, prefix);
+    return prefix.cache.fork(length);
+  }
+
+  #pieces(): readonly Piece<T, C>[] {
+    const begun = Array.from(this.#caches, ([request, cache]) => ({
+      request,
+      cache,
+      unread: request.tokens.length - cache.length,
+    }));
+    const ready = begun.filter(({ request }) => request.isPaused !== true);
+    const batches = Map.groupBy(ready, ({ request }): object =>
+      request.fixedPiece === undefined ? request.decoder : request,
+    );
+    const turnOf = (key: object) => this.#turns.get(key) ?? { last: 0, count: 0 };
+    const [next] = [...batches].sort(([a], [b]) => turnOf(a).last - turnOf(b).last);
+    if (next === undefined) return [];
+    const [key, batch] = next;
+    const count = turnOf(key).count + 1;
+    this.#turns.set(key, { last: ++this.#steps, count });
+    // The oldest and the shortest prompt go first in turn, so that neither waits for the end of the other.
+    if (count % 2 === 0) batch.sort((a, b) => a.unread - b.unread);
+    let budget: number = PROMPT_BUDGET[begun.some(({ unread }) => unread <= 1) ? 'besideStreams' : 'alone'];
+    return batch.flatMap(({ request, cache, unread }) => {
+      const size = unread === 1 ? 1 : Math.min(unread, pieceLimit(request, cache.length, budget));
+      if (unread > 1) budget -= size;
+      return size === 0 ? [] : [{ request, cache, tokens: request.tokens.slice(cache.length, cache.length + size) }];
+    });
+  }
+}
+
+function pieceLimit({ fixedPiece, promptTokens }: Request<unknown>, position: number, budget: number): number {
+  if (fixedPiece !== undefined) return Math.max(1, Math.min(fixedPiece, promptTokens - position));
+  return Math.min(budget, Math.max(PROMPT_BUDGET.besideStreams, Math.floor(MAX_ATTENTION_PAIRS / (position + 1))));
 }

@@ -3,9 +3,8 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Executor, loadOnnxRuntime } from '../../../src/graph/index.ts';
 import { PretrainedJobs } from '../../../src/inference/pretrained/jobs.ts';
 import type { Notice } from '../../../src/inference/pretrained/protocol.ts';
-import { GenerationQueue } from '../../../src/inference/runners/generation-queue.ts';
-import type { BaseUse, Work } from '../../../src/inference/types.ts';
-import { loadDecoder, openCheckpoint, openDecoder } from '../../../src/pretrained/index.ts';
+import { LoadedBases } from '../../../src/inference/runners/loaded-bases.ts';
+import type { BaseUse, CompletionPiece, Work } from '../../../src/inference/types.ts';
 import { scratchFolder } from '../graph/executors.ts';
 import { tinyFolder } from '../pretrained/recorded-encoders.ts';
 
@@ -22,7 +21,10 @@ const requestOf = (maxTokens: number) => ({
   prompt: { text: 'The capital of France is' },
   sampling: { temperature: 0, seed: 0, maxTokens },
 });
-const generate = (maxTokens: number): Work => ({ kind: 'generate', request: requestOf(maxTokens) });
+const generate = (maxTokens: number, cacheSalt?: string): Work => ({
+  kind: 'generate',
+  request: { ...requestOf(maxTokens), cacheSalt },
+});
 
 /** An engine on this thread, whose models are said to have 100 MiB, and whose steps take equally long. */
 function engineOf(memoryLimit = 1024 * MIB, usedBytes = () => 0) {
@@ -80,21 +82,21 @@ describe('the engine for pretrained models', () => {
     expect(order()).toEqual([1, 0]);
   });
 
-  it('lets generations take turns, and embeds between their tokens', async () => {
+  it('computes generations together, and embeds between their tokens', async () => {
     const { run, order } = engineOf();
     await Promise.all([run(LLAMA), run(BERT)]);
-    await Promise.all([run(LLAMA, generate(3)), run(LLAMA, generate(3)), run(BERT, encode('a'))]);
-    expect(order().filter((job) => job === 2 || job === 3)).toEqual([2, 3, 2, 3, 2, 3]);
+    await Promise.all([run(LLAMA, generate(3)), run(LLAMA, generate(3, 'other')), run(BERT, encode('a'))]);
+    expect(order().filter((job) => job === 2 || job === 3)).toEqual([2, 3, 2, 3, 2, 3, 2, 3]);
     expect(order().indexOf(4)).toBeLessThan(order().lastIndexOf(2));
   });
 
   it('computes nothing more for a job that is cancelled', async () => {
     const { engine, run, order } = engineOf();
     const ended = run(LLAMA, generate(200));
-    await run(LLAMA, generate(2));
+    await run(LLAMA, generate(2, 'other'));
     engine.handle({ kind: 'cancel', job: 0 });
     expect((await ended).kind).toBe('failed');
-    expect(order()).toEqual([0, 1, 0, 1]);
+    expect(order()).toEqual([0, 1, 0, 1, 0, 1]);
   });
 
   it('unloads an idle base for another, which reuses its memory', async () => {
@@ -104,31 +106,27 @@ describe('the engine for pretrained models', () => {
     expect(counts.loads).toBe(3);
   });
 
-  it('lets a generation wait for the memory of its cache, and refuses one that can never have it', async () => {
-    const model = await openDecoder(await openCheckpoint(tinyFolder('llama')));
-    const session = await loadDecoder(model, {
-      executor: loadOnnxRuntime(1),
-      cache: join(scratch, 'llama'),
-      memoryLimit: 1024 * MIB,
-    });
-    onTestFinished(() => session.dispose());
-    const queue = new GenerationQueue(() => 30 * session.cacheBytesPerToken);
-    const order: string[] = [];
-    const add = (name: string, maxTokens: number) =>
-      queue.add(
-        { kind: 'decoder', model, session },
-        {
-          adapter: undefined,
-          request: requestOf(maxTokens),
-          signal: new AbortController().signal,
-          onPiece: () => order.push(name),
-        },
-      );
-    await expect(add('large', 14)).rejects.toThrow('this validator has memory for 30');
-    const ends = [add('first', 3), add('second', 3)];
-    while (queue.hasWork) queue.step();
-    await Promise.all(ends);
-    expect(order).toEqual(['first', 'first', 'second', 'second']);
+  it.each([
+    ['the same version', {}, LLAMA, undefined, 16],
+    ['another salt', {}, LLAMA, 'salt', 0],
+    ['another version', {}, 3, undefined, 0],
+    ['a Model without the prefix cache', { hasPrefixCache: false }, LLAMA, undefined, undefined],
+  ])('counts the cached tokens of a prompt that is repeated with %s', async (_, more, second, cacheSalt, cached) => {
+    const { engine, run } = engineOf();
+    for (const weights of [LLAMA, 3])
+      engine.handle({ kind: 'hold', weights, use: { ...useOf('llama', 'text'), ...more } });
+    await run(LLAMA, generate(2));
+    const end = await run(second, generate(2, cacheSalt));
+    expect((end as { result: CompletionPiece }).result.cachedTokens).toBe(cached);
+  });
+
+  it('gives the caches most of the memory that the process and the machine have left', () => {
+    const cacheGiB = (used: number, free: number, allocated: number) => {
+      const memory = { memoryLimit: 64 * 2 ** 30, usedBytes: () => used * 2 ** 30, freeBytes: () => free * 2 ** 30 };
+      const bases = new LoadedBases({ ...memory, executor: async () => loadOnnxRuntime(1) }, () => undefined);
+      return Math.round(bases.cacheBytes(allocated * 2 ** 30) / 2 ** 30);
+    };
+    expect([cacheGiB(0, 99, 0), cacheGiB(32, 99, 0), cacheGiB(32, 99, 32), cacheGiB(0, 4, 0)]).toEqual([48, 24, 48, 3]);
   });
 
   it('names the limit that is needed if training has taken the memory', async () => {

@@ -1,28 +1,6 @@
-import { describe, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { EncoderScheduler } from '../../../src/inference/scheduler/encoder-scheduler.ts';
-import { GenerationScheduler } from '../../../src/inference/scheduler/generation-scheduler.ts';
 import { timeShare } from '../../../src/inference/scheduler/time-share.ts';
-
-describe('generations', () => {
-  function setUp(sizes: number[]) {
-    const scheduler = new GenerationScheduler();
-    const requests = sizes.map((bytes) => ({ bytes }));
-    for (const request of requests) scheduler.add(request);
-    const turns = (length: number) => Array.from({ length }, () => requests.indexOf(scheduler.schedule(100)!));
-    return { turns, end: (at: number) => scheduler.remove(requests[at]!) };
-  }
-
-  it('take turns, at most eight at a time', () => {
-    expect(setUp(Array(9).fill(1)).turns(9)).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 0]);
-  });
-
-  it('wait for memory in the order of arrival', () => {
-    const { turns, end } = setUp([60, 60, 10]);
-    expect(turns(2)).toEqual([0, 0]);
-    end(0);
-    expect(turns(3)).toEqual([1, 2, 1]);
-  });
-});
 
 it('shares a batch among the requests for one adapter, and lets others go before their rest', () => {
   const scheduler = new EncoderScheduler();
