@@ -1457,6 +1457,9 @@ spec:
                       enum:
                         - onRequest
                         - always
+                    prefixCache:
+                      description: "Whether completions reuse what was computed for earlier prompts with the same start and cache_salt. Clients can tell from an answer that another has sent that start. Default: true."
+                      type: boolean
                     apiKeySecretRef:
                       description: "An API key that requests for predictions must have. Default: none is needed."
                       type: object

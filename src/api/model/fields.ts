@@ -174,6 +174,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   }),
   'serving.receipts': local('0.3.0', { olderReaders: 'ignore', newValues: { '0.3.0': oneOf(['always']) } }),
   'serving.apiKeySecretRef': local('0.3.0', { ...SECRET, sentTo: [] }),
+  'serving.prefixCache': local('0.4.0', { olderReaders: 'ignore' }),
   'serving.service': local('0.4.0', { olderReaders: 'ignore', fields: ['type', 'annotations'] }),
 
   // One validator that knows it is enough.

@@ -21,6 +21,13 @@ export const serving = z.object({
     .describe(
       'Which answers are computed with exact arithmetic and signed. onRequest (default): those for which the client asks. always: all.',
     ),
+  prefixCache: z
+    .boolean()
+    .optional()
+    .describe(
+      'Whether completions reuse what was computed for earlier prompts with the same start and cache_salt. Clients can tell from ' +
+        'an answer that another has sent that start. Default: true.',
+    ),
   apiKeySecretRef: z
     .object({
       name: objectName('serving.apiKeySecretRef.name').describe('The Secret.'),

@@ -13,10 +13,11 @@ import { BaseCheck } from './base-check.ts';
 type Learner = NonNullable<Training['learner']>;
 
 /** How the spec of a model uses its base. */
-export function useOf({ uid, spec: { task, data, architecture, pipeline } }: CharterModel, base: BaseModel): BaseUse {
+export function useOf({ uid, spec }: CharterModel, base: BaseModel): BaseUse {
+  const { task, data, architecture, pipeline, serving } = spec;
   const { quantize, lora } = architecture.pretrained ?? {};
   const output = task === 'generation' ? 'text' : task === 'embedding' || data !== undefined ? 'embeddings' : 'logits';
-  return { base, output, quantize, lora, ...(pipeline && { pipeline: uid }) };
+  return { base, output, quantize, lora, hasPrefixCache: serving?.prefixCache, ...(pipeline && { pipeline: uid }) };
 }
 
 /** A classifier that is trained means nothing without its head. */

@@ -107,6 +107,7 @@ export function buildServing(context: ValidatorContext, links: ServingLinks): Se
   /** Follows new versions, and frees what is not used. */
   const refresh = async (): Promise<void> => {
     server.refresh();
+    pretrained.trim();
     const { running, waiting, cacheUsage } = pretrained.load;
     metrics.requestsRunning.set(running);
     metrics.requestsWaiting.set(waiting);

@@ -45,12 +45,14 @@ export function planStages({ charter, self, baseOf, memoryLimit }: StageWorld): 
     const ofShards = (charter?.placements ?? []).flatMap(({ model: of, holders, layers }) =>
       of === uid && layers !== undefined && holders.includes(self) ? [layers] : [],
     );
+    // It concerns only drivers, so a change loads no stage again.
+    const { hasPrefixCache: _, ...use } = useOf(model, base);
     const stageOf = (layers: LayerRange, isCounted: boolean) => {
       const bytes = stageBytes(spec, sizes, layers);
       const total = needed + (isCounted ? 0 : bytes);
       if (total <= memoryLimit) needed = total;
       const problem = total <= memoryLimit ? undefined : noRoom(layers, total, memoryLimit);
-      return { model: uid, bytes, use: { ...useOf(model, base), layers }, ...(problem && { problem }) };
+      return { model: uid, bytes, use: { ...use, layers }, ...(problem && { problem }) };
     };
     return [
       ...ownStagesOf(spec, sizes).map((one) => stageOf(one, true)),
