@@ -27,7 +27,7 @@ export async function downloadFromHub(
     fetch: fetcher.fetch,
     clock: systemClock,
   });
-  const pin = await source.pin({ checkFamily: () => undefined, signal });
+  const pin = await source.pin({ signal });
   const files = pin.files.filter(({ path }) => hasWeights || !path.endsWith('.safetensors'));
   const [folder, partial] = [join(scratch, 'base'), join(scratch, 'partial')];
   await downloadFiles(source, { ...pin, files }, { folder, partial, signal, onProgress: () => undefined });

@@ -9,8 +9,7 @@ import { patient } from '../time-limits.ts';
 /** Within CACHE of tools/lib.sh. */
 const MODELS = join(process.env.MURMURATION_CACHE || join(homedir(), '.cache', 'murmuration'), 'models');
 
-export const pinOf = (source: PretrainedSource) =>
-  source.pin({ checkFamily: () => undefined, signal: AbortSignal.timeout(patient(120_000)) });
+export const pinOf = (source: PretrainedSource) => source.pin({ signal: AbortSignal.timeout(patient(120_000)) });
 
 /** Returns the folder with the files of a repository. Files from an earlier run are kept if they have the right hashes. */
 export async function download(hub: string, signal: AbortSignal, isWanted = (_path: string) => true): Promise<string> {

@@ -73,7 +73,7 @@ export async function sizeOfBase(
   signal: AbortSignal,
 ): Promise<ModelSize> {
   const { estimateMemory, filesBytes, readSourceHeader } = await import('../../pretrained/index.ts');
-  const pin = await source.pin({ checkFamily: () => undefined, signal });
+  const pin = await source.pin({ signal });
   const files = pin.files.filter(({ path }) => path.endsWith('.safetensors'));
   const headers = await Promise.all(files.map((file) => readSourceHeader(source, pin, file, signal)));
   const { serving, training } = estimateMemory(headers.flat(), lora);

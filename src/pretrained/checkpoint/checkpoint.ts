@@ -30,6 +30,7 @@ export interface Checkpoint {
   /** Reads and checks a JSON file; undefined if it does not exist. */
   json<T>(path: string, schema: z.ZodType<T>): Promise<T | undefined>;
   text(path: string): Promise<string | undefined>;
+  has(path: string): Promise<boolean>;
 }
 
 /** Reads config.json and the headers of the weights. @throws PretrainedError */
@@ -57,7 +58,8 @@ export async function openCheckpoint(folder: string, { hasWeights = true } = {})
       if (type !== undefined) tensors.set(name, { name, dtype: type, shape, file, offset });
     }
   }
-  return { family: config.model_type, tensors, config: (schema) => checked(CONFIG, config, schema), json, text };
+  const has: Checkpoint['has'] = async (path) => isFile(join(folder, path));
+  return { family: config.model_type, tensors, config: (schema) => checked(CONFIG, config, schema), json, text, has };
 }
 
 const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();

@@ -16,7 +16,7 @@ interface EncodeOptions {
 }
 
 /** Converts between text and token ids, as the library tokenizers does. */
-export interface Tokenizer extends Pick<Encoding, 'encodeSections'> {
+export interface Tokenizer extends Pick<Encoding, 'encodeSections' | 'pair'> {
   /** The content of tokenizer_config.json. */
   readonly config: Readonly<Record<string, unknown>>;
   readonly addedTokens: readonly AddedToken[];
@@ -32,15 +32,16 @@ export interface Tokenizer extends Pick<Encoding, 'encodeSections'> {
   highestId(): number;
 }
 
+export const missingTokenizer = (): PretrainedError =>
+  new PretrainedError(
+    'PretrainedUnsupported',
+    'The model has no tokenizer.json. Save its tokenizer with AutoTokenizer.save_pretrained, and name that folder in architecture.pretrained.claim.',
+  );
+
 /** @throws PretrainedError */
 export async function loadTokenizer(checkpoint: Checkpoint): Promise<Tokenizer> {
   const definition = (await checkpoint.json('tokenizer.json', z.looseObject({}))) ?? (await readWordPieces(checkpoint));
-  if (definition === undefined) {
-    throw new PretrainedError(
-      'PretrainedUnsupported',
-      'The model has no tokenizer.json. Save its tokenizer with AutoTokenizer.save_pretrained, and name that folder in architecture.pretrained.claim.',
-    );
-  }
+  if (definition === undefined) throw missingTokenizer();
   const config = (await checkpoint.json('tokenizer_config.json', z.looseObject({}))) ?? {};
   const library = (await import('@huggingface/tokenizers')) as unknown as Library;
   const tokenizer = blamingFile(() => new library.Tokenizer(definition, config));
@@ -57,6 +58,7 @@ export async function loadTokenizer(checkpoint: Checkpoint): Promise<Tokenizer> 
           : encoding.encode(text, isContinuation ? 'continuation' : 'first', addSpecialTokens),
       ),
     encodeSections: (...given) => blamingFile(() => encoding.encodeSections(...given)),
+    pair: (...given) => blamingFile(() => encoding.pair(...given)),
     decode: (ids) => (ids.length === 0 ? '' : tokenizer.decode([...ids], decoding)),
     bytesOf: tokenBytes('decoder' in definition ? definition.decoder : null, tokenizer, library),
     idOf: (token) => tokenizer.token_to_id(token),

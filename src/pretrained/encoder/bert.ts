@@ -4,7 +4,7 @@ import { type BlockLayout, blocks, sizesOf } from './block.ts';
 import type { TextNetwork } from './family.ts';
 import { epsilon, layerCount, requireSettings, size } from './settings.ts';
 
-const schema = z.looseObject({
+export const bertSchema = z.looseObject({
   vocab_size: size(30_522),
   hidden_size: size(768),
   num_hidden_layers: layerCount(12),
@@ -25,7 +25,7 @@ const LAYOUT: BlockLayout = {
 
 /** BERT (Devlin et al., 2018). */
 export function bert(checkpoint: Checkpoint): TextNetwork {
-  const config = checkpoint.config(schema);
+  const config = checkpoint.config(bertSchema);
   requireSettings('config.json', config, {
     position_embedding_type: 'absolute',
     is_decoder: false,
@@ -40,14 +40,14 @@ export function bert(checkpoint: Checkpoint): TextNetwork {
     sizes,
     vocabulary,
     maxTokens,
+    hasTokenTypes: config.type_vocab_size > 1,
     positionsOf: (ids) => ids.map((_, at) => at),
-    encode(layers, { ids, positions, mask }) {
+    encode(layers, { ids, types, positions, mask }) {
       const { g } = layers;
       const table = (name: string, rows: number) => layers.weight(`embeddings.${name}_embeddings.weight`, [rows, size]);
-      // A single text has only tokens of the first type.
       const words = g.add(
         g.gather(table('word', vocabulary), ids),
-        g.slice(table('token_type', config.type_vocab_size), 0, 0, 1),
+        g.gather(table('token_type', config.type_vocab_size), types),
       );
       const sum = g.add(words, g.gather(table('position', maxTokens), positions));
       return blocks(layers, sizes, LAYOUT, layers.layerNorm('embeddings.LayerNorm', sum, size, sizes.epsilon), mask);

@@ -1,5 +1,5 @@
 import type { Tokenization } from '../../base/index.ts';
-import type { Value } from '../../graph/index.ts';
+import type { Tensor, Value } from '../../graph/index.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
 import type { Layers } from '../checkpoint/layers.ts';
 import type { Sizes } from './block.ts';
@@ -21,10 +21,15 @@ interface Network {
   classify(layers: Layers, pool: Pool, labels: number): Value;
 }
 
+/** Added to a score. Softmax turns it into exactly 0. */
+export const MASKED = -1e9;
+
 /** A padded batch of texts in a graph. */
 export interface Tokens {
   /** [batch, tokens] */
   readonly ids: Value;
+  /** 1 in the second text of a pair, and otherwise 0. */
+  readonly types: Value;
   readonly positions: Value;
   /** [batch, 1, 1, tokens]: 0 for a token, and far below 0 for padding. */
   readonly mask: Value;
@@ -34,9 +39,26 @@ export interface TextNetwork extends Network {
   readonly modality: 'text';
   readonly vocabulary: number;
   readonly maxTokens: number;
+  /** Whether it tells the texts of a pair apart by the types of their tokens. */
+  readonly hasTokenTypes?: boolean;
   positionsOf(ids: Int32Array): Int32Array;
+  /** The inputs that `encode` declares itself, for a padded batch of this shape. */
+  feeds?(batch: number, tokens: number): ReturnType<EncoderModel['feeds']>;
   /** The last hidden state, [batch * tokens, size]. */
   encode(layers: Layers, tokens: Tokens): Value;
+}
+
+/** A matrix of queries by keys, whose values depend only on how far the key comes after the query. */
+export function byDistance<Data extends Float32Array | Int32Array>(
+  Type: new (length: number) => Data,
+  tokens: number,
+  valueAt: (distance: number) => number,
+): Tensor<Data> {
+  const values = new Type(2 * tokens).map((_, at) => valueAt(at - tokens));
+  const data = new Type(tokens * tokens);
+  for (let query = 0; query < tokens; query++)
+    data.set(values.subarray(tokens - query, 2 * tokens - query), query * tokens);
+  return { shape: [tokens, tokens], data };
 }
 
 /** The number of patches on each side of an image. */

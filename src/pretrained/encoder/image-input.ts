@@ -26,7 +26,7 @@ export async function imageInput(checkpoint: Checkpoint, network: ImageNetwork):
     pooling: 'cls',
     isNormalized: false,
     async prepare(input) {
-      if (typeof input === 'string')
+      if (!(input instanceof Uint8Array))
         throw new BadInputError('This model reads images, not texts. Send a PNG or JPEG file.');
       const photo = await decodePhoto(input);
       const pixels = resampled(photo, { size: resizedSize(photo, resize), crop, filter });

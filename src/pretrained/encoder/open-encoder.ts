@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { Lora } from '../../api/index.ts';
 import { TOKENIZATION, type Tokenization } from '../../base/index.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
 import { Layers } from '../checkpoint/layers.ts';
@@ -9,21 +10,23 @@ import { dinov2 } from './dinov2.ts';
 import { distilbert } from './distilbert.ts';
 import type { Family } from './family.ts';
 import { imageInput } from './image-input.ts';
+import { modernbert } from './modernbert.ts';
+import { mpnet } from './mpnet.ts';
 import { roberta } from './roberta.ts';
+import { readSentenceSettings } from './sentence-transformers.ts';
 import { requireSettings, unsupported } from './settings.ts';
 import { textInput } from './text-input.ts';
 import type { EncoderModel } from './types.ts';
 import { vit } from './vit.ts';
 
 const FAMILIES = new Map<string, Family>(
-  Object.entries({ bert, distilbert, roberta, 'xlm-roberta': roberta, vit, dinov2 }),
+  Object.entries({ bert, distilbert, roberta, 'xlm-roberta': roberta, mpnet, modernbert, vit, dinov2 }),
 );
 
 /** The values of `model_type` that {@link openEncoder} takes. */
 export const ENCODER_FAMILIES: readonly string[] = [...FAMILIES.keys()];
 
-/** Reads the settings and the tokenizer of an encoder, but not its weights. @throws PretrainedError */
-export async function openEncoder(checkpoint: Checkpoint): Promise<EncoderModel> {
+function networkOf(checkpoint: Checkpoint): ReturnType<Family> {
   const family = FAMILIES.get(checkpoint.family);
   if (family === undefined)
     throw unsupported('config.json', 'model_type', checkpoint.family, `one of ${ENCODER_FAMILIES.join(', ')}`);
@@ -33,7 +36,31 @@ export async function openEncoder(checkpoint: Checkpoint): Promise<EncoderModel>
     quantization_config: null,
     pruned_heads: {},
   });
-  const network = family(checkpoint);
+  return family(checkpoint);
+}
+
+/** Checks the settings of an encoder. It reads neither tokenizer.json nor a tensor. @throws PretrainedError */
+export async function checkEncoder(
+  checkpoint: Checkpoint,
+  lora?: Lora,
+): Promise<Pick<EncoderModel, 'modality' | 'classifier'>> {
+  const network = networkOf(checkpoint);
+  const classifier = classifierOf(checkpoint);
+  const { pooling } = await (network.modality === 'text'
+    ? readSentenceSettings(checkpoint)
+    : imageInput(checkpoint, network));
+  if (lora !== undefined && pooling === 'max') {
+    throw new PretrainedError(
+      'PretrainedUnsupported',
+      'A model with max pooling cannot be trained with LoRA. Remove architecture.pretrained.lora, or use a model with mean or CLS pooling.',
+    );
+  }
+  return { modality: network.modality, ...(classifier && { classifier }) };
+}
+
+/** Reads the settings and the tokenizer of an encoder, but not its weights. @throws PretrainedError */
+export async function openEncoder(checkpoint: Checkpoint): Promise<EncoderModel> {
+  const network = networkOf(checkpoint);
   const classifier = classifierOf(checkpoint);
   const input = await (network.modality === 'text' ? textInput(checkpoint, network) : imageInput(checkpoint, network));
   const { prefix, defaultTargets, sizes } = network;
@@ -42,7 +69,7 @@ export async function openEncoder(checkpoint: Checkpoint): Promise<EncoderModel>
   const withTokenization = (tokenization: Tokenization): EncoderModel => ({
     modality: network.modality,
     dimensions: sizes.size,
-    ...(network.modality === 'text' && { vocabulary: network.vocabulary }),
+    ...(network.modality === 'text' && { vocabulary: network.vocabulary * (network.hasTokenTypes ? 2 : 1) }),
     maxTokens: input.maxTokens,
     ...(classifier === undefined ? {} : { classifier }),
     // Scores before and after the mask and softmax, and the widest layers.
@@ -52,12 +79,6 @@ export async function openEncoder(checkpoint: Checkpoint): Promise<EncoderModel>
     withTokenization,
     feeds: input.feeds,
     forward(g, lora) {
-      if (lora !== undefined && input.pooling === 'max') {
-        throw new PretrainedError(
-          'PretrainedUnsupported',
-          'A model with max pooling cannot be trained with LoRA. Remove architecture.pretrained.lora, or use a model with mean or CLS pooling.',
-        );
-      }
       const layers = new Layers(g, checkpoint, { spellings, lora, defaultTargets });
       const pool = input.encode(layers);
       const pooled = pool(input.pooling);

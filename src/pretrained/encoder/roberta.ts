@@ -9,11 +9,22 @@ const schema = z.object({ pad_token_id: z.int().min(0).default(1) });
 export function roberta(checkpoint: Checkpoint): TextNetwork {
   const { pad_token_id: padding } = checkpoint.config(schema);
   const network = bert(checkpoint);
-  const { size } = network.sizes;
   return {
     ...network,
+    ...likeRoberta(network.sizes.size, network.maxTokens, padding),
     prefix: 'roberta',
-    maxTokens: network.maxTokens - padding - 1,
+    hasTokenTypes: false,
+  };
+}
+
+/** The positions and the classifier of RoBERTa. @param padding the id of that token */
+export function likeRoberta(
+  size: number,
+  positionCount: number,
+  padding: number,
+): Pick<TextNetwork, 'maxTokens' | 'positionsOf' | 'classify'> {
+  return {
+    maxTokens: positionCount - padding - 1,
     // Positions start after the id of the padding token, and skip that token.
     positionsOf(ids) {
       let position = padding;

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { Checkpoint } from '../checkpoint/index.ts';
 import { malformed, PretrainedError } from '../errors.ts';
+import { classifierOf } from './classifier.ts';
 import type { PoolingMode } from './pooling.ts';
 import { requireSettings, unsupported } from './settings.ts';
 
@@ -38,10 +39,13 @@ const modelFile = z.looseObject({
 
 /** Reads the files of sentence-transformers. Without them, that library takes the mean. @throws PretrainedError */
 export async function readSentenceSettings(checkpoint: Checkpoint): Promise<SentenceSettings> {
+  const tokenizer = await checkpoint.json('tokenizer_config.json', z.looseObject({}));
+  requireSettings('tokenizer_config.json', tokenizer ?? {}, { truncation_side: 'right' });
   const modules = await checkpoint.json('modules.json', moduleList);
   if (modules === undefined) return { pooling: 'mean', isNormalized: false, isLowerCase: false };
   const kinds = modules.map(({ type }) => type.replace(/^sentence_transformers\.(\w+\.)*/, '')).join(', ');
-  if (!/^Transformer, Pooling(, Normalize)?$/.test(kinds) || modules[0]?.path !== '') {
+  const isCrossEncoder = kinds === 'Transformer' && classifierOf(checkpoint) !== undefined;
+  if (!(isCrossEncoder || /^Transformer, Pooling(, Normalize)?$/.test(kinds)) || modules[0]?.path !== '') {
     throw new PretrainedError(
       'PretrainedUnsupported',
       `modules.json has the modules [${kinds.slice(0, 200)}]. Use a model with a Transformer in its root folder, Pooling, and at most Normalize.`,
@@ -49,7 +53,7 @@ export async function readSentenceSettings(checkpoint: Checkpoint): Promise<Sent
   }
   const transformer = (await checkpoint.json('sentence_bert_config.json', transformerFile)) ?? {};
   requireSettings('sentence_bert_config.json', transformer, {
-    transformer_task: 'feature-extraction',
+    transformer_task: isCrossEncoder ? 'sequence-classification' : 'feature-extraction',
     processing_kwargs: {},
   });
   const model = (await checkpoint.json('config_sentence_transformers.json', modelFile)) ?? {};
@@ -58,7 +62,7 @@ export async function readSentenceSettings(checkpoint: Checkpoint): Promise<Sent
     ...(model.prompts?.[model.default_prompt_name ?? ''] ? { default_prompt_name: null } : {}),
   });
   return {
-    pooling: await readPooling(checkpoint, `${modules[1]?.path}/config.json`),
+    pooling: isCrossEncoder ? 'mean' : await readPooling(checkpoint, `${modules[1]?.path}/config.json`),
     isNormalized: modules.length === 3,
     isLowerCase: transformer.do_lower_case ?? false,
     maxTokens: transformer.max_seq_length ?? undefined,

@@ -2,23 +2,19 @@ import { BadInputError } from '../../data/index.ts';
 import type { Checkpoint, Tokenizer } from '../checkpoint/index.ts';
 import { loadTokenizer } from '../checkpoint/tokenizer.ts';
 import { malformed } from '../errors.ts';
-import type { Input, TextNetwork } from './family.ts';
+import { type Input, MASKED, type TextNetwork } from './family.ts';
 import { poolingFeeds, poolOf } from './pooling.ts';
 import { readSentenceSettings } from './sentence-transformers.ts';
-import { requireSettings } from './settings.ts';
 
 /** To bound the time, only the start of a text is tokenized. A longer one is tried if it has too few tokens. */
 const CHARACTERS_PER_TOKEN = [2, 8, 32];
 /** A cut changes the tokens of the last word. WordPiece splits words of up to 100 characters. */
 const CUT_TOKENS = 100;
-/** Softmax turns it into exactly 0. */
-const MASKED = -1e9;
 
 /** Tokenizes, truncates and pads texts for a network. @throws PretrainedError */
 export async function textInput(checkpoint: Checkpoint, network: TextNetwork): Promise<Input> {
   const settings = await readSentenceSettings(checkpoint);
   const tokenizer = await loadTokenizer(checkpoint);
-  requireSettings('tokenizer_config.json', tokenizer.config, { truncation_side: 'right' });
   const { vocabulary, sizes } = network;
   const known = (ids: readonly number[]): readonly number[] => {
     const at = ids.findIndex((id) => !(Number.isInteger(id) && id >= 0 && id < vocabulary));
@@ -32,25 +28,39 @@ export async function textInput(checkpoint: Checkpoint, network: TextNetwork): P
   const maxTokens = Math.min(wanted, network.maxTokens);
   const room = maxTokens - before.length - after.length;
   if (room < 1) throw malformed(`The model takes at most ${maxTokens} tokens, which leaves no room for a text`);
+  const single = (ids: readonly number[]): readonly number[] => [...before, ...known(ids.slice(0, room)), ...after];
+  const pair = (first: readonly number[], second: readonly number[]): readonly number[] => {
+    const shared = maxTokens - tokenizer.pair([], []).ids.length;
+    if (shared < 2) throw new BadInputError(`The model takes ${maxTokens} tokens, too few for a pair. Send one text.`);
+    const kept = keptOfFirst(first.length, second.length, shared);
+    const { ids, types } = tokenizer.pair(first.slice(0, kept), second.slice(0, shared - kept));
+    return known(ids).map((id, at) => (network.hasTokenTypes && types[at] === 1 ? id + vocabulary : id));
+  };
   return {
     maxTokens,
     pooling: settings.pooling,
     isNormalized: settings.isNormalized,
     async prepare(input, tokenization) {
-      if (typeof input !== 'string') throw new BadInputError('This model reads texts, not images. Send a text.');
+      if (input instanceof Uint8Array) throw new BadInputError('This model reads texts, not images. Send a text.');
+      // The receipt for a pair thus names a tokenization that 0.3.0 does not judge. That release would take the answer for forged.
+      if (typeof input !== 'string' && tokenization === 1)
+        throw new BadInputError('Tokenization 1 has no pairs. Send one text.');
       const encode = (text: string): readonly number[] =>
         tokenizer.encode(settings.isLowerCase ? text.toLowerCase() : text, { addSpecialTokens: false, tokenization });
-      const ids = firstTokens(encode, input, maxTokens);
-      const all = Int32Array.from([...before, ...known(ids.slice(0, room)), ...after]);
+      const idsOf = (text: string): readonly number[] => firstTokens(encode, text, maxTokens);
+      const all = Int32Array.from(
+        typeof input === 'string' ? single(idsOf(input)) : pair(idsOf(input[0]), idsOf(input[1])),
+      );
       if (all.length === 0) throw new BadInputError('The text has no tokens. Send a text that is not empty.');
       return all;
     },
     encode(layers) {
       const { g } = layers;
       const ids = g.input('ids', 'int32', ['batch', 'tokens']);
+      const types = g.input('types', 'int32', ['batch', 'tokens']);
       const positions = g.input('positions', 'int32', ['batch', 'tokens']);
       const mask = g.input('mask', 'float32', ['batch', 1, 1, 'tokens']);
-      const hidden = network.encode(layers, { ids, positions, mask });
+      const hidden = network.encode(layers, { ids, types, positions, mask });
       return poolOf(g, g.reshape(hidden, [g.dim(ids, 0), -1, sizes.size]), sizes.size, mask);
     },
     feeds(batch) {
@@ -65,13 +75,21 @@ export async function textInput(checkpoint: Checkpoint, network: TextNetwork): P
         mask.fill(0, row * tokens, row * tokens + sequence.length);
       }
       return {
-        ids: { shape: [batch.length, tokens], data: ids },
+        ids: { shape: [batch.length, tokens], data: ids.map((id) => id % vocabulary) },
+        types: { shape: [batch.length, tokens], data: ids.map((id) => Number(id >= vocabulary)) },
         positions: { shape: [batch.length, tokens], data: positions },
         mask: { shape: [batch.length, 1, 1, tokens], data: mask },
         ...poolingFeeds(lengths),
+        ...network.feeds?.(batch.length, tokens),
       };
     },
   };
+}
+
+/** How many tokens the first text of a pair keeps. The longer text is truncated first, as by `longest_first` of transformers. */
+function keptOfFirst(first: number, second: number, room: number): number {
+  const half = first > second ? Math.ceil(room / 2) : Math.floor(room / 2);
+  return Math.min(first, Math.max(half, room - second));
 }
 
 /** Tokens of a text, of which the first `count` are as if all of it had been tokenized. */

@@ -4,10 +4,13 @@ import type { NamedTensor } from '../../codec/index.ts';
 import type { GraphBuilder, Tensor, Value } from '../../graph/index.ts';
 import type { AdapterInput } from '../checkpoint/index.ts';
 
-/** A text, or the bytes of a PNG or JPEG file. */
-export type EncoderInput = string | Uint8Array;
+/** A text, a pair of texts, or the bytes of a PNG or JPEG file. */
+export type EncoderInput = string | readonly [string, string] | Uint8Array;
 
-/** Token ids with the special tokens, truncated to `maxTokens`; or the preprocessed pixels of an image, always equally many. */
+/**
+ * Token ids with the special tokens, truncated to `maxTokens`; or the preprocessed pixels of an image, always equally many.
+ * A token of the second type has `vocab_size` added to its id, so that a pair is one list too.
+ */
 export type PreparedInput = Int32Array | Float32Array;
 
 /** The values that an encoder adds to a graph. */
@@ -26,7 +29,7 @@ export interface EncoderValues {
 export interface EncoderModel {
   readonly modality: 'text' | 'image';
   readonly dimensions: number;
-  /** Only for texts. */
+  /** Only for texts: all ids in a PreparedInput are lower. */
   readonly vocabulary?: number;
   /** The longest sequence. For images, the number of patches and the class token. */
   readonly maxTokens: number;

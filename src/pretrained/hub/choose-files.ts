@@ -1,7 +1,9 @@
 import { z } from 'zod';
 import { MAX_PRETRAINED_FILES, type PinnedFile, type PretrainedPin } from '../../api/index.ts';
 import {
+  type Checkpoint,
   CONFIG,
+  checked,
   checkedJson,
   checkTextSize,
   configSchema,
@@ -15,7 +17,7 @@ import { malformed, PretrainedError } from '../errors.ts';
 const MIB = 2 ** 20;
 /** With the padding of its layers, such a model has as many chunks as the bitmap in a report can describe. */
 const MAX_MODEL_BYTES = 31 * 1024 * MIB;
-/** Of the files that are parsed to choose the others. */
+/** Of the files that are parsed to check the model and to choose the others. */
 const MAX_JSON_BYTES = 8 * MIB;
 
 const MODULES = 'modules.json';
@@ -37,8 +39,8 @@ const SAFE_PATH = /^(\w[\w.-]{0,63}\/)?\w[\w.-]{0,62}$/;
 const modules = z.array(z.object({ path: z.string(), type: z.string() }));
 
 export interface PinOptions {
-  /** Throws PretrainedError for a `model_type` that cannot be run. */
-  readonly checkFamily: (family: string) => void;
+  /** Throws PretrainedError for a model that cannot be run. The checkpoint has no tensors, and reads only small files. */
+  readonly check?: (checkpoint: Checkpoint) => Promise<unknown>;
   readonly signal: AbortSignal;
 }
 
@@ -66,19 +68,23 @@ export interface Listing {
 }
 
 /** The paths of the files that are read, sorted. @throws PretrainedError */
-export async function chooseFiles(
-  listing: Listing,
-  checkFamily: PinOptions['checkFamily'],
-): Promise<readonly string[]> {
+export async function chooseFiles(listing: Listing, check?: PinOptions['check']): Promise<readonly string[]> {
   const { name, size } = listing;
-  const family = (await readJson(listing, CONFIG, configSchema))?.model_type;
-  if (family === undefined) {
+  const config = await readJson(listing, CONFIG, configSchema);
+  if (config === undefined) {
     throw new PretrainedError(
       'PretrainedNotFound',
       `${name} has no ${CONFIG}. Name a model of the library transformers, as save_pretrained writes it.`,
     );
   }
-  checkFamily(family);
+  await check?.({
+    family: config.model_type,
+    tensors: new Map(),
+    config: (schema) => checked(CONFIG, config, schema),
+    json: (path, schema) => readJson(listing, path, schema),
+    text: (path) => readText(listing, path),
+    has: async (path) => (await size(path)) !== undefined,
+  });
   const shards = (await size(WEIGHTS)) === undefined ? await readJson(listing, INDEX, indexSchema) : undefined;
   const weights = shards === undefined ? [WEIGHTS] : [INDEX, ...shards];
   const pooling = (await readJson(listing, MODULES, modules))?.find(({ type }) => type.endsWith('.Pooling'));
@@ -120,9 +126,14 @@ function checkPath(path: string): void {
     throw malformed(`The model names the file ${JSON.stringify(path.slice(0, 80))}, which is not a plain path in it`);
 }
 
-async function readJson<T>({ size, content }: Listing, path: string, schema: z.ZodType<T>): Promise<T | undefined> {
+async function readJson<T>(listing: Listing, path: string, schema: z.ZodType<T>): Promise<T | undefined> {
+  const text = await readText(listing, path);
+  return text === undefined ? undefined : checkedJson(path, text, schema);
+}
+
+async function readText({ size, content }: Listing, path: string): Promise<string | undefined> {
   const bytes = await size(path);
   if (bytes === undefined) return undefined;
   checkTextSize(path, bytes, MAX_JSON_BYTES);
-  return checkedJson(path, new TextDecoder().decode(await content(path)), schema);
+  return new TextDecoder().decode(await content(path));
 }

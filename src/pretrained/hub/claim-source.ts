@@ -51,10 +51,10 @@ export function claimSource(
         explain(path, error);
       }
     },
-    async pin({ checkFamily, signal }) {
+    async pin({ check, signal }) {
       const content = (path: string) => reading(path, (file) => readFile(file));
       const files: PinnedFile[] = [];
-      for (const path of await chooseFiles({ name: `T${name.slice(1)}`, size, content }, checkFamily)) {
+      for (const path of await chooseFiles({ name: `T${name.slice(1)}`, size, content }, check)) {
         const hash = createHash('sha256');
         const bytes = await reading(path, (file) => hashFile(hash, file, signal));
         if (bytes === undefined) throw unreadable(path, 'it was deleted');

@@ -13,6 +13,6 @@ export async function filesInFolder(folder: string, name: string): Promise<Sized
         throw error;
       },
     );
-  const paths = await chooseFiles({ name, size, content: (path) => readFile(join(folder, path)) }, () => undefined);
+  const paths = await chooseFiles({ name, size, content: (path) => readFile(join(folder, path)) });
   return { files: await Promise.all(paths.map(async (path) => ({ path, bytes: (await size(path)) ?? 0 }))) };
 }

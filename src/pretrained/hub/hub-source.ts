@@ -35,7 +35,7 @@ export function hubSource(options: HubOptions): PretrainedSource {
   return {
     name: hub.name,
     read: ({ commit }, path, from, signal, to) => hub.stream(fileUrl(commit, path), { what: path, from, to, signal }),
-    async pin({ checkFamily, signal }) {
+    async pin({ check, signal }) {
       const { sha: commit, cardData } = await revisionOf(hub, `api/models/${repository}`, revision, signal);
       const listed = await listFiles(hub, hub.url(`api/models/${repository}/tree/${commit}?recursive=true`), signal);
       // A gated repository lists its files for everybody, and refuses here.
@@ -46,7 +46,7 @@ export function hubSource(options: HubOptions): PretrainedSource {
         return bytes;
       };
       const size = async (path: string) => listed.get(path)?.bytes;
-      const paths = await chooseFiles({ name: hub.name, size, content }, checkFamily);
+      const paths = await chooseFiles({ name: hub.name, size, content }, check);
       const license = [cardData?.license ?? []].flat().join(', ').slice(0, 64);
       const files = paths.map((path) => listed.get(path));
       return checked(hub, 'the hashes', PretrainedPin, { commit, ...(license === '' ? {} : { license }), files });

@@ -3,13 +3,7 @@ import type { Logger } from 'pino';
 import type { LayerSizes, Pretrained, PretrainedPin } from '../../api/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { ProblemReport } from '../../overlay/index.ts';
-import {
-  DECODER_FAMILIES,
-  ENCODER_FAMILIES,
-  inspectCheckpoint,
-  PretrainedError,
-  type PretrainedSource,
-} from '../../pretrained/index.ts';
+import { checkSettings, inspectCheckpoint, type PretrainedSource } from '../../pretrained/index.ts';
 import { Retry } from './retry.ts';
 
 /** Validators disagree if a branch has moved between their requests. So they ask again while there is no pin. */
@@ -22,16 +16,6 @@ export const keyOf = ({ files }: PretrainedPin): string =>
   createHash('sha256')
     .update(JSON.stringify(files.map(({ path, bytes, digest }) => [path, bytes, digest])))
     .digest('hex');
-
-/** Refuses a model before its weights are downloaded. */
-function checkFamily(family: string): void {
-  const families = [...ENCODER_FAMILIES, ...DECODER_FAMILIES];
-  if (families.includes(family)) return;
-  throw new PretrainedError(
-    'PretrainedUnsupported',
-    `config.json has the model_type ${JSON.stringify(family)}, which is not supported. Use one of: ${families.join(', ')}.`,
-  );
-}
 
 export interface PretrainedModelOptions {
   readonly source: (pretrained: Pretrained, uid: string) => PretrainedSource;
@@ -93,7 +77,10 @@ export class PretrainedModel {
     if (this.pin !== undefined || !this.#search.isDue) return;
     this.#searching ??= this.#attempt(this.#search, async () => {
       const begun = monotonic();
-      this.found = await source(this.pretrained, this.model.uid).pin({ checkFamily, signal: this.#stop.signal });
+      this.found = await source(this.pretrained, this.model.uid).pin({
+        check: (checkpoint) => checkSettings(checkpoint, this.model.spec),
+        signal: this.#stop.signal,
+      });
       this.#search.reset(Math.max(ASK_AGAIN_MS, (monotonic() - begun) / MAX_ASKING_SHARE));
     }).finally(() => {
       this.#searching = undefined;

@@ -85,7 +85,7 @@ describe('the granted token of a pretrained model', () => {
     const options = await granted([grant], { token: 'word' });
     await using hubs = hubFetcher();
     const source = sourceOf(pretrained, options.mounts, hubs.fetch, grantsOf(options, reach));
-    await source.pin({ signal, checkFamily: () => undefined });
+    await source.pin({ signal });
   }
 
   it('goes to the endpoint of the grant, and not to that of the Model', async () => {

@@ -177,7 +177,7 @@ describe('exact answers of pretrained models', () => {
   it('are refused if a file is damaged, before or after the weights are loaded', async () => {
     const folder = editedCheckpoint(scratch, 'bert', {});
     const signal = new AbortController().signal;
-    const { files } = await claimSource(folder, { claimName: 'models' }).pin({ checkFamily: () => undefined, signal });
+    const { files } = await claimSource(folder, { claimName: 'models' }).pin({ signal });
     const use: BaseUse = { base: { cid: 'bert', folder, cache: scratch, files }, output: 'embeddings' };
     const { run } = engineOf();
     await run(use, encode(['cat']));

@@ -13,7 +13,7 @@ describe.each(EXECUTORS)('adapters of encoders on %s', (_, load) => {
     options = { executor: await load(), cache: scratch, memoryLimit: 2 ** 32 };
   });
 
-  it.each(['bert', 'distilbert', 'roberta', 'vit', 'dinov2'])(
+  it.each(['bert', 'distilbert', 'roberta', 'mpnet', 'modernbert', 'vit', 'dinov2'])(
     'adapts %s as peft does, in one padded batch, and has the gradient',
     async (name) => {
       const record = tinyRecord(name);

@@ -29,7 +29,7 @@ describe.each(EXECUTORS)('encoders on %s', (_, load) => {
     options = { executor: await load(), cache: scratch, memoryLimit: 2 ** 32 };
   });
 
-  it.each(['bert', 'bert-regression', 'distilbert', 'roberta', 'vit', 'dinov2'])(
+  it.each(['bert', 'bert-regression', 'distilbert', 'roberta', 'mpnet', 'modernbert', 'vit', 'dinov2'])(
     'computes what transformers does for %s',
     async (name) => {
       expect(await differenceFromRecord(tinyFolder(name), tinyRecord(name), options)).toBeLessThan(TOLERANCE);

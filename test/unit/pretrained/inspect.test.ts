@@ -3,9 +3,12 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ModelSpec } from '../../../src/api/index.ts';
-import { inspectCheckpoint, PretrainedError } from '../../../src/pretrained/index.ts';
+import { hubFetcher } from '../../../src/downloads/index.ts';
+import { checkSettings, inspectCheckpoint, PretrainedError } from '../../../src/pretrained/index.ts';
+import { sourceOf } from '../../../src/validator/pretrained/sources.ts';
 import { scratchFolder } from '../graph/executors.ts';
 import { type Edits, editedCheckpoint } from './edited-checkpoint.ts';
+import { MockHub } from './mock-hub.ts';
 import { tinyFolder } from './recorded-encoders.ts';
 
 const scratch = scratchFolder();
@@ -58,6 +61,39 @@ describe('a model and a spec', () => {
   it('refuses LoRA with max pooling', async () => {
     const folder = editedCheckpoint(scratch, 'bert', { '1_Pooling/config.json': { pooling_mode: 'max' } });
     await expect(inspectCheckpoint(folder, specOf({ data: texts, lora: { rank: 2 } }))).rejects.toThrow('max pooling');
+  });
+});
+
+describe('a model on a hub', () => {
+  async function pin(name: string, edits: Edits, spec: ModelSpec) {
+    await using hub = await MockHub.start({ 'a/b': editedCheckpoint(scratch, name, edits) });
+    await using fetcher = hubFetcher();
+    const { signal } = new AbortController();
+    return await sourceOf({ hub: 'a/b', endpoint: hub.url }, '', fetcher.fetch)
+      .pin({ check: (checkpoint) => checkSettings(checkpoint, spec), signal })
+      .finally(() => expect(hub.requests.map(({ url }) => url).join()).not.toMatch(/safetensors|tokenizer\.json/));
+  }
+  const generation = specOf({ task: 'generation' });
+  const savedAs = (name: string): Edits => ({ 'config.json': { architectures: [name] } });
+
+  it('can generate without a head if its embeddings are tied', async () => {
+    expect((await pin('qwen3', savedAs('Qwen3Model'), generation)).files).toContainEqual(
+      expect.objectContaining({ path: 'model.safetensors' }),
+    );
+  });
+
+  it.each<[string, string, Edits, ModelSpec]>([
+    ['rope_type', 'mistral', { 'config.json': { rope_scaling: { type: 'dynamic' } } }, generation],
+    ['Qwen3ForSequenceClassification', 'qwen3', savedAs('Qwen3ForSequenceClassification'), generation],
+    ['MistralModel', 'mistral', savedAs('MistralModel'), generation],
+    ['tokenizer.json', 'phi3', { 'tokenizer.json': null }, generation],
+    ['Set task: generation', 'gemma3_text', {}, embedding],
+    ['MPNetForTokenClassification', 'mpnet', savedAs('MPNetForTokenClassification'), specOf({})],
+    ['rope_scaling', 'modernbert', { 'config.json': { rope_scaling: { type: 'yarn' } } }, embedding],
+    ['lasttoken', 'bert', { '1_Pooling/config.json': { pooling_mode: 'lasttoken' } }, embedding],
+    ['resample', 'vit', { 'preprocessor_config.json': { resample: 1 } }, embedding],
+  ])('is refused before its weights are downloaded: %s', async (text, name, edits, spec) => {
+    await expect(pin(name, edits, spec)).rejects.toMatchObject(refusal('PretrainedUnsupported', text));
   });
 });
 
@@ -117,6 +153,7 @@ describe('the files of an encoder', () => {
 
   it.each([
     ['roberta', 'config.json'],
+    ['modernbert', 'config.json'],
     ['dinov2', 'config.json'],
     ['dinov2', 'preprocessor_config.json'],
     ['bert', 'tokenizer.json'],

@@ -20,7 +20,7 @@ import tokenizers
 import torch
 import transformers as tf
 from PIL import Image
-from sentence_transformers import SentenceTransformer
+from sentence_transformers import CrossEncoder, SentenceTransformer
 from sentence_transformers.sentence_transformer.modules import Normalize, Pooling, Transformer
 
 HERE = Path(__file__).resolve().parent
@@ -29,6 +29,9 @@ REAL = [
     "intfloat/e5-small-v2",
     "distilbert/distilbert-base-uncased-finetuned-sst-2-english",
     "FacebookAI/roberta-base",
+    "sentence-transformers/all-mpnet-base-v2",
+    "answerdotai/ModernBERT-base",
+    "cross-encoder/ms-marco-MiniLM-L6-v2",
     "google/vit-base-patch16-224",
     "facebook/dinov2-small",
 ]
@@ -37,6 +40,16 @@ TEXTS = [
     " Crème brûlée in São Paulo 😀, 東京 <pad> [SEP]!\n",
     "",
     "My card was lost, so I want a new one. " * 70,
+]
+PAIRS = [
+    ["How do I reset my password?", "Open Settings, choose Security and click Reset password."],
+    ["How do I reset my password?", "A password must have twelve characters."],
+    ["How do I reset my password?", "Our office is closed on Sundays."],
+    ["a [SEP] b", ""],
+    ["my card", "the bank is good " * 150],
+    ["a red cat " * 30, "a dog"],
+    ["a red cat " * 14, "a dog " * 17],
+    ["a dog " * 17, "a red cat " * 14],
 ]
 WORDS = "the a is was my i not and card money bank good bad great film lost new want red green blue cat dog".split()
 SIZES = dict(hidden_size=32, num_hidden_layers=2, num_attention_heads=4)
@@ -89,6 +102,9 @@ def record(folder, images, targets=None):
     result["embeddings"] = rounded(embed())
     if has_classifier:
         result["logits"] = rounded(classifier.from_pretrained(folder)(**inputs).logits)
+    if has_classifier and "texts" in result:
+        logits = CrossEncoder(folder, device="cpu").predict(PAIRS, activation_fn=torch.nn.Identity())
+        result["paired"] = {"pairs": PAIRS, "logits": rounded(logits.reshape(len(PAIRS), -1))}
     if targets is not None:
         result["adapted"] = {"lora": LORA, "tensors": add_adapter(model, targets), "embeddings": rounded(embed())}
     return result
@@ -99,10 +115,11 @@ def write(file, result):
     file.write_text(json.dumps(result, ensure_ascii=False, separators=(",", ":")) + "\n")
 
 
-def word_pieces():
+def word_pieces(limit=64):
     letters = string.ascii_lowercase + string.digits
     tokens = ["[PAD]", "[UNK]", "[CLS]", "[SEP]", "[MASK]", *letters, *".,!?'-", *(f"##{c}" for c in letters), *WORDS]
-    return tf.BertTokenizer(vocab={token: at for at, token in enumerate(dict.fromkeys(tokens))}, model_max_length=64)
+    vocabulary = {token: at for at, token in enumerate(dict.fromkeys(tokens))}
+    return tf.BertTokenizer(vocab=vocabulary, model_max_length=limit)
 
 
 def byte_pairs():
@@ -133,6 +150,16 @@ def tiny_models():
         **dict(type_vocab_size=1, problem_type="multi_label_classification", **labels("urgent", "polite")),
     )
     yield "roberta", tf.RobertaForSequenceClassification(config), pairs, ["query", "value"]
+    narrow = SIZES | dict(hidden_size=16, num_attention_heads=2, vocab_size=len(pieces), intermediate_size=24)
+    # 128 tokens reach the last of MPNet's buckets of distances.
+    longer = word_pieces(128)
+    config = tf.MPNetConfig(**narrow, max_position_embeddings=130, **labels("bad", "good"))
+    yield "mpnet", tf.MPNetForSequenceClassification(config), longer, ["q", "v"]
+    config = tf.ModernBertConfig(
+        **narrow | dict(pad_token_id=0, bos_token_id=2, cls_token_id=2, eos_token_id=3, sep_token_id=3),
+        **dict(max_position_embeddings=128, local_attention=8, classifier_pooling="mean", **labels("score")),
+    )
+    yield "modernbert", tf.ModernBertForSequenceClassification(config), longer, ["Wqkv"]
     config = tf.ViTConfig(**SIZES, intermediate_size=48, image_size=16, patch_size=4, **labels("cat", "dog", "bird"))
     processor = tf.ViTImageProcessor(size={"height": 16, "width": 16})
     yield "vit", tf.ViTForImageClassification(config), processor, ["q_proj", "v_proj"]
@@ -162,6 +189,8 @@ def record_tiny():
             }
             sentences = SentenceTransformer(modules=[body, Pooling(32), Normalize()], device="cpu")
             sentences.save(str(folder), create_model_card=False)
+        if name == "modernbert":
+            CrossEncoder(str(folder), device="cpu").save(str(folder), create_model_card=False)
         write(HERE / "recorded" / f"{name}.json", record(folder, images, targets) | result)
 
 

@@ -20,6 +20,8 @@ export interface EncoderRecord {
   readonly images?: readonly string[];
   readonly embeddings: Rows;
   readonly logits?: Rows;
+  /** As the CrossEncoder of sentence-transformers computes them. */
+  readonly paired?: { readonly pairs: readonly (readonly [string, string])[]; readonly logits: Rows };
   /** By pooling mode, not normalized. */
   readonly pooled?: Readonly<Record<string, Rows>>;
   /** With peft. Element i of the tensor n is sin(i + n) / 4. */
@@ -56,6 +58,10 @@ export async function differenceFromRecord(
     const encoder = await loadEncoder(model, { ...options, output });
     try {
       largest = Math.max(largest, largestDifference(encoder.run(inputs), expected));
+      if (output === 'logits' && record.paired !== undefined) {
+        const pairs = await Promise.all(record.paired.pairs.map((pair) => model.prepare(pair)));
+        largest = Math.max(largest, largestDifference(encoder.run(pairs), record.paired.logits));
+      }
     } finally {
       encoder.dispose();
     }

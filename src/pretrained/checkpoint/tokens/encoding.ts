@@ -11,6 +11,8 @@ export interface Encoding {
   encode(text: string, place: Place, addSpecialTokens: boolean): readonly number[];
   /** Looks for no added tokens in the texts, and makes none of the `reserved` ids from them. */
   encodeSections(sections: readonly Section[], place: Place, reserved: ReadonlySet<number>): readonly number[];
+  /** Joins the ids of two texts with the special tokens of a pair. `types` are the `token_type_ids` of transformers. */
+  pair(first: readonly number[], second: readonly number[]): Readonly<Record<'ids' | 'types', readonly number[]>>;
 }
 
 interface Files {
@@ -42,6 +44,16 @@ export function encodingOf(files: Files, tokenizer: LibraryTokenizer, library: L
         flatten(splitNormal(normalize(section, where)), where, tokensOf),
       );
       return (tokenizer.post_processor?.(tokens, null, addSpecialTokens).tokens ?? tokens).map(idOf);
+    },
+    pair(first, second) {
+      const joined = tokenizer.post_processor?.(first, second, true) ?? {
+        tokens: [...first],
+        tokens_pair: [...second],
+      };
+      const ids = [...joined.tokens, ...(joined.tokens_pair ?? [])].map((one) =>
+        typeof one === 'string' ? idOf(one) : one,
+      );
+      return { ids, types: joined.token_type_ids ?? ids.map((_, at) => Number(at >= joined.tokens.length)) };
     },
     encodeSections(sections, place, reserved) {
       const isFree = (token: string): boolean => !reserved.has(idOf(token));

@@ -16,13 +16,20 @@ export interface LibraryTokenizer {
     readonly merges?: unknown;
     readonly config: { readonly byte_fallback?: boolean };
   };
-  readonly post_processor: ((tokens: string[], pair: null, addsSpecialTokens: boolean) => { tokens: string[] }) | null;
+  readonly post_processor: PostProcessor | null;
   encode(text: string, options: { add_special_tokens: boolean }): { ids: number[] };
   decode(ids: number[], options: { skip_special_tokens: boolean; clean_up_tokenization_spaces: boolean }): string;
   id_to_token(id: number): string | undefined;
   token_to_id(token: string): number | undefined;
   get_vocab(withAddedTokens: boolean): Map<string, number>;
 }
+
+/** Puts special tokens around one or two lists, whose items it does not look at. Some kinds leave the second list in `tokens_pair`. */
+type PostProcessor = <T>(
+  tokens: readonly T[],
+  pair: readonly T[] | null,
+  addsSpecialTokens: boolean,
+) => { tokens: (T | string)[]; tokens_pair?: T[] | null; token_type_ids?: number[] };
 
 /** An entry of `added_tokens` in tokenizer.json. It is found in a text before that is split into words. */
 export interface AddedToken {

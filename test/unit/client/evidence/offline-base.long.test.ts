@@ -18,7 +18,7 @@ const ignore = () => undefined;
 /** The CID that a validator gives the tiny BERT. */
 async function storedCid(): Promise<string> {
   const source = claimSource(BERT, { claimName: 'models' });
-  const pin = await source.pin({ checkFamily: ignore, signal });
+  const pin = await source.pin({ signal });
   const { cid } = await fillFromSource(source, {
     folder: new BaseFolder(await folder(), pin, realDisk),
     store: await ChunkStore.open(await folder()),

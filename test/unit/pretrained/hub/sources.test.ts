@@ -10,7 +10,7 @@ import { type HubFaults, MockHub } from '../mock-hub.ts';
 const fetcher = hubFetcher();
 afterAll(() => fetcher[Symbol.asyncDispose]());
 const signal = new AbortController().signal;
-const options = { checkFamily: () => undefined, signal };
+const options = { signal };
 const WEIGHTS = Buffer.from(Array.from({ length: 5000 }, (_, i) => i % 251));
 const PLAIN = { 'config.json': '{"model_type":"bert"}', 'model.safetensors': WEIGHTS };
 const indexOf = (...shards: string[]) => JSON.stringify({ weight_map: { ...shards } });

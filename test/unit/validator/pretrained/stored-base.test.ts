@@ -34,7 +34,7 @@ async function stage(weights = WEIGHTS) {
   await writeFile(path.join(claim, 'tokenizer_config.json'), '');
   await writeFile(path.join(claim, 'model.safetensors'), weights);
   const source = claimSource(claim, { claimName: 'models' });
-  const pin = await source.pin({ checkFamily: () => undefined, signal });
+  const pin = await source.pin({ signal });
   const hub = new Hub();
   const join = async (name: string) => {
     const store = await ChunkStore.open(await folder());

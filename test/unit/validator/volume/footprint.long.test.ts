@@ -20,7 +20,6 @@ test.each(cases)(
     const files = path.join(import.meta.dirname, '../../pretrained/models', family);
     const claim = { claimName: 'models' };
     const pin = await claimSource(files, claim).pin({
-      checkFamily: () => undefined,
       signal: new AbortController().signal,
     });
     const spec = ModelSpec.parse({ task: 'generation', architecture: { pretrained: { claim, quantize } } });
