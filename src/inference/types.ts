@@ -77,8 +77,8 @@ export interface BaseInfo {
   readonly isChatDated?: boolean | undefined;
 }
 
-/** A text, or the bytes of an image file. */
-export type RawInput = string | Uint8Array;
+/** A text, a pair of texts, or the bytes of an image file. */
+export type RawInput = string | readonly [string, string] | Uint8Array;
 
 export interface Repeatable {
   /** In the last result of exact work: the oldest tokenization that gives the same result. */

@@ -58,7 +58,11 @@ export function serveOpenAi(server: FastifyInstance, options: OpenAiRoutesOption
     let label = '';
     reply.raw.once('close', () => {
       const code = reply.raw.headersSent ? reply.raw.statusCode : CLIENT_CLOSED;
-      (verb === 'embeddings' ? predicted : completed)?.(label, code, (clock.monotonic() - start) / 1000);
+      (verb === 'embeddings' || verb === 'rerank' ? predicted : completed)?.(
+        label,
+        code,
+        (clock.monotonic() - start) / 1000,
+      );
     });
     const name = modelNameIn(body);
     const model = find(name);

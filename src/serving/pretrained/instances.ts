@@ -12,16 +12,20 @@ export const bytesOfBase64 = (text: string): Uint8Array | undefined =>
   /[^\w+/=\r\n-]/.test(text) ? undefined : new Uint8Array(Buffer.from(text, 'base64'));
 
 /**
- * Reads an instance: a text, a record or list with the text columns, or an image as `{"b64": ...}`.
+ * Reads an instance: a text, a record or list with the text columns, or an image as `{"b64": ...}`. The classifier of a checkpoint,
+ * which has no columns, also takes a pair of texts.
  * @throws BadInputError
  */
 export function rawInputOf(instance: unknown, index: number, { modality, text: columns = [] }: InputKind): RawInput {
   if (modality === 'image') return imageOf(instance, index);
-  if (typeof instance === 'string') return instance;
+  if (typeof instance === 'string' || (columns.length === 0 && isPair(instance))) return instance;
   const cells = cellsOf(instance, columns);
   if (cells.length === Math.max(1, columns.length) && cells.every(isCell))
     return cells.map((cell) => cell ?? '').join('\n');
-  const record = columns.length === 0 ? '' : `, or an object with ${columns.map((name) => `"${name}"`).join(', ')}`;
+  const record =
+    columns.length === 0
+      ? ', or a list of two texts'
+      : `, or an object with ${columns.map((name) => `"${name}"`).join(', ')}`;
   throw new BadInputError(`Instance ${index} must be a text${record}.`);
 }
 
@@ -30,6 +34,9 @@ function cellsOf(instance: unknown, columns: readonly string[]): readonly unknow
   if (columns.length > 0) return columns.map((name) => (Object.hasOwn(instance, name) ? instance[name] : undefined));
   return 'b64' in instance ? [] : Object.values(instance);
 }
+
+const isPair = (value: unknown): value is readonly [string, string] =>
+  Array.isArray(value) && value.length === 2 && value.every((text) => typeof text === 'string');
 
 const isCell = (value: unknown): boolean => value === null || ['string', 'number', 'boolean'].includes(typeof value);
 

@@ -6,6 +6,7 @@ import { errorAnswer, signatureOf, tensorInfo, versionedAnswer } from '../answer
 import { completionAnswer } from '../openai/completions.ts';
 import { embeddingsAnswer } from '../openai/embeddings.ts';
 import { MAX_INPUTS, ParameterError } from '../openai/requests.ts';
+import { rerankAnswer } from '../openai/rerank.ts';
 import { batchIn } from '../request-body.ts';
 import type { Answer, Call, PretrainedServable } from '../types.ts';
 import { waitAtMost } from '../wait-at-most.ts';
@@ -40,6 +41,7 @@ export async function pretrainedAnswer(
     if (opened === undefined) throw new InferenceUnavailableError(`Model "${name}" is being loaded.`);
     const answering = { ...opened, name, call, usage, random, clock, startedAt };
     if (call.verb === 'embeddings') return await embeddingsAnswer(answering);
+    if (call.verb === 'rerank') return await rerankAnswer(answering);
     if (call.verb === 'completions' || call.verb === 'chat') return await completionAnswer(answering, call.verb);
     return call.verb === 'predict' ? await predictAnswer(answering) : metadataAnswer(answering, spec.task);
   } catch (error) {

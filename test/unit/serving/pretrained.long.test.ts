@@ -45,7 +45,7 @@ describe('a checkpoint with its own classifier', () => {
     expect(await ask('/v1/models/distilbert/metadata')).toMatchObject({ modality: 'text', classes, dimensions: 32 });
     expect(await predict(['fine', { b64: 'AAAA' }])).toMatchObject({
       status: 400,
-      error: 'Instance 1 must be a text.',
+      error: 'Instance 1 must be a text, or a list of two texts.',
     });
   });
 
