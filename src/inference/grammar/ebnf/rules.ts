@@ -65,9 +65,14 @@ const tooLarge = (): SchemaError =>
 /** @param text without control characters other than line breaks */
 export const literal = (text: string): string => JSON.stringify(text);
 
-/** This version of XGrammar matches a class that is not negated against one byte. */
-export const byteClass = (...ranges: readonly Range[]): string =>
-  `[${ranges.map((range) => range.map((byte) => `\\u${byte.toString(16).padStart(4, '0')}`).join('-')).join('')}]`;
+/**
+ * Matches one byte. This version of XGrammar reads a class as bytes, unless it has a single entry for a single code: that becomes the
+ * UTF-8 of a character. So such an entry is written twice.
+ */
+export function byteClass(...ranges: readonly Range[]): string {
+  const escaped = (byte: number): string => `\\u${byte.toString(16).padStart(4, '0')}`;
+  return `[${ranges.map(([first, last]) => escaped(first) + (first === last ? '' : '-') + escaped(last)).join('')}]`;
+}
 
 /** The sequences of bytes from `low` to `high`, which are equally long, as products of ranges. @param all what bytes after the first can be */
 export function sequencesBetween(low: readonly number[], high: readonly number[], all: Range): readonly Range[][] {
