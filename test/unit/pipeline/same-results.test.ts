@@ -41,6 +41,9 @@ describe.each(EXECUTORS)('a pipeline on %s', (_name, executor) => {
   it.each([
     ['llama', [0, 1, 4, 6]],
     ['gpt2', [0, 1, 2]],
+    // Gemma has the norms of Qwen3 and the window of Mistral.
+    ['gemma3_text', [0, 1, 2]],
+    ['phi3', [0, 1, 2]],
   ])('has the logits, losses and gradients of the whole %s', async (name, cuts) => {
     const folder = name === 'llama' ? await deepLlama(scratch) : tinyFolder(name);
     const model = await openDecoder(await openCheckpoint(folder));
@@ -90,21 +93,26 @@ describe.each(EXECUTORS)('a pipeline on %s', (_name, executor) => {
     expect(distance(await through(lossesOf), lossesOf(one))).toBeLessThan(1e-5);
   });
 
-  it.each(['bert', 'distilbert', 'roberta', 'vit', 'dinov2'])('has the embeddings of the whole %s', async (name) => {
-    const folder = tinyFolder(name);
-    const model = await openEncoder(await openCheckpoint(folder));
-    const inputs =
-      model.modality === 'text' ? ['a bird', 'the crow and the owl', 'the owl and the crow a'] : [PIXEL, PIXEL];
-    const staged = await Staged.load({
-      use: { base: baseOf(folder), output: 'embeddings' },
-      cuts: [0, 1, 2],
-      executor,
-    });
-    const driver = staged.driver();
-    const { values } = await encodeThrough(model, inputs, model.dimensions, (pass) =>
-      driver.encode(pass as EncoderBatch, signal),
-    );
-    const expected = (await loadEncoder(model, await whole())).run(await Promise.all(inputs.map(model.prepare)));
-    expect(distance(values, expected)).toBeLessThan(1e-5);
-  });
+  it.each(['bert', 'distilbert', 'roberta', 'mpnet', 'modernbert', 'vit', 'dinov2'])(
+    'has the embeddings of the whole %s',
+    async (name) => {
+      const folder = tinyFolder(name);
+      const model = await openEncoder(await openCheckpoint(folder));
+      const inputs =
+        model.modality === 'text'
+          ? ['a bird', 'the crow and the owl', ['the owl and', 'the crow'] as const]
+          : [PIXEL, PIXEL];
+      const staged = await Staged.load({
+        use: { base: baseOf(folder), output: 'embeddings' },
+        cuts: [0, 1, 2],
+        executor,
+      });
+      const driver = staged.driver();
+      const { values } = await encodeThrough(model, inputs, model.dimensions, (pass) =>
+        driver.encode(pass as EncoderBatch, signal),
+      );
+      const expected = (await loadEncoder(model, await whole())).run(await Promise.all(inputs.map(model.prepare)));
+      expect(distance(values, expected)).toBeLessThan(1e-5);
+    },
+  );
 });
