@@ -22,6 +22,8 @@ export function startWorker(entry: URL, { name, heapMb, workerData }: StartOptio
   // A worker cannot do this itself: it has only a copy of the environment, which onnxruntime does not see.
   process.env.ORT_DISABLE_TELEMETRY = '1';
   const flags = new Int32Array(new SharedArrayBuffer(8));
+  // A worker that starts another one must keep its own flags.
+  const ownFlags = getEnvironmentData(FLAGS);
   setEnvironmentData(FLAGS, flags);
   let worker: Worker;
   try {
@@ -33,7 +35,7 @@ export function startWorker(entry: URL, { name, heapMb, workerData }: StartOptio
       execArgv: [],
     });
   } finally {
-    setEnvironmentData(FLAGS, undefined);
+    setEnvironmentData(FLAGS, ownFlags);
   }
   const terminate = worker.terminate.bind(worker);
   const hasExited = new Promise((resolve) => worker.once('exit', resolve));
