@@ -2,6 +2,7 @@
  * Inference: computes predictions, embeddings and completions in worker threads. It knows nothing of HTTP or versions.
  * `layers/` runs models that are built from layers. For pretrained ones, `engines/` implements the Engine of types.ts, `pretrained/` is
  * the worker, `runners/` computes in it, and `scheduler/` decides in which order. `stages/` has this validator's part of a pipeline.
+ * `grammar/` enforces schemas and tool calls.
  */
 
 export { localEngine } from './engines/local.ts';

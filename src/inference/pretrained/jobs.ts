@@ -3,6 +3,7 @@ import { headOf } from '../../learning/compute.ts';
 import type { NamedTensor } from '../../learning/index.ts';
 import { type EncoderModel, isAdapterTensor } from '../../pretrained/index.ts';
 import { toWire } from '../../threads/index.ts';
+import { Constraints } from '../grammar/constraints.ts';
 import { type LocalRunnerOptions, localRunner } from '../runners/local-runner.ts';
 import { pipelineRunner } from '../runners/pipeline-runner.ts';
 import type { OpenBase, Runner, RunningBase } from '../runners/runner.ts';
@@ -23,6 +24,7 @@ interface Held {
 export class PretrainedJobs {
   readonly #send: (notice: Notice) => void;
   readonly #runners: Readonly<Record<'local' | 'pipeline', Runner>>;
+  readonly #constraints: Constraints;
   readonly #held = new Map<number, Held>();
   readonly #jobs = new Map<number, { readonly cancelled: AbortController; readonly ended: Promise<void> }>();
   readonly #passes = new Map<number, (output: PassResult) => void>();
@@ -30,6 +32,7 @@ export class PretrainedJobs {
 
   constructor({ send, ...options }: LocalRunnerOptions & { readonly send: (notice: Notice) => void }) {
     this.#send = send;
+    this.#constraints = new Constraints(options.memoryLimit);
     this.#runners = {
       local: localRunner(options, send),
       pipeline: pipelineRunner(),
@@ -70,6 +73,7 @@ export class PretrainedJobs {
     for (const { cancelled } of this.#jobs.values()) cancelled.abort();
     await Promise.all([...this.#jobs.values()].map(({ ended }) => ended));
     this.#unloadUnused();
+    await this.#constraints.close();
   }
 
   async #answer({ job, weights, work }: Extract<Command, { kind: 'start' }>, signal: AbortSignal): Promise<void> {
@@ -80,7 +84,7 @@ export class PretrainedJobs {
       if (held === undefined) throw new Error(`No weights with the id ${weights} are held.`);
       const compute = async (base: RunningBase): Promise<Result> => {
         if (work.kind === 'load') return infoOf(base);
-        const result = await resultOf(work, held, base, signal, onPiece);
+        const result = await resultOf(work, held, base, this.#constraints, signal, onPiece);
         return held.use.isExact === true ? { ...result, tokenization: await oldestTokenization(work, base) } : result;
       };
       const result = await held.runner.using(held.use, compute, this.#through(job, signal));
@@ -117,12 +121,14 @@ async function resultOf(
   work: Work,
   { weights, use, adapter, head }: Held,
   base: RunningBase,
+  constraints: Constraints,
   signal: AbortSignal,
   onPiece: (piece: Result) => void,
 ): Promise<Result> {
   if (work.kind === 'generate' && base.kind === 'decoder') {
     const scope = use.hasPrefixCache === false ? undefined : { weights, salt: work.request.cacheSalt };
-    return base.generate({ ...work, adapter, scope, signal, onPiece });
+    const job = { ...work, adapter, scope, signal, onPiece };
+    return constraints.using(base.model, job, (constraint) => base.generate({ ...job, constraint }));
   }
   if (work.kind !== 'encode' || base.kind !== 'encoder') throw new TypeError(`The ${base.kind} cannot ${work.kind}.`);
   const { output, isExact = false } = use;

@@ -1,8 +1,7 @@
 export { chatTemplateOf } from './chat-template.ts';
 export { Decoding } from './decoding.ts';
-export { generationSteps } from './generation.ts';
 export { loadDecoder, loadStepper } from './load-decoder.ts';
 export { DECODER_FAMILIES, openDecoder, openDecoderText } from './open-decoder.ts';
 export type * from './steps/types.ts';
-export { TOOL_FORMATS, type ToolFormat } from './tools/formats.ts';
+export type { ToolFormat } from './tools/formats.ts';
 export type * from './types.ts';

@@ -14,12 +14,12 @@ interface Part {
 }
 
 const ONE: Range = [1, 1];
+/** The characters up to U+FFFF, each at the place of its code. Surrogates are replaced. It is made on first use. */
+let plane: string | undefined;
 
 /** Writes regular expressions as rules for the strings of JSON. */
 export class Patterns {
   readonly #rules: Rules;
-  /** The characters up to U+FFFF, each at the place of its code. Surrogates are replaced. */
-  #plane: string | undefined;
 
   constructor(rules: Rules) {
     this.#rules = rules;
@@ -60,8 +60,8 @@ export class Patterns {
   /** JavaScript's own engine says what a class contains. */
   #codesOf(node: AST.Element, flags: string): readonly Range[] {
     if (node.type === 'Character') return [[node.value, node.value]];
-    this.#plane ??= Array.from({ length: 0x10000 }, (_, code) => String.fromCharCode(code).toWellFormed()).join('');
-    const runs = this.#plane.matchAll(new RegExp(`${node.raw}+`, `g${flags}`));
+    plane ??= Array.from({ length: 0x10000 }, (_, code) => String.fromCharCode(code).toWellFormed()).join('');
+    const runs = plane.matchAll(new RegExp(`${node.raw}+`, `g${flags}`));
     return Array.from(runs, ({ index, 0: run }) => [index, index + run.length - 1]);
   }
 }

@@ -7,7 +7,7 @@ import { GRAMMAR_MS } from '../../../../src/inference/grammar/grammar-thread.ts'
 import { completionOf } from '../../../../src/inference/runners/completion.ts';
 import type { CompletionPiece, CompletionRequest, Tools } from '../../../../src/inference/types.ts';
 import { HERMES, startOfCall, TOOL_FORMATS } from '../../../../src/pretrained/decoder/tools/formats.ts';
-import type { DecoderModel } from '../../../../src/pretrained/index.ts';
+import type { DecoderModel, ToolFormat } from '../../../../src/pretrained/index.ts';
 import { FULL } from '../../../full-form.ts';
 import { ManualClock } from '../../chunks/manual-clock.ts';
 import { chatModel } from '../../pretrained/chat-models.ts';
@@ -20,11 +20,14 @@ const TOKENS = [
   ...['",', '"}', '":', 'a"', '0,', '}]', 'é', 'ab'],
 ].map((one) => Buffer.from(one));
 const tiny = await chatModel();
+let toolFormat: ToolFormat = HERMES;
+/** One model for all tests, since each needs a new thread. */
 const bytewise: DecoderModel = {
   ...tiny,
   contextLength: 400,
   vocabulary: TOKENS.length,
   endTokens: [0],
+  toolFormat: () => toolFormat,
   tokenizer: { ...tiny.tokenizer, addedTokens: [], bytesOf: (id) => TOKENS[id]! },
 };
 const shared = new Constraints(0, new ManualClock());
@@ -39,11 +42,11 @@ const wanting =
   (at) =>
     ENDING.with((Buffer.from(text)[at] ?? -1) + 1, 1);
 
-function answer(fields: Partial<CompletionRequest>, logits: Logits, model = bytewise, constraints = shared) {
+function answer(fields: Partial<CompletionRequest>, logits: Logits, constraints = shared) {
   const request = { prompt: { tokens: [1] }, sampling: { temperature: 0, seed: 0 }, ...fields };
   const job = { request, signal: new AbortController().signal, adapter: undefined, onPiece: () => undefined };
-  return constraints.using(model, job, async (constraint) => {
-    const completion = completionOf(model, { ...job, constraint });
+  return constraints.using(bytewise, job, async (constraint) => {
+    const completion = completionOf(bytewise, { ...job, constraint });
     const pieces: CompletionPiece[] = [];
     while (pieces.at(-1)?.finishReason === undefined) pieces.push(await completion.accept(await logits(pieces.length)));
     const calls: string[] = [];
@@ -101,10 +104,10 @@ describe('a schema', () => {
     const slow = { anyOf: [...'abcdefgh'].map((letter) => ({ type: 'string', pattern: `^${letter}{0,4000}$` })) };
     let other: Promise<unknown> | undefined;
     const logits: Logits = (at) => {
-      other ??= answer({ format: { schema: slow } }, babbling, bytewise, constraints).catch((error) => error.message);
+      other ??= answer({ format: { schema: slow } }, babbling, constraints).catch((error) => error.message);
       return wanting('"goes on"')(at);
     };
-    const { text } = await answer({ format: { schema: { type: 'string' } } }, logits, bytewise, constraints);
+    const { text } = await answer({ format: { schema: { type: 'string' } } }, logits, constraints);
     await clock.pass(GRAMMAR_MS);
     expect([text, await other]).toEqual(['"goes on"', expect.stringContaining('did not answer within')]);
   });
@@ -115,24 +118,27 @@ describe('tools', () => {
   const definitions = [{ name: 'find', parameters }, { name: 'now' }];
   const withTools = (choice: Tools['choice'], isParallel = true) => ({ tools: { definitions, choice, isParallel } });
   const query = '{"q": "} \\" é <tool_call>"}';
-  const callsIn = (format: (typeof TOOL_FORMATS)[number]): string =>
+  const callsIn = (format: ToolFormat): string =>
     startOfCall(format, 'find') +
     query +
     (format.between ? `${format.between}now${format.afterName}{}` : '') +
     format.end;
 
   it.each(TOOL_FORMATS)('are called after $trigger, and what only looks like that is text', async (format) => {
-    const model = { ...bytewise, toolFormat: () => format };
+    toolFormat = format;
+    onTestFinished(() => {
+      toolFormat = HERMES;
+    });
     const almost = format.trigger.slice(0, -1).repeat(2);
     const text = format.isBare ? '' : almost;
     const calls = [`find${query}`, ...(format.between ? ['now{}'] : [])];
-    expect(await answer(withTools('auto'), wanting(` ${text}${callsIn(format)}`), model)).toEqual({
+    expect(await answer(withTools('auto'), wanting(` ${text}${callsIn(format)}`))).toEqual({
       text,
       calls,
       reason: 'tool_calls',
     });
     const plain = `${almost}é${format.isBare ? format.trigger : almost}`;
-    expect(await answer(withTools('auto'), wanting(plain), model)).toEqual({ text: plain, calls: [], reason: 'stop' });
+    expect(await answer(withTools('auto'), wanting(plain))).toEqual({ text: plain, calls: [], reason: 'stop' });
   });
 
   it('are called if that is required', async () => {
