@@ -7,14 +7,18 @@ import { MAX_TICKET_MESSAGE_BYTES, TICKET_TIMEOUT_MS } from './limits.ts';
 import type { OverlayNode } from './peers/libp2p-node.ts';
 import { sendRequest, streamTransport } from './requests/ask.ts';
 import { type Answer, Protocols } from './requests/protocols.ts';
+import { requestStreamed } from './requests/streamed.ts';
 import type {
   ChannelEvents,
   ChannelOptions,
   Channels,
   HandleOptions,
+  Overlay,
   PeerLinks,
   RequestHandler,
   RequestOptions,
+  StreamedHandler,
+  StreamedOptions,
 } from './types.ts';
 
 export interface MessagingOptions extends PeerLinks {
@@ -90,6 +94,13 @@ export class Messaging {
     const now = () => performance.now();
     this.#directRequests.set(protocol, new DirectRequests({ options, channels, answers, handler, now }));
   }
+
+  handleStreamed(protocol: string, options: StreamedOptions, handler: StreamedHandler): void {
+    this.#protocols.addStreamed(protocol, options, handler);
+  }
+
+  readonly requestStreamed: Overlay['requestStreamed'] = (peer, protocol, bytes, options) =>
+    requestStreamed({ ...options, peer, protocol, bytes, connect: this.#options.connect });
 
   channels(protocol: string, options: ChannelOptions, events: ChannelEvents): Channels {
     if (this.#isAttached) throw new Error(`cannot set up channels of ${protocol} now: do it before start()`);

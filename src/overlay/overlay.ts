@@ -252,6 +252,10 @@ class Peer implements Overlay {
     return (this.#joint.isForeign(peer) ? this.#joint : this.#messaging).request(peer, protocol, bytes, options);
   }
 
+  readonly handleStreamed: Overlay['handleStreamed'] = (...served) => this.#messaging.handleStreamed(...served);
+
+  readonly requestStreamed: Overlay['requestStreamed'] = (...asked) => this.#messaging.requestStreamed(...asked);
+
   async dial(address: string): Promise<void> {
     await this.#connections.dial(address);
   }

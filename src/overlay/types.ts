@@ -39,6 +39,17 @@ export interface OverlayOptions {
 /** Answers one request. The peer gets the code and message of a thrown `Refusal`; of other errors it learns only that the request failed. */
 export type RequestHandler = (request: Uint8Array, from: string, signal: AbortSignal) => Promise<Uint8Array>;
 
+/** Gives the parts of a reply, which must not be empty. `signal` is aborted when the peer has left, or the last part is sent. */
+export type StreamedHandler = (request: Uint8Array, from: string, signal: AbortSignal) => AsyncIterable<Uint8Array>;
+
+/** The limits of a protocol with streamed replies, for both sides. */
+export interface StreamedOptions {
+  /** For the request, for a part, and for the parts that wait to be sent or read. */
+  readonly maxBytes: number;
+  /** Longest silence of the other side. A handler may take longer, since heartbeats are sent for it. */
+  readonly idleTimeoutMs: number;
+}
+
 export interface HandleOptions {
   readonly maxRequestBytes: number;
   /** Deadline for reading the request, handling it and sending the reply. */
@@ -151,6 +162,15 @@ export interface Overlay {
   channels(protocol: string, options: ChannelOptions, events: ChannelEvents): Channels;
   /** Send a request to a member, and connect to it if needed. @throws RequestError */
   request(peer: string, protocol: string, bytes: Uint8Array, options: RequestOptions): Promise<Uint8Array>;
+  /** As `handle`, for replies that come in parts and have no deadline. Other owners cannot use them. */
+  handleStreamed(protocol: string, options: StreamedOptions, f: StreamedHandler): void;
+  /** The parts of such a reply. @throws RequestError, with the code `unsupported` if the peer lacks the protocol */
+  requestStreamed(
+    peer: string,
+    protocol: string,
+    bytes: Uint8Array,
+    options: StreamedOptions & { readonly signal: AbortSignal },
+  ): AsyncGenerator<Uint8Array>;
   /** Connect to an address. The peer there must be a member. */
   dial(address: string): Promise<void>;
   /**

@@ -107,6 +107,7 @@ const report = z.object({
         best: version.exactOptional(),
         pinned: version.exactOptional(),
         serves: z.union([cidText, z.literal('training')]).exactOptional(),
+        load: z.object({ isLoaded: z.boolean(), open: count, isFull: z.boolean() }).exactOptional(),
         pretrained: pretrained.exactOptional(),
         stages: z
           .array(LayerRange.extend({ sessions: count, milliseconds: z.number().min(0).exactOptional() }))

@@ -99,6 +99,15 @@ export interface ModelReport {
   readonly pinned?: VersionReport;
   /** CID of the version that answers requests here, or `training` for the weights in training. Absent if none can. */
   readonly serves?: string;
+  /** For routing the requests of a pretrained model. Absent before 0.4.0. */
+  readonly load?: {
+    /** The model was asked so lately that it has not been unloaded for being idle. */
+    readonly isLoaded: boolean;
+    /** Completions of all models that run or wait. 0 for an encoder, which has another queue. */
+    readonly open: number;
+    /** A further completion would be refused. */
+    readonly isFull: boolean;
+  };
   readonly pretrained?: PretrainedReport;
   /** Present for a model with a pipeline. */
   readonly stages?: readonly StageReport[];

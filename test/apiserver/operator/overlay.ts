@@ -115,6 +115,12 @@ export class ScriptedOverlay implements Overlay {
 
   handle(): void {}
 
+  handleStreamed(): void {}
+
+  requestStreamed(): never {
+    throw new Error('nobody answers here');
+  }
+
   channels(): Channels {
     return { send: () => true, open: () => undefined, isOpen: () => true, close: () => undefined };
   }
