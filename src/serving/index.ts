@@ -9,12 +9,10 @@ export type { Sign } from './receipts/answer-twice.ts';
 export { Repeater } from './receipts/repeat-answer.ts';
 export { signsAlways } from './receipts/signable.ts';
 export { noSuchModel, type RoutesOptions, servePredictions } from './routes.ts';
+export { answerChecks, answerForwarded, streamForwarded } from './routing/answer-peers.ts';
 export {
-  answerChecks,
-  answerForwarded,
   Forwarder,
   type ForwarderOptions,
-  PRETRAINED_ATTEMPT_MS,
 } from './routing/forwarder.ts';
 export type { Answer, Call, LastWeights, Training, VersionId, VersionStore } from './types.ts';
 export { openAiModelOf } from './verbs.ts';

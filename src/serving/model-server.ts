@@ -1,14 +1,16 @@
 import { servingPolicyOf } from '../api/index.ts';
 import { deadline, sleep } from '../base/index.ts';
 import { BadInputError } from '../data/index.ts';
-import { BaseUnusableError, InferenceUnavailableError } from '../inference/index.ts';
 import type { CharterModel } from '../membership/index.ts';
 import type { ProblemReport } from '../overlay/index.ts';
 import { answerWith } from './answer-with.ts';
 import { errorAnswer, labelOf, statusAnswer } from './answers.ts';
 import { refusalOf } from './pretrained/pretrained-answer.ts';
 import { checkSignable, isReceiptVerb, signsAlways } from './receipts/signable.ts';
-import { PRETRAINED_ATTEMPT_MS } from './routing/forwarder.ts';
+import { isCompletion } from './routing/conversation.ts';
+import { collected } from './routing/events.ts';
+import { type Forwarder, isLong } from './routing/forwarder.ts';
+import { PRETRAINED_ATTEMPT_MS } from './routing/messages.ts';
 import type { Selection, ServedModelOptions, Unavailable } from './served-model.ts';
 import { isPretrained, ServedModels } from './served-models.ts';
 import type { Answer, Call, Servable } from './types.ts';
@@ -28,16 +30,6 @@ const MAX_ALONE_FAILURES = 3;
 const MAX_REQUESTS = 2048;
 const MAX_BODY_BYTES = 32 * 1024 * 1024;
 
-/** They also hold on a validator that lacks the weights of the model. */
-interface Limits {
-  /** The status for too many requests. */
-  readonly busy: 429 | 503;
-  /** How long a neighbour may take. Default: that of the forwarder. */
-  readonly attemptMs?: number;
-}
-const limitsOf = (model: CharterModel): Limits =>
-  isPretrained(model) ? { busy: 429, attemptMs: PRETRAINED_ATTEMPT_MS } : { busy: 503 };
-
 const BUSY = 'This validator has too many requests. Try again later, or add validators.';
 const NEVER = new AbortController().signal;
 
@@ -46,16 +38,12 @@ export interface ModelServerOptions extends ServedModelOptions {
   readonly models: () => readonly CharterModel[];
   /** Whether a model is known to answer elsewhere or to have answered before a restart, so that a request is worth holding. */
   readonly isExpected?: (model: CharterModel) => boolean;
-  /** The answer of a neighbour; undefined if none can answer. */
-  readonly forward: (
-    model: CharterModel,
-    call: Call,
-    signal: AbortSignal,
-    attemptMs?: number,
-  ) => Promise<Answer | undefined>;
+  readonly forward: Forwarder['forward'];
+  /** The answer of a neighbour for which a completion is cheaper; undefined if there is none. */
+  readonly forwardIfCheaper?: (model: CharterModel, call: Call) => Promise<Answer | undefined>;
 }
 
-/** Answers calls about the models of a network: locally if it can, else through a neighbour. */
+/** Answers calls about the models of a network: locally, or through a neighbour if that is cheaper or the only way. */
 export class ModelServer {
   readonly #options: ModelServerOptions;
   readonly #models: ServedModels;
@@ -82,6 +70,11 @@ export class ModelServer {
     return servable && labelOf(servable.version);
   }
 
+  /** For reports: whether the model has been asked lately, which keeps its weights loaded. */
+  isInUse(model: CharterModel): boolean {
+    return this.#models.isInUse(model);
+  }
+
   /** For reports: why the base of a pretrained model cannot be loaded here. */
   problem(uid: string): ProblemReport | undefined {
     const model = this.#model(uid);
@@ -94,21 +87,27 @@ export class ModelServer {
     const refusal = refusalFor(model, call);
     if (refusal !== undefined) return refusal;
     const answer = await this.#admitted(call, () => this.#answerSomewhere(model, call));
-    return answer ?? errorAnswer(limitsOf(model).busy, BUSY);
+    return answer ?? errorAnswer(isPretrained(model) ? 429 : 503, BUSY);
   }
 
   /** Answers the call of a neighbour, without forwarding it again; undefined if that is not possible. */
-  async answerForwarded(uid: string, asked: Call): Promise<Answer | undefined> {
+  async streamForwarded(uid: string, asked: Call): Promise<Answer | undefined> {
     const model = this.#model(uid);
     if (model === undefined) return undefined;
     const call = withReceiptFor(model, asked);
     if (refusalFor(model, call) !== undefined) return undefined;
+    const answer = await this.#admitted(call, () => this.#answerHere(model, call));
+    if (answer === undefined) return isPretrained(model) ? errorAnswer(429, BUSY) : undefined;
+    return 'kind' in answer ? undefined : answer;
+  }
+
+  /** The same in one piece, also for a stream. */
+  async answerForwarded(uid: string, call: Call): Promise<Answer | undefined> {
     // After this time the sender no longer waits.
-    const limit = deadline(this.#options.clock, [call.signal], limitsOf(model).attemptMs);
+    const limit = deadline(this.#options.clock, [call.signal], PRETRAINED_ATTEMPT_MS);
     try {
-      const answer = await this.#admitted(call, () => this.#answerHere(model, { ...call, signal: limit.signal }));
-      if (answer === undefined) return limitsOf(model).busy === 429 ? errorAnswer(429, BUSY) : undefined;
-      return 'kind' in answer ? undefined : await collected(answer);
+      const answer = await this.streamForwarded(uid, { ...call, signal: limit.signal });
+      return answer && (await collected(answer));
     } finally {
       limit.done();
     }
@@ -156,14 +155,12 @@ export class ModelServer {
 
   async #answerSomewhere(asked: CharterModel, call: Call): Promise<Answer> {
     const { clock } = this.#options;
-    if (this.#prefersNeighbours(asked, call)) {
-      const forwarded = await this.#forward(asked, call, { status: 503 }, RETRY_FOR_MS);
-      if (forwarded?.status === 200) return forwarded;
-    }
+    const routed = await this.#route(asked, call);
+    if (routed?.status === 200) return routed;
     const end = clock.monotonic() + RETRY_FOR_MS;
     for (let model = this.#latest(asked); ; model = this.#latest(model)) {
       const here = await this.#answerHere(model, call);
-      if (!('kind' in here)) return here;
+      if (!('kind' in here)) return here.status === 429 ? this.#overflow(model, call, here) : here;
       if (call.signal?.aborted === true) return errorAnswer(here.status, here.message);
       const left = end - clock.monotonic();
       const forwarded = left > 0 ? await this.#forward(model, call, here, left) : undefined;
@@ -176,6 +173,20 @@ export class ModelServer {
     }
   }
 
+  /** Asks the neighbours that are a better choice than this validator. */
+  async #route(model: CharterModel, call: Call): Promise<Answer | undefined> {
+    if (this.#prefersNeighbours(model, call)) return this.#forward(model, call, { status: 503 }, RETRY_FOR_MS);
+    // Signed answers reuse no prefix, and have weights of their own.
+    if (!isCompletion(call) || call.needsReceipt === true) return undefined;
+    return this.#options.forwardIfCheaper?.(model, withPin(model, call));
+  }
+
+  /** Offers neighbours what this validator has no room for. */
+  async #overflow(model: CharterModel, call: Call, busy: Answer): Promise<Answer> {
+    const answer = await this.#options.forward(model, withPin(model, call));
+    return answer?.status === 200 ? answer : busy;
+  }
+
   /** The first load of a base can take minutes, and the last weights of a stopped learner fall behind those of others. */
   #prefersNeighbours(model: CharterModel, call: Call): boolean {
     const isUnchecked = this.#models.isUnchecked(model);
@@ -185,7 +196,7 @@ export class ModelServer {
     return isUnchecked || (selection.kind === 'ready' && 'training' in selection.servable.version);
   }
 
-  /** Asks neighbours, for at most `ms`, and only until the version is loaded here. */
+  /** Asks neighbours, for at most `ms` unless the call is long, and only until the version is loaded here. */
   async #forward(
     model: CharterModel,
     call: Call,
@@ -195,12 +206,9 @@ export class ModelServer {
     const { clock, forward, training } = this.#options;
     // A validator that is training knows the newest age. One that is not may be far behind.
     if (here.status === 404 && training(model.uid)?.learner !== undefined) return undefined;
-    const attemptMs = call.verb === 'status' ? undefined : limitsOf(model).attemptMs;
-    const limit = deadline(clock, [call.signal], attemptMs ?? ms);
+    const limit = deadline(clock, [call.signal], isLong(model, call) ? undefined : ms);
     void here.loading?.then(() => limit.abort(new Error('the version is loaded here')));
-    const answer = await forward(model, { ...call, cid: here.cid }, limit.signal, attemptMs).finally(limit.done);
-    const mayBeStream = call.needsReceipt !== true && (call.verb === 'chat' || call.verb === 'completions');
-    return answer !== undefined && mayBeStream ? streamed(answer) : answer;
+    return forward(model, { ...call, cid: here.cid }, limit.signal).finally(limit.done);
   }
 
   /** @param busy the refusal of a neighbour that could answer, but has too many requests */
@@ -247,6 +255,12 @@ export class ModelServer {
 const withReceiptFor = (model: CharterModel, call: Call): Call =>
   signsAlways(model) && isReceiptVerb(call.verb) ? { ...call, needsReceipt: true } : call;
 
+/** A neighbour may not know of a rollback yet. */
+function withPin({ spec }: CharterModel, call: Call): Call {
+  const policy = servingPolicyOf(spec);
+  return policy.kind === 'pinned' && call.version === undefined ? { ...call, cid: policy.cid } : call;
+}
+
 /** The answer to a call that no validator takes. */
 function refusalFor(model: CharterModel, call: Call): Answer | undefined {
   const wrong = wrongRoute(model, call.verb);
@@ -264,23 +278,4 @@ function refusalFor(model: CharterModel, call: Call): Answer | undefined {
 function servableOf(selection: Selection): Servable | undefined {
   if (selection.kind === 'ready') return selection.servable;
   return (selection.kind === 'unloaded' ? selection.meanwhile : selection).fallback;
-}
-
-/** A stream crosses the overlay in one piece. Undefined if it fails. */
-async function collected({ events, ...answer }: Answer): Promise<Answer | undefined> {
-  if (events === undefined) return answer;
-  try {
-    const all: object[] = [];
-    for await (const event of events) all.push(event);
-    return { ...answer, body: JSON.stringify({ events: all }) };
-  } catch (error) {
-    if (error instanceof InferenceUnavailableError || error instanceof BaseUnusableError) return undefined;
-    throw error;
-  }
-}
-
-/** The reverse of `collected`. */
-function streamed(answer: Answer): Answer {
-  const { events } = JSON.parse(answer.body) as { readonly events?: unknown };
-  return Array.isArray(events) ? { ...answer, events } : answer;
 }

@@ -33,6 +33,11 @@ export class ServedModels {
     return (signsAlways(model) ? this.#signing : this.#plain).get(model.uid)?.isUnchecked === true;
   }
 
+  /** Whether a model has been asked lately, which keeps its weights loaded. */
+  isInUse(model: CharterModel): boolean {
+    return (signsAlways(model) ? this.#signing : this.#plain).get(model.uid)?.isIdle === false;
+  }
+
   select(model: CharterModel, call: Pick<Call, 'verb' | 'version' | 'cid' | 'needsReceipt'>): Selection {
     // Only calls that were checked may be signed, also if the spec has changed while they waited.
     const isSigning = call.needsReceipt === true || (!isReceiptVerb(call.verb) && signsAlways(model));

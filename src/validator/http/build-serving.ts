@@ -3,6 +3,7 @@ import { systemClock as clock } from '../../base/index.ts';
 import { type Engine, PretrainedCache } from '../../inference/index.ts';
 import type { BaseModel } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
+import type { ModelReport } from '../../overlay/index.ts';
 import {
   answerForwarded,
   Drain,
@@ -11,6 +12,7 @@ import {
   ModelServer,
   type OpenAiRoutesOptions,
   type Sign,
+  streamForwarded,
   type Training,
   type VersionStore,
 } from '../../serving/index.ts';
@@ -65,6 +67,12 @@ export function buildServing(context: ValidatorContext, links: ServingLinks): Se
   const reportOf = (peer: string, uid: string) => neighbours.report(peer)?.models.find((one) => one.uid === uid);
   const baseState = steadyBases(bases, models);
   const startedAt = clock.monotonic();
+  const drain = new Drain(clock, () => models().some(({ spec }) => spec.architecture.pretrained !== undefined));
+  const loadOf = (model: CharterModel): NonNullable<ModelReport['load']> => {
+    const { running, waiting, capacity } = pretrained.load;
+    const open = model.spec.task === 'generation' ? running + waiting : 0;
+    return { isLoaded: server.isInUse(model), open, isFull: open >= capacity };
+  };
   const forwarder = new Forwarder({
     overlay,
     peers,
@@ -80,6 +88,8 @@ export function buildServing(context: ValidatorContext, links: ServingLinks): Se
     store: stored,
     training: (uid) => trainingOf(tasks.get(uid)),
     forward: (...call) => forwarder.forward(...call),
+    forwardIfCheaper: (model, call) =>
+      forwarder.forwardIfCheaper(model, call, { serves: server.serves(model.uid), load: loadOf(model) }),
     isExpected: ({ uid, base, certified }) =>
       ((base ?? certified) !== undefined && clock.monotonic() - startedAt < JOINING_MS) ||
       (server.serves(uid) === undefined && peers().some((peer) => reportOf(peer, uid)?.serves !== undefined)),
@@ -100,10 +110,9 @@ export function buildServing(context: ValidatorContext, links: ServingLinks): Se
     clock,
     log,
   });
-  answerForwarded(overlay, {
-    isValidator: roster.isValidator,
-    answer: (uid, call) => server.answerForwarded(uid, call),
-  });
+  const { isValidator } = roster;
+  answerForwarded(overlay, { isValidator, answer: (uid, call) => server.answerForwarded(uid, call) });
+  streamForwarded(overlay, { isValidator, answer: (uid, call) => server.streamForwarded(uid, call) }, drain);
   /** Follows new versions, and frees what is not used. */
   const refresh = async (): Promise<void> => {
     server.refresh();
@@ -121,11 +130,12 @@ export function buildServing(context: ValidatorContext, links: ServingLinks): Se
     api: {
       model: (name) => models().find((model) => model.name === name),
       answer: (model, call) => server.answer(model, call),
-      drain: new Drain(clock, () => models().some(({ spec }) => spec.architecture.pretrained !== undefined)),
+      drain,
       predicted: (model, code, seconds) => metrics.predictionSeconds.observe({ model, code }, seconds),
       completed: (model, code, seconds) => metrics.completionSeconds.observe({ model, code }, seconds),
       clock,
     },
+    modelReport: (model) => (model.spec.architecture.pretrained === undefined ? {} : { load: loadOf(model) }),
     loops: [{ what: 'load the served versions', everyMs: 1_000, run: refresh }],
     stop: async () => {
       server.close();

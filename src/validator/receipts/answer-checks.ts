@@ -3,14 +3,7 @@ import { type ForgedAnswer, MAX_RECEIPT_INPUT_BYTES, type SignedReceipt, tokeniz
 import type { Log, Random } from '../../base/index.ts';
 import { LearnerStoppedError } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
-import {
-  type Call,
-  type Forwarder,
-  type ModelServer,
-  PRETRAINED_ATTEMPT_MS,
-  signsAlways,
-  type VersionStore,
-} from '../../serving/index.ts';
+import { type Call, type Forwarder, type ModelServer, signsAlways, type VersionStore } from '../../serving/index.ts';
 import type { World } from '../world.ts';
 import { testRequest } from './test-request.ts';
 
@@ -120,7 +113,7 @@ export class AnswerChecks {
   ): Promise<SignedReceipt | 'missing' | 'skipped'> {
     const { forwarder, peers, servedBy, sleep, monotonic } = this.#options;
     for (const end = monotonic() + RECEIPT_MS; monotonic() < end; await sleep(ASK_AGAIN_MS, signal)) {
-      const answer = await forwarder.ask(peer, model.uid, call, signal, PRETRAINED_ATTEMPT_MS);
+      const answer = await forwarder.ask(peer, model, call, signal);
       if (answer?.receipt !== undefined) return answer.receipt;
       // It may have been stopped, and the version may have been replaced by newer ones.
       const isOwed = peers().includes(peer) && servedBy(peer, model.uid) !== undefined && this.#knows(model, call.cid);

@@ -22,13 +22,13 @@ export interface ReportingLinks extends Pick<ReportOptions, 'services'> {
   readonly versions: Versions;
   readonly tasks: Tasks;
   readonly bases: Bases;
-  readonly serving: Pick<Serving, 'server'>;
+  readonly serving: Pick<Serving, 'server' | 'api'>;
   readonly publish: (report: Report) => Promise<void>;
 }
 
 export function buildReporting(
   { options, state, overlay, roster, problems, world, log }: ValidatorContext,
-  { chunks: { holdings }, versions, tasks, bases, serving: { server }, services, publish }: ReportingLinks,
+  { chunks: { holdings }, versions, tasks, bases, serving: { server, api }, services, publish }: ReportingLinks,
 ): Reporting {
   const { peers, others } = roster;
   /** Neighbours first: their ratings count, and a report cannot hold all members of a large network. */
@@ -45,7 +45,8 @@ export function buildReporting(
     latest: (uid) => versions.latest(uid),
     selected: (model) => versions.reports.of(model),
     certifiedAt: (version) => versions.certifiedAt(version),
-    serves: (uid) => server.serves(uid),
+    // A validator that is stopping takes no more requests from its neighbours.
+    serves: (uid) => (api.drain.isDraining ? undefined : server.serves(uid)),
     servingProblem: (uid) => server.problem(uid),
     holdings,
     volume: state.volume,

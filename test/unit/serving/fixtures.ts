@@ -66,7 +66,7 @@ export class Stand {
         read: (cid) => this.#read(this.stored.find((age) => cidOf(age) === cid)!),
       },
       training: () => this.training,
-      forward: async (_model, call, signal) => this.neighbour(call, signal),
+      forward: async (_model, call, signal = new AbortController().signal) => this.neighbour(call, signal),
       isExpected: () => this.isExpected,
       sign: () => undefined,
       cache: { load: async (weights) => this.#load(weights) },

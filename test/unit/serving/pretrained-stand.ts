@@ -60,7 +60,7 @@ export class PretrainedStand {
       },
       sign: () => undefined,
       training: () => this.training,
-      forward: async ({ uid }, { signal: _, ...call }) => this.neighbour?.server.answerForwarded(uid, call),
+      forward: async ({ uid }, call) => this.neighbour?.server.streamForwarded(uid, call),
       cache: { load: () => Promise.reject(new Error('the worker of small models was used')) },
       pretrained: {
         base: () =>

@@ -4,8 +4,15 @@ import { encode, type NamedTensor } from '../../../src/codec/index.ts';
 import type { ModelCache } from '../../../src/inference/index.ts';
 import type { ModelDescription } from '../../../src/learning/index.ts';
 import { type Charter, type CharterModel, generateIdentity, parseIdentity } from '../../../src/membership/index.ts';
-import type { RequestHandler } from '../../../src/overlay/index.ts';
-import { answerForwarded, type Call, Forwarder, ModelServer } from '../../../src/serving/index.ts';
+import type { RequestHandler, StreamedHandler } from '../../../src/overlay/index.ts';
+import {
+  answerForwarded,
+  type Call,
+  Drain,
+  Forwarder,
+  ModelServer,
+  streamForwarded,
+} from '../../../src/serving/index.ts';
 import type { PretrainedOptions } from '../../../src/serving/pretrained/types.ts';
 import { signerIn, signingAs } from '../../../src/validator/receipts/signing.ts';
 import { digits } from '../validator/flock.ts';
@@ -57,6 +64,7 @@ export class SigningStand {
   readonly server: ModelServer;
   readonly forwarder: Forwarder;
   readonly #handlers: RequestHandler[] = [];
+  readonly #streamed: StreamedHandler[] = [];
 
   constructor(number = 0, pretrained: Partial<PretrainedOptions> = {}) {
     const identity = identities[number]!;
@@ -64,7 +72,11 @@ export class SigningStand {
     this.peerId = identity.peerId;
     this.forwarder = new Forwarder({
       ...common,
-      overlay: { request: async (_peer, _protocol, bytes) => this.neighbour!.#reply(bytes) },
+      overlay: {
+        peerId: this.peerId,
+        request: async (_peer, _protocol, bytes) => this.neighbour!.#reply(bytes),
+        requestStreamed: (_peer, _protocol, bytes, { signal }) => this.neighbour!.#parts(bytes, signal),
+      },
       peers: () => (this.neighbour ? [this.neighbour.peerId] : []),
       reportOf: () => undefined,
       signerOf: (peer) => signerIn(charter, peer),
@@ -92,6 +104,11 @@ export class SigningStand {
         ...pretrained,
       },
     });
+    streamForwarded(
+      { handleStreamed: (_protocol, _options, handler) => void this.#streamed.push(handler) },
+      { isValidator: () => true, answer: (uid, call) => this.server.streamForwarded(uid, call) },
+      new Drain(systemClock),
+    );
     answerForwarded(
       { handle: (_protocol, _options, handler) => void this.#handlers.push(handler) },
       { isValidator: () => true, answer: (uid, call) => this.server.answerForwarded(uid, call) },
@@ -100,6 +117,10 @@ export class SigningStand {
 
   ask(call: Partial<Call> = {}) {
     return this.server.answer(this.model, { verb: 'predict', body: BODY, needsReceipt: true, ...call });
+  }
+
+  async *#parts(bytes: Uint8Array, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    for await (const part of this.#streamed[0]!(bytes, 'validator', signal)) yield this.meddle(part);
   }
 
   async #reply(bytes: Uint8Array): Promise<Uint8Array> {

@@ -5,6 +5,7 @@ import { RequestError, type RequestHandler } from '../../../../src/overlay/index
 import { answerForwarded, Forwarder } from '../../../../src/serving/index.ts';
 import type { Answer, Call } from '../../../../src/serving/types.ts';
 import { ManualClock } from '../../chunks/manual-clock.ts';
+import { digits } from '../../validator/flock.ts';
 import { cidOf } from '../fixtures.ts';
 
 const call: Call = { verb: 'predict', version: '7', body: '{"instances": [[1]]}' };
@@ -25,8 +26,10 @@ function setUp(neighbours: Record<string, { report?: { serves?: string }; handle
   const asked: string[] = [];
   const forwarder = new Forwarder({
     overlay: {
-      request: (peer, _protocol, bytes, { signal, isCancellable }) => {
-        asked.push(isCancellable ? `${peer}, cancellable` : peer);
+      peerId: 'self',
+      requestStreamed: () => expect.unreachable('a short call needs no stream'),
+      request: (peer, _protocol, bytes, { signal }) => {
+        asked.push(peer);
         return neighbours[peer]!.handler(bytes, 'validator', signal!);
       },
     },
@@ -40,8 +43,7 @@ function setUp(neighbours: Record<string, { report?: { serves?: string }; handle
   return {
     clock,
     asked,
-    forward: (more: Partial<Call> = {}, attemptMs?: number) =>
-      forwarder.forward({ uid: 'uid' }, { ...call, ...more }, new AbortController().signal, attemptMs),
+    forward: (more: Partial<Call> = {}) => forwarder.forward({ ...digits(), uid: 'uid' }, { ...call, ...more }),
   };
 }
 
@@ -61,12 +63,6 @@ describe('forwarding', () => {
     const unable = { report, handler: handlerOf(() => undefined) };
     expect(await setUp({ busy, good }).forward()).toEqual(answerOf('training'));
     expect(await setUp({ busy, unable }).forward()).toMatchObject({ status: 429 });
-  });
-
-  it('sends a long call so that it can be cancelled', async () => {
-    const { forward, asked } = setUp({ good });
-    await forward({}, 55_000);
-    expect(asked).toEqual(['good, cancellable']);
   });
 
   it('cancels the call when the sender has left', async () => {
