@@ -263,7 +263,7 @@ function withPin({ spec }: CharterModel, call: Call): Call {
 
 /** The answer to a call that no validator takes. */
 function refusalFor(model: CharterModel, call: Call): Answer | undefined {
-  const wrong = wrongRoute(model, call.verb);
+  const wrong = wrongRoute(model, call.verb, call.needsReceipt);
   if (wrong !== undefined) return errorAnswer(400, wrong);
   try {
     if (call.needsReceipt === true && isReceiptVerb(call.verb)) checkSignable(model, call);
