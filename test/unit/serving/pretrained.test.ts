@@ -153,6 +153,15 @@ describe('a pretrained model', () => {
     expect((await stand.ask(call)).status).toBe(429);
   });
 
+  it('offers neighbours what it has no room for', async () => {
+    const { stand } = setUp({ generate: () => Promise.reject(new OverloadedError('Send fewer.')) });
+    stand.server.refresh();
+    await settled();
+    expect(await stand.ask(call)).toEqual({ status: 429, error: 'Send fewer.' });
+    stand.neighbour = () => ({ status: 200, body: '{"from": "neighbour"}' });
+    expect((await stand.ask(call)).from).toBe('neighbour');
+  });
+
   it('does not keep the request of a client that leaves while the base is being loaded', async () => {
     const { stand } = setUp({ load: () => new Promise(() => undefined) });
     const left = new AbortController();
