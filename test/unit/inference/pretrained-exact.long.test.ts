@@ -107,7 +107,12 @@ describe('exact answers of pretrained models', () => {
       memoryLimit: 512 * MIB,
     });
     onTestFinished(() => session.dispose());
-    const adding = new GenerationQueue(() => 30 * session.cacheBytesPerToken).add(
+    const adding = new GenerationQueue({
+      cacheBytes: () => 30 * session.cacheBytesPerToken,
+      now: () => 0,
+      wake: () => undefined,
+      onState: () => undefined,
+    }).add(
       { kind: 'decoder', model, session },
       {
         adapter: undefined,
