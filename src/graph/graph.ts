@@ -32,6 +32,11 @@ export interface LoadOptions {
   readonly quantize?: 'int8' | undefined;
   /** Lets onnxruntime pack the matrices. That is faster for few rows, but other sessions cannot share their memory. */
   readonly isPacked?: boolean;
+  /**
+   * For the steps of a decoder, which have many short operators: onnxruntime's threads spin between them. `quantize` then takes a faster
+   * form. Encoders keep theirs, since their results are stored, and compared between releases.
+   */
+  readonly isGenerating?: boolean;
   /** Makes TensorFlow.js read the weights again, even if another session has them in memory. */
   readonly isUnshared?: boolean;
 }
@@ -52,6 +57,8 @@ export interface Executor {
    * and on inputs that `Math` computed.
    */
   readonly isExact?: boolean;
+  /** Whether it has GraphBuilder.pagedAttention for heads of this size. */
+  readonly canPage?: (headSize: number) => boolean;
   /** Bytes of main memory that the weights of a graph take once it is loaded. */
   weightBytes(graph: Graph, options: Pick<LoadOptions, 'quantize'>): number;
   /** @throws ExecutorLimitError, VolumeFullError */

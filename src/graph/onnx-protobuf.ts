@@ -2,7 +2,7 @@
 import { littleEndian } from '../codec/index.ts';
 
 /** Values of TensorProto.DataType. */
-export const ONNX_TYPES = { float32: 1, uint8: 2, int32: 6, int64: 7, float16: 10, bfloat16: 16 } as const;
+export const ONNX_TYPES = { float32: 1, uint8: 2, int32: 6, int64: 7, bool: 9, float16: 10, bfloat16: 16 } as const;
 
 /** An attribute of a node. Plain numbers are integers. */
 export type OnnxAttribute =
@@ -25,7 +25,7 @@ export interface OnnxNode {
 export interface OnnxTensor {
   readonly name: string;
   readonly shape: readonly number[];
-  readonly data: Float32Array | BigInt64Array;
+  readonly data: Float32Array | BigInt64Array | Int32Array | Uint8Array;
 }
 
 /** A tensor whose bytes are in another file. */
@@ -113,11 +113,17 @@ function attributeFields(value: OnnxAttribute): Fields {
   return [...nested(6, graphFields(value.graph)), ...integer(20, 5)];
 }
 
+function typeOf(data: OnnxTensor['data']): number {
+  if (data instanceof Float32Array) return ONNX_TYPES.float32;
+  if (data instanceof Int32Array) return ONNX_TYPES.int32;
+  return data instanceof Uint8Array ? ONNX_TYPES.uint8 : ONNX_TYPES.int64;
+}
+
 const tensorFields = ({ name, shape, data }: OnnxTensor): Fields => [
   ...shape.flatMap((side) => integer(1, side)),
-  ...integer(2, data instanceof Float32Array ? ONNX_TYPES.float32 : ONNX_TYPES.int64),
+  ...integer(2, typeOf(data)),
   ...text(8, name),
-  ...nested(9, [littleEndian(data)]),
+  ...nested(9, [data instanceof Uint8Array ? data : littleEndian(data)]),
 ];
 
 const externalFields = ({ name, type, shape, location, offset, length }: ExternalTensor): Fields => [

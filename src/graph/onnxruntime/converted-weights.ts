@@ -2,13 +2,19 @@ import { createHash, randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { inBlocks, isVolumeFull, namesIn, realDisk, VolumeFullError } from '../../disk/index.ts';
 import { elementsOf, readPieces, readTransposed, type StoredTensor } from '../stored-tensor.ts';
+import { quantizeRows } from './hadamard-int8.ts';
 
 /** Numbers of consecutive 8-bit weights that may share one scale. The larger is faster, and needs less memory. */
 const BLOCK_SIZES = [64, 32] as const;
 /** Elements that are converted at a time. */
 const PIECE = 4096 * BLOCK_SIZES[0];
+/** Rows that `asHadamardInt8` converts at a time. They are transposed, and so must fit into the processor's cache. */
+const PIECE_ROWS = 16;
+/** After this many rows, the other work of the thread has a turn. */
+const TURN_ROWS = 64 * PIECE_ROWS;
 
 /** Undefined if a matrix with this number of inputs cannot be quantized. */
 export const blockSizeOf = (inputs: number): number | undefined => BLOCK_SIZES.find((size) => inputs % size === 0);
@@ -72,23 +78,47 @@ function quantize(values: Float32Array, scales: Float32Array, blockSize: number)
   return bytes;
 }
 
+/** Like `asInt8`, but the file has the bytes of an Int8Matrix, and then its scales. It is no larger. */
+export function asHadamardInt8(
+  tensor: StoredTensor,
+  cache: string,
+  isTransposed: boolean,
+  blockSize: number,
+): Promise<string> {
+  const variant = `${blockSize}${isTransposed ? '-transposed' : ''}`;
+  return convertOnce(tensor, cache, `int8-hadamard-${variant}`, async function* () {
+    // The volume may have no room for the copy of release 0.3.0 too, which writes it again after a rollback.
+    await rm(pathOf(tensor, cache, `int8-${variant}`), { force: true });
+    const [outputs = 0, inputs = 0] = isTransposed ? tensor.shape.toReversed() : tensor.shape;
+    const matrix = { bytes: new Uint8Array(inputs * outputs), scales: new Float32Array(outputs) };
+    let done = 0;
+    for (const rows of isTransposed ? [readTransposed(tensor)] : readPieces(tensor, PIECE_ROWS * inputs)) {
+      quantizeRows(rows, done, matrix, blockSize);
+      done += rows.length / inputs;
+      if (done % TURN_ROWS === 0) await nextTurn();
+    }
+    yield* [matrix.bytes, matrix.scales];
+    matrix.bytes.buffer.transfer(0);
+  });
+}
+
+const pathOf = ({ file, offset }: StoredTensor, cache: string, form: string): string =>
+  join(cache, `${createHash('sha256').update(`${offset} ${file}`).digest('hex').slice(0, 32)}.${form}`);
+
 /** Several threads may convert a tensor at once, so each writes a file of its own, and renames it. */
 async function convertOnce(
-  { file, offset, shape }: StoredTensor,
+  tensor: StoredTensor,
   cache: string,
   form: string,
-  pieces: () => Iterable<Float32Array | Uint8Array>,
+  pieces: () => Iterable<Float32Array | Uint8Array> | AsyncIterable<Float32Array | Uint8Array>,
 ): Promise<string> {
-  const converted = join(
-    cache,
-    `${createHash('sha256').update(`${offset} ${file}`).digest('hex').slice(0, 32)}.${form}`,
-  );
+  const converted = pathOf(tensor, cache, form);
   if (existsSync(converted)) return converted;
   const partial = `${converted}.${randomUUID()}`;
   try {
     await mkdir(cache, { recursive: true });
     await using handle = await open(partial, 'wx');
-    for (const { buffer, byteOffset, byteLength } of pieces())
+    for await (const { buffer, byteOffset, byteLength } of pieces())
       await handle.writeFile(new Uint8Array(buffer, byteOffset, byteLength));
     await handle.datasync();
     // A file that another thread has mapped would keep its space after it was replaced.
@@ -96,6 +126,6 @@ async function convertOnce(
     return converted;
   } catch (error) {
     await rm(partial, { force: true });
-    throw isVolumeFull(error) ? new VolumeFullError(cache, 4 * elementsOf(shape), { cause: error }) : error;
+    throw isVolumeFull(error) ? new VolumeFullError(cache, 4 * elementsOf(tensor.shape), { cause: error }) : error;
   }
 }

@@ -27,21 +27,22 @@ interface Addon {
   initOrt(): void;
 }
 
-/** Beyond this number, threads gain little with the models that run on CPUs. */
-const MAX_THREADS = 8;
+/** Longer than the gaps between the products of a decoder, and short enough to leave a busy core to others. */
+const SPIN_US = 500;
 
 /**
  * Loads onnxruntime, an optional dependency.
  * @param threads for each operator. Default: one for each core that the container may use
  * @throws the error of `require` if it is not installed, or has no library for this machine
  */
-export function loadOnnxRuntime(threads = Math.min(availableParallelism(), MAX_THREADS)): Executor {
+export function loadOnnxRuntime(threads = availableParallelism()): Executor {
   // The library reads this when it is loaded. For a worker, startWorker has set it.
   process.env.ORT_DISABLE_TELEMETRY = '1';
   const addon = uninterrupted(() => createRequire(import.meta.url)('onnxruntime-node/dist/binding.js') as Addon);
   uninterrupted(addon.initOrt);
   return {
     name: 'onnxruntime',
+    canPage: (headSize) => headSize % 8 === 0,
     weightBytes,
     async load(graph, options) {
       const model = await onnxModelOf(graph, options);
@@ -54,7 +55,10 @@ export function loadOnnxRuntime(threads = Math.min(availableParallelism(), MAX_T
         extra: {
           session: {
             model_external_initializers_file_folder_path: ROOT,
-            intra_op: { allow_spinning: '0' },
+            intra_op: options.isGenerating
+              ? { allow_spinning: '1', spin_duration_us: `${SPIN_US}` }
+              : { allow_spinning: '0' },
+            force_spinning_stop: '1',
             // 8-bit weights are very slow unless they are packed.
             disable_prepacking: options.isPacked || options.quantize !== undefined ? '0' : '1',
           },

@@ -4,11 +4,13 @@ import { numberOf } from '../attributes.ts';
 import type { Graph, LoadOptions } from '../graph.ts';
 import { type ExternalTensor, encodeOnnx, ONNX_TYPES, type OnnxNode } from '../onnx-protobuf.ts';
 import { elementsOf, FLOAT_BYTES, type StoredTensor } from '../stored-tensor.ts';
-import { asFloat32, asInt8, blockSizeOf } from './converted-weights.ts';
+import { asFloat32, asHadamardInt8, asInt8, blockSizeOf } from './converted-weights.ts';
+import { MICROSOFT } from './fragment.ts';
+import { int8Products } from './hadamard-int8.ts';
+import { pagedAttention } from './paged-attention.ts';
 
 /** Files of weights are named relative to this folder. onnxruntime maps them into memory. */
 export const ROOT = '/';
-const MICROSOFT = 'com.microsoft';
 
 /** How a node reads a weight: only some rows, all of it in float32, or in blocks of 8-bit numbers. */
 type Form = 'rows' | 'float32' | { readonly blockSize: number };
@@ -39,7 +41,7 @@ export function weightBytes(graph: Graph, { quantize }: Pick<LoadOptions, 'quant
 }
 
 /** Encodes a graph for onnxruntime. Its weights stay in files, and are converted where that is needed. @throws VolumeFullError */
-export async function onnxModelOf(graph: Graph, { cache, quantize }: LoadOptions): Promise<Uint8Array> {
+export async function onnxModelOf(graph: Graph, { cache, quantize, isGenerating }: LoadOptions): Promise<Uint8Array> {
   const externals = new Map<string, ExternalTensor>();
   const declare = (tensor: Omit<ExternalTensor, 'location'>, file: string): string => {
     externals.set(tensor.name, { ...tensor, location: relative(ROOT, realpathSync(file)) });
@@ -48,11 +50,21 @@ export async function onnxModelOf(graph: Graph, { cache, quantize }: LoadOptions
   const stored = (name: string, { dtype: type, shape, file, offset }: StoredTensor): string =>
     declare({ name, type, shape, offset, length: elementsOf(shape) * FLOAT_BYTES[type] }, file);
 
-  /** MatMulNBits is an operator of onnxruntime, since ONNX has none for weights in blocks. */
-  const quantized = async (node: OnnxNode, tensor: StoredTensor, blockSize: number): Promise<OnnxNode> => {
+  const constants = new Map(graph.constants.map((constant) => [constant.name, constant]));
+  const product = int8Products(constants);
+  const quantized = async (node: OnnxNode, tensor: StoredTensor, blockSize: number): Promise<OnnxNode[]> => {
     const [x = '', name = '', bias] = node.inputs;
     const isTransposed = numberOf(node, 'transB') === 0;
     const [N = 0, K = 0] = isTransposed ? tensor.shape.toReversed() : tensor.shape;
+    if (isGenerating) {
+      const file = await asHadamardInt8(tensor, cache, isTransposed, blockSize);
+      return product(node, {
+        bytes: declare({ name: `${name}:int8`, type: 'uint8', shape: [K, N], offset: 0, length: N * K }, file),
+        scales: declare({ name: `${name}:scales`, type: 'float32', shape: [N], offset: N * K, length: 4 * N }, file),
+        inputs: K,
+        blockSize,
+      });
+    }
     const file = await asInt8(tensor, cache, isTransposed, blockSize);
     const shape = [N, K / blockSize];
     const scaleBytes = 4 * elementsOf(shape);
@@ -64,7 +76,8 @@ export async function onnxModelOf(graph: Graph, { cache, quantize }: LoadOptions
     ];
     // Accuracy level 4 quantizes the activations too, so that integers are multiplied.
     const attributes = { K, N, bits: 8, block_size: blockSize, accuracy_level: 4 };
-    return { op: 'MatMulNBits', domain: MICROSOFT, inputs, outputs: node.outputs, attributes };
+    // MatMulNBits is an operator of onnxruntime, since ONNX has none for weights in blocks.
+    return [{ op: 'MatMulNBits', domain: MICROSOFT, inputs, outputs: node.outputs, attributes }];
   };
 
   /** Converts only the rows that are gathered. */
@@ -79,12 +92,12 @@ export async function onnxModelOf(graph: Graph, { cache, quantize }: LoadOptions
 
   const nodes: OnnxNode[] = [];
   for (const node of graph.nodes) {
-    let written: readonly OnnxNode[] = [node];
+    let written: readonly OnnxNode[] = node.op === 'PagedAttention' ? pagedAttention(node, constants) : [node];
     for (const [index, name] of node.inputs.entries()) {
       const tensor = graph.weights.get(name);
       if (tensor === undefined) continue;
       const form = formOf(node, index, tensor, quantize);
-      if (typeof form === 'object') written = [await quantized(node, tensor, form.blockSize)];
+      if (typeof form === 'object') written = await quantized(node, tensor, form.blockSize);
       else if (form === 'rows' && tensor.dtype !== 'float32') written = gathered(node, tensor);
       else stored(name, await asFloat32(tensor, cache));
     }
@@ -102,7 +115,7 @@ export async function onnxModelOf(graph: Graph, { cache, quantize }: LoadOptions
     graph: {
       name: 'graph',
       nodes: [largest, ...nodes.filter((node) => node !== largest)],
-      initializers: [...graph.constants, ...externals.values()],
+      initializers: [...constants.values(), ...externals.values()],
       inputs: graph.inputs,
       outputs: [...new Set(graph.outputs.values())].map((name) => ({ name, type: 'float32' })),
     },

@@ -104,9 +104,7 @@ export class LoadedBases {
     const loading = this.#lastLoad.then(async () => {
       const executor = await this.#options.executor(arithmetic === 'exact');
       const counting: Executor = {
-        name: executor.name,
-        isExact: executor.isExact === true,
-        weightBytes: (graph, options) => executor.weightBytes(graph, options),
+        ...executor,
         // It is called only for a model that fits into the limit alone. So one that never fits unloads no other.
         load: async (graph, options) => {
           this.#makeRoom(entry, executor.weightBytes(graph, options), use);

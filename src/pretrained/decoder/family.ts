@@ -7,7 +7,7 @@ import type { Attention, Heads, Sliding } from './attention.ts';
 /** A graph under construction for some tokens of one or more sequences. */
 export interface Pass {
   readonly layers: Layers;
-  readonly attention: Attention;
+  readonly attention: Pick<Attention, 'attend' | 'outputs'>;
 }
 
 /** A family with the settings of one checkpoint. Hidden states are [batch * tokens, hiddenSize]. */

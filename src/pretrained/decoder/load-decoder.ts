@@ -1,12 +1,15 @@
+import { totalmem } from 'node:os';
 import type { LayerRange, Lora } from '../../api/index.ts';
 import { FLOAT_BYTES, type Session } from '../../graph/index.ts';
-import { adapterFeeds, type LoadModelOptions, loadSession } from '../checkpoint/index.ts';
+import { type LoadModelOptions, loadSession } from '../checkpoint/index.ts';
 import type { Feeds } from './family.ts';
 import { startGeneration } from './generation.ts';
 import type { Network } from './network.ts';
+import { PagePool } from './steps/page-pool.ts';
+import { pagedStepper } from './steps/paged-stepper.ts';
 import { serialStepper } from './steps/serial-stepper.ts';
 import type { Stepper } from './steps/types.ts';
-import type { Decoder, DecoderModel } from './types.ts';
+import type { Decoder, DecoderModel, GenerationStep } from './types.ts';
 
 /** Loads the weights for generation. @throws PretrainedError, VolumeFullError */
 export async function loadDecoder(
@@ -17,13 +20,27 @@ export async function loadDecoder(
   const { heads, layers } = network.architecture;
   const { lora } = options;
   // With an adapter, the weights are shared with its training.
-  const session = await loadSession(network.cachedGraph(lora), { ...options, isPacked: lora === undefined });
+  const stepper = await loadStepper(network, {
+    ...options,
+    layers: { from: 0, to: layers },
+    isPacked: lora === undefined,
+  });
   return {
-    ...serialStepper(network, session, { from: 0, to: layers }),
+    ...stepper,
     cacheBytesPerToken: 2 * layers * heads.keys * heads.size * FLOAT_BYTES.float32,
-    generate(prompt, sampling, adapter = []) {
-      const length = Math.min(model.contextLength, prompt.length + (sampling.maxTokens ?? model.contextLength));
-      return startGeneration(model, prompt, sampling, sequenceReader(network, session, adapterFeeds(adapter), length));
+    generate(prompt, sampling, adapter) {
+      const cache = stepper.newCache();
+      const generation = startGeneration(model, prompt, sampling, (tokens) => {
+        const [logits] = stepper.step([{ cache, tokens, adapter, logits: 1 }]);
+        if (logits === undefined) throw new TypeError('the step has no result');
+        return logits;
+      });
+      const next = (): GenerationStep => {
+        const step = generation.next();
+        if (step.finishReason !== undefined) cache.free();
+        return step;
+      };
+      return { ...generation, next };
     },
   };
 }
@@ -33,18 +50,22 @@ export async function loadStepper(
   network: Network,
   options: LoadModelOptions & { readonly lora?: Lora | undefined; readonly layers: LayerRange },
 ): Promise<Stepper> {
-  const { lora, layers } = options;
-  return serialStepper(network, await loadSession(network.cachedGraph(lora, layers), options), layers);
+  const { executor, lora, layers } = options;
+  const { heads } = network.architecture;
+  const isPaged = executor.canPage?.(heads.size) === true;
+  const graph = isPaged ? network.pagedGraph(lora, layers) : network.cachedGraph(lora, layers);
+  const session = await loadSession(graph, { ...options, isGenerating: true });
+  if (!isPaged) return serialStepper(network, session, layers);
+  return pagedStepper(network, session, new PagePool(heads, layers.to - layers.from, totalmem()));
 }
 
-/** Starts a sequence of at most `maxTokens`. The function adds tokens to it, and returns the logits of the next one. */
+/** Starts a sequence. The function adds tokens to it, and returns the logits of the next one. */
 export function sequenceReader(
   network: Network,
   session: Session,
   adapter: Feeds,
-  maxTokens = network.architecture.contextLength,
 ): (tokens: readonly number[]) => Float32Array {
-  const cache = network.emptyCache(maxTokens);
+  const cache = network.emptyCache();
   return (tokens) => {
     const outputs = session.run({ ...adapter, ...network.cachedFeeds(tokens, cache) });
     if (outputs.logits === undefined) throw new TypeError('the output logits is missing');

@@ -8,6 +8,7 @@ import { Attention, causalMask, SLIDING } from './attention.ts';
 import type { Architecture, Feeds, Pass } from './family.ts';
 import { KeyValueCache } from './key-value-cache.ts';
 import { rotationFeeds } from './rope.ts';
+import { pagedAttention } from './steps/paged-attention.ts';
 
 /** Builds the graphs of a decoder from the parts of its architecture, and makes their inputs. */
 export class Network {
@@ -48,10 +49,22 @@ export class Network {
 
   /** Continues one sequence. Its outputs are what the cache takes, and the `logits` of the `wanted` rows, or else `hidden`. */
   cachedGraph(lora?: Lora, range = this.#allLayers): Graph {
-    const { architecture } = this;
+    return this.#continuation(this.#pass(new GraphBuilder(), lora, true), range);
+  }
+
+  /** Like `cachedGraph`, but continues several sequences, whose caches are in one pool. */
+  pagedGraph(lora: Lora | undefined, range: LayerRange): Graph {
     const g = new GraphBuilder();
-    const pass = this.#pass(g, lora, true);
+    return this.#continuation(
+      { layers: this.#layers(g, lora), attention: pagedAttention(g, this.architecture) },
+      range,
+    );
+  }
+
+  #continuation(pass: Pass, range: LayerRange): Graph {
+    const { architecture } = this;
     const { layers, attention } = pass;
+    const { g } = layers;
     const hidden = this.#blocks(pass, this.#input(pass, range), range);
     // This refuses a target of LoRA that matches no module.
     layers.adapter();
@@ -66,7 +79,18 @@ export class Network {
     return { ...this.#feeds(Int32Array.from(tokens), 1, cache), ...cache.feeds(), wanted };
   }
 
-  emptyCache(_maxTokens: number, { from, to } = this.#allLayers): KeyValueCache {
+  /** The inputs that all its graphs have. */
+  tokenFeeds(tokens: Int32Array, positions: Int32Array, batch: number): Feeds {
+    const { frequencies, sliding } = this.architecture;
+    return {
+      tokens: { shape: [tokens.length], data: tokens },
+      positions: { shape: [tokens.length], data: positions },
+      ...(frequencies && rotationFeeds(frequencies, positions, batch, this.#math)),
+      ...(sliding && rotationFeeds(sliding.frequencies, positions, batch, this.#math, SLIDING)),
+    };
+  }
+
+  emptyCache({ from, to } = this.#allLayers): KeyValueCache {
     const layers = Array.from({ length: to - from }, (_, at) => from + at);
     return new KeyValueCache(this.architecture.heads, layers);
   }
@@ -75,10 +99,15 @@ export class Network {
     return { from: 0, to: this.architecture.layers };
   }
 
+  #layers(g: GraphBuilder, lora: Lora | undefined): Layers {
+    const { spellings, defaultTargets } = this.architecture;
+    return new Layers(g, this.#checkpoint, { spellings, defaultTargets, lora });
+  }
+
   #pass(g: GraphBuilder, lora: Lora | undefined, isCached: boolean): Pass {
-    const { spellings, defaultTargets, heads, frequencies, sliding } = this.architecture;
+    const { heads, frequencies, sliding } = this.architecture;
     return {
-      layers: new Layers(g, this.#checkpoint, { spellings, defaultTargets, lora }),
+      layers: this.#layers(g, lora),
       attention: new Attention(g, heads, { isCached, isRotary: frequencies !== undefined, sliding }),
     };
   }
@@ -96,18 +125,13 @@ export class Network {
   }
 
   #feeds(tokens: Int32Array, batch: number, cache?: KeyValueCache): Feeds {
-    const { heads, frequencies, sliding } = this.architecture;
+    const { heads, sliding } = this.architecture;
     const each = tokens.length / batch;
     const positions = tokens.map((_, at) => (cache?.length ?? 0) + (at % each));
     return {
-      tokens: { shape: [tokens.length], data: tokens },
-      positions: { shape: [tokens.length], data: positions },
+      ...this.tokenFeeds(tokens, positions, batch),
       mask: causalMask(heads, each, cache),
-      ...(frequencies === undefined ? {} : rotationFeeds(frequencies, positions, batch, this.#math)),
-      ...(sliding && {
-        [`mask${SLIDING}`]: causalMask(heads, each, cache, sliding.window),
-        ...rotationFeeds(sliding.frequencies, positions, batch, this.#math, SLIDING),
-      }),
+      ...(sliding && { [`mask${SLIDING}`]: causalMask(heads, each, cache, sliding.window) }),
     };
   }
 }

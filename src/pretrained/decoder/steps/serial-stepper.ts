@@ -7,8 +7,8 @@ import type { StepPiece, Stepper } from './types.ts';
 
 /** Computes one piece after the other, with operators that every executor has. @param session of `cachedGraph` */
 export function serialStepper(network: Network, session: Session, layers: LayerRange): Stepper {
-  const { hiddenSize, vocabulary, contextLength } = network.architecture;
-  const newCache = (): KeyValueCache => network.emptyCache(contextLength, layers);
+  const { hiddenSize, vocabulary } = network.architecture;
+  const newCache = (): KeyValueCache => network.emptyCache(layers);
   const empty = newCache();
   const compute = ({ cache, tokens, hidden, adapter = [], logits }: StepPiece): Float32Array => {
     if (!(cache instanceof KeyValueCache)) throw new TypeError('the cache belongs to another stepper');

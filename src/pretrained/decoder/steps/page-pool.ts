@@ -1,0 +1,84 @@
+import { FLOAT_BYTES, type Tensor } from '../../../graph/index.ts';
+import type { Heads } from '../attention.ts';
+
+export const PAGE_TOKENS = 32;
+
+export const pagesFor = (tokens: number): number => Math.ceil(tokens / PAGE_TOKENS);
+
+/** Only the pool changes these fields. */
+export interface Page {
+  /** Its place in the pool, which may change when another page is released. */
+  index: number;
+  users: number;
+}
+
+/** The memory of all key-value caches of a stepper. It has no gaps, so what is released returns to the operating system. */
+export class PagePool {
+  /** A page is [blocks, PAGE_TOKENS, size]. Each layer has a block for each head of the keys, and then of the values. */
+  readonly blocks: number;
+  readonly pageBytes: number;
+  readonly #size: number;
+  readonly #buffer: ArrayBuffer;
+  readonly #pages: Page[] = [];
+
+  /** @param maxBytes only addresses are reserved for them */
+  constructor({ keys, size }: Heads, layers: number, maxBytes: number) {
+    this.blocks = 2 * layers * keys;
+    this.pageBytes = this.blocks * PAGE_TOKENS * size * FLOAT_BYTES.float32;
+    this.#size = size;
+    this.#buffer = new ArrayBuffer(0, { maxByteLength: maxBytes });
+  }
+
+  /** A row for each head of each token. It is valid until a page is taken or released. */
+  get tensor(): Tensor {
+    const data = new Float32Array(this.#buffer, 0, this.#buffer.byteLength / FLOAT_BYTES.float32);
+    return { shape: [this.#pages.length * this.blocks * PAGE_TOKENS, this.#size], data };
+  }
+
+  /** A page of zeros. @throws RangeError beyond `maxBytes` */
+  take(): Page {
+    const page = { index: this.#pages.length, users: 1 };
+    this.#buffer.resize((page.index + 1) * this.pageBytes);
+    this.#pages.push(page);
+    return page;
+  }
+
+  share(page: Page): Page {
+    page.users += 1;
+    return page;
+  }
+
+  /** Exchanges a page for one with the same content that has no other user. */
+  own(page: Page): Page {
+    if (page.users === 1) return page;
+    const copy = this.take();
+    this.#dataOf(copy).set(this.#dataOf(page));
+    page.users -= 1;
+    return copy;
+  }
+
+  release(pages: readonly Page[]): void {
+    // From the end, so that none of them is moved first.
+    for (const page of pages.toSorted((a, b) => b.index - a.index)) {
+      page.users -= 1;
+      if (page.users > 0) continue;
+      const last = this.#pages.pop();
+      if (last === undefined || last === page) continue;
+      this.#dataOf(page).set(this.#dataOf(last));
+      last.index = page.index;
+      this.#pages[last.index] = last;
+    }
+    this.#buffer.resize(this.#pages.length * this.pageBytes);
+  }
+
+  /** @param token its keys and values, [blocks, size] */
+  write(page: Page, slot: number, token: Float32Array): void {
+    const [data, size] = [this.#dataOf(page), this.#size];
+    for (let block = 0; block < this.blocks; block++)
+      data.set(token.subarray(block * size, (block + 1) * size), (block * PAGE_TOKENS + slot) * size);
+  }
+
+  #dataOf({ index }: Page): Float32Array {
+    return new Float32Array(this.#buffer, index * this.pageBytes, this.pageBytes / FLOAT_BYTES.float32);
+  }
+}
