@@ -55,6 +55,8 @@ const completion = choices.extend({
     (value) => (Array.isArray(value) && !isTokens(value) ? value : [value]),
     arrayOf(prompt, 1, MAX_CHOICES),
   ),
+  // With `echo`, 0 only scores the prompt.
+  max_tokens: z.int().min(0).optional(),
   echo: z.boolean().default(false),
   logprobs: z.preprocess((value) => (value === false ? undefined : value), alternatives.optional()).optional(),
 });
