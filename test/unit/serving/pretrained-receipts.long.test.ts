@@ -1,11 +1,14 @@
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import { bodyDigest, verifyReceipt } from '../../../src/audit/index.ts';
+import { bodyDigest, receiptInHeader, signReceipt, verifyReceipt } from '../../../src/audit/index.ts';
 import { silent, systemClock } from '../../../src/base/index.ts';
 import { localEngine, PretrainedCache } from '../../../src/inference/index.ts';
 import { describeModel } from '../../../src/learning/index.ts';
+import { generateIdentity, parseIdentity } from '../../../src/membership/index.ts';
 import { type Call, Repeater } from '../../../src/serving/index.ts';
+import { forgeryCheck } from '../../../src/validator/receipts/check-forgery.ts';
 import { testRequest } from '../../../src/validator/receipts/test-request.ts';
 import { FULL } from '../../full-form.ts';
 import { scratchFolder } from '../graph/executors.ts';
@@ -70,6 +73,28 @@ describe('a pretrained model signs repeatable answers', () => {
     expect(JSON.parse(answer.body)).toMatchObject({ id: `chatcmpl-${bodyDigest(body).slice(0, 32)}`, created: 0 });
     expect(bodyDigest(answer.body)).toBe('fccf1a61538cd11a1674db5f02bef0ea879f3c7551a77c7082d4f371315b007f');
   });
+});
+
+it('a stream ends with a receipt, whose bytes no release may change, and which convicts only a forger', async () => {
+  const { stand, base } = standOf('llama', { task: 'generation' });
+  const sampling = { seed: 7, max_tokens: 4, n: 2, min_p: 0.01, repetition_penalty: 1.2, logit_bias: { 70: 1 } };
+  const body = JSON.stringify({ model: 'llama', prompt: 'Hi', stream: true, logprobs: 2, ...sampling });
+  const events = await Readable.from((await stand.ask({ verb: 'completions', body })).events!).toArray();
+  const honest = receiptInHeader(JSON.stringify(events.pop().receipt))!;
+  const output = events.map((event) => `${JSON.stringify(event)}\n`).join('');
+  expect(verifyReceipt(honest, { input: body, output })).toBe(true);
+  const forger = parseIdentity((await generateIdentity()).key);
+  const forged = signReceipt({ ...honest.receipt, validator: forger.peerId, output: bodyDigest('') }, forger);
+  const findings = [honest, forged].map((receipt) =>
+    forgeryCheck(stand.server)({ v: 1, reason: 'ForgedAnswer', receipt, input: Buffer.from(body) }, NEVER),
+  );
+  expect(await Promise.all(findings)).toEqual(['refuted', 'proven']);
+  if (FULL) {
+    await using repeater = new Repeater(honest.receipt, common);
+    await repeater.load({ base });
+    expect(await repeater.answer(body, NEVER)).toBe(output);
+  }
+  expect(bodyDigest(output)).toBe('8d7b023cc3eae3008cbd332d20971e969a55606d06d5b89a3941861b129f20ed');
 });
 
 it('a chat template with the date gives no receipts', async () => {
