@@ -12,6 +12,7 @@ import {
 import { OverloadedError } from '../errors.ts';
 import type { BaseUse } from '../types.ts';
 import { type OpenDecoder, type OpenEncoder, openBase } from './runner.ts';
+import { loadedLora } from './shared-base.ts';
 
 const MIB = 2 ** 20;
 /** The key-value caches together get this, which is part of what `memoryFor` allows for, */
@@ -25,8 +26,11 @@ export type LoadedEncoder = OpenEncoder & { readonly session: Encoder };
 export type LoadedDecoder = OpenDecoder & { readonly session: Decoder };
 type Loaded = LoadedEncoder | LoadedDecoder;
 
-const keyOf = ({ base, output, quantize, lora, isExact = false, copy = 0 }: BaseUse): string =>
-  JSON.stringify([base.cid, output, quantize, lora?.rank, lora?.alpha, lora?.targetModules, isExact, copy]);
+function keyOf(use: BaseUse): string {
+  const { base, output, quantize, isExact = false, copy = 0 } = use;
+  const lora = loadedLora(use);
+  return JSON.stringify([base.cid, output, quantize, lora?.rank, lora?.alpha, lora?.targetModules, isExact, copy]);
+}
 
 /** Exact arithmetic has an executor of its own, and so its own copies of a base. */
 type Arithmetic = 'ordinary' | 'exact';
@@ -187,7 +191,8 @@ const noRoomForExact = (needed: number, limit: number): PretrainedError =>
 
 async function load(use: BaseUse, options: LoadModelOptions): Promise<Loaded> {
   const base = await openBase(use);
-  const adapted = { ...options, ...(use.lora && { lora: use.lora }) };
+  const lora = loadedLora(use);
+  const adapted = { ...options, ...(lora && { lora }) };
   if (base.kind === 'decoder') return { ...base, session: await loadDecoder(base.model, adapted) };
   const output = use.output === 'logits' ? 'logits' : 'embeddings';
   return { ...base, session: await loadEncoder(base.model, { ...adapted, output }) };

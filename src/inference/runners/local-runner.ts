@@ -5,6 +5,7 @@ import { EncoderQueue } from './encoder-queue.ts';
 import { GenerationQueue } from './generation-queue.ts';
 import { LoadedBases, type LoadedBasesOptions } from './loaded-bases.ts';
 import type { Runner } from './runner.ts';
+import { adapterFitter } from './shared-base.ts';
 
 export interface LocalRunnerOptions extends LoadedBasesOptions {
   /** Monotonic milliseconds. */
@@ -28,12 +29,13 @@ export function localRunner(options: LocalRunnerOptions, send: (notice: Notice) 
     void run();
     return queued;
   };
+  const fitted = adapterFitter();
   return {
     using: (use, work) =>
       bases.using(use, (base) =>
         base.kind === 'encoder'
           ? work({ ...base, encode: (job) => computed(encoders.add(base, job)) })
-          : work({ ...base, generate: (job) => generations.add(base, job) }),
+          : work({ ...base, generate: (job) => generations.add(base, { ...job, adapter: fitted(use, job.adapter) }) }),
       ),
     keepOnly: (uses) => bases.keepOnly(uses),
     trim(held) {

@@ -67,10 +67,18 @@ export class Network {
     const { g } = layers;
     const hidden = this.#blocks(pass, this.#input(pass, range), range);
     // This refuses a target of LoRA that matches no module.
-    layers.adapter();
-    if (range.to < architecture.layers) return g.build({ ...attention.outputs, hidden });
+    const adapter = new Set(layers.adapter().map(({ name }) => name));
+    const build = (result: Readonly<Record<string, Value>>): Graph => {
+      const graph = g.build({ ...attention.outputs, ...result });
+      // Without shapes, these inputs take adapters of any rank.
+      const inputs = graph.inputs.map((input) =>
+        adapter.has(input.name) ? { name: input.name, type: input.type } : input,
+      );
+      return { ...graph, inputs };
+    };
+    if (range.to < architecture.layers) return build({ hidden });
     const last = architecture.normalize(layers, g.gather(hidden, g.input('wanted', 'int32', ['wanted'])));
-    return g.build({ ...attention.outputs, logits: architecture.head(layers, last) });
+    return build({ logits: architecture.head(layers, last) });
   }
 
   /** @param logits how many of the last tokens need them */
