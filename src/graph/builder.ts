@@ -152,18 +152,19 @@ export class GraphBuilder {
 
   /**
    * Causal attention of several sequences, whose earlier keys and values lie in pages. It is no operator of ONNX: see Executor.canPage.
-   * - `packed`, [rows, (queries + 2 * keys) * size]: queries, keys and values of the new tokens. The result is [rows, queries * size].
+   * - `query`, `key` and `value`, [rows, heads, 1, size]: those of the new tokens. The result is [rows, queries * size].
    * - `pool`, [any, size]. Head `h` of a token is in row `slot + (firstHead + h) * stride`. The heads of values follow those of keys.
    * - `slots`: for each sequence, those of the earlier tokens that its first new token sees.
-   * - `spans`, [sequences, 6]: its ranges in `packed` and in `slots`, the sum of their lengths, and 1 if it has slots and only one row.
+   * - `spans`, [sequences, 6]: the range of its rows, the range of its slots, the number of its rows, and that of both together.
    */
   pagedAttention(
-    { packed, pool, slots, spans }: Readonly<Record<'packed' | 'pool' | 'slots' | 'spans', Value>>,
+    inputs: Readonly<Record<'query' | 'key' | 'value' | 'pool' | 'slots' | 'spans', Value>>,
     settings: Readonly<Record<'queries' | 'keys' | 'size' | 'firstHead' | 'stride', number>> & {
       readonly window?: number;
     },
   ): Value {
-    return this.#op('PagedAttention', [packed, pool, slots, spans], 2, settings);
+    const { query, key, value, pool, slots, spans } = inputs;
+    return this.#op('PagedAttention', [query, key, value, pool, slots, spans], 2, settings);
   }
 
   /** The loss of each row of `logits`, [rows, classes], for int32 `labels`, [rows]. */

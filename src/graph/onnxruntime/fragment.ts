@@ -26,6 +26,12 @@ export class Fragment {
     return { graph: { name: this.#prefix, nodes: this.nodes, initializers: [], inputs, outputs } };
   }
 
+  /** The attributes of an If with one result. */
+  branches(ifTrue: (f: Fragment) => string, ifFalse: (f: Fragment) => string): OnnxNode['attributes'] {
+    const branch = (f: Fragment, build: typeof ifTrue) => f.subgraph([], [{ name: build(f), type: 'float32' }]);
+    return { then_branch: branch(this.inner('then'), ifTrue), else_branch: branch(this.inner('else'), ifFalse) };
+  }
+
   op(op: string, inputs: readonly string[], more: Partial<OnnxNode> = {}): string {
     const name = more.outputs?.[0] ?? this.named(`${this.nodes.length}`);
     this.nodes.push({ op, inputs, outputs: [name], attributes: {}, ...more });

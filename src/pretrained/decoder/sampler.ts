@@ -61,10 +61,11 @@ export class Sampler {
     // The likeliest token has the weight 1.
     if (minP > 0) tokens = tokens.filter((token) => (weights[token] ?? 0) >= minP);
     let rest = this.#random() * sumOf(tokens, weights);
-    return tokens.find((token) => {
-      rest -= weights[token] ?? 0;
-      return rest < 0;
-    });
+    for (let at = 0; at < tokens.length; at++) {
+      rest -= weights[tokens[at] ?? 0] ?? 0;
+      if (rest < 0) return tokens[at];
+    }
+    return undefined;
   }
 }
 

@@ -166,7 +166,7 @@ export interface GenerationStep {
   readonly finishReason?: 'stop' | 'length' | 'tool_calls' | undefined;
 }
 
-/** One completion in progress. To cancel it, stop calling `next`. */
+/** One completion in progress. Its cache is freed with its last step. */
 export interface Generation {
   /** The tokens that were generated so far. */
   readonly tokens: readonly number[];

@@ -185,6 +185,29 @@ describe('onnxruntime', () => {
     expect(executor.weightBytes(graph, { quantize: 'int8' })).toBeLessThan(0.3 * executor.weightBytes(graph, {}));
   });
 
+  it.each([true, false])('quantizes each row of a decoder by itself, with transB %s', async (transB) => {
+    const executor = loadOnnxRuntime(1);
+    const graph = product(store(draw(64, 64), 'bfloat16'), transB);
+    const x = draw(3, 64);
+    // The second row is zero, and the third has an outlier.
+    x.data.fill(0, 64, 128)[128] = 1000;
+    const run = async (more = {}) => (await executor.load(graph, { cache, ...more })).run({ x }).y!.data;
+    const [exact, rounded] = [await run(), await run({ quantize: 'int8', isGenerating: true })];
+    const errors = exact.map((y, at) => Math.abs(y - rounded[at]!));
+    expect(Math.max(...errors.subarray(0, 64))).toSatisfy((error: number) => error > 1e-3 && error < 0.1);
+    expect(Math.max(...errors.subarray(64, 128))).toBe(0);
+    expect(Math.max(...errors.subarray(128))).toBeLessThan(20);
+  });
+
+  it('replaces the 8-bit copy that an earlier release made for a decoder', async () => {
+    const graph = product(store(draw(64, 64)));
+    const options = { cache: join(cache, 'upgrade'), quantize: 'int8' } as const;
+    for (const isGenerating of [false, true]) await loadOnnxRuntime(1).load(graph, { ...options, isGenerating });
+    expect(readdirSync(options.cache).filter((name) => name.includes('int8'))).toEqual([
+      expect.stringContaining('hadamard'),
+    ]);
+  });
+
   it('converts a weight once for all sessions', async () => {
     const graph = product(store(draw(64, 64), 'float16'));
     const options = { cache: join(cache, 'once') };

@@ -66,6 +66,8 @@ describe.each([
     a.truncate(20);
     step([a, [8, 9], 2], [b, [6], 1]);
     a.free();
+    step([c, [9], 1]);
+    step([stepper.newCache(), [9], 1]);
     step([b, [7], 1], [c, [8], 1]);
   });
 

@@ -24,24 +24,21 @@ export function pagedAttention(g: GraphBuilder, { heads, frequencies, sliding }:
     attend(layer: number, query: Value, key: Value, value: Value): Value {
       const isLocal = sliding?.layers.has(layer) === true;
       const { slots, spans, cos, sin } = isLocal ? local : full;
-      const rotated = (x: Value, count: number): Value =>
-        frequencies
-          ? g.reshape(g.rotaryEmbedding(g.reshape(x, [-1, count, 1, size]), cos, sin), [-1, count * size])
-          : x;
+      const byHead = (x: Value, count: number): Value => g.reshape(x, [-1, count, 1, size]);
+      const rotated = (x: Value): Value => (frequencies ? g.rotaryEmbedding(x, cos, sin) : x);
       const settings = {
         ...heads,
         firstHead: added.length * keys,
         stride: PAGE_TOKENS,
         ...(isLocal && { window: sliding.window }),
       };
-      const own = [rotated(key, keys), value];
-      added.push(...own);
-      const packed = g.concat([rotated(query, queries), ...own], 1);
-      return g.pagedAttention({ packed, pool, slots, spans }, settings);
+      const own = { key: rotated(byHead(key, keys)), value: byHead(value, keys) };
+      added.push(own.key, own.value);
+      return g.pagedAttention({ query: rotated(byHead(query, queries)), ...own, pool, slots, spans }, settings);
     },
     /** `added` has a row for each new token, as PagePool.write takes it. */
     get outputs(): Readonly<Record<string, Value>> {
-      return { added: g.concat(added, 1) };
+      return { added: g.reshape(g.concat(added, 1), [-1, added.length * keys * size]) };
     },
   };
 }
@@ -59,7 +56,7 @@ export function pageFeeds(
     for (const [index, { cache, tokens }] of pieces.entries()) {
       const [rows, seen] = [tokens.length, seenIn(cache)];
       cache.writeSlots(slots.subarray(slot, slot + seen));
-      spans.set([row, row + rows, slot, slot + seen, rows + seen, Number(seen > 0 && rows === 1)], index * SPAN);
+      spans.set([row, row + rows, slot, slot + seen, rows, rows + seen], index * SPAN);
       row += rows;
       slot += seen;
     }
