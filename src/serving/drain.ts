@@ -39,12 +39,11 @@ export class Drain {
     };
   }
 
-  /** Resolves when the server can be closed. @param stopListening refuses new connections, and closes idle ones */
+  /** Resolves when the validator should save its state. @param stopListening refuses new connections, and closes idle ones */
   async run(stopListening: () => void): Promise<void> {
     const clock = this.#clock;
     const start = clock.monotonic();
     const isBefore = (ms: number): boolean => clock.monotonic() - start < ms;
-    const limitMs = this.#hasLongRequests() ? Number.POSITIVE_INFINITY : MAX_DRAIN_MS;
     this.#isDraining = true;
     // Polls are counted instead of time: while the process gets no CPU time, requests wait unseen in their sockets.
     let quietMs = start - this.#lastRequestAt < RECENT_MS ? 0 : QUIET_MS;
@@ -54,6 +53,11 @@ export class Drain {
       quietMs = this.#lastRequestAt === seen ? quietMs + POLL_MS : 0;
     }
     if (this.#open > 0) stopListening();
-    while (this.#open > 0 && isBefore(limitMs)) await sleep(clock, POLL_MS, NEVER);
+    while (this.#open > 0 && isBefore(MAX_DRAIN_MS)) await sleep(clock, POLL_MS, NEVER);
+  }
+
+  /** Resolves when the server can be closed. Call it after `run`. */
+  async finish(): Promise<void> {
+    while (this.#open > 0 && this.#hasLongRequests()) await sleep(this.#clock, POLL_MS, NEVER);
   }
 }

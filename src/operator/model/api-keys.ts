@@ -16,7 +16,11 @@ export type ApiKeyDigests = Pick<CharterModel, 'apiKeyDigest' | 'previousApiKeyD
 /** The result of reading a model's API key. It never contains the key. */
 export type ApiKeyState =
   | ({ readonly is: 'valid' } & ApiKeyDigests)
-  | { readonly is: 'wrong'; readonly reason: 'ApiKeyMissing' | 'ApiKeyInvalid'; readonly message: string }
+  | ({
+      readonly is: 'wrong';
+      readonly reason: 'ApiKeyMissing' | 'ApiKeyInvalid';
+      readonly message: string;
+    } & ApiKeyDigests)
   /** The API server did not say what the Secret contains. */
   | { readonly is: 'unknown'; readonly message: string };
 
@@ -77,11 +81,12 @@ export class ApiKeys {
         const { uid = '' } = model.metadata;
         const ref = model.spec.serving?.apiKeySecretRef;
         const state = ref && this.#readingOf(uid, ref)?.state;
-        if (ref === undefined || state?.is === 'wrong') return [];
+        if (ref === undefined) return [];
         const last = recorded.find(
           (one) => one.uid === modelUid(model) && isSameRef(one.spec.serving?.apiKeySecretRef, ref),
         );
-        const { apiKeyDigest, previousApiKeyDigest } = (state?.is === 'valid' ? state : last) ?? {};
+        const { apiKeyDigest, previousApiKeyDigest } =
+          (state === undefined || state.is === 'unknown' ? last : state) ?? {};
         return [[uid, defined({ apiKeyDigest, previousApiKeyDigest })] as const];
       }),
     );
@@ -127,14 +132,14 @@ function checkKey(uid: string, { name, key }: SecretRef, secret: Secret | undefi
       .toString()
       .trim();
   const [apiKey, previous] = [read(key), read(`${key}.previous`)];
-  const valid = { is: 'valid', apiKeyDigest: apiKeyDigestOf(uid, apiKey) } as const;
-  if (isValid(apiKey) && previous === '') return valid;
-  if (isValid(apiKey) && isValid(previous)) return { ...valid, previousApiKeyDigest: apiKeyDigestOf(uid, previous) };
-  return wrong(
-    REASONS.ApiKeyInvalid,
-    `The ${isValid(apiKey) ? 'previous ' : ''}API key in Secret ${name} must be one line of at least ${MIN_KEY_LENGTH} printable ASCII characters. ` +
-      'Replace it, for example with the output of openssl rand -hex 32.',
-  );
+  const rule = `API key in Secret ${name} must be one line of at least ${MIN_KEY_LENGTH} printable ASCII characters.`;
+  if (!isValid(apiKey))
+    return wrong(REASONS.ApiKeyInvalid, `The ${rule} Replace it, for example with the output of openssl rand -hex 32.`);
+  const apiKeyDigest = apiKeyDigestOf(uid, apiKey);
+  if (previous === '') return { is: 'valid', apiKeyDigest };
+  if (isValid(previous)) return { is: 'valid', apiKeyDigest, previousApiKeyDigest: apiKeyDigestOf(uid, previous) };
+  const message = `The previous ${rule} Correct or remove ${key}.previous. Until then, only ${key} is accepted.`;
+  return { is: 'wrong', reason: REASONS.ApiKeyInvalid, message, apiKeyDigest };
 }
 
 function unreadable({ name }: SecretRef, error: unknown): ApiKeyState {

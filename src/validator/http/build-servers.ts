@@ -68,13 +68,19 @@ export function buildHttp(
     history: (name) => curves?.of(name),
   });
   const server = serverOf(http, 'HTTP', options.http);
+  let closed: Promise<void> | undefined;
   return {
     ...server,
     start() {
       for (const service of services()) service.routes?.(http);
       return server.start();
     },
-    drain: () => drain.run(() => http.server.close()).finally(server.stop),
+    async drain() {
+      await drain.run(() => http.server.close());
+      // Long completions go on while the other services save their state.
+      closed = drain.finish().then(server.stop);
+    },
+    stop: () => closed ?? server.stop(),
   };
 }
 

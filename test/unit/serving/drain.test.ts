@@ -12,6 +12,8 @@ async function drained(before: (drain: Drain, clock: ManualClock) => unknown, ha
   const times: { listening?: number; done?: number } = {};
   void drain
     .run(() => Object.assign(times, { listening: clock.monotonic() - start }))
+    .then(() => hasLongRequests && Object.assign(times, { saving: clock.monotonic() - start }))
+    .then(() => drain.finish())
     .then(() => Object.assign(times, { done: clock.monotonic() - start }));
   await clock.pass(20_000);
   return times;
@@ -49,8 +51,11 @@ describe('a validator that is stopped', () => {
     expect(times).toEqual({ listening: 9_000, done: 13_000 });
   });
 
-  it('does not cut off a long completion', async () => {
-    expect(await drained((drain, clock) => clock.after(18_990, drain.begin()), true)).toMatchObject({ done: 19_000 });
+  it('saves its state in time, and does not cut off a long completion', async () => {
+    expect(await drained((drain, clock) => clock.after(18_990, drain.begin()), true)).toMatchObject({
+      saving: 13_000,
+      done: 19_000,
+    });
   });
 
   it('tells clients to close their connections', async () => {

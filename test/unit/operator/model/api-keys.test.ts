@@ -48,8 +48,16 @@ describe('the API key of a Model', () => {
     expect(keys.digests([model], recorded).get('u')).toStrictEqual({ apiKeyDigest });
   });
 
+  it('stays accepted beside an invalid previous one', async () => {
+    const result = await refresh({ data: { apiKey: btoa(KEY), 'apiKey.previous': btoa('short') } });
+    expect(result?.state).toMatchObject({
+      reason: 'ApiKeyInvalid',
+      message: expect.stringContaining('apiKey.previous'),
+    });
+    expect(keys.digests([model], recorded).get('u')).toStrictEqual({ apiKeyDigest: apiKeyDigestOf('u', KEY) });
+  });
+
   it.each([
-    ['ApiKeyInvalid', { data: { apiKey: btoa(KEY), 'apiKey.previous': btoa('horse') } }],
     ['ApiKeyMissing', undefined],
     ['ApiKeyMissing', { data: { other: 'eA==' } }],
     ['ApiKeyInvalid', secret('correct-horse-1\n')],
