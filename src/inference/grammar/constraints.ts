@@ -11,8 +11,8 @@ import { vocabularyOf } from './vocabulary.ts';
 /** Of all schemas of a request, as JSON. */
 const MAX_CHARACTERS = 2 ** 17;
 /** A validator gets a thread for grammars for each such part of its memory. */
-const BYTES_PER_THREAD = 2 ** 29;
-const [MIN_THREADS, MAX_THREADS] = [2, 16];
+const BYTES_PER_THREAD = 2 ** 27;
+const [MIN_THREADS, MAX_THREADS] = [4, 32];
 const NO_PARAMETERS = { type: 'object', properties: {} };
 
 /** Enforces the formats and tools of requests. */

@@ -7,8 +7,8 @@ import type { Vocabulary } from './protocol.ts';
 /** More would take the processors from running completions. With one, a slow schema would hold up all new ones. */
 const MAX_COMPILING = 2;
 export const MAX_WAITING = 32;
-/** How long a request waits for a thread. */
-export const WAIT_MS = 30_000;
+/** How long a request waits for a thread. It is refused before its stream has to send a status. */
+export const WAIT_MS = 10_000;
 /** How long a thread keeps a grammar that is not used. */
 export const IDLE_MS = 120_000;
 
@@ -28,7 +28,6 @@ interface Slot extends Wanted {
   readonly thread: GrammarThread;
   readonly compiled: Promise<void>;
   isCompiling: boolean;
-  /** Its requests, and its compilation. */
   users: number;
   cancelExpiry?: () => void;
 }
@@ -97,16 +96,16 @@ export class GrammarPool {
     if ([...this.#slots].filter(({ isCompiling }) => isCompiling).length >= MAX_COMPILING) return undefined;
     const thread = this.#freeThread(vocabulary);
     if (thread === undefined) return undefined;
-    const slot: Slot = { vocabulary, spec, thread, compiled: thread.compile(spec), isCompiling: true, users: 1 };
+    const slot: Slot = { vocabulary, spec, thread, compiled: thread.compile(spec), isCompiling: true, users: 0 };
     const settle = (): void => {
       slot.isCompiling = false;
-      this.#release(slot);
+      this.#admit();
     };
     slot.compiled.then(settle, settle);
     return slot;
   }
 
-  /** Starting a thread costs more than most compilations, so an idle one gives up its grammar. */
+  /** Starting a thread costs more than most compilations, so an idle one is used. It remembers its last grammars. */
   #freeThread(vocabulary: Vocabulary): GrammarThread | undefined {
     const { maxThreads, clock, startWorker } = this.#options;
     const idle = [...this.#slots].filter(({ users }) => users === 0);
@@ -121,8 +120,15 @@ export class GrammarPool {
 
   #release(slot: Slot): void {
     slot.users -= 1;
-    if (slot.users === 0 && this.#slots.has(slot))
-      slot.cancelExpiry = this.#options.clock.after(IDLE_MS, () => void this.#remove(slot).close());
+    if (slot.users === 0 && this.#slots.has(slot)) {
+      const end = (): void => void this.#remove(slot).close();
+      if (slot.isCompiling) end();
+      else slot.cancelExpiry = this.#options.clock.after(IDLE_MS, end);
+    }
+    this.#admit();
+  }
+
+  #admit(): void {
     for (const waiter of this.#waiting) {
       const taken = this.#take(waiter);
       if (taken === undefined) continue;

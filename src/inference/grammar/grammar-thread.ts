@@ -16,7 +16,7 @@ const tooCostly = (what: string, options?: ErrorOptions): Error =>
     options,
   );
 
-/** A worker that has one grammar at a time. So if it fails, only requests with that grammar do. Calls throw BadInputError. */
+/** A worker that serves one grammar at a time. So if it fails, only requests with that grammar do. Calls throw BadInputError. */
 export class GrammarThread extends Thread<Command> {
   #nextMatcher = 0;
 

@@ -8,28 +8,40 @@ import { serve } from '../../threads/index.ts';
 import { grammarOf } from './ebnf/answer.ts';
 import type { Command, Vocabulary } from './protocol.ts';
 
-const MAX_MEMORY_BYTES = 192 * 2 ** 20;
+const MAX_MEMORY_BYTES = 128 * 2 ** 20;
+/** Applications alternate between a few schemas. */
+const MAX_KEPT = 8;
 const PAGE_BYTES = 2 ** 16;
 
 limitMemory();
 const xgrammar = await loadXGrammar();
 const compiler = await compilerOf(workerData as Vocabulary);
 const matchers = new Map<number, XGrammar.GrammarMatcher>();
+/** By spec, the least recently used first. */
+const kept = new Map<string, XGrammar.CompiledGrammar>();
 let grammar: XGrammar.CompiledGrammar | undefined;
 const inOrder = oneAtATime();
 serve((command: Command) => inOrder(() => handle(command)));
 
 async function handle(command: Command): Promise<Int32Array | undefined> {
   if (command.kind === 'mask') return maskOf(command.matcher, command.token);
-  if (command.kind === 'compile') {
-    const ebnf = grammarOf(JSON.parse(command.spec));
-    grammar?.dispose();
-    grammar = await compiler.compileGrammar(ebnf);
-  } else {
+  if (command.kind === 'compile') grammar = await compiled(command.spec);
+  else {
     matchers.get(command.matcher)?.dispose();
     matchers.delete(command.matcher);
   }
   return undefined;
+}
+
+async function compiled(spec: string): Promise<XGrammar.CompiledGrammar> {
+  const found = kept.get(spec) ?? (await compiler.compileGrammar(grammarOf(JSON.parse(spec))));
+  kept.delete(spec);
+  kept.set(spec, found);
+  for (const [key, old] of [...kept].slice(0, -MAX_KEPT)) {
+    old.dispose();
+    kept.delete(key);
+  }
+  return found;
 }
 
 async function maskOf(id: number, token: number | undefined): Promise<Int32Array> {

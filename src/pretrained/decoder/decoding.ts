@@ -40,7 +40,8 @@ export class Decoding {
     this.#endTokens = model.endTokens;
     this.#sampler = new Sampler(sampling, seeded(sampling.seed), math.exp, prompt);
     this.#stream = shape === undefined ? new TextStream(tokenizer, prompt) : new ByteStream(tokenizer);
-    this.#stops = new StopTexts(sampling.stop ?? []);
+    // JSON that has finished must be valid.
+    this.#stops = new StopTexts(shape?.isJson === true ? [] : (sampling.stop ?? []));
     this.#calls = shape?.toolFormat && new ToolCallParser(shape.toolFormat, shape.isJson);
     if (sampling.logprobs === undefined) return;
     this.#logprobs = new Logprobs(tokenizer, sampling.logprobs, math);

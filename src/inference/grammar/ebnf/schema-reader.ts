@@ -126,7 +126,7 @@ export class SchemaReader {
     const { $ref, allOf = [], ...schema } = this.#checked(raw, place);
     const parts = allOf.map((one, at) => this.child(place, `allOf/${at}`, one));
     if ($ref !== undefined) parts.push(this.#read(this.#target($ref, place), { ...place, path: $ref }));
-    return parts.reduce((all, part) => this.merged(part, all.schema), { ...place, schema });
+    return parts.reduce<Subschema>((all, part) => this.merged(part, all.schema), { ...place, schema });
   }
 
   #checked(raw: unknown, place: Place): Schema {

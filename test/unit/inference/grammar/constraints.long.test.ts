@@ -71,7 +71,7 @@ describe('a schema', () => {
     expect(finished).toBeGreaterThan(0.8 * schemas.length);
   });
 
-  const person = z.object({ mail: z.email(), age: z.int().optional(), at: z.iso.datetime().nullable() });
+  const person = z.object({ mail: z.email().max(100), age: z.int().optional(), at: z.iso.datetime().nullable() });
   it.each<[object, string[], string[]]>([
     [{ type: 'object' }, ['{}', '{"a": [1.5e-3,null, {"é":"\\u00e9\\n😀"}]}'], ['[]', '{"a": 01}', '{"a": "\t"}']],
     [
@@ -83,7 +83,12 @@ describe('a schema', () => {
     [{ type: 'string', minLength: 2, maxLength: 3 }, ['"é😀\\""', '"ab"'], ['"😀"', '"abcd"', '"\\ud83d\\ude00"']],
     [{ type: 'string', format: 'date' }, ['"2024-02-29"'], ['"2100-02-29"', '"2024-04-31"']],
     [{ type: 'string', pattern: '^[а-я]+\\_' }, ['"да_ 1"'], ['"da_"']],
-    [z.toJSONSchema(person), ['{"mail": "a.b@c.de", "at": "2024-01-31T10:00:00Z"}'], ['{"mail": "a@c.de"}']],
+    [{ type: 'string', pattern: '@', minLength: 3 }, ['"me@home"'], ['"home"', '"@"']],
+    [
+      z.toJSONSchema(person),
+      ['{"mail": "erika.mustermann@example.co.uk", "at": "2024-01-31T10:00:00Z"}'],
+      ['{"mail": "a@c.de"}'],
+    ],
   ])('lets a model write what is valid, and nothing else: %#', async (schema, valid, invalid) => {
     for (const text of [...valid, ...invalid])
       expect((await answer({ format: { schema } }, wanting(text))).text === text, text).toBe(valid.includes(text));
@@ -95,6 +100,11 @@ describe('a schema', () => {
   ])('is refused as bad input: %#', async (schema, message) => {
     const error = { name: 'BadInputError', message: expect.stringContaining(message) };
     await expect(answer({ format: { schema } }, babbling)).rejects.toMatchObject(error);
+  });
+
+  it('is not cut by a stop text', async () => {
+    const request = { format: { schema: {} }, sampling: { temperature: 0, seed: 0, stop: [','] } };
+    expect((await answer(request, wanting('[1,2]'))).text).toBe('[1,2]');
   });
 
   it('stalls no stream with another schema while it is compiled, and is given up after a deadline', async () => {

@@ -67,9 +67,21 @@ it('the queue is limited in length and time, but not for a grammar that has a th
 
 it('two grammars are compiled at a time, each until its deadline', async () => {
   const { clock, seen, start } = poolOf(4);
-  const requests = ['slow 1', 'slow 2', 'a'].map(start);
+  const requests = ['slow 1', 'slow 2'].map(start);
+  await clock.pass(GRAMMAR_MS - 1);
+  requests.push(start('a'));
   expect(seen.workers).toBe(2);
-  await clock.pass(GRAMMAR_MS);
+  await clock.pass(1);
   expect(requests.map(({ state }) => state)).toEqual(['BadInputError', 'BadInputError', 'running']);
   expect(seen.workers).toBe(1);
+});
+
+it('a compilation ends when its last request has left', async () => {
+  const { seen, start } = poolOf(4);
+  for (const { end } of ['slow', 'slow'].map(start)) {
+    expect(seen.workers).toBe(1);
+    end();
+    await settled();
+  }
+  expect(seen.workers).toBe(0);
 });

@@ -28,6 +28,7 @@ const simple = fc.oneof(
   typed('string', { format: fc.constantFrom(...FORMATS.keys()) }),
   typed('string', { pattern: fc.constantFrom(...PATTERNS) }),
   typed('string', { pattern: fc.constant('^x\\w*$'), minLength: few, maxLength: more }),
+  typed('string', { pattern: fc.constantFrom('\\d', '^(a+-)*b+$'), maxLength: more }),
   fc.record({ enum: fc.array(fc.oneof(names, fc.constantFrom(null, 1.5, [true], { a: 1 })), { minLength: 1 }) }),
   fc.constantFrom({}, { type: ['boolean', 'null'] }, { type: 'number' }, { $ref: '#/$defs/shared' }),
 );

@@ -16,7 +16,7 @@ it.each<[string, object]>([
   ['the format "color"', { type: 'string', format: 'color' }],
   ['(?=a) in a pattern', { type: 'string', pattern: '(?=a)' }],
   ['no regular expression', { type: 'string', pattern: '(' }],
-  ['maxLength together with', { type: 'string', pattern: '^(ab)+$', maxLength: 5 }],
+  ['maxLength together with', { type: 'string', pattern: '^(ab){3,}$', maxLength: 5 }],
   ['may overlap', { oneOf: [{ type: 'integer' }, { type: 'number' }] }],
   ['differ in "properties"', { allOf: [{ properties: { a: {} } }, { additionalProperties: false }] }],
   ['"minimum" beside "enum"', { enum: [1, 2], minimum: 2 }],
