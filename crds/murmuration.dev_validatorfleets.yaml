@@ -122,6 +122,12 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
                               message: network must be lower-case letters, digits and "-", beginning with a letter, such as "default".
+                        role:
+                          description: "validator (default): trains, votes, holds shards and serves. server: only serves certified versions, and has no stake key."
+                          type: string
+                          enum:
+                            - validator
+                            - server
                         image:
                           description: "Container image. Default: the operator's own image."
                           type: string
@@ -506,6 +512,9 @@ spec:
                               x-kubernetes-preserve-unknown-fields: true
                           x-kubernetes-preserve-unknown-fields: true
                       x-kubernetes-validations:
+                        - rule: "!has(self.role) || self.role != 'server' || !(has(self.data) || (has(self.stake) && has(self.stake.keySecretRef)) || ((has(self.stake) && has(self.stake.amount)) && self.stake.amount != 1))"
+                          message: "role server cannot be used with stake or data, since a server neither votes nor trains: remove them."
+                          fieldPath: .role
                         - rule: "!(has(self.identity) && has(self.identity.secretRef)) && !(has(self.stake) && has(self.stake.keySecretRef))"
                           message: "template.spec must not name identity.secretRef or stake.keySecretRef: every validator needs keys of its own. Remove them, or create ValidatorNodes one by one."
                 updateStrategy:
@@ -573,6 +582,9 @@ spec:
                 - rule: has(self.template.spec.network) == has(oldSelf.template.spec.network) && (!has(self.template.spec.network) || self.template.spec.network == oldSelf.template.spec.network)
                   message: template.spec.network cannot be changed once set. Create a new ValidatorFleet in the other network.
                   fieldPath: .template.spec.network
+                - rule: has(self.template.spec.role) == has(oldSelf.template.spec.role) && (!has(self.template.spec.role) || self.template.spec.role == oldSelf.template.spec.role)
+                  message: template.spec.role cannot be changed once set. Create a new ValidatorFleet with the other role.
+                  fieldPath: .template.spec.role
                 - rule: has(self.template.spec.storage.storageClassName) == has(oldSelf.template.spec.storage.storageClassName) && (!has(self.template.spec.storage.storageClassName) || self.template.spec.storage.storageClassName == oldSelf.template.spec.storage.storageClassName)
                   message: template.spec.storage.storageClassName cannot be changed once set. Create a new ValidatorFleet to move to another storage class.
                   fieldPath: .template.spec.storage.storageClassName

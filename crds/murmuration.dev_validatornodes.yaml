@@ -107,6 +107,12 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
                       message: network must be lower-case letters, digits and "-", beginning with a letter, such as "default".
+                role:
+                  description: "validator (default): trains, votes, holds shards and serves. server: only serves certified versions, and has no stake key."
+                  type: string
+                  enum:
+                    - validator
+                    - server
                 image:
                   description: "Container image. Default: the operator's own image."
                   type: string
@@ -491,9 +497,15 @@ spec:
                       x-kubernetes-preserve-unknown-fields: true
                   x-kubernetes-preserve-unknown-fields: true
               x-kubernetes-validations:
+                - rule: "!has(self.role) || self.role != 'server' || !(has(self.data) || (has(self.stake) && has(self.stake.keySecretRef)) || ((has(self.stake) && has(self.stake.amount)) && self.stake.amount != 1))"
+                  message: "role server cannot be used with stake or data, since a server neither votes nor trains: remove them."
+                  fieldPath: .role
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new ValidatorNode in the other network.
                   fieldPath: .network
+                - rule: has(self.role) == has(oldSelf.role) && (!has(self.role) || self.role == oldSelf.role)
+                  message: role cannot be changed once set. Create a new ValidatorNode with the other role.
+                  fieldPath: .role
                 - rule: has(self.identity) == has(oldSelf.identity) && (!has(self.identity) || self.identity == oldSelf.identity)
                   message: identity cannot be changed once set. Create a new ValidatorNode to use another identity key.
                   fieldPath: .identity

@@ -107,6 +107,12 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
                       message: network must be lower-case letters, digits and "-", beginning with a letter, such as "default".
+                role:
+                  description: "validator (default): trains, votes, holds shards and serves. server: only serves certified versions, and has no stake key."
+                  type: string
+                  enum:
+                    - validator
+                    - server
                 image:
                   description: "Container image. Default: the operator's own image."
                   type: string
@@ -491,9 +497,15 @@ spec:
                       x-kubernetes-preserve-unknown-fields: true
                   x-kubernetes-preserve-unknown-fields: true
               x-kubernetes-validations:
+                - rule: "!has(self.role) || self.role != 'server' || !(has(self.data) || (has(self.stake) && has(self.stake.keySecretRef)) || ((has(self.stake) && has(self.stake.amount)) && self.stake.amount != 1))"
+                  message: "role server cannot be used with stake or data, since a server neither votes nor trains: remove them."
+                  fieldPath: .role
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new ValidatorNode in the other network.
                   fieldPath: .network
+                - rule: has(self.role) == has(oldSelf.role) && (!has(self.role) || self.role == oldSelf.role)
+                  message: role cannot be changed once set. Create a new ValidatorNode with the other role.
+                  fieldPath: .role
                 - rule: has(self.identity) == has(oldSelf.identity) && (!has(self.identity) || self.identity == oldSelf.identity)
                   message: identity cannot be changed once set. Create a new ValidatorNode to use another identity key.
                   fieldPath: .identity
@@ -1046,6 +1058,12 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
                               message: network must be lower-case letters, digits and "-", beginning with a letter, such as "default".
+                        role:
+                          description: "validator (default): trains, votes, holds shards and serves. server: only serves certified versions, and has no stake key."
+                          type: string
+                          enum:
+                            - validator
+                            - server
                         image:
                           description: "Container image. Default: the operator's own image."
                           type: string
@@ -1430,6 +1448,9 @@ spec:
                               x-kubernetes-preserve-unknown-fields: true
                           x-kubernetes-preserve-unknown-fields: true
                       x-kubernetes-validations:
+                        - rule: "!has(self.role) || self.role != 'server' || !(has(self.data) || (has(self.stake) && has(self.stake.keySecretRef)) || ((has(self.stake) && has(self.stake.amount)) && self.stake.amount != 1))"
+                          message: "role server cannot be used with stake or data, since a server neither votes nor trains: remove them."
+                          fieldPath: .role
                         - rule: "!(has(self.identity) && has(self.identity.secretRef)) && !(has(self.stake) && has(self.stake.keySecretRef))"
                           message: "template.spec must not name identity.secretRef or stake.keySecretRef: every validator needs keys of its own. Remove them, or create ValidatorNodes one by one."
                 updateStrategy:
@@ -1497,6 +1518,9 @@ spec:
                 - rule: has(self.template.spec.network) == has(oldSelf.template.spec.network) && (!has(self.template.spec.network) || self.template.spec.network == oldSelf.template.spec.network)
                   message: template.spec.network cannot be changed once set. Create a new ValidatorFleet in the other network.
                   fieldPath: .template.spec.network
+                - rule: has(self.template.spec.role) == has(oldSelf.template.spec.role) && (!has(self.template.spec.role) || self.template.spec.role == oldSelf.template.spec.role)
+                  message: template.spec.role cannot be changed once set. Create a new ValidatorFleet with the other role.
+                  fieldPath: .template.spec.role
                 - rule: has(self.template.spec.storage.storageClassName) == has(oldSelf.template.spec.storage.storageClassName) && (!has(self.template.spec.storage.storageClassName) || self.template.spec.storage.storageClassName == oldSelf.template.spec.storage.storageClassName)
                   message: template.spec.storage.storageClassName cannot be changed once set. Create a new ValidatorFleet to move to another storage class.
                   fieldPath: .template.spec.storage.storageClassName
@@ -3053,6 +3077,16 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
                               message: learning.earlyStopping.minDelta must be a decimal number in quotes such as "0.0005".
+                    validatorSelector:
+                      description: "Labels of the ValidatorNodes that train the model and vote on its versions. Default: all validators."
+                      type: object
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                            message: a label must be at most 63 letters, digits, "-", "_" and ".", beginning and ending with a letter or digit.
+                      maxProperties: 64
                     baseline:
                       description: "true: each validator also trains a copy of the model on its rows only, and status.alone shows its metrics. Default: false."
                       type: boolean
@@ -3184,6 +3218,16 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches(r'^(best|latest|bafy[a-z2-7]{55})$')
                           message: serving.version must be best, latest or the CID of a certified version, as in status.servedVersion.cid.
+                    validatorSelector:
+                      description: "Labels of the ValidatorNodes that compute answers. The others forward requests to them. Default: all."
+                      type: object
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                            message: a label must be at most 63 letters, digits, "-", "_" and ".", beginning and ending with a letter or digit.
+                      maxProperties: 64
                     receipts:
                       description: "Which answers are computed with exact arithmetic and signed. onRequest (default): those for which the client asks. always: all."
                       type: string
@@ -3255,6 +3299,9 @@ spec:
                 - rule: "!has(self.task) || self.task != 'regression' || !has(self.data) || !has(self.data.classes)"
                   message: "data.classes cannot be used with task: regression: remove it."
                   fieldPath: .data.classes
+                - rule: "!has(self.learning) || !has(self.learning.validatorSelector) || has(self.data)"
+                  message: "learning.validatorSelector needs data to train on: remove it, or use serving.validatorSelector."
+                  fieldPath: .learning.validatorSelector
                 - rule: "!(has(self.learning) && has(self.learning.target)) || !((!has(self.task) || self.task == 'classification')) || (self.learning.target.metric == 'accuracy' || self.learning.target.metric == 'loss' || self.learning.target.metric == 'balancedAccuracy' || self.learning.target.metric == 'f1' || self.learning.target.metric == 'auc')"
                   message: "learning.target.metric does not fit task: classification: set it to one of accuracy, loss, balancedAccuracy, f1, auc, or set task: regression."
                   fieldPath: .learning.target.metric
@@ -3453,6 +3500,12 @@ spec:
                 - rule: "!((has(self.learning) && has(self.learning.pace)) && self.learning.pace == 'adaptive' && (has(self.learning) && has(self.learning.privacy)))"
                   message: "learning.pace cannot be adaptive with learning.privacy, since the pace would reveal the number of rows: remove it."
                   fieldPath: .learning.pace
+                - rule: "!((has(self.learning) && has(self.learning.validatorSelector)) && (has(self.learning) && has(self.learning.audit)))"
+                  message: "learning.validatorSelector cannot be used with learning.audit, in which all validators check each other: remove one of them."
+                  fieldPath: .learning.validatorSelector
+                - rule: "!((has(self.learning) && has(self.learning.validatorSelector)) && (has(self.pipeline)))"
+                  message: "learning.validatorSelector cannot be used with pipeline, whose stages train on the holders of its shards: remove one of them."
+                  fieldPath: .learning.validatorSelector
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network

@@ -307,7 +307,7 @@ export const REASONS = {
   PrivacyBudgetSpent: 'PrivacyBudgetSpent',
   /** A job is not trained, since more work would not be paid now. */
   JobPaused: 'JobPaused',
-  /** The network has fewer validators than versions.minimumVoters, or none. Audits need two. */
+  /** The network has fewer validators than versions.minimumVoters, or none, or a selector matches too few. Audits need two. */
   TooFewValidators: 'TooFewValidators',
   /** The validators that are reporting have too little stake, or stake times factor, to certify a version. */
   QuorumLost: 'QuorumLost',

@@ -49,6 +49,7 @@ export {
 export { BATCH_NORMALIZATION_REFUSED, BUDGET_FIELDS, type Privacy } from './model/privacy.ts';
 export { weighsByRows } from './model/row-weights.ts';
 export type { DataSchema } from './model/schema.ts';
+export * from './model/selectors.ts';
 export { type ServingPolicy, servingPolicyOf } from './model/serving.ts';
 export * from './model/spec-fields.ts';
 export { mainMetricOf, parseMetrics, trainingMetricsOf } from './model/status-metrics.ts';

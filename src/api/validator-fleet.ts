@@ -48,6 +48,7 @@ const updateStrategy = z.object({
 /** Rules about changes of a fleet's spec. Fields that are immutable in a ValidatorNode are immutable in the template too. */
 export const fleetTransitions: readonly Transition[] = [
   immutable('template.spec.network', 'Create a new ValidatorFleet in the other network.'),
+  immutable('template.spec.role', 'Create a new ValidatorFleet with the other role.'),
   immutable('template.spec.storage.storageClassName', 'Create a new ValidatorFleet to move to another storage class.'),
   immutable('ordinals.start', 'Create a new ValidatorFleet with the other numbering.'),
 ];

@@ -8,7 +8,18 @@ import { WorkStatus } from './model/audit.ts';
 import { OwnReading } from './model/data.ts';
 import { DEFAULT_NETWORK, KEY_SECRET_NAMES, NAME_MAX } from './names.ts';
 import { amounts, size } from './quantity.ts';
-import { atMostOne, exactlyOne, immutable, integer, pick, type Transition, text, withRules } from './rules.ts';
+import {
+  atMostOne,
+  exactlyOne,
+  has,
+  immutable,
+  integer,
+  pick,
+  type Rule,
+  type Transition,
+  text,
+  withRules,
+} from './rules.ts';
 
 const imageName = text(
   /^[A-Za-z0-9][A-Za-z0-9._:/@-]*$/,
@@ -171,6 +182,7 @@ const podTemplate = z.looseObject({
 /** Rules about changes of a ValidatorNode's spec. */
 export const nodeTransitions: readonly Transition[] = [
   immutable('network', 'Create a new ValidatorNode in the other network.'),
+  immutable('role', 'Create a new ValidatorNode with the other role.'),
   immutable('identity', 'Create a new ValidatorNode to use another identity key.'),
   immutable('storage.storageClassName', 'Create a new ValidatorNode to move to another storage class.'),
   keySecretRefStays,
@@ -182,6 +194,13 @@ const nodeFields = z.object({
   network: label('network')
     .default(DEFAULT_NETWORK)
     .describe('Network to join. Validators in the same namespace and network learn together.'),
+  role: z
+    .enum(['validator', 'server'])
+    // No default, as for backend.
+    .optional()
+    .describe(
+      'validator (default): trains, votes, holds shards and serves. server: only serves certified versions, and has no stake key.',
+    ),
   image: imageName.optional().describe("Container image. Default: the operator's own image."),
   imagePullPolicy: z
     .enum(['Always', 'IfNotPresent', 'Never'])
@@ -237,10 +256,21 @@ const nodeFields = z.object({
   podTemplate: podTemplate.optional().describe('Changes to the generated pod: scheduling, labels, env, volumes.'),
 });
 
+const serverRule: Rule<z.output<typeof nodeFields>> = {
+  cel:
+    "!has(self.role) || self.role != 'server' || !(has(self.data) || " +
+    `${has('stake.keySecretRef')} || (${has('stake.amount')} && self.stake.amount != 1))`,
+  says: 'role server cannot be used with stake or data, since a server neither votes nor trains: remove them.',
+  at: '.role',
+  holds: ({ role, stake, data }) =>
+    role !== 'server' || ((data ?? stake.keySecretRef) === undefined && stake.amount === 1),
+};
+
 /** Spec of a ValidatorNode, also the template of a fleet. */
-export const ValidatorNodeSpec = withRules(nodeFields, [], nodeTransitions);
+export const ValidatorNodeSpec = withRules(nodeFields, [serverRule], nodeTransitions);
 /** Spec within a fleet's template. It cannot name keys, since each validator needs its own. */
 export const TemplateSpec = withRules(nodeFields, [
+  serverRule,
   {
     // The API server checks a default before it fills in the defaults of its fields, so every field may be absent.
     cel: '!(has(self.identity) && has(self.identity.secretRef)) && !(has(self.stake) && has(self.stake.keySecretRef))',
@@ -251,6 +281,10 @@ export const TemplateSpec = withRules(nodeFields, [
   },
 ]);
 export type ValidatorNodeSpec = z.output<typeof ValidatorNodeSpec>;
+
+/** Whether a ValidatorNode, or those of a template, only serve. */
+export const isServer = ({ spec }: { readonly spec: Pick<ValidatorNodeSpec, 'role'> }): boolean =>
+  spec.role === 'server';
 
 const count = z.int().min(0);
 /** A measured number as text, such as "0.957": statuses hold no floats. */

@@ -7,6 +7,7 @@ import {
   MAX_CHARTER_MODELS,
   MAX_LEASES,
   MAX_MODEL_LABELS,
+  type Member,
   type UnreadableModel,
 } from './charter.ts';
 import {
@@ -54,6 +55,8 @@ const member = z
     factor: factorPercent.exactOptional(),
     earlierFactor: factorPercent.exactOptional(),
     role: z.enum(['validator', 'observer', 'user']),
+    isServer: z.literal(true).exactOptional(),
+    labels: z.record(z.string(), z.string()).exactOptional(),
     notAfter: count,
     since: count.exactOptional(),
     storage: count.exactOptional(),
@@ -67,6 +70,13 @@ export const membersSchema = z
   .array(member)
   .max(2000)
   .refine((members) => isDistinct(members.map((m) => m.peerId)), 'contains a peer id twice');
+
+/** Releases up to 0.3.0 refuse a charter with an unknown role. They take a server for a user, which may fetch versions and counts nowhere. */
+export const encodedMembers = (members: readonly Member[]): readonly object[] =>
+  members.map((one) => (one.role === 'server' ? { ...one, role: 'user', isServer: true } : one));
+
+export const decodedMembers = (entries: z.output<typeof membersSchema>): readonly Member[] =>
+  entries.map(({ isServer, ...one }) => (isServer ? { ...one, role: 'server' } : one));
 
 const votingEntries = z
   .array(

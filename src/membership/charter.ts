@@ -5,15 +5,16 @@ import {
   type ModelSpec,
   type PretrainedPin,
   type TrainingSpec,
+  trains,
 } from '../api/index.ts';
 import type { ChainCharter } from './chain-charter.ts';
 import type { VotingEntry } from './voting.ts';
 
 /**
- * What a member may do. Validators learn, vote and hold chunks. An observer (the operator) only listens. A user sends requests to validators;
- * its gossip messages are ignored.
+ * What a member may do. Validators learn, vote and hold chunks. A server only answers requests. An observer (the operator) only listens.
+ * A user sends requests to validators; its gossip messages are ignored.
  */
-export type Role = 'validator' | 'observer' | 'user';
+export type Role = 'validator' | 'server' | 'observer' | 'user';
 
 /** A peer that may take part in the network. */
 export interface Member {
@@ -30,6 +31,8 @@ export interface Member {
   /** Its factor before the last change of the factors. Absent: the same. */
   readonly earlierFactor?: number;
   readonly role: Role;
+  /** Those labels of its ValidatorNode that the selectors of Models ask for. */
+  readonly labels?: Readonly<Record<string, string>>;
   /** Unix seconds when the membership ends; 0: never. */
   readonly notAfter: number;
   /** Unix seconds since its stake key may be in use: since the member exists, or 0 for a key that may be older. Absent where it does not matter. */
@@ -163,6 +166,10 @@ export interface Charter {
   /** Models that `openCharter` left out of `models`, to be reported. Not part of the signed charter. */
   readonly unreadable?: readonly UnreadableModel[];
 }
+
+/** The members that train a model and vote on its versions. */
+export const trainersOf = (members: readonly Member[], { spec }: Pick<CharterModel, 'spec'>): readonly Member[] =>
+  members.filter((member) => trains(member, spec));
 
 /** Whether a member is a seat of a joint network, of any owner. */
 export const isSeat = (member: Pick<Member, 'owner'>): boolean => member.owner !== undefined;

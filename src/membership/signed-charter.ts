@@ -8,6 +8,8 @@ import { bytesUpTo, DAG_CBOR, decodeChecked, encode, encodeChecked, MalformedErr
 import { chainCharterSchema } from './chain-charter.ts';
 import type { Charter } from './charter.ts';
 import {
+  decodedMembers,
+  encodedMembers,
   encodedModels,
   membersSchema,
   modelsSchema,
@@ -64,7 +66,7 @@ const fileSchema = z.object({
 export async function signCharter(charter: Charter, authorityKey: Uint8Array): Promise<SignedCharter> {
   const { privateKey } = parseIdentity(authorityKey);
   return refusing(async () => {
-    const members = encodeChecked(charter.members, membersSchema, block('members'));
+    const members = encodeChecked(encodedMembers(charter.members), membersSchema, block('members'));
     const models = encodeChecked(
       encodedModels(charter.models, (charter.joint ?? charter.chain) !== undefined),
       modelsSchema,
@@ -128,7 +130,7 @@ export async function openCharter(
       network: root.network,
       seq: root.seq,
       issuedAt: root.issuedAt,
-      members: decodeChecked(blockOf('members'), membersSchema, block('members')),
+      members: decodedMembers(decodeChecked(blockOf('members'), membersSchema, block('members'))),
       models,
       placements: decodeChecked(blockOf('placements'), placementsSchema, block('placements')),
       ...(root.chain && { chain: decodeChecked(blockOf('chain'), chainCharterSchema, block('chain')) }),

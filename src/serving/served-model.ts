@@ -23,6 +23,8 @@ const STARTING_MS = 20_000;
 
 export interface ServedModelOptions {
   readonly store: VersionStore;
+  /** Why the answers of a model must not be computed here. */
+  readonly whyElsewhere?: (model: CharterModel, needsReceipt: boolean) => string | undefined;
   readonly training: (uid: string) => Training | undefined;
   readonly cache: Pick<ModelCache, 'load'>;
   readonly pretrained: PretrainedOptions;

@@ -78,11 +78,17 @@ export class ServedModels {
     return [...this.#plain.values(), ...this.#signing.values()];
   }
 
-  /** A text says why the base of the model cannot answer here. */
+  /** A text says why the model cannot answer here. */
   #served(model: CharterModel, isSigning: boolean): ServedModel | string {
     const all = isSigning ? this.#signing : this.#plain;
-    const base = isPretrained(model) ? this.#base(model, isSigning) : undefined;
     const known = all.get(model.uid);
+    const elsewhere = this.#options.whyElsewhere?.(model, isSigning);
+    if (elsewhere !== undefined) {
+      // Requests that began before a selector was changed go on.
+      if (known?.isIdle === true || known?.problem !== undefined) remove(all, model.uid);
+      return elsewhere;
+    }
+    const base = isPretrained(model) ? this.#base(model, isSigning) : undefined;
     if (typeof base !== 'string' && known?.fits(model, base) === true) return known;
     remove(all, model.uid);
     if (typeof base === 'string') return base;

@@ -15,9 +15,11 @@ export class Neighbours {
     { readonly report: Report; readonly models: ModelsInTurn; readonly at: number }
   >();
   readonly #clock: () => number;
+  readonly #trains: (peer: string, uid: string) => boolean;
 
   /** @param clock monotonic milliseconds */
-  constructor(clock: () => number) {
+  constructor(clock: () => number, trains: (peer: string, uid: string) => boolean = () => true) {
+    this.#trains = trains;
     this.#clock = clock;
   }
 
@@ -47,12 +49,14 @@ export class Neighbours {
     return [...this.#reports.values()].every(({ report }) => (report.splits ?? 1) >= SPLIT_FORMAT);
   }
 
-  /** The recent reports of all members about a model. */
+  /** The recent reports about a model by those that train it. */
   reportsOf(uid: string): readonly ModelReport[] {
-    return [...this.#reports.keys()].flatMap((peer) => this.report(peer)?.models.find((one) => one.uid === uid) ?? []);
+    return [...this.#reports.keys()]
+      .filter((peer) => this.#trains(peer, uid))
+      .flatMap((peer) => this.report(peer)?.models.find((one) => one.uid === uid) ?? []);
   }
 
-  /** Ages of a model, from the recent reports of all members. */
+  /** Ages of a model, from those reports. */
   agesOf(uid: string): readonly number[] {
     return this.reportsOf(uid).map(({ age }) => age);
   }

@@ -1,6 +1,13 @@
-import { deepEqual } from '../base/index.ts';
+import { deepEqual, dropOldest } from '../base/index.ts';
 import type { PartitionSlot } from '../data/index.ts';
-import { type Charter, isCurrent, localMembers, type Member } from '../membership/index.ts';
+import {
+  type Charter,
+  isCurrent,
+  localMembers,
+  MAX_CHARTER_MODELS,
+  type Member,
+  trainersOf,
+} from '../membership/index.ts';
 import type { Overlay } from '../overlay/index.ts';
 
 /** Compares numbers within names as numbers. */
@@ -48,26 +55,69 @@ export function slotOf(validators: readonly Member[], peerId: string): Partition
 /** What follows from one list of validators. */
 interface Listing {
   readonly validators: readonly Member[];
+  readonly self?: Member | undefined;
   readonly ids: readonly string[];
   readonly others: readonly Member[];
   readonly otherIds: ReadonlySet<string>;
 }
 
+/** Chooses the members of a roster, given the current validators of a charter. */
+type Choice = (validators: readonly Member[], charter: Charter) => readonly Member[];
+
 /** The validators of the own owner in the active charter. Topology knows those of others. */
 export class Roster {
   readonly #overlay: Pick<Overlay, 'peerId' | 'charter' | 'peers'>;
   readonly #now: () => number;
+  readonly #choose: Choice;
+  #chosen = { from: NOBODY, members: NOBODY };
+  #withServers: Roster | undefined;
+  /** By uid of the model. */
+  readonly #trainers = new Map<string, Roster>();
   #cached: Listing = { validators: NOBODY, ids: [], others: [], otherIds: new Set() };
   #local: { readonly charter: Charter | undefined; readonly ids: ReadonlySet<string> } | undefined;
 
   /** @param now unix milliseconds */
-  constructor(overlay: Pick<Overlay, 'peerId' | 'charter' | 'peers'>, now: () => number) {
+  constructor(
+    overlay: Pick<Overlay, 'peerId' | 'charter' | 'peers'>,
+    now: () => number,
+    choose: Choice = (all) => all,
+  ) {
     this.#overlay = overlay;
     this.#now = now;
+    this.#choose = choose;
   }
 
+  /** The roster in which servers count as validators: all that take requests and pass on chunks. */
+  get withServers(): Roster {
+    this.#withServers ??= new Roster(this.#overlay, this.#now, (all, { members }) => [
+      ...all,
+      ...members.filter(({ role }) => role === 'server'),
+    ]);
+    return this.#withServers;
+  }
+
+  /** The roster of those that train a model. It follows later charters. */
+  trainersOf(uid: string): Roster {
+    const roster =
+      this.#trainers.get(uid) ??
+      new Roster(this.#overlay, this.#now, (all, { models }) => {
+        const model = models.find((one) => one.uid === uid);
+        return model === undefined ? all : trainersOf(all, model);
+      });
+    dropOldest(this.#trainers.set(uid, roster), MAX_CHARTER_MODELS);
+    return roster;
+  }
+
+  /** Undefined while this process is not in the roster. */
+  readonly self = (): Member | undefined => this.#listing().self;
+
   /** All, this one included while it is a member. */
-  readonly validators = (): readonly Member[] => validatorsOf(this.#overlay.charter, this.#now() / 1000);
+  readonly validators = (): readonly Member[] => {
+    const { charter } = this.#overlay;
+    const from = validatorsOf(charter, this.#now() / 1000);
+    if (from !== this.#chosen.from) this.#chosen = { from, members: charter ? this.#choose(from, charter) : NOBODY };
+    return this.#chosen.members;
+  };
 
   readonly others = (): readonly Member[] => this.#listing().others;
 
@@ -97,7 +147,8 @@ export class Roster {
     const ids = validators.map(({ peerId }) => peerId);
     const others = validators.filter(({ peerId }) => peerId !== this.#overlay.peerId);
     const otherIds = new Set(others.map(({ peerId }) => peerId));
-    this.#cached = { validators, ids: deepEqual(ids, before.ids) ? before.ids : ids, others, otherIds };
+    const self = validators[ids.indexOf(this.#overlay.peerId)];
+    this.#cached = { validators, self, ids: deepEqual(ids, before.ids) ? before.ids : ids, others, otherIds };
     return this.#cached;
   }
 }

@@ -14,8 +14,8 @@ export type Resource =
 
 /** Who trains, votes and may read in the network. Any charter can bring another topology, so do not keep one. */
 export interface Topology {
-  /** The validators that this one exchanges models with, itself included. */
-  trainers(): readonly Member[];
+  /** The validators that this one exchanges models with, itself included. @param uid of one model, which may select fewer */
+  trainers(uid?: string): readonly Member[];
   /** The trainers that belong to other owners. */
   partners(): readonly Member[];
   /** The other trainers that are connected. */
@@ -37,20 +37,30 @@ export interface Topology {
   manifestFormat(): number;
 
   /** Those that propose and vote. */
-  voters(): readonly Member[];
+  voters(uid?: string): readonly Member[];
   /** Whether the own fleet gets certificates and versions through this validator. */
   isRelay(): boolean;
   /** Whose reports confirm ages and times for doppelganger protection. */
-  witnesses(): readonly Pick<Member, 'peerId' | 'weight'>[];
+  witnesses(uid?: string): readonly Pick<Member, 'peerId' | 'weight'>[];
   /** Whose report this is, and what counts of it; undefined if the sender is no witness. */
   testimony(from: string, report: Report): { readonly witness: string; readonly report: Report } | undefined;
 
   mayRead(peer: string, resource: Resource): boolean;
 }
 
-/** All validators of the charter train and vote. Its members may read everything, and others nothing. */
+const trainersIn =
+  (roster: Roster) =>
+  (uid?: string): readonly Member[] =>
+    (uid === undefined ? roster : roster.trainersOf(uid)).validators();
+
+/** The connected peers that may have a version. Servers have it even while no validator runs. */
+export const sourcesOf = (topology: Topology, roster: Roster): readonly string[] => [
+  ...new Set([...topology.peers(), ...roster.withServers.peers()]),
+];
+
+/** The validators that a model selects train it and vote on it. Members of the charter may read everything, and others nothing. */
 export const oneOwner = (roster: Roster, neighbours: Neighbours): Topology => ({
-  trainers: roster.validators,
+  trainers: trainersIn(roster),
   partners: () => [],
   peers: roster.peers,
   ownerOf: () => undefined,
@@ -61,9 +71,9 @@ export const oneOwner = (roster: Roster, neighbours: Neighbours): Topology => ({
   seatView: () => undefined,
   knowSplits: () => neighbours.knowSplits(),
   manifestFormat: () => neighbours.manifestFormat(),
-  voters: roster.validators,
+  voters: trainersIn(roster),
   isRelay: () => false,
-  witnesses: roster.validators,
+  witnesses: trainersIn(roster),
   testimony: (from, report) => (roster.isOutsider(from) ? undefined : { witness: from, report }),
   mayRead: (peer) => !roster.isOutsider(peer),
 });

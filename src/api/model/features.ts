@@ -18,6 +18,7 @@ const features = {
   compression: { title: 'compression', path: 'learning.compression' },
   receipts: { title: 'receipts', path: 'serving.receipts', value: 'always' },
   pace: { title: 'adaptive pace', path: 'learning.pace', value: 'adaptive' },
+  trainers: { title: 'selected trainers', path: 'learning.validatorSelector' },
   agreement: { title: 'joint network' },
   job: { title: 'job' },
 };
@@ -91,6 +92,26 @@ export const PAIRS: readonly Pair[] = [
     of: ['pace', 'job'],
     is: 'refused',
     says: 'learning.pace cannot be adaptive in a job, whose budget sets the pace: remove it.',
+  },
+  {
+    of: ['trainers', 'audits'],
+    is: 'refused',
+    says: 'learning.validatorSelector cannot be used with learning.audit, in which all validators check each other: remove one of them.',
+  },
+  {
+    of: ['trainers', 'pipeline'],
+    is: 'refused',
+    says: 'learning.validatorSelector cannot be used with pipeline, whose stages train on the holders of its shards: remove one of them.',
+  },
+  {
+    of: ['trainers', 'agreement'],
+    is: 'refused',
+    says: 'learning.validatorSelector cannot be used in a joint network, whose seats vote on all models: remove it.',
+  },
+  {
+    of: ['trainers', 'job'],
+    is: 'refused',
+    says: 'learning.validatorSelector cannot be used in a job, whose validators the chain names: remove it.',
   },
   { of: ['audits', 'privacy'], is: 'limited', says: 'Nothing is audited, since no other validator has the rows.' },
   { of: ['pace', 'audits'], is: 'limited', says: 'The pace stays fixed, since auditors need a known rate of updates.' },

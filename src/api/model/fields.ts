@@ -152,6 +152,8 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   }),
   'learning.earlyStopping': agreed('0.3.0', { fields: ['patience'] }),
   'learning.earlyStopping.minDelta': agreed('0.4.0'),
+  // features.ts refuses it in agreements and jobs.
+  'learning.validatorSelector': agreed('0.4.0', { views: [] }),
   // It trains another copy of the model, which changes no version.
   'learning.baseline': local('0.3.0', { views: ['evidence'], olderReaders: 'ignore' }),
 
@@ -174,6 +176,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   }),
   'serving.receipts': local('0.3.0', { olderReaders: 'ignore', newValues: { '0.3.0': oneOf(['always']) } }),
   'serving.apiKeySecretRef': local('0.3.0', { ...SECRET, sentTo: [] }),
+  'serving.validatorSelector': local('0.4.0'),
   'serving.prefixCache': local('0.4.0', { olderReaders: 'ignore' }),
   'serving.service': local('0.4.0', { olderReaders: 'ignore', fields: ['type', 'annotations'] }),
 

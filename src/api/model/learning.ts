@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { selector } from '../metadata.ts';
 import { decimal } from '../quantity.ts';
 import { atMostOne, fieldAt, integer, type Rule, withRules } from '../rules.ts';
 import { UNSTORED_DEFAULT } from '../structural.ts';
@@ -263,6 +264,9 @@ export const learning = withRules(
       })
       .optional()
       .describe('Stop training when it no longer lowers the loss on the validation rows. Default: training goes on.'),
+    validatorSelector: selector
+      .optional()
+      .describe('Labels of the ValidatorNodes that train the model and vote on its versions. Default: all validators.'),
     baseline: z
       .boolean()
       .optional()

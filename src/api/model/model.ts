@@ -104,6 +104,12 @@ export const ModelSpec = withRules(
       at: '.data.classes',
       holds: (self) => self.task !== 'regression' || self.data?.classes === undefined,
     },
+    {
+      cel: '!has(self.learning) || !has(self.learning.validatorSelector) || has(self.data)',
+      says: 'learning.validatorSelector needs data to train on: remove it, or use serving.validatorSelector.',
+      at: '.learning.validatorSelector',
+      holds: (self) => self.learning.validatorSelector === undefined || self.data !== undefined,
+    },
     ...taskRules,
     ...pretrainedRules,
     ...schemaRules,

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { annotations, objectName } from '../metadata.ts';
+import { annotations, objectName, selector } from '../metadata.ts';
 import { type Rule, text } from '../rules.ts';
 
 /** Which version of a model answers, and who may ask. */
@@ -14,6 +14,9 @@ export const serving = z.object({
       'best: the certified version with the lowest loss on the validation rows. latest: the weights in training. A CID: that ' +
         'certified version, to roll back. Default: best; latest for Models that were created with release 0.2.0 or earlier.',
     ),
+  validatorSelector: selector
+    .optional()
+    .describe('Labels of the ValidatorNodes that compute answers. The others forward requests to them. Default: all.'),
   receipts: z
     .enum(['onRequest', 'always'])
     // No default: it would change the digests of existing specs.

@@ -172,6 +172,7 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
       REASONS.Pending,
       REASONS.InProgress,
       REASONS.NoReports,
+      REASONS.TooFewValidators,
       REASONS.ScaledToZero,
       REASONS.ApiKeyMissing,
       REASONS.ApiKeyInvalid,

@@ -1,5 +1,5 @@
 /** The validators in the cluster that can have deposits. */
-import { isJointNetwork, type Network, type ValidatorNode } from '../../api/index.ts';
+import { isJointNetwork, isServer, type Network, type ValidatorNode } from '../../api/index.ts';
 import { compareNames } from '../../base/index.ts';
 import { type Address, addressOfKey } from '../../chain/index.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
@@ -25,7 +25,10 @@ export interface StakeKey {
 export async function validatorsOf({ client, namespace }: Connection, network: string): Promise<ValidatorNode[]> {
   const { items } = await client.list(listedKinds.nodes, { namespace });
   return items
-    .filter(({ metadata, spec }) => spec.network === network && metadata.deletionTimestamp === undefined)
+    .filter(
+      ({ metadata, spec }) =>
+        spec.network === network && !isServer({ spec }) && metadata.deletionTimestamp === undefined,
+    )
     .sort((a, b) => compareNames(a.metadata.name, b.metadata.name));
 }
 

@@ -1,5 +1,5 @@
 /** Checks that a network in which stakes differ has enough voters, and that its versions do not depend on a few well-rated ones. Pure. */
-import type { ValidatorNode } from '../../api/index.ts';
+import { isServer, type ValidatorNode } from '../../api/index.ts';
 import type { Facts } from './facts.ts';
 import { type Finding, findingsOf } from './finding.ts';
 
@@ -10,7 +10,10 @@ const { warning } = findingsOf('stakes');
 
 export function checkStakes({ listed }: Facts): readonly Finding[] {
   if ('unknown' in listed) return [];
-  const networks = Map.groupBy(listed.value.nodes, ({ spec }) => spec.network);
+  const networks = Map.groupBy(
+    listed.value.nodes.filter((node) => !isServer(node)),
+    ({ spec }) => spec.network,
+  );
   return [...networks].flatMap(([network, nodes]) => checkSize(network, nodes).concat(checkFactors(network, nodes)));
 }
 

@@ -1,5 +1,5 @@
 /** Finds the keys of a validator and the Secrets that contain them. */
-import { KEY_FILE, keySecretName, type ValidatorNode } from '../../api/index.ts';
+import { isServer, KEY_FILE, keySecretName, type ValidatorNode } from '../../api/index.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
 import { failed } from '../../client/errors.ts';
 import { type Client, type Existing, Secret } from '../../kube/index.ts';
@@ -33,6 +33,8 @@ export async function readValidatorKey(
   node: ValidatorNode,
   kind: KeyKind,
 ): Promise<KeyWithSecret> {
+  if (kind === 'stake' && isServer(node))
+    throw failed(`${node.metadata.name} is a server, which has no stake key.`, 'List the keys: murmur key list');
   const name = keySecretName(node, kind);
   const secretObject = await client.find(Secret, { namespace, name });
   const text = secretObject?.data?.[KEY_FILE[kind]];

@@ -1,5 +1,5 @@
 /** The commands that run in pods, and the embedded cluster that runs such pods. */
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { FILES, MOUNTS, PORTS } from '../../api/pod-layout.ts';
 import { readAddress, readCount, readNames, readNetwork, withExamples } from '../flags.ts';
 import type { Io } from '../io.ts';
@@ -40,6 +40,12 @@ export function addValidator(program: Command, io: Io): void {
     .requiredOption('--name <name>', 'name of the ValidatorNode')
     .requiredOption('--network <namespace/network>', 'network to join', readNetwork)
     .requiredOption('--authority <peer id>', 'peer id of the key that signs the charter')
+    .addOption(
+      new Option('--role <role>', 'a server only serves certified versions, and needs no signer').choices([
+        'validator',
+        'server',
+      ]),
+    )
     .option('--identity <file>', 'libp2p identity key', FILES.identityKey)
     .option('--charter <file>', 'mounted file with the newest charter', FILES.charter)
     .option('--state-dir <folder>', 'persistent folder', MOUNTS.validatorState)

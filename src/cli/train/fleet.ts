@@ -1,5 +1,5 @@
 /** Chooses the validators that train a Model. Pure. */
-import { API_VERSION, DEFAULT_NETWORK, type ValidatorNode } from '../../api/index.ts';
+import { API_VERSION, DEFAULT_NETWORK, isServer, type ValidatorNode } from '../../api/index.ts';
 import { parseQuantity } from '../../base/index.ts';
 import type { Listed } from '../../client/cluster/list.ts';
 import { failed, usageError } from '../../client/errors.ts';
@@ -56,7 +56,7 @@ export function chooseFleet({ fleets, nodes, networks = [] }: Listed, options: F
   const specs = [
     ...fleets.flatMap(({ spec }) => Array.from({ length: spec.replicas }, () => spec.template.spec)),
     ...nodes.filter(({ metadata }) => !metadata.ownerReferences?.length).map(({ spec }) => spec),
-  ];
+  ].filter((spec) => !isServer({ spec }));
   const members = Map.groupBy(specs, ({ network }) => network);
   const joint = networks.filter(({ spec }) => spec.owner !== undefined).map(({ metadata }) => metadata.name);
   const usable = [...members]

@@ -1,5 +1,5 @@
 /** Follows a Model until it no longer improves. */
-import { findCondition, MODEL_CONDITIONS, type Model, REASONS, UNTRAINABLE } from '../../api/index.ts';
+import { findCondition, isServer, MODEL_CONDITIONS, type Model, REASONS, UNTRAINABLE } from '../../api/index.ts';
 import { deepEqual } from '../../base/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { type Listed, listFleets } from '../../client/cluster/list.ts';
@@ -61,7 +61,7 @@ async function untilDone(
     const model = currentOf(written, listed);
     if ((model.status?.observedGeneration ?? 0) < (model.metadata.generation ?? 0)) continue;
     if (isDone(model) && (await isAboutPresentData(connection, model, listed, io))) return model;
-    const nodes = listed.nodes.filter(({ spec }) => spec.network === model.spec.network);
+    const nodes = listed.nodes.filter(({ spec }) => spec.network === model.spec.network && !isServer({ spec }));
     const state = fleetState({ models: [model], nodes, fleets: [], shards: [] }, io.now());
     const fault = state.problems.find(
       ({ kind, reason }) =>

@@ -7,6 +7,7 @@ import {
   factorsOfHeight,
   isVersionName,
   isVouchedFor,
+  trainersOf,
   votingRuleAt,
 } from '../../membership/index.ts';
 import {
@@ -133,7 +134,7 @@ function checkInSet(
  * signers remain, as after scaling down, the charter itself may confirm the version.
  */
 function checkAmongMembers(shown: MemberCertificate, { charter, model, now }: Expected): Checked {
-  const members = [...currentMembers(charter, now).values()].filter(({ role }) => role === 'validator');
+  const members = trainersOf([...currentMembers(charter, now).values()], model);
   const keys = new Set(members.map(({ stakeKey }) => stakeKey));
   const certificate = { ...shown, signatures: shown.signatures.filter(({ voter }) => keys.has(voter)) };
   const { versions } = model.spec;

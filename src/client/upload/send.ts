@@ -1,5 +1,5 @@
 /** Sends an upload to a network, through a port forward to one of its validators. The others fetch it from that one. */
-import { PORTS } from '../../api/index.ts';
+import { isServer, PORTS } from '../../api/index.ts';
 import { backoffMs } from '../../base/index.ts';
 import { runningIn } from '../cluster/choose.ts';
 import type { Connection } from '../cluster/connection.ts';
@@ -71,7 +71,7 @@ export async function sendUpload(
 async function podsOf({ connection, network, node }: SendOptions, signal: AbortSignal): Promise<readonly string[]> {
   const { items } = await connection.client.list(listedKinds.nodes, { namespace: connection.namespace, signal });
   // One that is being deleted could take the only copy with it.
-  const nodes = items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const nodes = items.filter((one) => one.metadata.deletionTimestamp === undefined && !isServer(one));
   return runningIn(network, { nodes }).flatMap((each) => (node === undefined || each.node === node ? [each.pod] : []));
 }
 

@@ -224,7 +224,7 @@ function observeFleet({ stores, key }: ReconcileContext, deps: Dependencies): Fl
     models: lookup.modelsOf(stores, namespace, network),
     received,
     networkMembers: () =>
-      lookup.nodesOf(stores, namespace, network).map((node) => networkMemberOf(stores, node, deps.leaving)),
+      lookup.nodesWithServersOf(stores, namespace, network).map((node) => networkMemberOf(stores, node, deps.leaving)),
     electorate: () => electorateOf(stores, namespace, network, deps.leaving, deps.now()),
   };
 }

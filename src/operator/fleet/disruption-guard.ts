@@ -1,4 +1,5 @@
-import { isTrue, SHARD_CONDITIONS } from '../../api/index.ts';
+import { isTrue, SHARD_CONDITIONS, selectable, trains } from '../../api/index.ts';
+import { cappedWeights } from '../../trust/index.ts';
 import type { ModelShard } from '../kinds.ts';
 import { isCertified, isWanted } from '../shard/holders.ts';
 import { type ServingWorld, servingBlocker } from './serving-guard.ts';
@@ -22,6 +23,8 @@ export function disruptionGuard(
         ? `without ${name}, at most half of the stake times factor of the network would be online`
         : `without ${name}, less than two thirds of the voting weight of the network would be online`;
     }
+    const stalled = modelLosingQuorum(world, voters, name);
+    if (stalled !== undefined) return `without ${name}, the trainers of Model ${stalled} would have no quorum`;
     const online = new Set(voters.filter((voter) => voter.online && voter.name !== name).map((voter) => voter.name));
     const shard = world.shards.find((one) => isCertified(one) && isLastCopy(one, name, online, world.spares));
     if (shard !== undefined) return `${name} has the only complete copy of ${shard.metadata.name} that is online`;
@@ -32,6 +35,20 @@ export function disruptionGuard(
     return undefined;
   };
 }
+
+/** The validators that a Model selects for training have a quorum of their own. */
+const modelLosingQuorum = (
+  { models, networkMembers }: ServingWorld,
+  voters: readonly Voter[],
+  name: string,
+): string | undefined =>
+  models.find(({ spec }) => {
+    if (spec.learning.validatorSelector === undefined) return false;
+    const trainers = new Set(
+      networkMembers().flatMap(({ node }) => (trains(selectable(node), spec) ? node.metadata.name : [])),
+    );
+    return !keepsQuorumWithout(cappedWeights(voters.filter((voter) => trainers.has(voter.name))), name);
+  })?.metadata.name;
 
 /**
  * Whether the validator has the only complete copy of the shard that is online. A shard of which the spec wants a single copy

@@ -1,7 +1,8 @@
 /** Keeps a rollout from stopping the last validator that serves a Model. Pure. See ADR 75. */
-import { findCondition, modelUid, NODE_CONDITIONS } from '../../api/index.ts';
+import { findCondition, modelUid, NODE_CONDITIONS, selectable, serves } from '../../api/index.ts';
 import type { Model } from '../kinds.ts';
 import { CORDONED_BY_FLEET } from '../labels.ts';
+import { effectiveSpec } from '../model/default-version.ts';
 import { isFresh, modelReport } from '../network/received-report.ts';
 import { isConvicted } from '../network/weights.ts';
 import { isPodReady } from '../node/pod-state.ts';
@@ -25,12 +26,13 @@ export function servingBlocker(
   const { models, now } = world;
   const served = models.filter((model) => servedAt(world, name, model) > 0);
   if (served.length === 0) return undefined;
-  const others = world
+  const staying = world
     .networkMembers()
     .filter((member) => member.node.metadata.name !== name && stays(member))
     .map((member) => (stopping.has(member.node.metadata.name) ? { ...member, isReplaced: true } : member));
   for (const model of served) {
-    if (others.some((member) => serves(world, member, model))) continue;
+    const others = staying.filter(({ node }) => serves(selectable(node), effectiveSpec(model)));
+    if (others.some((member) => isServing(world, member, model))) continue;
     const only = `only ${name} serves Model ${model.metadata.name}`;
     if (others.some(({ pod, isReplaced }) => isReplaced && isPodReady(pod))) return only;
     const deadline = Math.max(...others.map(startedAt)) + LOADING_MS;
@@ -51,7 +53,7 @@ function servedAt({ received, now }: ServingWorld, name: string, model: Model): 
 }
 
 /** The last report may be that of the pod before. Times of pods are rounded down to seconds. */
-const serves = (world: ServingWorld, member: NetworkMember, model: Model): boolean =>
+const isServing = (world: ServingWorld, member: NetworkMember, model: Model): boolean =>
   isPodReady(member.pod) &&
   !member.isReplaced &&
   servedAt(world, member.node.metadata.name, model) > startedAt(member) + 1000;

@@ -1,4 +1,4 @@
-import { isTrue, type ValidatorNodeStatus } from '../../api/index.ts';
+import { isServer, isTrue, type ValidatorNodeStatus } from '../../api/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { isFresh, type ReceivedReport } from '../network/received-report.ts';
 import { isStopped } from '../node/stopped.ts';
@@ -109,7 +109,7 @@ export function nodeMetrics(gauges: Gauges) {
       }
       const labels = { namespace, network: spec.network, validator: name };
       ready.set(labels, isTrue({ status }, 'Ready') ? 1 : 0);
-      stake.set(labels, spec.stake.amount);
+      stake.set(labels, isServer({ spec }) ? 0 : spec.stake.amount);
       set(factor, labels, numberOf(status.stake?.factor));
       set(votingWeight, labels, numberOf(status.stake?.votingWeight));
       unmet.set(labels, unmetConditions(status.conditions));

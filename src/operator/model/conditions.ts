@@ -23,7 +23,7 @@ import { reportingVotes } from './reporting-votes.ts';
 import { servingCondition, WRONG_SERVING } from './serving-condition.ts';
 import { storedCondition } from './stored-condition.ts';
 import { isTrainingStopped, reachedOf } from './target-progress.ts';
-import { isAnswered, stillLoading } from './working-condition.ts';
+import { amongServing, isAnswered, stillLoading } from './working-condition.ts';
 import { counts, currentReports, isScaledToZero, type ModelWorld, recentReports } from './world.ts';
 
 /** Every condition of a Model, Ready first. One that is undefined does not apply, and is removed from the status. */
@@ -82,7 +82,9 @@ function failureOf(
 /** Condition Ready while requests fail. They do not with the last known API key. */
 function notServing(found: Findings, { status, reason, message }: DesiredCondition): DesiredCondition | undefined {
   const isHarmless = reason === REASONS.ApiKeyUnreadable;
-  return status === 'True' || (isHarmless && isAnswered(found)) ? undefined : falseCondition('Ready', reason, message);
+  return status === 'True' || (isHarmless && isAnswered(amongServing(found)))
+    ? undefined
+    : falseCondition('Ready', reason, message);
 }
 
 function trainingCondition(found: Findings, serving: DesiredCondition): DesiredCondition {
@@ -98,8 +100,10 @@ function trainingCondition(found: Findings, serving: DesiredCondition): DesiredC
     return falseCondition(
       'Ready',
       REASONS.TooFewValidators,
-      `Network ${model.spec.network} has ${voters} validators, but ${neededVoters} are needed to certify a version. ` +
-        `Create a ValidatorFleet with template.spec.network: ${model.spec.network}, or scale up the present one.`,
+      model.spec.learning.validatorSelector !== undefined
+        ? `learning.validatorSelector matches ${voters} validators, but ${neededVoters} are needed to certify a version. Compare it with kubectl get vn --show-labels.`
+        : `Network ${model.spec.network} has ${voters} validators, but ${neededVoters} are needed to certify a version. ` +
+            `Create a ValidatorFleet with template.spec.network: ${model.spec.network}, or scale up the present one.`,
     );
   }
   if (reports.length > 0 && reportingVotes(found, reports).isEnough)
@@ -256,6 +260,7 @@ function replicatedCondition(found: Findings): DesiredCondition {
     );
   }
   if (isScaledToZero(found)) return stopped('Replicated', found);
+  if (found.hasNoShards) return trueCondition('Replicated', REASONS.Reconciled, 'Each server keeps all files.');
   const count = shardCountOf(model, shards);
   const short = shards.filter((shard) => !isReplicated(found, shard));
   const ready = shards.length - short.length;

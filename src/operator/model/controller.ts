@@ -1,4 +1,4 @@
-import { isTrue, type ModelStatus, modelUid, NODE_CONDITIONS, serviceName } from '../../api/index.ts';
+import { type ModelStatus, modelUid, serviceName } from '../../api/index.ts';
 import {
   Controller,
   type Existing,
@@ -11,8 +11,6 @@ import type { Dependencies } from '../dependencies.ts';
 import type { Feature } from '../feature.ts';
 import { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import { networkKey } from '../network/network-key.ts';
-import { isConvicted } from '../network/weights.ts';
-import { factorOf } from '../node/stake-status.ts';
 import { isStopped } from '../node/stopped.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
 import { perform } from '../reconcile/perform.ts';
@@ -21,8 +19,10 @@ import { requeueAfter } from '../reconcile/requeue.ts';
 import { StatusWriter } from '../reconcile/status-writer.ts';
 import { throttled } from '../reconcile/throttle.ts';
 import { keysOf, lookup, watched } from '../watch/watched.ts';
+import { effectiveSpec } from './default-version.ts';
 import { stagesOf, tooFewLayers } from './division.ts';
 import { modelEvents } from './events.ts';
+import { isOnServersAlone, isOutOfService, learnersOf } from './learners.ts';
 import { Curves } from './learning-curve.ts';
 import { planModel, takenNames, tooLarge } from './plan.ts';
 import { planService, rememberedDefault, takenService } from './service.ts';
@@ -36,8 +36,6 @@ const NEW_LOSS_MS = 60_000;
 
 /** Retry delay after the API server has refused a child, or while a foreign object has its name. */
 const REFUSED_RETRY_MS = 10_000;
-
-const isOutOfService = (node: ValidatorNode): boolean => !isTrue(node, NODE_CONDITIONS.PodReady) || isConvicted(node);
 
 const importantFields = (status: ModelStatus): unknown => [
   status.alone === undefined,
@@ -77,7 +75,13 @@ export function modelController(deps: Dependencies, features: readonly Feature[]
         ({ metadata, spec }, stores) => keysOf(lookup.modelsOf(stores, metadata.namespace ?? '', spec.network)),
         {
           ...watched.nodes,
-          on: (node) => [node.metadata.deletionTimestamp, node.spec, isStopped(node), isOutOfService(node)],
+          on: (node) => [
+            node.metadata.deletionTimestamp,
+            node.metadata.labels,
+            node.spec,
+            isStopped(node),
+            isOutOfService(node),
+          ],
         },
       )
       .owns(Service, watched.services)
@@ -103,7 +107,9 @@ async function reconcileModel(
   const nodes = lookup.nodesOf(stores, namespace, model.spec.network);
   const models = lookup.modelsOf(stores, namespace, model.spec.network);
   const stages = stagesOf({ model, shards: shards(), nodes, models });
-  const seen = { model, shards: shards(), namespaceTerminating, stages };
+  const everyNode = () => lookup.nodesWithServersOf(stores, namespace, model.spec.network);
+  const hasNoShards = isOnServersAlone(model.spec, everyNode());
+  const seen = { model, shards: shards(), namespaceTerminating, stages, hasNoShards };
   const actions = planModel(seen);
   if (actions.length > 0) await checkUnchanged(context, Model, model);
   const parts = await Promise.all(features.flatMap((feature) => feature.model?.part(stores, model) ?? []));
@@ -118,18 +124,11 @@ async function reconcileModel(
   const apiKey = await deps.apiKeys.refresh(context.client, model);
   if (apiKey?.isChanged) deps.reports.networks.wake(networkKey(namespace, model.spec.network));
   const overlay = `${namespace}/${model.spec.network}`;
+  const spec = effectiveSpec(model, serving.defaultVersion);
   const received = {
     model,
     now: deps.now(),
-    learners: lookup.nodesOf(stores, namespace, model.spec.network).map((node) => ({
-      node: node.metadata.name,
-      weight: node.spec.stake.amount,
-      factor: factorOf(node),
-      leaving: node.metadata.deletionTimestamp !== undefined,
-      stopped: isStopped(node),
-      isOutOfService: isOutOfService(node),
-      received: deps.reports.received(overlay, node.metadata.name),
-    })),
+    ...learnersOf(spec, everyNode(), (node) => deps.reports.received(overlay, node)),
   };
   const { target } = model.spec.learning;
   // Training starts again with other data, and after the weights were lost.
@@ -137,6 +136,7 @@ async function reconcileModel(
   const world: ModelWorld = {
     ...received,
     ...serving,
+    hasNoShards,
     apiKey: apiKey?.state,
     curve: target === undefined ? [] : curves.record(run, target, worstValue(received)),
     shards: shards().filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === model.metadata.uid)),

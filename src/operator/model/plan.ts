@@ -16,6 +16,8 @@ export interface ModelShards {
   /** Every ModelShard of the namespace that names the model. */
   readonly shards: readonly Existing<ModelShard>[];
   readonly namespaceTerminating: boolean;
+  /** Only servers run it, and each has all files. */
+  readonly hasNoShards?: boolean;
   /** With a pipeline: the layers of each shard. */
   readonly stages?: readonly LayerRange[] | undefined;
 }
@@ -24,11 +26,17 @@ export interface ModelShards {
  * Creates a ModelShard for each part that versions are divided into. If the number of parts changes, shards are deleted and
  * created again, since each now stands for other chunks. Shards that a user created are not changed.
  */
-export function planModel({ model, shards, namespaceTerminating, stages }: ModelShards): readonly Action[] {
+export function planModel({
+  model,
+  shards,
+  namespaceTerminating,
+  stages,
+  hasNoShards,
+}: ModelShards): readonly Action[] {
   if (model.metadata.deletionTimestamp !== undefined || namespaceTerminating) return [];
   // A status that was lost must not take the stages with it.
   if (stages?.length === 0) return [];
-  const count = stages?.length ?? model.spec.shards.count;
+  const count = hasNoShards ? 0 : (stages?.length ?? model.spec.shards.count);
   const mine = shards.filter((shard) => controllerOf(shard)?.uid === model.metadata.uid);
   const actions: Action[] = [];
   for (let index = 0; index < count; index++) {

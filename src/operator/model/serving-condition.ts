@@ -6,7 +6,7 @@ import { effectiveSpec } from './default-version.ts';
 import type { Findings } from './findings.ts';
 import { reportedProblem } from './pretrained-condition.ts';
 import { missingStage } from './stages-condition.ts';
-import { isAnswered } from './working-condition.ts';
+import { amongServing, isAnswered } from './working-condition.ts';
 import { counts, isScaledToZero } from './world.ts';
 
 /** Time that validators get to find a pinned version among their own and those of their neighbours. */
@@ -21,19 +21,22 @@ export const WRONG_SERVING: ReadonlySet<Reason> = new Set([
 ]);
 
 /** Whether requests to the Service of a Model are answered as its spec says. */
-export function servingCondition(found: Findings): DesiredCondition {
+export function servingCondition(all: Findings): DesiredCondition {
+  const found = amongServing(all);
   const { model, apiKey, serviceRefusal, reports, isWaiting } = found;
   if (apiKey?.is === 'wrong') return falseCondition('Serving', apiKey.reason, apiKey.message);
-  const outdated = outdatedValidators(found);
+  const outdated = outdatedValidators(all);
   if (outdated !== undefined) return outdated;
   const pin = unknownPin(found);
   if (pin?.status === 'False') return pin;
   if (serviceRefusal !== undefined) return falseCondition('Serving', serviceRefusal.reason, serviceRefusal.message);
+  if (found.learners.length === 0 && (all.learners.length > 0 || all.hasNoShards))
+    return falseCondition('Serving', REASONS.TooFewValidators, whyNobody(found));
   if (isScaledToZero(found))
     return falseCondition(
       'Serving',
       REASONS.ScaledToZero,
-      `The validators of network ${model.spec.network} are scaled to zero.`,
+      `The validators of network ${model.spec.network} that serve this Model are scaled to zero.`,
     );
   if (reports.length === 0) {
     if (isWaiting) return unchangedCondition(model, 'Serving');
@@ -46,7 +49,7 @@ export function servingCondition(found: Findings): DesiredCondition {
   if (pin !== undefined) return pin;
   if (apiKey?.is === 'unknown') return unknownCondition('Serving', REASONS.ApiKeyUnreadable, apiKey.message);
   // Shortly after the operator has started, the holders of a stage may not have reported yet.
-  const missing = missingStage(found);
+  const missing = missingStage(all);
   if (missing !== undefined && !found.listening && findCondition(model, 'Serving')?.status === 'True')
     return unchangedCondition(model, 'Serving');
   if (missing === undefined && isAnswered(found))
@@ -55,6 +58,15 @@ export function servingCondition(found: Findings): DesiredCondition {
   return problem !== undefined && isAboutPretrained(found, problem)
     ? { ...problem, type: 'Serving' }
     : (missing ?? falseCondition('Serving', REASONS.Pending, whyUnanswered(found)));
+}
+
+function whyNobody({ model: { spec }, policy }: Findings): string {
+  const none = `No ValidatorNode of network ${spec.network} matches serving.validatorSelector`;
+  if (policy.kind === 'latest' && spec.data !== undefined)
+    return `${none} and trains the model, as serving.version latest requires. Set serving.version to best, or select trainers.`;
+  if (spec.serving?.receipts === 'always')
+    return `${none} and has a stake key, as serving.receipts always requires. Select validators instead of servers.`;
+  return `${none}. Compare it with kubectl get vn --show-labels.`;
 }
 
 function whyUnanswered({ model: { spec }, reports, versions }: Findings): string {
@@ -70,8 +82,8 @@ const isAboutPretrained = ({ model }: Findings, { reason }: DesiredCondition): b
   [...PRETRAINED_REASONS, REASONS.VolumeFull].some((one) => one === reason);
 
 /** Releases before 0.4.0 do not report unreadable models themselves. */
-function outdatedValidators({ model, learners, now }: Findings): DesiredCondition | undefined {
-  for (const { node, received } of learners.filter(counts)) {
+function outdatedValidators({ model, learners, others = [], now }: Findings): DesiredCondition | undefined {
+  for (const { node, received } of [...learners, ...others].filter(counts)) {
     const release = isFresh(received, now) ? oldReleaseOf(received.report) : undefined;
     const [field] = release === undefined ? [] : requiredAfter(release, effectiveSpec(model));
     if (field === undefined) continue;

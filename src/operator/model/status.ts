@@ -80,7 +80,7 @@ export function modelStatus(
       : {};
   const agreedUid = agreedUidOf(model);
   const warnings = [...parts.flatMap((part) => part.warning ?? []), ...modelWarnings(model)].slice(0, 8);
-  const total = shardCountOf(model, shards);
+  const total = world.hasNoShards ? 0 : shardCountOf(model, shards);
   const ready = versions.version === undefined ? 0 : shards.filter((shard) => isReplicated(world, shard)).length;
   return {
     ...defined({ observedGeneration: generation }),

@@ -18,6 +18,7 @@ export function storedCondition(
   const { model, learners, shards, reports, isWaiting, listening } = found;
   const { network } = model.spec;
   const validators = learners.filter(counts).length;
+  if (serving.reason === REASONS.TooFewValidators) return { ...serving, type: 'Ready' };
   if (validators === 0) {
     return falseCondition(
       'Ready',

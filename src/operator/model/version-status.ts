@@ -16,7 +16,10 @@ type Version = NonNullable<ModelStatus['version']>;
  */
 export function versionStatus(world: ModelWorld): VersionStatus {
   const before = world.model.status;
-  const isLost = before?.version !== undefined && world.learners.every(lacks(world, before.version));
+  const isLost =
+    before?.version !== undefined &&
+    world.learners.every(lacks(world, before.version)) &&
+    !isKeptByOthers(world, before.version);
   const lost = isLost && before.version !== undefined ? lossOf(before.version, world.now) : before?.lostVersion;
   // Reports of deleted validators are remembered until the next charter.
   const reported = lost === undefined || isReportedNow(world) ? world.version : undefined;
@@ -54,6 +57,13 @@ const lacks =
       report.age < age && (report.certified?.age ?? 0) < age && !received.report.held.some((one) => one.cid === cid)
     );
   };
+
+/** Whether one that does not train the model may have the version. A selector that matches nobody must not lose it. */
+const isKeptByOthers = ({ others = [], learners, now }: ModelWorld, { cid }: Version): boolean =>
+  others.some(
+    ({ received }) =>
+      learners.length === 0 || (isFresh(received, now) && received.report.held.some((one) => one.cid === cid)),
+  );
 
 const isReportedNow = ({ model, learners, version }: ModelWorld): boolean =>
   learners.some(({ received }) => received && modelReport(received, modelUid(model))?.certified?.cid === version?.cid);

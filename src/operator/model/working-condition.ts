@@ -3,7 +3,7 @@ import type { ModelReport } from '../../overlay/index.ts';
 import { isFresh, modelReport } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
 import type { Findings } from './findings.ts';
-import { counts, isCurrent } from './world.ts';
+import { counts, currentReports, isCurrent } from './world.ts';
 
 /**
  * Condition Ready while validators still load the model. To become Ready, it must be loaded on all that are reporting: any of them can
@@ -37,6 +37,15 @@ function missingStep({ model }: Findings, report: ModelReport | undefined): stri
   return report.loss === null && report.isPaused !== true
     ? 'has not read the data and evaluated the model yet'
     : undefined;
+}
+
+/** The findings with those that are to compute answers in place of the learners. */
+export function amongServing(found: Findings): Findings {
+  const { learners, others = [], reports } = found;
+  const serving = [...learners, ...others].filter(({ onlyForwards }) => onlyForwards !== true);
+  const names = new Set(serving.map(({ node }) => node));
+  const all = [...reports, ...currentReports({ ...found, learners: others })];
+  return { ...found, learners: serving, others: [], reports: all.filter(({ node }) => names.has(node)) };
 }
 
 /** Whether a validator behind the Service answers requests. The others forward theirs to it. */

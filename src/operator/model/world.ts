@@ -22,6 +22,8 @@ export interface Learner {
   readonly stopped?: boolean;
   /** The Service does not reach it: its pod is not ready, or it is convicted. Its last report may still be recent. */
   readonly isOutOfService?: boolean;
+  /** The Model does not let it compute answers. */
+  readonly onlyForwards?: boolean;
   readonly received: ReceivedReport | undefined;
 }
 
@@ -31,7 +33,11 @@ export interface ModelWorld {
   /** Unix ms. */
   readonly now: number;
   readonly learners: readonly Learner[];
+  /** Servers, and the validators that `learning.validatorSelector` leaves out. */
+  readonly others?: readonly Learner[];
   readonly shards: readonly ModelShard[];
+  /** Only servers run it, and each has all files. */
+  readonly hasNoShards?: boolean;
   /** The newest certified version that validators report. */
   readonly version: CertifiedVersion | undefined;
   /** Who votes on the next version, with the weights that count in its certificate; undefined while that is not known. */

@@ -3,6 +3,7 @@ import {
   type CharterModel,
   factorsOfHeight,
   type Member,
+  trainersOf,
   votingRuleAt,
   wireName,
 } from '../../membership/index.ts';
@@ -72,7 +73,7 @@ export class CertifiedVersions {
     const digest = certificate.v === 2 ? certificate.set : undefined;
     if (voting.kind === 'closed' || digest !== (voting.kind === 'set' ? voting.digest : undefined)) return undefined;
     const set = digest === undefined ? undefined : sets.get(digest);
-    const voters = members.filter(({ role }) => role === 'validator');
+    const voters = trainersOf(members, model);
     const factors = factorsOfHeight(charter, model, certificate.age);
     if (!verifyCertificate(certificate, voters, model.spec.versions, { set, factors }).ok) return undefined;
     this.#certificates.set(certificate.model, { cid: certificate.version, age: certificate.age, at: now });
@@ -101,7 +102,7 @@ export class CertifiedVersions {
     const model = charter.models.find((one) => one.uid === uid);
     if (model === undefined) return undefined;
     const candidates = new Map<string, Candidate>();
-    const members = cappedWeights(charter.members);
+    const members = cappedWeights(trainersOf(charter.members, model));
     for (const { peerId, stakeKey, weight } of members) {
       const last = received(peerId);
       const version = last?.report.models.find((one) => one.uid === uid)?.certified;

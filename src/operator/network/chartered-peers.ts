@@ -1,3 +1,4 @@
+import { trains } from '../../api/index.ts';
 import { deepEqual, FULL_FACTOR } from '../../base/index.ts';
 import type { Charter } from '../../membership/index.ts';
 import { cappedWeights, type VotingSet, weightIn } from '../../trust/index.ts';
@@ -12,12 +13,16 @@ export interface CharteredVote {
 
 /** By peer id. */
 function votesOf({ members, models }: Charter, sets: ReadonlyMap<string, VotingSet>): Map<string, CharteredVote> {
-  const [set] = models.flatMap(({ voting }) => sets.get(voting?.findLast((one) => one.set !== '')?.set ?? '') ?? []);
+  const newest = models.map(({ spec, voting }) => ({
+    spec,
+    set: sets.get(voting?.findLast((one) => one.set !== '')?.set ?? ''),
+  }));
   return new Map(
-    cappedWeights(members).map(({ peerId, stakeKey, weight, factor = FULL_FACTOR }) => [
-      peerId,
-      { weight: set === undefined ? weight : (weightIn(set, stakeKey) ?? 0), factor },
-    ]),
+    cappedWeights(members).map((member) => {
+      const { peerId, stakeKey, weight, factor = FULL_FACTOR } = member;
+      const set = newest.find((one) => one.set !== undefined && trains(member, one.spec))?.set;
+      return [peerId, { weight: set === undefined ? weight : (weightIn(set, stakeKey) ?? 0), factor }];
+    }),
   );
 }
 

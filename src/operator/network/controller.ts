@@ -71,7 +71,7 @@ async function reconcileNetwork(
   const { namespace } = key;
   const name = networkOfKey(key);
   const network = `${namespace}/${name}`;
-  const nodes = lookup.nodesOf(stores, namespace, name);
+  const nodes = lookup.nodesWithServersOf(stores, namespace, name);
   const models = lookup.modelsOf(stores, namespace, name);
   const present = stores.of(ConfigMap, watched.charters.selector).get(key);
   if (lookup.isTerminating(stores, namespace) || (nodes.length === 0 && models.length === 0)) {
@@ -130,7 +130,11 @@ async function reconcileNetwork(
   await deps.overlays.publish(network, { ...current, stakes }, authority);
   deps.metrics.observeNetwork(namespace, name, charter.seq, charter.members.length);
   const shards = world.shards.map(({ metadata }) => metadata.name);
-  deps.metrics.observeScaledToZero(namespace, name, areAllStopped(nodes) ? shards : undefined);
+  deps.metrics.observeScaledToZero(
+    namespace,
+    name,
+    areAllStopped(lookup.nodesOf(stores, namespace, name)) ? shards : undefined,
+  );
   const isConnected = deps.overlays.dial(network, dialable(world));
   // Only now, so that a Model is never deleted while the recorded charter still needs it.
   const actions = parts.flatMap((part) => part.actions ?? []);
@@ -165,7 +169,7 @@ function wakeNewMembers(
   const shown = parts.flatMap((part) => part.shownByNodes ?? []);
   const added = deps.chartered.replace(network, charter, sets, shown);
   for (const { name, peerId, role } of localMembers(charter)) {
-    if (role === 'validator' && added.has(peerId)) deps.reports.nodes.wake({ namespace, name });
+    if ((role === 'validator' || role === 'server') && added.has(peerId)) deps.reports.nodes.wake({ namespace, name });
   }
 }
 

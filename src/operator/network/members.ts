@@ -1,8 +1,8 @@
-import { PORTS } from '../../api/index.ts';
+import { isServer, PORTS, selectedLabels } from '../../api/index.ts';
 import { parseQuantity } from '../../base/index.ts';
 import type { ConfigMap, Pod } from '../../kube/index.ts';
 import type { Member } from '../../membership/index.ts';
-import type { ValidatorNode } from '../kinds.ts';
+import type { Model, ValidatorNode } from '../kinds.ts';
 import { isInLongGrace } from '../node/grace-period.ts';
 import { withdrawn } from '../node/stopped.ts';
 import type { CharterPart } from './part.ts';
@@ -21,6 +21,7 @@ export interface MemberWorld {
   /** What features contribute. */
   readonly parts?: readonly CharterPart[];
   readonly nodes: readonly NetworkNode[];
+  readonly models: readonly Model[];
   /** ConfigMaps by which users join the network. */
   readonly users: readonly ConfigMap[];
   /** Unix seconds. */
@@ -32,19 +33,21 @@ export interface MemberWorld {
 /** Maximum number of members that the charter schema allows, see src/membership. */
 const MAX_MEMBERS = 2000;
 
-/** The operator, the validators and the users of the next charter. */
-export function membersOf({ nodes, users, nowSeconds, operator, parts = [] }: MemberWorld): readonly Member[] {
+/** The operator, the validators, the servers and the users of the next charter. */
+export function membersOf({ nodes, models, users, nowSeconds, operator, parts = [] }: MemberWorld): readonly Member[] {
   const seen = new Set<string>([operator]);
-  const validators: Member[] = [];
+  const ofNodes: Member[] = [];
+  const specs = models.map(({ spec }) => spec);
   const stopped = withdrawn(nodes);
   for (const { node, pod, hasOwnKey } of [...nodes].sort((a, b) => byAge(a.node, b.node))) {
     const { peerId, stake } = node.status ?? {};
+    const stakeKey = isServer(node) ? '' : stake?.reserved ? stake.publicKey : undefined;
     // A validator becomes a member before its pod is created, and stops being one when its pod is finally deleted.
-    if (peerId === undefined || stake?.publicKey === undefined || !stake.reserved || isLeaving(node, pod, nowSeconds))
-      continue;
+    if (peerId === undefined || stakeKey === undefined || isLeaving(node, pod, nowSeconds)) continue;
     if (seen.has(peerId) || stopped.has(node)) continue;
     seen.add(peerId);
-    validators.push(memberOf(node, peerId, stake.publicKey, hasOwnKey));
+    const labels = selectedLabels(node.metadata.labels, specs);
+    ofNodes.push({ ...memberOf(node, peerId, stakeKey, hasOwnKey), ...(labels && { labels }) });
   }
   const observer: Member = {
     peerId: operator,
@@ -56,8 +59,13 @@ export function membersOf({ nodes, users, nowSeconds, operator, parts = [] }: Me
     addresses: [],
     knowsUploads: true,
   };
-  validators.sort((a, b) => (a.name < b.name ? -1 : 1));
-  const all = parts.reduce<readonly Member[]>((some, part) => part.validators?.(some) ?? some, validators);
+  ofNodes.sort((a, b) => (a.name < b.name ? -1 : 1));
+  const validators = ofNodes.filter(({ role }) => role === 'validator');
+  const voting = parts.reduce<readonly Member[]>((some, part) => part.validators?.(some) ?? some, validators);
+  // Neither too many servers, nor another owner who names one as its seat, may make the charter invalid.
+  const taken = new Set(voting.map(({ peerId }) => peerId));
+  const servers = ofNodes.filter(({ role, peerId }) => role === 'server' && !taken.has(peerId));
+  const all = [...voting, ...servers.slice(0, Math.max(0, MAX_MEMBERS - 1 - voting.length))];
   for (const { peerId } of all) seen.add(peerId);
   const room = Math.max(0, Math.min(MAX_USERS, MAX_MEMBERS - 1 - all.length));
   return [observer, ...all, ...usersOf(users, seen, nowSeconds, room)];
@@ -80,10 +88,10 @@ function memberOf(node: ValidatorNode, peerId: string, stakeKey: string, hasOwnK
     peerId,
     name,
     stakeKey,
-    weight: node.spec.stake.amount,
-    role: 'validator',
+    weight: isServer(node) ? 0 : node.spec.stake.amount,
+    role: node.spec.role ?? 'validator',
     notAfter: 0,
-    ...(Number.isNaN(since) ? {} : { since }),
+    ...(Number.isNaN(since) || isServer(node) ? {} : { since }),
     storage: Math.floor(parseQuantity(node.spec.storage.size)),
     addresses: [`/dns4/${name}.${namespace}.svc/tcp/${PORTS.p2p}`],
   };

@@ -53,6 +53,8 @@ interface Members {
   readonly charter: Charter;
   /** By peer id. */
   readonly validators: ReadonlyMap<string, Member>;
+  /** Those and the servers, by peer id. */
+  readonly reporters: ReadonlyMap<string, Member>;
   /** By name. */
   readonly peerIds: ReadonlyMap<string, string>;
 }
@@ -61,10 +63,12 @@ function membersOf(charter: Charter, stakes?: Stakes): Members {
   const validators = localMembers(charter)
     .filter(({ role }) => role === 'validator')
     .map((member) => (stakes === undefined ? member : { ...member, weight: stakes.get(member.peerId) ?? 1 }));
+  const reporters = [...validators, ...charter.members.filter(({ role }) => role === 'server')];
   return {
     charter,
     validators: new Map(validators.map((member) => [member.peerId, member])),
-    peerIds: new Map(validators.map(({ name, peerId }) => [name, peerId])),
+    reporters: new Map(reporters.map((member) => [member.peerId, member])),
+    peerIds: new Map(reporters.map(({ name, peerId }) => [name, peerId])),
   };
 }
 
@@ -96,6 +100,10 @@ export class NetworkReports {
     return this.#members.validators.values();
   }
 
+  get reporters(): Iterable<Member> {
+    return this.#members.reporters.values();
+  }
+
   /** Applies a new charter, and forgets the reports of validators that are not in it. */
   adopt(charter: Charter, stakes?: Stakes): void {
     this.versions.forgetLost(this.charter, charter);
@@ -104,7 +112,7 @@ export class NetworkReports {
     this.#reputations.adopt(this.#members.validators);
     this.#evidence.adopt(charter);
     this.#convictions.adopt(this.#members.validators);
-    for (const peerId of this.#last.keys()) if (!this.#members.validators.has(peerId)) this.#last.delete(peerId);
+    for (const peerId of this.#last.keys()) if (!this.#members.reporters.has(peerId)) this.#last.delete(peerId);
   }
 
   /** Validators that have reported. */
@@ -113,11 +121,11 @@ export class NetworkReports {
   }
 
   /**
-   * Takes a report, unless it is not from a validator of the charter.
+   * Takes a report, unless it is not from a validator or server of the charter.
    * @param everyMs minimum interval between reconciles that only measurements cause
    */
   add(peerId: string, sent: Report, now: Moment, everyMs: number): ReportOutcome | undefined {
-    const from = this.#members.validators.get(peerId);
+    const from = this.#members.reporters.get(peerId);
     if (from === undefined) return undefined;
     const before = this.#last.get(peerId);
     const models = before?.models ?? new ModelsInTurn(KEPT_MS);
@@ -127,7 +135,7 @@ export class NetworkReports {
       ...this.#evidence.add(report.evidence ?? [], this.charter),
       ...this.#convictions.add(peerId, report.convictions ?? [], this.#members, (one) => this.isConvicted(one)),
     ]);
-    if (!this.isConvicted(peerId)) this.#reputations.add(peerId, report.reputation);
+    if (from.role === 'validator' && !this.isConvicted(peerId)) this.#reputations.add(peerId, report.reputation);
     const hasChanged =
       before === undefined ||
       before.isKnownSilent ||
@@ -216,7 +224,7 @@ export class NetworkReports {
 
   /** Validators that have become silent since the last call. */
   newlySilent(now: Moment): readonly Member[] {
-    return [...this.validators].filter(({ peerId }) => {
+    return [...this.reporters].filter(({ peerId }) => {
       const last = this.#last.get(peerId);
       if (last === undefined || last.isKnownSilent || now.monotonic - last.receivedAt <= STALE_MS) return false;
       last.isKnownSilent = true;

@@ -39,7 +39,6 @@ export interface NetworkWorld extends MemberWorld {
   readonly network: string;
   /** The models of the recorded charter. */
   readonly recordedModels?: readonly CharterModel[];
-  readonly models: readonly Model[];
   /** Digests of the API keys that are known, by uid of the Model. */
   readonly apiKeyDigests?: ReadonlyMap<string, ApiKeyDigests>;
   readonly shards: readonly ModelShard[];

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../base/index.ts';
 import type { ObjectKey } from '../../kube/index.ts';
 import { Wakeups } from '../../kube/index.ts';
-import { type Charter, factorsOfHeight, type Member } from '../../membership/index.ts';
+import { type Charter, factorsOfHeight, type Member, trainersOf } from '../../membership/index.ts';
 import type { Report } from '../../overlay/index.ts';
 import { decodeVotesMessage, type RatedVoter, type VotingMember, type VotingSet } from '../../trust/index.ts';
 import { BatchedWakeups } from './batched-wakeups.ts';
@@ -194,7 +194,7 @@ export class ValidatorReports {
     if (state === undefined || model === undefined) return undefined;
     // While the next set is not decided, the last one counts.
     const digest = model.voting?.findLast(({ set }) => set !== '')?.set;
-    if (digest === undefined) return [...state.reports.validators];
+    if (digest === undefined) return trainersOf([...state.reports.validators], model);
     const voters = state.sets.get(digest)?.voters;
     const [factors] = factorsOfHeight(state.reports.charter, model, Number.POSITIVE_INFINITY);
     return factors === undefined ? voters : voters?.map((one) => ({ ...one, factor: factors.get(one.stakeKey) }));
@@ -228,7 +228,7 @@ export class ValidatorReports {
     const { namespace, key, reports } = state;
     const isFirst = isListening && !state.isSettled;
     const silent = reports.newlySilent(this.#now());
-    for (const { name } of isFirst ? reports.validators : silent) this.#wakeups.add(this.nodes, { namespace, name });
+    for (const { name } of isFirst ? reports.reporters : silent) this.#wakeups.add(this.nodes, { namespace, name });
     // The copies of a silent validator do not count.
     if (!isFirst && silent.length === 0) return;
     this.#wakeups.add(this.shards, key);

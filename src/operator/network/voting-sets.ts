@@ -1,6 +1,6 @@
-import { everyAgeOf } from '../../api/index.ts';
+import { everyAgeOf, trains } from '../../api/index.ts';
 import { dropOldest } from '../../base/index.ts';
-import { type CharterModel, MAX_VOTING_ENTRIES, type VotingEntry } from '../../membership/index.ts';
+import { type CharterModel, MAX_VOTING_ENTRIES, type Member, type VotingEntry } from '../../membership/index.ts';
 import type { FullReport, Report } from '../../overlay/index.ts';
 import { highestCorroborated, type VotingMember, type VotingSet, votingSetOf, weightOf } from '../../trust/index.ts';
 import { isTwoThirds, minimumVotersOf, trustedVoters, type Weighted, weighted } from './weights.ts';
@@ -29,7 +29,7 @@ export interface VotingWorld extends VoterStates {
   /** Models of the next charter. */
   readonly models: readonly CharterModel[];
   /** Validators of the next charter. */
-  readonly validators: readonly VotingMember[];
+  readonly validators: readonly (VotingMember & Pick<Member, 'labels'>)[];
   /** The recorded charter; undefined if there is none, or it cannot be read. */
   readonly recorded: RecordedVoting | undefined;
 }
@@ -62,15 +62,17 @@ export interface VotingPlan {
  */
 export function planVoting(world: VotingWorld): VotingPlan {
   const { models, recorded } = world;
-  const wanted = wantedSet(world);
+  const ofAll = wantedSet(world);
+  const known = new Map(recorded?.sets);
   const voting = new Map<string, readonly VotingEntry[]>();
   for (const model of models) {
+    const own = amongTrainers(world, model);
+    const wanted = own === world ? ofAll : wantedSet(own);
+    if (wanted !== undefined) known.set(wanted.digest, wanted);
     const before = recorded?.models.find(({ uid }) => uid === model.uid);
-    const entries = wanted === undefined ? before?.voting : nextEntries(model, before, wanted, world);
+    const entries = wanted === undefined ? before?.voting : nextEntries(model, before, wanted, own);
     if (entries !== undefined) voting.set(model.uid, entries);
   }
-  const known = new Map(recorded?.sets);
-  if (wanted !== undefined) known.set(wanted.digest, wanted);
   const used = new Set(
     [...voting.values()].flatMap((entries) =>
       openOnes(entries)
@@ -83,6 +85,13 @@ export function planVoting(world: VotingWorld): VotingPlan {
     sets: new Map([...known].filter(([digest]) => used.has(digest))),
     isChanging: [...voting.values()].some((entries) => entries.at(-1)?.set === ''),
   };
+}
+
+/** Only those that train a model can judge its versions. */
+function amongTrainers(world: VotingWorld, model: CharterModel): VotingWorld {
+  if (model.spec.learning.validatorSelector === undefined) return world;
+  const validators = world.validators.filter(({ labels }) => trains({ role: 'validator', labels }, model.spec));
+  return { ...world, validators, models: [model] };
 }
 
 const openOnes = (entries: readonly VotingEntry[]): readonly VotingEntry[] => entries.filter(({ set }) => set !== '');

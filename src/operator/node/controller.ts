@@ -1,4 +1,12 @@
-import { type Condition, isTraining, modelUid, NODE_CONDITIONS, type ValidatorNodeStatus } from '../../api/index.ts';
+import {
+  type Condition,
+  isTraining,
+  modelUid,
+  NODE_CONDITIONS,
+  selectable,
+  trains,
+  type ValidatorNodeStatus,
+} from '../../api/index.ts';
 import {
   type AnyKind,
   Conflict,
@@ -81,7 +89,7 @@ export function nodeController(deps: Dependencies, allFeatures: readonly Feature
     )
     .watches(
       Model,
-      ({ metadata, spec }, stores) => keysOf(lookup.nodesOf(stores, metadata.namespace ?? '', spec.network)),
+      ({ metadata, spec }, stores) => keysOf(lookup.nodesWithServersOf(stores, metadata.namespace ?? '', spec.network)),
       { ...watched.models, on: 'spec' },
     )
     .watches(
@@ -112,7 +120,7 @@ function volumeKeys(volume: PersistentVolumeClaim, stores: Stores): readonly Obj
     .of(Model)
     .list(namespace)
     .filter((model) => sourcesOf(model).some(({ claim }) => claim?.claimName === name))
-    .flatMap(({ spec }) => keysOf(lookup.nodesOf(stores, namespace, spec.network)));
+    .flatMap(({ spec }) => keysOf(lookup.nodesWithServersOf(stores, namespace, spec.network)));
 }
 
 const importantFields = (status: ValidatorNodeStatus): unknown => [
@@ -269,10 +277,11 @@ const pollDelayMs = (world: NodeWorld): number | undefined => {
 
 function statusOf({ stores, key }: ReconcileContext, world: NodeWorld, deps: NodeDependencies): ValidatorNodeStatus {
   const models = lookup.modelsOf(stores, key.namespace, world.node.spec.network);
+  const isTrained = ({ spec }: Model): boolean => isTraining(spec) && trains(selectable(world.node), spec);
   const status = nodeStatus(
     world,
-    new Map(models.filter(({ spec }) => isTraining(spec)).map((model) => [modelUid(model), model.metadata.name])),
-    new Map(models.map((model) => [modelUid(model), isTraining(model.spec) ? whyPaused(model) : 'NoData'])),
+    new Map(models.filter(isTrained).map((model) => [modelUid(model), model.metadata.name])),
+    new Map(models.map((model) => [modelUid(model), isTrained(model) ? whyPaused(model) : 'NoData'])),
   );
   return deps.features.reduce((next, feature) => feature.status(next, world, models), status);
 }

@@ -1,4 +1,4 @@
-import { findCondition, REASONS } from '../../api/index.ts';
+import { findCondition, isServer, REASONS } from '../../api/index.ts';
 import { isFresh } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { isReservedFor, revokedAt } from './children/reservation.ts';
@@ -29,6 +29,8 @@ export function keysCondition(world: NodeWorld): DesiredCondition {
   if (taken !== undefined) return falseCondition('KeysReady', taken.reason, taken.message);
   if (verdicts.some(({ is }) => is === 'toMake'))
     return falseCondition('KeysReady', REASONS.Pending, 'The keys are being created.');
+  if (isServer(node))
+    return trueCondition('KeysReady', REASONS.Reconciled, 'The identity key exists. A server has no stake key.');
   if (reservation === undefined) {
     if (keyHeld?.is === 'inUse') return keyInUse(keyHeld.by);
     return falseCondition('KeysReady', REASONS.Pending, 'The stake key is being reserved.');

@@ -1,4 +1,4 @@
-import { KEY_FILE, keySecretName } from '../../api/index.ts';
+import { isServer, KEY_FILE, keySecretName } from '../../api/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import type { KeyKind } from '../reconcile/action.ts';
 import { isUserProvidedKey } from './children/key-secret.ts';
@@ -24,6 +24,8 @@ export type KeyCheck =
   | { readonly is: 'ready'; readonly name: string }
   /** The operator has to create it: none was ever recorded. */
   | { readonly is: 'toMake' }
+  /** The stake key of a server. */
+  | { readonly is: 'unneeded' }
   | {
       readonly is: 'wrong';
       readonly reason: 'KeyMissing' | 'KeyMalformed' | 'NameTaken';
@@ -43,6 +45,7 @@ export function checkKey(
   secret: KeySecret,
   recorded: string | undefined,
 ): KeyCheck {
+  if (which === 'stake' && isServer(node)) return { is: 'unneeded' };
   const what = WORDS[which];
   const name = keySecretName(node, which);
   const isUserProvided = isUserProvidedKey(node, which);

@@ -1,4 +1,12 @@
-import { KEY_FILE, keySecretName, LABELS, ownFileOf, ROTATION_FILE, reservationName } from '../../api/index.ts';
+import {
+  isServer,
+  KEY_FILE,
+  keySecretName,
+  LABELS,
+  ownFileOf,
+  ROTATION_FILE,
+  reservationName,
+} from '../../api/index.ts';
 import { errorMessage } from '../../base/index.ts';
 import {
   type Existing,
@@ -79,7 +87,7 @@ export async function observeNode(
     vote: deps.chartered.voteOf(network, node.status?.peerId ?? ''),
     charterTaken: deps.chartered.isNameTaken(network) ? names.charter(node.spec.network) : undefined,
     holding: lookup.heldBy(stores, namespace, name),
-    others: lookup.runningCount(stores, namespace, node.spec.network) - (mustStop(node) ? 0 : 1),
+    others: lookup.runningCount(stores, namespace, node.spec.network) - (mustStop(node) || isServer(node) ? 0 : 1),
     received: deps.reports.received(network, name),
     evidence: publicKey === undefined ? undefined : deps.reports.evidenceAgainst(network, publicKey),
     conviction: publicKey === undefined ? undefined : deps.reports.convictionOf(network, publicKey),
@@ -90,7 +98,7 @@ export async function observeNode(
         received: (other) => deps.reports.received(network, other),
         networkMembers: () =>
           lookup
-            .nodesOf(stores, namespace, node.spec.network)
+            .nodesWithServersOf(stores, namespace, node.spec.network)
             .map((other) => networkMemberOf(stores, other, deps.leaving)),
         electorate: () => electorateOf(stores, namespace, node.spec.network, deps.leaving, now),
         shards: lookup.heldBy(stores, namespace, name),
@@ -120,6 +128,8 @@ function duplicateIdentityOf(
 const cache = new WeakMap<Secret, KeySecret>();
 
 async function readKey(context: ReconcileContext, node: ValidatorNode, which: KeyKind): Promise<KeySecret> {
+  // An earlier validator of the same name may have left one.
+  if (which === 'stake' && isServer(node)) return { is: 'absent' };
   const key = { namespace: context.key.namespace, name: keySecretName(node, which) };
   // A Secret that a user provides lacks the operator's label, so it is not in the cache.
   const secret = isUserProvidedKey(node, which)

@@ -59,8 +59,9 @@ function planKeys(world: NodeWorld): readonly Action[] {
   const made: Action[] = [];
   if (identity.is === 'toMake') made.push(makeKey(node, 'identity'));
   if (stake.is === 'toMake') made.push(makeKey(node, 'stake'));
-  if (made.length > 0 || identity.is !== 'ready' || stake.is !== 'ready' || world.duplicateIdentity !== undefined)
-    return made;
+  if (made.length > 0 || identity.is !== 'ready' || world.duplicateIdentity !== undefined) return made;
+  if (stake.is === 'unneeded') return node.status?.peerId === identity.name ? [] : [{ do: 'record' }];
+  if (stake.is !== 'ready') return [];
   if (world.reservation === undefined) {
     if (world.keyHeld !== undefined) return [];
     return [{ do: 'create', kind: StakeKeyReservation, object: buildReservation(node, stake.name) }];
@@ -113,11 +114,11 @@ function mayRun(world: NodeWorld): boolean {
   const { node, reservation } = world;
   const identity = checkKey(node, 'identity', world.identity, node.status?.peerId);
   const stake = checkKey(node, 'stake', world.stake, node.status?.stake?.publicKey);
+  if (world.duplicateIdentity !== undefined || identity.is !== 'ready' || node.status?.peerId !== identity.name)
+    return false;
+  if (stake.is === 'unneeded') return true;
   return (
-    world.duplicateIdentity === undefined &&
-    identity.is === 'ready' &&
     stake.is === 'ready' &&
-    node.status?.peerId === identity.name &&
     node.status.stake?.publicKey === stake.name &&
     reservation !== undefined &&
     isReservedFor(reservation, node)

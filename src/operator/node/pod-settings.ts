@@ -51,13 +51,16 @@ export class PodSettings {
     const claims = sources
       .flatMap(({ claim }) => (claim === undefined ? [] : [claim.claimName]))
       .filter((name) => stores.of(PersistentVolumeClaim).get({ namespace, name }) !== undefined);
-    const id = canonical([namespace, authority, sources, [...claims].sort(), tokens]);
+    const baseClaims = new Set(models.flatMap(({ spec }) => spec.architecture.pretrained?.claim?.claimName ?? []));
+    const bases = sources.filter(({ claim }) => claim !== undefined && baseClaims.has(claim.claimName));
+    const id = canonical([namespace, authority, sources, bases, [...claims].sort(), tokens]);
     const known = this.#known.get(id);
     if (known !== undefined) return known;
     const setting: PodSetting = {
       image: this.image,
       authority,
       sources,
+      bases,
       claims: new Set(claims),
       tokens,
       ...this.#everywhere,

@@ -1,5 +1,6 @@
 import {
   findCondition,
+  isServer,
   NODE_CONDITIONS,
   REASONS,
   type Reason,
@@ -274,10 +275,15 @@ function shardsHeldCondition(world: NodeWorld): DesiredCondition {
 
 function learningCondition(world: NodeWorld, paused: PausedModels): DesiredCondition {
   const { received, now } = world;
+  if (isServer(world.node)) return falseCondition('Learning', REASONS.Reconciled, 'A server does not train.');
   if (!isFresh(received, now)) return withoutReports(world, 'Learning');
   const models = received.report.models.filter(({ uid }) => paused.get(uid) !== 'NoData');
   if (paused.size > 0 && [...paused.values()].every((why) => why === 'NoData'))
-    return falseCondition('Learning', REASONS.Reconciled, 'No Model in this network has data to train on.');
+    return falseCondition(
+      'Learning',
+      REASONS.Reconciled,
+      'No Model in this network has data for this validator to train on.',
+    );
   const problem = models.map((model) => model.problem).find((one) => one !== undefined);
   if (problem !== undefined)
     return falseCondition('Learning', knownReason(problem.reason, REASONS.Stuck), problem.message);

@@ -1,4 +1,4 @@
-import { modelUid } from '../../api/index.ts';
+import { modelUid, selectable, trains } from '../../api/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import type { Feature } from '../feature.ts';
 import { networkIdOf, networkKey } from '../network/network-key.ts';
@@ -18,12 +18,14 @@ export function privacyFeature({ reports, metrics, now }: Dependencies): Feature
   return {
     async charter(stores, { namespace, name }) {
       const nodes = lookup.nodesOf(stores, namespace, name);
+      const models = lookup.modelsOf(stores, namespace, name);
       const reportsOn = (uid: string) =>
         nodes
+          .filter((node) => models.every((model) => modelUid(model) !== uid || trains(selectable(node), model.spec)))
           .filter((node) => node.metadata.deletionTimestamp === undefined && !isStopped(node))
           .map((node) => reports.received(networkIdOf(node), node.metadata.name))
           .map((received) => (isFresh(received, now()) ? modelReport(received, uid) : undefined));
-      return [leasesPart(lookup.modelsOf(stores, namespace, name), reportsOn)];
+      return [leasesPart(models, reportsOn)];
     },
     model: {
       part(_, model) {

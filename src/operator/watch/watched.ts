@@ -1,6 +1,7 @@
-import { agreedUidOf, findCondition, LABELS, USER_ENTRY_LABELS } from '../../api/index.ts';
+import { agreedUidOf, findCondition, isServer, LABELS, USER_ENTRY_LABELS } from '../../api/index.ts';
 import {
   ConfigMap,
+  type Existing,
   type KubeObject,
   keyOf,
   Namespace,
@@ -43,7 +44,8 @@ export const watched = {
     trim: trimNode,
     indexes: {
       network: (node) => [objectIndex(node.metadata.namespace, node.spec.network)],
-      running: (node) => (mustStop(node) ? [] : [objectIndex(node.metadata.namespace, node.spec.network)]),
+      running: (node) =>
+        mustStop(node) || isServer(node) ? [] : [objectIndex(node.metadata.namespace, node.spec.network)],
       peerId: (node) =>
         node.status?.peerId === undefined ? [] : [`${node.metadata.namespace ?? ''}/${node.status.peerId}`],
       publicKey: (node) => (node.status?.stake?.publicKey === undefined ? [] : [node.status.stake.publicKey]),
@@ -114,6 +116,7 @@ export const relevant = {
     const stop = mustStop(node) && [spec.paused, findCondition(node, 'PodReady')?.reason];
     return [
       metadata.deletionTimestamp,
+      metadata.labels,
       spec.network,
       spec.stake.amount,
       spec.storage.size,
@@ -168,7 +171,10 @@ const objectIndex = (namespace: string | undefined, name: string): string => `${
 
 /** Lookups in the caches. */
 export const lookup = {
-  nodesOf: (stores: Stores, namespace: string, network: string) =>
+  /** The validators of a network. Servers have no stake, data or shards, so few callers need them. */
+  nodesOf: (stores: Stores, namespace: string, network: string): readonly Existing<ValidatorNode>[] =>
+    lookup.nodesWithServersOf(stores, namespace, network).filter((node) => !isServer(node)),
+  nodesWithServersOf: (stores: Stores, namespace: string, network: string) =>
     stores.of(ValidatorNode).byIndex('network', objectIndex(namespace, network)),
   /** Number of validators of a network, without those of fleets that are scaled to zero. */
   runningCount: (stores: Stores, namespace: string, network: string) =>

@@ -30,6 +30,14 @@ export function rankNeighbours(self: string, others: readonly Member[]): readonl
   return [...others].sort((a, b) => ((rank.get(a.peerId) ?? '') < (rank.get(b.peerId) ?? '') ? -1 : 1));
 }
 
+/**
+ * Groups in each of which a peer needs neighbours: servers, and the members that selectors tell apart. Otherwise a large fleet would
+ * displace the connections among a few trainers.
+ */
+export const neighbourGroups = (others: readonly Member[]): readonly (readonly Member[])[] => [
+  ...Map.groupBy(others, ({ role, labels }) => JSON.stringify([role === 'server', labels])).values(),
+];
+
 /** Dials to one peer. */
 export interface DialState {
   /** Milliseconds before which it is not dialed again, on a clock that never goes back. */

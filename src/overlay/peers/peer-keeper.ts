@@ -3,6 +3,7 @@ import { shortErrorMessage } from '../../base/index.ts';
 import type { Member } from '../../membership/index.ts';
 import {
   type DialState,
+  neighbourGroups,
   planDials,
   rankNeighbours,
   redialDelayMs,
@@ -46,7 +47,10 @@ export class PeerKeeper {
   readonly #options: PeerKeeperOptions;
   readonly #states = new Map<string, DialState & { readonly failures: number }>();
   /** The last ranking and its input. Hashing thousands of members each time would take a whole core. */
-  #ranking: { readonly others: readonly Member[]; readonly ranked: readonly Member[] } = { others: [], ranked: [] };
+  #ranking: { readonly others: readonly Member[]; readonly ranked: readonly (readonly Member[])[] } = {
+    others: [],
+    ranked: [],
+  };
   /** Failed dials to any member since the last success. */
   #consecutiveFailures = 0;
   #pausedUntil = 0;
@@ -118,17 +122,22 @@ export class PeerKeeper {
       this.#timer = setTimeout(() => this.#reconcile(), Math.max(10, this.#pausedUntil - now));
       return;
     }
-    const plan = planDials(this.#rank(others), this.#states, connected(), now, this.#options.isFullMesh);
-    for (const member of plan.dial) void this.#dial(member);
-    if (plan.nextPlanAt !== undefined) {
-      this.#timer = setTimeout(() => this.#reconcile(), Math.max(10, plan.nextPlanAt - now));
+    const peers = connected();
+    const plans = this.#rank(others).map((group) =>
+      planDials(group, this.#states, peers, now, this.#options.isFullMesh),
+    );
+    for (const member of plans.flatMap(({ dial }) => dial)) void this.#dial(member);
+    const due = plans.flatMap(({ nextPlanAt }) => nextPlanAt ?? []);
+    if (due.length > 0) {
+      this.#timer = setTimeout(() => this.#reconcile(), Math.max(10, Math.min(...due) - now));
     }
   }
 
-  #rank(others: readonly Member[]): readonly Member[] {
+  #rank(others: readonly Member[]): readonly (readonly Member[])[] {
     const last = this.#ranking;
     const isSame = last.others.length === others.length && others.every((member, at) => member === last.others[at]);
-    if (!isSame) this.#ranking = { others, ranked: rankNeighbours(this.#options.self, others) };
+    if (!isSame)
+      this.#ranking = { others, ranked: neighbourGroups(others).map((one) => rankNeighbours(this.#options.self, one)) };
     return this.#ranking.ranked;
   }
 

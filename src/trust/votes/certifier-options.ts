@@ -39,8 +39,8 @@ export interface CertifierOptions {
   readonly isFromBefore?: (certificate: Certificate) => boolean;
   /** This peer. */
   readonly self: { readonly peerId: string; readonly stakeKey: string };
-  /** The validators of the charter. If `self` is not among them, or its stake key is empty, this peer only accepts certificates. */
-  readonly members: () => readonly CertifyingMember[];
+  /** The validators that vote on a model. If `self` is not among them, or its stake key is empty, this peer only accepts certificates. */
+  readonly members: (model: string) => readonly CertifyingMember[];
   readonly charterSeq: () => number;
   /** `undefined` for an unknown model, whose messages are ignored. */
   readonly rules: (model: string) => ModelRules | undefined;

@@ -159,7 +159,7 @@ export class Certifier {
     const rules = this.#options.rules(proposal.model);
     if (rules === undefined || proposal.network !== this.#options.network) return 'ignored';
     if (author !== proposal.proposer) return 'forged';
-    if (!this.#options.members().some(({ peerId }) => peerId === author)) return 'ignored';
+    if (!this.#options.members(proposal.model).some(({ peerId }) => peerId === author)) return 'ignored';
     if (!isHeight(proposal.age, rules)) return 'ignored';
     const state = this.#state(proposal.model);
     if (proposal.age <= (state.latest?.age ?? 0)) {
@@ -207,7 +207,7 @@ export class Certifier {
     // A second certificate for a height is evidence, whatever the factors are.
     const factors =
       latest?.age === certificate.age ? [] : (this.#options.factors?.(state.model, certificate.age) ?? []);
-    const check = verifyCertificate(certificate, this.#options.members(), rules, { set, factors, verify });
+    const check = verifyCertificate(certificate, this.#options.members(state.model), rules, { set, factors, verify });
     // Its sender may be an older release, or have another charter. Its votes count, and others may complete them.
     if (!check.ok && check.why === 'below-majority')
       return votesOf(certificate, set).some((signed) => this.#onVote(signed) === 'forged') ? 'forged' : 'taken';
@@ -231,7 +231,7 @@ export class Certifier {
   /** Counts a vote, and builds the certificate once there is a quorum. */
   #count(state: ModelState, rules: ModelRules, signed: SignedVote): MessageOutcome {
     const rule = this.#rule(state.model, signed.vote.age);
-    const weight = countedWeight(signed.vote, rule, this.#options.members());
+    const weight = countedWeight(signed.vote, rule, this.#options.members(state.model));
     if (weight === 'non-member') return 'ignored';
     const outcome = state.tally.add(signed, weight);
     if (outcome.kind === 'bad-signature') return 'forged';

@@ -38,11 +38,11 @@ export function certificateFor(
 ): Certificate | undefined {
   const certificate =
     set === undefined
-      ? certify(state.tally.votes(age, version), members(), rules, charterSeq())
+      ? certify(state.tally.votes(age, version), members(state.model), rules, charterSeq())
       : state.tally.certifyInSet(age, version, set, rules);
   if (certificate === undefined || factors.length === 0) return certificate;
   const signers = new Set(votesOf(certificate, set).map(({ vote }) => vote.voter));
-  if (hasMajority(signers, set?.voters ?? members(), factors)) return certificate;
+  if (hasMajority(signers, set?.voters ?? members(state.model), factors)) return certificate;
   state.withoutMajority.set(age, version);
   return undefined;
 }

@@ -41,7 +41,7 @@ export class OpenHeights {
   work(state: ModelState): void {
     underName(state, this.#options.network);
     const rules = this.#options.rules(state.model);
-    const members = this.#options.members();
+    const members = this.#options.members(state.model);
     if (
       rules === undefined ||
       this.#links.isStopped() ||

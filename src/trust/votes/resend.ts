@@ -4,7 +4,7 @@ import { certificateMessage, type VotesMessage, voteMessage } from './messages.t
 
 export interface ResenderOptions {
   readonly self: string;
-  readonly members: () => readonly CertifyingMember[];
+  readonly members: (model: string) => readonly CertifyingMember[];
   /** Monotonic clock, in milliseconds. */
   readonly clock: { now(): number };
   readonly send: (message: VotesMessage) => void;
@@ -51,7 +51,7 @@ export class Resender {
   #announce(state: ModelState): void {
     const { self, members, clock, announceMs, isRelay } = this.#options;
     if (isRelay() && clock.now() - state.sentAt >= announceMs) this.#sendLatest(state);
-    const peers = members()
+    const peers = members(state.model)
       .map(({ peerId }) => peerId)
       .sort();
     const now = clock.now();

@@ -59,7 +59,8 @@ export async function buildEvidence(
   const stateBytes = (uid: string): number => tasks.get(uid)?.learner?.maxStateBytes ?? 0;
   const maxBytes = ({ reason, model }: ConvictionReport): number =>
     withOverhead(reason === 'FalseClaim' ? stateBytes(model) : MAX_ACCUSED_INPUT_BYTES);
-  const isValidator = (peer: string): boolean => roster.isValidator(peer) || topology().ownerOf(peer) !== undefined;
+  const isValidator = (peer: string): boolean =>
+    roster.withServers.isValidator(peer) || topology().ownerOf(peer) !== undefined;
   const inbox = new AccusationInbox({
     accusations,
     isValidator,

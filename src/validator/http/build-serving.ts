@@ -16,6 +16,7 @@ import {
   type Training,
   type VersionStore,
 } from '../../serving/index.ts';
+import { whyElsewhere } from '../duties.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import { steadyBases } from '../pretrained/steady-bases.ts';
@@ -63,7 +64,7 @@ export function buildServing(context: ValidatorContext, links: ServingLinks): Se
     log,
     onBatch: (inputs) => metrics.batchInputs.observe(inputs),
   });
-  const peers = () => roster.peers().filter((peer) => !state.reputation.isConvicted(peer));
+  const peers = () => roster.withServers.peers().filter((peer) => !state.reputation.isConvicted(peer));
   const reportOf = (peer: string, uid: string) => neighbours.report(peer)?.models.find((one) => one.uid === uid);
   const baseState = steadyBases(bases, models);
   const startedAt = clock.monotonic();
@@ -86,6 +87,7 @@ export function buildServing(context: ValidatorContext, links: ServingLinks): Se
   const server: ModelServer = new ModelServer({
     models,
     store: stored,
+    whyElsewhere: (model, needsReceipt) => whyElsewhere(roster, model, needsReceipt),
     training: (uid) => trainingOf(tasks.get(uid)),
     forward: (...call) => forwarder.forward(...call),
     forwardIfCheaper: (model, call) =>
@@ -110,7 +112,7 @@ export function buildServing(context: ValidatorContext, links: ServingLinks): Se
     clock,
     log,
   });
-  const { isValidator } = roster;
+  const { isValidator } = roster.withServers;
   answerForwarded(overlay, { isValidator, answer: (uid, call) => server.answerForwarded(uid, call) });
   streamForwarded(overlay, { isValidator, answer: (uid, call) => server.streamForwarded(uid, call) }, drain);
   /** Follows new versions, and frees what is not used. */

@@ -50,12 +50,13 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
   const options = modelTaskOptions(context, links);
   const tasks: ModelTasks = new ModelTasks((model, slot) => {
     const hooks = services().flatMap((service) => service.learnerHooks ?? []);
-    return new ModelTask(model, slot, { ...options, ...pace, gate, hooks });
+    const { ids: members, peers: neighbours } = roster.trainersOf(model.uid);
+    return new ModelTask(model, slot, { ...options, ...pace, members, neighbours, gate, hooks });
   }, log);
   // A seat trains until the other owners have reached the target too. Nobody waits for a convicted validator.
-  const trainers = () =>
+  const trainers = (uid: string) =>
     topology()
-      .trainers()
+      .trainers(uid)
       .map(({ peerId }) => peerId)
       .filter((peer) => peer === overlay.peerId || !state.reputation.isConvicted(peer));
   const pause: TrainingPause = new TrainingPause({
@@ -79,8 +80,8 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
     disk: world.disk,
   });
   overlay.onCharter((charter) => {
-    const models = roster.ids().includes(overlay.peerId) ? charter.models.filter(hasData) : [];
-    void tasks.follow(models, slotOf(roster.validators(), overlay.peerId), gate.isOver);
+    const models = charter.models.filter(hasData).filter(({ uid }) => roster.trainersOf(uid).self() !== undefined);
+    void tasks.follow(models, (uid) => slotOf(roster.trainersOf(uid).validators(), overlay.peerId), gate.isOver);
   });
   return {
     tasks,
@@ -104,8 +105,8 @@ export function curvesService({ problems }: ValidatorContext, curves: LearningCu
 function modelTaskOptions(
   context: ValidatorContext,
   { versions, bases, uploads }: LearningLinks,
-): Omit<ModelTaskOptions, 'aged'> {
-  const { options, backend, state, overlay, roster, neighbours, topology, metrics, problems, world, log } = context;
+): Omit<ModelTaskOptions, 'aged' | 'members' | 'neighbours'> {
+  const { options, backend, state, overlay, neighbours, topology, metrics, problems, world, log } = context;
   const { reputation } = state;
   const keepers = buildEmbeddings(context);
   const configMapCidOf = (uid: string) => overlay.charter?.models.find((model) => model.uid === uid)?.configMapCid;
@@ -159,8 +160,6 @@ function modelTaskOptions(
       return newest && stored.manifest(newest.cid, signal);
     },
     self: overlay.peerId,
-    members: roster.ids,
-    neighbours: roster.peers,
     ages: (uid, sender) => topology().ages(uid, sender),
     seat: {
       view: () => topology().seatView(),

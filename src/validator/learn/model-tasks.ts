@@ -11,7 +11,7 @@ export type Tasks = Pick<ModelTasks, 'get' | 'list'>;
 
 interface Wanted {
   readonly models: readonly TrainingModel[];
-  readonly slot: PartitionSlot;
+  readonly slotOf: (uid: string) => PartitionSlot;
   readonly isOver: (uid: string) => boolean;
 }
 
@@ -46,8 +46,12 @@ export class ModelTasks<T extends Task = ModelTask> {
    * Starts, restarts (if the spec changed) and stops tasks until they are those of the charter.
    * @param isOver whether a model will never be trained again. Its task is listed, but has no learner, which would take memory
    */
-  follow(models: readonly TrainingModel[], slot: PartitionSlot, isOver: Wanted['isOver'] = () => false): Promise<void> {
-    this.#wanted = { models, slot, isOver };
+  follow(
+    models: readonly TrainingModel[],
+    slotOf: Wanted['slotOf'],
+    isOver: Wanted['isOver'] = () => false,
+  ): Promise<void> {
+    this.#wanted = { models, slotOf, isOver };
     this.#queue = this.#queue
       .then(() => this.#follow())
       .catch((error: unknown) => this.#log.error({ err: error }, 'could not start or stop all models of the charter'));
@@ -63,7 +67,7 @@ export class ModelTasks<T extends Task = ModelTask> {
 
   async #follow(): Promise<void> {
     if (this.#wanted === undefined || this.#stopped) return;
-    const { models, slot, isOver } = this.#wanted;
+    const { models, slotOf, isOver } = this.#wanted;
     this.#wanted = undefined;
     const wanted = new Map(models.map((model) => [model.uid, model]));
     // A task stays listed until its successor starts, since its last weights answer requests.
@@ -72,7 +76,7 @@ export class ModelTasks<T extends Task = ModelTask> {
       const model = wanted.get(uid);
       if (model?.generation === task.model.generation && (isOver(uid) || !this.#retired.has(task))) {
         if (isOver(uid)) this.#retired.add(task);
-        await (isOver(uid) ? task.stop() : task.repartition(slot));
+        await (isOver(uid) ? task.stop() : task.repartition(slotOf(uid)));
         continue;
       }
       await task.stop({ keepsWeights: model !== undefined });
@@ -86,7 +90,7 @@ export class ModelTasks<T extends Task = ModelTask> {
     for (const [uid, model] of wanted) {
       if (this.#stopped || (this.#tasks.has(uid) && !replaced.has(uid))) continue;
       const last = this.#tasks.get(uid)?.last;
-      const task = this.#make(model, slot);
+      const task = this.#make(model, slotOf(uid));
       this.#tasks.set(uid, task);
       if (isOver(uid)) this.#retired.add(task);
       else task.start(last);

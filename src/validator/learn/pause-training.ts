@@ -9,8 +9,8 @@ import type { TrainingGate, TrainingState } from './training-gate.ts';
 export interface TrainingPauseOptions {
   /** This validator's peer id. */
   readonly self: string;
-  /** All validators, this one included. */
-  readonly members: () => readonly string[];
+  /** The trainers of a model, this one included. */
+  readonly members: (uid: string) => readonly string[];
   /** The last report of another validator. */
   readonly report: (peer: string) => Pick<Report, 'models'> | undefined;
   readonly tasks: () => readonly (Pick<ModelTask, 'model' | 'progress'> & {
@@ -102,7 +102,7 @@ export class TrainingPause implements TrainingGate {
   /** Ages of the model at the others, if they report one. */
   #ages({ uid }: TrainingModel): readonly number[] {
     const { self, members, report } = this.#options;
-    return members().flatMap((peer) =>
+    return members(uid).flatMap((peer) =>
       peer === self ? [] : (report(peer)?.models.find((model) => model.uid === uid)?.age ?? []),
     );
   }
@@ -115,6 +115,6 @@ export class TrainingPause implements TrainingGate {
     const { self, members, report } = this.#options;
     const isCurrent = (model: ModelReport): boolean =>
       model.uid === uid && (model.generation ?? generation) >= generation;
-    return members().map((peer) => (peer === self ? own : metricOf(report(peer)?.models.find(isCurrent), metric)));
+    return members(uid).map((peer) => (peer === self ? own : metricOf(report(peer)?.models.find(isCurrent), metric)));
   }
 }

@@ -47,7 +47,7 @@ export function buildPipelines(
     onComputed: (uid, layers, call, ms) =>
       metrics.stageComputeSeconds.observe({ ...labelsOf(uid, layers), call }, ms / 1000),
   });
-  answerStageCalls(overlay, host, roster.isValidator);
+  answerStageCalls(overlay, host, roster.withServers.isValidator);
 
   /** Only a validator that the charter names gets activations. The stages of split learning have no placement, and so stay here. */
   const holdersOf = (uid: string, layers: LayerRange): readonly Holder[] => {

@@ -6,6 +6,7 @@ import { versionOf } from '../../downloads/index.ts';
 import type { BaseModel } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { ModelReport, PretrainedReport, ProblemReport } from '../../overlay/index.ts';
+import { keepersOf, keptModels } from '../duties.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import { BaseFolder } from './base-folder.ts';
 import { GrantedUses } from './granted-uses.ts';
@@ -63,11 +64,9 @@ export class Bases implements BaseSource {
     return this.#isSettled;
   }
 
-  /** The Models with `architecture.pretrained`, if this is a validator of the charter. */
+  /** The Models with `architecture.pretrained` that are kept here. */
   models(): readonly CharterModel[] {
-    const { overlay, roster } = this.#options;
-    const models = roster.ids().includes(overlay.peerId) ? (overlay.charter?.models ?? []) : [];
-    return models.filter(({ spec }) => spec.architecture.pretrained !== undefined);
+    return keptModels(this.#options).filter(({ spec }) => spec.architecture.pretrained !== undefined);
   }
 
   list(): readonly SharedBase[] {
@@ -136,7 +135,7 @@ export class Bases implements BaseSource {
   async sync(): Promise<void> {
     const { overlay, roster, folders, volume, world } = this.#options;
     const { charter } = overlay;
-    const isValidator = roster.ids().includes(overlay.peerId);
+    const isMember = roster.withServers.self() !== undefined;
     await this.#followModels();
     const pins = new Map<string, PretrainedPin>();
     for (const entry of this.#models.values()) {
@@ -155,7 +154,7 @@ export class Bases implements BaseSource {
     // A Model that is not pinned yet, or that only a newer release can read, may turn out to need what is here.
     const unpinned = [...this.#models.values()].filter(({ pin }) => pin === undefined);
     const isKnown =
-      isValidator &&
+      isMember &&
       (charter?.unreadable ?? []).length === 0 &&
       unpinned.every(({ found, problem }) => (found ?? problem) !== undefined);
     if (isKnown)
@@ -210,7 +209,7 @@ export class Bases implements BaseSource {
       key,
       folder,
       cache,
-      peers: roster.peers,
+      peers: roster.withServers.peers,
       origins: () =>
         this.#naming(key).map(({ model, pretrained, pin: own = pin }) => ({
           from: pretrained.claim === undefined ? 'hub' : 'claim',
@@ -223,7 +222,7 @@ export class Bases implements BaseSource {
       named: () => models().find(({ base }) => base !== undefined)?.base?.cid,
       fleet: () => ({
         self: overlay.peerId,
-        validators: roster.ids(),
+        validators: keepersOf(roster, models()),
         reportsOf: (peer) => this.reportsOf(peer, models()),
         uptime: world.monotonic() - this.#startedAt,
       }),

@@ -56,8 +56,7 @@ export function buildBases(
   });
   volume.addDemands(() => bases.list().flatMap(demandsOf));
   overlay.onCharter(() => {
-    volume.size =
-      roster.validators().find(({ peerId }) => peerId === overlay.peerId)?.storage ?? Number.POSITIVE_INFINITY;
+    volume.size = roster.withServers.self()?.storage ?? Number.POSITIVE_INFINITY;
     volume.limitChunks();
   });
   return bases;

@@ -2,6 +2,7 @@ import path from 'node:path';
 import { Counter, type Registry } from 'prom-client';
 import { parseIdentity } from '../../membership/index.ts';
 import { answerChecks } from '../../serving/index.ts';
+import { whyElsewhere } from '../duties.ts';
 import type { Accusations } from '../evidence/accusations.ts';
 import type { Serving, SignedAnswers } from '../http/build-serving.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
@@ -70,7 +71,7 @@ export async function buildReceipts(context: ValidatorContext, links: ReceiptsLi
 
 /** Lets the validator judge accusations of forged answers, and look for such answers itself. */
 function buildChecks(context: ValidatorContext, { tasks, serving, accusations }: ReceiptsLinks): AnswerChecks {
-  const { overlay, topology, neighbours, state, world, log } = context;
+  const { overlay, roster, topology, neighbours, state, world, log } = context;
   const metrics = receiptMetrics(context.metrics.registry);
   accusations.checkWith('ForgedAnswer', forgeryCheck(serving.server));
   const models = () => overlay.charter?.models ?? [];
@@ -82,7 +83,7 @@ function buildChecks(context: ValidatorContext, { tasks, serving, accusations }:
   });
   return new AnswerChecks({
     ...serving,
-    models,
+    models: () => models().filter((model) => whyElsewhere(roster, model, true) === undefined),
     peers: () =>
       topology()
         .peers()

@@ -1,9 +1,11 @@
 import { systemClock } from '../../base/index.ts';
 import { CHUNKS_PROTOCOL, ChunkFetcher, Holdings, MAX_CHUNKS_FRAME_BYTES, Swarm } from '../../chunks/index.ts';
+import { keptModels } from '../duties.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import { reportChunks } from '../report/reporter.ts';
 import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
+import { sourcesOf } from '../topology.ts';
 import type { Versions } from '../versions/versions.ts';
 import { BaseReplicas } from './base-replicas.ts';
 import { DhtAnnouncer, type DhtAnnouncerOptions } from './dht-announcer.ts';
@@ -76,18 +78,20 @@ export function buildChunks(
     fetcher,
     neighbours,
     charter: () => overlay.charter,
-    peers: roster.peers,
+    peers: roster.withServers.peers,
     problems,
   };
   const baseReplicas = new BaseReplicas({
     ...shared,
     bases,
-    others: () => roster.others().map(({ peerId }) => peerId),
+    others: () => roster.withServers.others().map(({ peerId }) => peerId),
   });
   const replicas = new Replicas({
     ...shared,
-    peers: () => topology().peers(),
-    holdsAll: () => topology().isRelay(),
+    peers: () => sourcesOf(topology(), roster),
+    holdsAll: (uid) =>
+      topology().isRelay() ||
+      (roster.self() === undefined && keptModels({ overlay, roster }).some((model) => model.uid === uid)),
     bases: baseReplicas,
     kept: () => versions().stored.kept(),
     selected: () => versions().stored.selected(),

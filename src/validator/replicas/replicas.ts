@@ -39,8 +39,8 @@ export interface ReplicasOptions {
   readonly charter: () => Charter | undefined;
   /** Connected validators. */
   readonly peers: () => readonly string[];
-  /** Whether whole versions are held here, whatever is placed. A seat does that, since its fleet gets them through it. */
-  readonly holdsAll?: () => boolean;
+  /** Whether whole versions are held here, whatever is placed. A seat does that for its fleet, and a server to answer alone. */
+  readonly holdsAll?: (uid: string) => boolean;
   /** Certified versions that are kept, newest of a model first. */
   readonly kept: () => readonly CertifiedVersion[];
   /** Older versions that are replicated like the newest: the best one of a model, and the one that its spec pins. */
@@ -161,7 +161,7 @@ export class Replicas {
     const inUse = this.#inUse();
     // Without a charter, or without the manifest of a kept version, it is not known what may be deleted.
     if (charter() === undefined || versions === undefined || inUse === undefined) return;
-    const whole = this.#options.holdsAll?.() === true ? this.#wanted().map(({ cid }) => cid.toString()) : [];
+    const whole = this.#wanted().flatMap(({ cid, model }) => (this.#options.holdsAll?.(model) ? cid.toString() : []));
     const kept = versions.map(({ manifest, ...version }): KeptVersion => {
       const cid = version.cid.toString();
       if (whole.includes(cid)) return { cid, manifest, needed: new Set(manifest.chunks.keys()) };
@@ -211,7 +211,7 @@ export class Replicas {
   }
 
   #assigned(version: Wanted, { manifest }: Holding): ReadonlySet<number> {
-    if (this.#options.holdsAll?.() === true) return new Set(manifest.chunks.keys());
+    if (this.#options.holdsAll?.(version.model) === true) return new Set(manifest.chunks.keys());
     const placed = { ...version, cid: version.cid.toString(), chunks: manifest.chunks.length };
     return assignedChunks(this.#options.charter(), placed, this.#options.self);
   }

@@ -1,4 +1,6 @@
+import { hasData } from '../../membership/index.ts';
 import { type ModelReport, type Report, reportLimits, roundRobin } from '../../overlay/index.ts';
+import { keptModels } from '../duties.ts';
 import type { Serving } from '../http/build-serving.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Bases } from '../pretrained/bases.ts';
@@ -40,6 +42,10 @@ export function buildReporting(
     charterSeq: () => overlay.charter?.seq ?? 0,
     peers,
     tasks: () => tasks.list(),
+    trainedElsewhere: () =>
+      keptModels({ overlay, roster })
+        .filter(hasData)
+        .filter(({ uid }) => (roster.trainersOf(uid).self() ?? tasks.get(uid)) === undefined),
     unreadable: () => overlay.charter?.unreadable ?? [],
     bases,
     latest: (uid) => versions.latest(uid),

@@ -32,6 +32,8 @@ export interface ReportOptions {
   readonly charterSeq: () => number;
   readonly peers: () => readonly string[];
   readonly tasks: () => readonly ModelTask[];
+  /** The models with data that are kept here, but trained elsewhere. */
+  readonly trainedElsewhere?: () => readonly CharterModel[];
   readonly unreadable: () => readonly UnreadableModel[];
   readonly bases?: Pick<Bases, 'models' | 'report' | 'list'>;
   readonly latest: (uid: string) => Certificate | undefined;
@@ -101,9 +103,11 @@ export async function composeReport(
 export const fieldsOf = <T>({ services }: ReportOptions, of: (service: Service) => T): T =>
   Object.assign({}, ...services().map(of));
 
-/** The pretrained models that are only stored and served. They have no task. */
-export const modelsWithoutData = ({ bases }: Pick<ReportOptions, 'bases'>): readonly CharterModel[] =>
-  bases?.models().filter((model) => !hasData(model)) ?? [];
+/** The models that are only stored and served here. */
+export const modelsWithoutTask = ({ bases, trainedElsewhere }: ReportOptions): readonly CharterModel[] => [
+  ...(bases?.models().filter((model) => !hasData(model)) ?? []),
+  ...(trainedElsewhere?.() ?? []),
+];
 
 /** Spread it first: a problem of the base or of the training replaces it. */
 export function servingProblemOf({ uid }: CharterModel, options: ReportOptions): Pick<ModelReport, 'problem'> {
@@ -127,8 +131,13 @@ function modelReports(options: ReportOptions): readonly ModelReport[] {
   const unreadable = options.unreadable().filter(({ uid }) => !options.tasks().some(({ model }) => model.uid === uid));
   return [
     ...options.tasks().map((task) => around(task.model, { ...modelReport(task, options), ...task.split?.report })),
-    ...modelsWithoutData(options).map((model) =>
-      around(model, { uid: model.uid, generation: model.generation, ...untrained }),
+    ...modelsWithoutTask(options).map((model) =>
+      around(model, {
+        uid: model.uid,
+        generation: model.generation,
+        ...untrained,
+        ...(hasData(model) && options.selected(model)),
+      }),
     ),
     ...unreadable.map(({ uid, generation, message }) => ({
       ...{ uid, generation, ...untrained, age: options.latest(uid)?.age ?? 0 },
@@ -161,8 +170,8 @@ function heldReports(options: ReportOptions): readonly HeldReport[] {
 }
 
 /** Held versions, most important first: the newest certified one of each model, best and pinned ones, then the others by age. */
-function byImportance({ holdings, latest, selected, tasks }: ReportOptions): readonly Holding[] {
-  const roles = tasks().map(({ model }) => selected(model));
+function byImportance({ holdings, latest, selected, tasks, trainedElsewhere }: ReportOptions): readonly Holding[] {
+  const roles = [...tasks().map(({ model }) => model), ...(trainedElsewhere?.() ?? [])].map(selected);
   const isSelected = new Set(roles.flatMap(({ best, pinned }) => [best?.cid, pinned?.cid]));
   const ranks = new Map<string, number>();
   return holdings

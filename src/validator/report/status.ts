@@ -1,6 +1,6 @@
 import type { Overlay } from '../../overlay/index.ts';
 import type { Replicas } from '../replicas/replicas.ts';
-import { fieldsOf, modelsWithoutData, type ReportOptions, servingProblemOf } from './report.ts';
+import { fieldsOf, modelsWithoutTask, type ReportOptions, servingProblemOf } from './report.ts';
 
 /** The answer to `GET /status`: the content of the report to members, with names instead of keys. */
 export function describeStatus(
@@ -40,7 +40,7 @@ export function describeStatus(
           },
         };
       }),
-      ...modelsWithoutData(parts).map((model) => ({
+      ...modelsWithoutTask(parts).map((model) => ({
         name: model.name,
         uid: model.uid,
         age: 0,

@@ -23,6 +23,8 @@ export interface AnswerMembersOptions {
   readonly task: (uid: string) => ModelTask | undefined;
   /** Whether a peer is another validator, or a seat of another owner. */
   readonly isValidator: (peer: string) => boolean;
+  /** Whether the selector of a model leaves a validator out. Default: none does. */
+  readonly isLeftOut?: (peer: string, uid: string) => boolean;
   /** Whether a peer may get a block. Default: every member may. */
   readonly mayGet?: (peer: string, cid: CID) => boolean;
   readonly sleep: World['sleep'];
@@ -60,6 +62,7 @@ export function answerMembers(overlay: Pick<Overlay, 'handle'>, options: AnswerM
       refusingMalformed(async () => {
         if (!options.isValidator(from)) throw new Refusal('not-allowed', 'only validators may send models');
         const { model, frame, rows } = decodeLearn(request);
+        if (options.isLeftOut?.(from, model)) throw new Refusal('not-allowed', 'the model selects other trainers');
         if (options.task(model)?.learner === undefined && !waiting.has(from)) {
           waiting.add(from);
           await untilStarted(model, options, signal).finally(() => waiting.delete(from));

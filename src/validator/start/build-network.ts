@@ -13,13 +13,14 @@ export function buildNetwork(context: ValidatorContext, tasks: Tasks): Service {
     store: state.chunks,
     self: overlay.peerId,
     task: (uid) => tasks.get(uid),
+    isLeftOut: (peer, uid) => roster.isValidator(peer) && !roster.trainersOf(uid).isValidator(peer),
     isValidator: (peer) => roster.isValidator(peer) || topology().ownerOf(peer) !== undefined,
     mayGet: (peer, cid) => topology().mayRead(peer, { kind: 'block', cid }),
     sleep: world.sleep,
   });
   overlay.onInteraction((peer, event) => state.reputation.interaction(peer, event));
   overlay.onCharter(({ seq }) => {
-    neighbours.keepOnly(new Set(roster.ids()));
+    neighbours.keepOnly(new Set(roster.withServers.ids()));
     metrics.charterSeq.set(seq);
   });
   overlay.subscribe('reports', (report, from) => {

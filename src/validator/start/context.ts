@@ -89,7 +89,7 @@ export async function openContext(
     overlay,
     roster,
     votingSets,
-    neighbours: new Neighbours(world.monotonic),
+    neighbours: new Neighbours(world.monotonic, (peer, uid) => roster.trainersOf(uid).isValidator(peer)),
     metrics,
     problems: new Problems(),
   };

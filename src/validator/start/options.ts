@@ -1,11 +1,13 @@
 import type { Logger } from 'pino';
-import type { OwnReading } from '../../api/index.ts';
+import type { OwnReading, ValidatorNodeSpec } from '../../api/index.ts';
 import type { World } from '../world.ts';
 
 /** Settings of one validator, from the arguments of `murmur validator`. Paths are files or folders in the pod. */
 export interface ValidatorOptions {
   /** Name of the ValidatorNode. */
   readonly name: string;
+  /** Default: validator. */
+  readonly role?: ValidatorNodeSpec['role'];
   /** Overlay to join, as `namespace/network`. */
   readonly network: string;
   /** Peer id of the authority key; it carries the public key that every charter is checked against. */

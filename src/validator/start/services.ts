@@ -44,7 +44,10 @@ export interface Role {
   readonly votes: boolean;
 }
 
-export const VALIDATOR: Role = { trains: true, votes: true };
+export const ROLES = {
+  validator: { trains: true, votes: true },
+  server: { trains: false, votes: false },
+} as const satisfies Record<string, Role>;
 
 /** Builds the services of a role, and starts none. What has to be closed even so is left in `opened`. @throws StartError */
 export async function buildServices(options: ValidatorOptions, world: World, role: Role, opened: AsyncDisposableStack) {

@@ -1,7 +1,7 @@
 import { worldWith } from '../world.ts';
 import type { ValidatorOptions } from './options.ts';
 import { runServices } from './run-services.ts';
-import { buildServices, type Role, VALIDATOR } from './services.ts';
+import { buildServices, ROLES, type Role } from './services.ts';
 
 /** A running validator. */
 export interface RunningValidator {
@@ -20,7 +20,10 @@ export interface RunningValidator {
  * Starts a validator; it runs until `options.signal` is aborted.
  * @throws StartError when key, disk, backend or port cannot be used. What was opened is closed again.
  */
-export async function startValidator(options: ValidatorOptions, role: Role = VALIDATOR): Promise<RunningValidator> {
+export async function startValidator(
+  options: ValidatorOptions,
+  role: Role = ROLES[options.role ?? 'validator'],
+): Promise<RunningValidator> {
   const { log, signal } = options;
   const opened = new AsyncDisposableStack();
   const close = async () => {

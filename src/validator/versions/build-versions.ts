@@ -3,6 +3,7 @@ import type { ModelTask } from '../learn/model-task.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
+import { sourcesOf } from '../topology.ts';
 import { StoredVersions } from './stored-versions.ts';
 import { Versions } from './versions.ts';
 import type { VotingKey } from './versions-options.ts';
@@ -20,7 +21,7 @@ export function buildVersions(
   { voting, task, services, onCertified }: VersionsLinks,
 ): Versions {
   const { options, state, overlay, roster, topology, neighbours, votingSets, metrics, problems, world, log } = context;
-  const peers = () => topology().peers();
+  const peers = () => sourcesOf(topology(), roster);
   const stored = new StoredVersions({
     charter: () => overlay.charter,
     certificates: state.certificates,
@@ -45,7 +46,10 @@ export function buildVersions(
     stored,
     embeddings: state.embeddings,
     colleagues: (uid) =>
-      roster.others().map(({ peerId }) => neighbours.report(peerId)?.models.find((one) => one.uid === uid)),
+      roster
+        .trainersOf(uid)
+        .others()
+        .map(({ peerId }) => neighbours.report(peerId)?.models.find((one) => one.uid === uid)),
     manifestFormat: () => topology().manifestFormat(),
     times: state.times,
     evidence: state.evidence,
@@ -53,6 +57,7 @@ export function buildVersions(
     task,
     checks: () => services().flatMap((service) => service.checkWeights ?? []),
     topology,
+    keepers: () => [...roster.withServers.validators(), ...topology().partners()],
     peers,
     onCertified,
     problems,
@@ -65,6 +70,7 @@ export function buildVersions(
 export const versionsService = ({ overlay }: ValidatorContext, versions: Versions): Service => ({
   loops: [
     { what: 'continue votes on versions', everyMs: 1_000, run: () => versions.tick() },
+    { what: 'fetch the first certificates', everyMs: 1_000, run: (until) => versions.fetchFirstCertificates(until) },
     {
       what: 'measure versions',
       everyMs: 1_000,

@@ -24,7 +24,7 @@ export function buildVoting(
 ): Voting {
   const signer = new MeteredSigner({ socket: options.signer }, (outcome) => metrics.signatures.inc({ outcome }));
   opened.defer(() => signer.close());
-  const witnesses = { self: overlay.peerId, validators: () => topology().witnesses() };
+  const witnesses = { self: overlay.peerId, validators: (uid?: string) => topology().witnesses(uid) };
   const stakeKey = () => roster.validators().find(({ peerId }) => peerId === overlay.peerId)?.stakeKey ?? '';
   const model = (uid: string) => overlay.charter?.models.find((one) => one.uid === uid);
   const everyAge = (uid: string) => {

@@ -29,6 +29,8 @@ export interface CatchUpOptions {
   /** Called with a newer certificate. It is good enough to start from; the certifier decides whether it counts as certified. */
   readonly onNewer: (certificate: Certificate) => void;
   readonly validators: () => readonly CertifyingMember[];
+  /** All that may know a certificate, although they do not vote. Default: the validators. */
+  readonly keepers?: (() => readonly Pick<CertifyingMember, 'peerId'>[]) | undefined;
   /** The voting set of a height of a model, where the charter names one and it is known here. */
   readonly votingSet: (uid: string, height: number) => VotingSet | undefined;
   readonly peers: () => readonly string[];
@@ -120,10 +122,10 @@ async function newest(
   options: CatchUpOptions,
   signal: AbortSignal,
 ): Promise<Certificate | undefined> {
-  const { overlay, peers, validators, votingSet, latest, onNewer, sleep } = options;
+  const { overlay, peers, validators, keepers = validators, votingSet, latest, onNewer, sleep } = options;
   const answered = new Set<string>();
   for (;;) {
-    const others = validators().filter(({ peerId }) => peerId !== overlay.peerId).length;
+    const others = keepers().filter(({ peerId }) => peerId !== overlay.peerId).length;
     const connected = peers();
     for (const peer of connected) idle.progress(`connection to ${peer}`);
     const asked = connected.filter((peer) => !answered.has(peer));

@@ -87,21 +87,21 @@ export class OwnBest {
   }
 
   #election(uid: string, losses: Losses): Election {
-    const { stored, colleagues } = this.#options;
+    const { stored, colleagues, task } = this.#options;
     const others = colleagues(uid);
     const own = stored.best(uid);
     const plain = ({ cid, age }: { readonly cid: unknown; readonly age: number }): Candidate => ({
       cid: String(cid),
       age,
     });
+    const heard = others.flatMap((report) =>
+      report?.losses === undefined ? [] : [{ best: report.best, losses: report.losses }],
+    );
+    // Without rows of its own it follows the trainers, and keeps its choice while they are away.
+    const follows = task(uid) === undefined && heard.length > 0;
     return {
-      ballots: [
-        { best: own && plain(own), losses: this.losses(uid) },
-        ...others.flatMap((report) =>
-          report?.losses === undefined ? [] : [{ best: report.best, losses: report.losses }],
-        ),
-      ],
-      validators: others.length + 1,
+      ballots: follows ? heard : [{ best: own && plain(own), losses: this.losses(uid) }, ...heard],
+      validators: others.length + (follows ? 0 : 1),
       certified: stored.certified(uid).map(plain),
       isUsable(text) {
         const cid = parseBlockCid(text);

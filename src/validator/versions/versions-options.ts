@@ -8,6 +8,7 @@ import type { Problems } from '../problems.ts';
 import type { ValidatorMetrics } from '../report/metrics.ts';
 import type { Topology } from '../topology.ts';
 import type { World } from '../world.ts';
+import type { CatchUpOptions } from './catch-up.ts';
 import type { CertificateStore } from './certificates.ts';
 import type { CertifiedTimes } from './certified-times.ts';
 import type { WeightsCheck } from './judge-version.ts';
@@ -48,11 +49,12 @@ export interface VersionsOptions extends Pick<OwnBestOptions, 'colleagues'> {
   readonly reputation: Pick<ReputationBook, 'interaction'>;
   readonly task: (uid: string) => ModelTask | undefined;
   readonly checks: () => readonly WeightsCheck[];
+  readonly keepers?: CatchUpOptions['keepers'];
   readonly topology: () => Topology;
   readonly peers: () => readonly string[];
   readonly onCertified: (certificate: Certificate) => void;
   readonly problems: Problems;
-  readonly world: Pick<World, 'now' | 'monotonic' | 'sleep'>;
+  readonly world: Pick<World, 'random' | 'now' | 'monotonic' | 'sleep'>;
   readonly metrics: ValidatorMetrics;
   readonly log: Logger;
 }

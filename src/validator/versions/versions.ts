@@ -57,7 +57,7 @@ export class Versions {
           return key?.stakeKey() ?? '';
         },
       },
-      members: () => topology().voters(),
+      members: (uid) => topology().voters(uid),
       charterSeq: () => overlay.charter?.seq ?? 0,
       rules: (uid) => {
         const spec = this.#model(uid)?.spec;
@@ -150,6 +150,23 @@ export class Versions {
     this.#certifier.advance(uid, age);
   }
 
+  /** Asks a neighbour for the certificates of models that are not trained here and have none yet. Gossip brings the later ones. */
+  async fetchFirstCertificates(signal: AbortSignal): Promise<void> {
+    const { overlay, peers, task, world, log } = this.#options;
+    const connected = peers();
+    const peer = connected[Math.floor(world.random() * connected.length)];
+    if (peer === undefined) return;
+    try {
+      for (const { uid, certified } of overlay.charter?.models ?? []) {
+        if (certified === undefined || (task(uid) ?? this.latest(uid)) !== undefined) continue;
+        const certificate = await askLatest(overlay, peer, uid, signal);
+        if (certificate !== undefined) this.#certifier.accept(certificate);
+      }
+    } catch (error) {
+      log.debug({ err: error, peer }, 'a neighbour did not answer which version is the newest');
+    }
+  }
+
   /** To be called about once a second: repeats and ends votes. */
   tick(): void {
     this.#certifier.tick();
@@ -171,7 +188,8 @@ export class Versions {
         overlay,
         latest: (uid) => this.latest(uid),
         onNewer: (certificate) => void this.#certifier.accept(certificate),
-        validators: () => topology().trainers(),
+        validators: () => topology().trainers(model.uid),
+        keepers: this.#options.keepers,
         votingSet: (uid, height) => this.votingSet(uid, height),
         peers,
         open: async (certificate, until) => (await this.#proposals.open(certificate, [], until)).snapshot(),

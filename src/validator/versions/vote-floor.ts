@@ -5,8 +5,8 @@ import { cappedWeights, highestCorroborated, weightOf } from '../../trust/index.
 export interface VoteFloorOptions {
   /** Local peer id. */
   readonly self: string;
-  /** The validators of the active charter, this one included. */
-  readonly validators: () => readonly Pick<Member, 'peerId' | 'weight'>[];
+  /** The validators of the active charter, or those of one model, this one included. */
+  readonly validators: (uid?: string) => readonly Pick<Member, 'peerId' | 'weight'>[];
   /** Age of the newest version of a model that is known to be certified; 0 if there is none. */
   readonly certified: (uid: string) => number;
   /** `versions.everyAge` of a model; undefined if the model is not known. */
@@ -57,7 +57,8 @@ export class VoteFloor {
   }
 
   #fleetAge(uid: string): number | undefined {
-    return corroboratedValue(this.#reported.get(uid), this.#options);
+    const { self, validators } = this.#options;
+    return corroboratedValue(this.#reported.get(uid), { self, validators: () => validators(uid) });
   }
 }
 

@@ -447,6 +447,8 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   'Model.learning.target.value': { valid: ['0.5', '1'], nonsense: ['1.5', 'all', '', '95%'] },
   'Model.backup.url': { valid: ['s3://models/digits'], nonsense: ['https://data.example/a', 's3://', NOTHING] },
   'Model.serving.version': { valid: ['best', 'latest', CID], nonsense: ['newest', '500', 'Best'] },
+  'Model.learning.validatorSelector': labelMap,
+  'Model.serving.validatorSelector': labelMap,
   'Model.serving.service.annotations': stringMap({ note: 'any text at all' }),
   'Model.serving.apiKeySecretRef.name': objectName,
   'Model.serving.apiKeySecretRef.key': {

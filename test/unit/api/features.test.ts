@@ -19,6 +19,7 @@ const USES: Readonly<Record<FeatureName, Values>> = {
   compression: { 'learning.compression.partitions': 2 },
   receipts: { 'serving.receipts': 'always' },
   pace: { 'learning.pace': 'adaptive' },
+  trainers: { 'learning.validatorSelector': { pool: 'gpu' } },
   agreement: {},
   job: {},
 };

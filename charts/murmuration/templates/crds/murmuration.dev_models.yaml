@@ -1320,6 +1320,16 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
                               message: learning.earlyStopping.minDelta must be a decimal number in quotes such as "0.0005".
+                    validatorSelector:
+                      description: "Labels of the ValidatorNodes that train the model and vote on its versions. Default: all validators."
+                      type: object
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                            message: a label must be at most 63 letters, digits, "-", "_" and ".", beginning and ending with a letter or digit.
+                      maxProperties: 64
                     baseline:
                       description: "true: each validator also trains a copy of the model on its rows only, and status.alone shows its metrics. Default: false."
                       type: boolean
@@ -1451,6 +1461,16 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches(r'^(best|latest|bafy[a-z2-7]{55})$')
                           message: serving.version must be best, latest or the CID of a certified version, as in status.servedVersion.cid.
+                    validatorSelector:
+                      description: "Labels of the ValidatorNodes that compute answers. The others forward requests to them. Default: all."
+                      type: object
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                            message: a label must be at most 63 letters, digits, "-", "_" and ".", beginning and ending with a letter or digit.
+                      maxProperties: 64
                     receipts:
                       description: "Which answers are computed with exact arithmetic and signed. onRequest (default): those for which the client asks. always: all."
                       type: string
@@ -1522,6 +1542,9 @@ spec:
                 - rule: "!has(self.task) || self.task != 'regression' || !has(self.data) || !has(self.data.classes)"
                   message: "data.classes cannot be used with task: regression: remove it."
                   fieldPath: .data.classes
+                - rule: "!has(self.learning) || !has(self.learning.validatorSelector) || has(self.data)"
+                  message: "learning.validatorSelector needs data to train on: remove it, or use serving.validatorSelector."
+                  fieldPath: .learning.validatorSelector
                 - rule: "!(has(self.learning) && has(self.learning.target)) || !((!has(self.task) || self.task == 'classification')) || (self.learning.target.metric == 'accuracy' || self.learning.target.metric == 'loss' || self.learning.target.metric == 'balancedAccuracy' || self.learning.target.metric == 'f1' || self.learning.target.metric == 'auc')"
                   message: "learning.target.metric does not fit task: classification: set it to one of accuracy, loss, balancedAccuracy, f1, auc, or set task: regression."
                   fieldPath: .learning.target.metric
@@ -1720,6 +1743,12 @@ spec:
                 - rule: "!((has(self.learning) && has(self.learning.pace)) && self.learning.pace == 'adaptive' && (has(self.learning) && has(self.learning.privacy)))"
                   message: "learning.pace cannot be adaptive with learning.privacy, since the pace would reveal the number of rows: remove it."
                   fieldPath: .learning.pace
+                - rule: "!((has(self.learning) && has(self.learning.validatorSelector)) && (has(self.learning) && has(self.learning.audit)))"
+                  message: "learning.validatorSelector cannot be used with learning.audit, in which all validators check each other: remove one of them."
+                  fieldPath: .learning.validatorSelector
+                - rule: "!((has(self.learning) && has(self.learning.validatorSelector)) && (has(self.pipeline)))"
+                  message: "learning.validatorSelector cannot be used with pipeline, whose stages train on the holders of its shards: remove one of them."
+                  fieldPath: .learning.validatorSelector
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network

@@ -1,5 +1,4 @@
-import type { ValidatorNode } from '../../../api/index.ts';
-import { keySecretName } from '../../../api/index.ts';
+import { isServer, keySecretName, type ValidatorNode } from '../../../api/index.ts';
 import { compareNames } from '../../../base/index.ts';
 import { withConnection } from '../../../client/cluster/connection.ts';
 import { listedKinds } from '../../../client/cluster/list.ts';
@@ -48,7 +47,9 @@ export async function keyList(flags: KeyListFlags, io: Io): Promise<void> {
   });
   const keys = [...nodes]
     .sort((a, b) => compareNames(a.metadata.name, b.metadata.name))
-    .flatMap((node) => keyKinds.map((kind) => listed(node, kind)));
+    .flatMap((node) =>
+      keyKinds.filter((kind) => kind !== 'stake' || !isServer(node)).map((kind) => listed(node, kind)),
+    );
   if (flags.output === 'json') return printJson(io.out, 'KeyList', { namespace, keys });
   if (keys.length === 0) io.err.write(`Namespace ${namespace} has no validators.\n`);
   else io.out.write(`${table(columns, keys).join('\n')}\n`);

@@ -1,3 +1,4 @@
+import { isServer } from '../../../api/index.ts';
 import { withConnection } from '../../../client/cluster/connection.ts';
 import { listedKinds } from '../../../client/cluster/list.ts';
 import { decodeCard } from '../../../joint/index.ts';
@@ -22,7 +23,12 @@ export async function networkInit(name: string, flags: InitFlags, io: Io): Promi
     const { client, namespace } = connection;
     const present = await findOwnNetwork(connection, name, owner);
     const { items } = await client.list(listedKinds.nodes, { namespace });
-    const seats = seatSpecs(name, items, present?.spec.seats, flags);
+    const seats = seatSpecs(
+      name,
+      items.filter((node) => !isServer(node)),
+      present?.spec.seats,
+      flags,
+    );
     const card = await applyNetwork(
       connection,
       newNetwork(name, owner, seats),

@@ -3,6 +3,7 @@ import {
   FILES,
   GRANTS_VARIABLE,
   grantedKeys,
+  isServer,
   keySecretName,
   MOUNTS,
   PORTS,
@@ -30,6 +31,8 @@ type Container = PodSpec['containers'][number];
 
 /** What a pod depends on besides its ValidatorNode. */
 export interface PodSetting extends ModelFiles {
+  /** The sources with pretrained models. A server mounts no others. */
+  readonly bases?: ModelFiles['sources'];
   /** Default image: that of the operator. */
   readonly image: string;
   /** Peer id of the authority key that signs charters. */
@@ -161,7 +164,9 @@ function podSpec(source: PodSource, setting: PodSetting): PodSpec {
   const keyOwner = { metadata: { name }, spec };
   const claims = resources.gpu?.resourceClaims;
   const tokens = [...(setting.tokens ?? []), ...grantedKeys(spec.grants)];
-  const data = dataVolumes(spec.data, { ...setting, tokens });
+  const sources = isServer(source) ? (setting.bases ?? []) : setting.sources;
+  const data = dataVolumes(spec.data, { ...setting, sources, tokens });
+  const stake = { name: 'stake', secret: { secretName: keySecretName(keyOwner, 'stake'), defaultMode: 0o440 } };
   return {
     hostname: name,
     automountServiceAccountToken: false,
@@ -183,12 +188,12 @@ function podSpec(source: PodSource, setting: PodSetting): PodSpec {
         labelSelector: { matchLabels: { 'app.kubernetes.io/name': 'murmuration-validator' } },
       },
     ],
-    initContainers: [signer(source, setting)],
+    ...(isServer(source) ? {} : { initContainers: [signer(source, setting)] }),
     containers: [validator(source, setting, data)],
     volumes: [
       { name: 'data', persistentVolumeClaim: { claimName: names.volume(name) } },
       { name: 'identity', secret: { secretName: keySecretName(keyOwner, 'identity'), defaultMode: 0o440 } },
-      { name: 'stake', secret: { secretName: keySecretName(keyOwner, 'stake'), defaultMode: 0o440 } },
+      ...(isServer(source) ? [] : [stake]),
       { name: 'charter', configMap: { name: names.charter(spec.network), optional: true } },
       { name: 'run', emptyDir: { medium: 'Memory', sizeLimit: '1Mi' } },
       { name: 'tmp', emptyDir: {} },
@@ -246,7 +251,7 @@ function validator(source: PodSource, setting: PodSetting, data: readonly DataVo
       ...['--identity', FILES.identityKey],
       ...['--charter', FILES.charter],
       ...['--state-dir', MOUNTS.validatorState],
-      ...['--signer', FILES.signerSocket],
+      ...(isServer(source) ? ['--role', 'server'] : ['--signer', FILES.signerSocket]),
       ...['--listen', `/ip4/0.0.0.0/tcp/${PORTS.p2p}`],
       ...['--http', `0.0.0.0:${PORTS.http}`],
       ...['--mounts', MOUNTS.data],

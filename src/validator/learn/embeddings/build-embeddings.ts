@@ -60,7 +60,7 @@ function keeperOf(
       await room.reserve(uid, await store.unwritten([...plan.shared, ...plan.own]));
       exchange = new PartExchange(plan.shared, {
         self: overlay.peerId,
-        validators: () => roster.ids().filter(isTrusted),
+        validators: () => roster.trainersOf(uid).ids().filter(isTrusted),
         peers: embeddingPeers(overlay, (peer) => roster.isValidator(peer) && isTrusted(peer)),
         has: (key) => store.hasShared(key),
         onWrong(peer, why) {

@@ -14,7 +14,7 @@ export interface PaceLinks {
   readonly versions: Pick<Versions, 'advance' | 'latest' | 'reports'>;
   readonly gate: TrainingGate;
   /** The validators whose training counts, this one included. */
-  readonly trainers: () => readonly string[];
+  readonly trainers: (uid: string) => readonly string[];
   readonly isAtPlateau: (uid: string) => boolean;
   readonly onNews: () => void;
 }
@@ -26,7 +26,7 @@ export function buildPace(
   { overlay, topology, world }: ValidatorContext,
   { tasks, versions, gate, trainers, isAtPlateau, onNews }: PaceLinks,
 ): Pick<ModelTaskOptions, 'pace' | 'aged'> {
-  const peers = (): readonly string[] => trainers().filter((peer) => peer !== overlay.peerId);
+  const peers = (uid: string): readonly string[] => trainers(uid).filter((peer) => peer !== overlay.peerId);
   const isTraining = ({ model, learner }: ModelTask): boolean =>
     learner !== undefined && gate.state(model.uid) === 'train';
   const isFast = ({ model, progress }: ModelTask): boolean =>
@@ -36,7 +36,7 @@ export function buildPace(
       certifiedAge: versions.latest(model.uid)?.age ?? 0,
       metrics: versions.reports.of(model).best?.metrics ?? progress.metrics,
       isAtPlateau: isAtPlateau(model.uid),
-      peers: peers().map((peer) =>
+      peers: peers(model.uid).map((peer) =>
         topology()
           .report(peer)
           ?.models.find(({ uid }) => uid === model.uid),
@@ -52,7 +52,7 @@ export function buildPace(
         spec: model.spec,
         cores: world.cpuLimit(),
         isFullSpeed: () => isTraining(task) && isFast(task),
-        hasPeers: () => peers().length > 0,
+        hasPeers: () => peers(model.uid).length > 0,
         // The own fleet is nearer, and would let a seat run ahead of the other owners.
         follows: (peer) => topology().seatView() === undefined || topology().ownerOf(peer) !== undefined,
         otherModels: () =>

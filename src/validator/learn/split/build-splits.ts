@@ -43,7 +43,7 @@ export function buildSplits(
       certified: () => certified(uid),
       knowSplits: () => topology().knowSplits(),
       voters: (own) =>
-        cappedWeights(topology().voters())
+        cappedWeights(topology().voters(uid))
           .filter(({ peerId }) => isHeard(peerId) && !state.reputation.isConvicted(peerId))
           .map(({ peerId, weight }) => {
             const report = topology().report(peerId);

@@ -38,7 +38,7 @@ it('keeps a deleted validator in the charter during a long grace period, so that
     const deletionTimestamp = new Date(1000 * deletionGracePeriodSeconds).toISOString();
     const stopping = trimPod({ ...pod, metadata: { ...pod.metadata, deletionTimestamp, deletionGracePeriodSeconds } });
     const nodes = [{ node, pod: stopping, hasOwnKey: true }];
-    return membersOf({ nodes, users: [], nowSeconds, operator: 'operator' }).length === 2;
+    return membersOf({ nodes, models: [], users: [], nowSeconds, operator: 'operator' }).length === 2;
   };
   expect([isMember(599, 600), isMember(600, 600), isMember(0, 20)]).toEqual([true, false, false]);
 });

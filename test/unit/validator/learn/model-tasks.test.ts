@@ -31,24 +31,28 @@ const settled = () => new Promise((resolve) => setImmediate(resolve));
 
 it('starts what the charter has, and stops what it no longer has', async () => {
   const { tasks: all, done } = tasks();
-  await all.follow([named('a'), named('b')], slot);
-  await all.follow([named('b')], { index: 1, of: 3 });
+  await all.follow([named('a'), named('b')], () => slot);
+  await all.follow([named('b')], () => ({ index: 1, of: 3 }));
   expect(done).toEqual(['start a#1 0/4', 'start b#1 0/4', 'stop a#1', 'part b#1 1/3']);
   expect(all.list().map(({ model }) => model.name)).toEqual(['b']);
 });
 
 it('lists a model that is over without running it', async () => {
   const { tasks: all, done } = tasks();
-  await all.follow([named('a')], slot);
-  await all.follow([named('a'), named('b')], slot, () => true);
+  await all.follow([named('a')], () => slot);
+  await all.follow(
+    [named('a'), named('b')],
+    () => slot,
+    () => true,
+  );
   expect(done).toEqual(['start a#1 0/4', 'stop a#1']);
   expect(all.list().map(({ model }) => model.name)).toEqual(['a', 'b']);
 });
 
 it('starts a model anew when its spec has changed', async () => {
   const { tasks: all, done } = tasks();
-  await all.follow([named('a')], slot);
-  await all.follow([named('a', 2)], slot);
+  await all.follow([named('a')], () => slot);
+  await all.follow([named('a', 2)], () => slot);
   expect(done).toEqual(['start a#1 0/4', 'stop a#1', 'start a#2 0/4']);
   expect(all.get('a')?.model.generation).toBe(2);
 });
@@ -56,11 +60,15 @@ it('starts a model anew when its spec has changed', async () => {
 it('skips the charters that came while a task was stopping, but for the newest', async () => {
   const stopping = gate();
   const { tasks: all, done } = tasks(stopping.passed);
-  await all.follow([named('a')], slot);
-  const first = all.follow([], slot);
+  await all.follow([named('a')], () => slot);
+  const first = all.follow([], () => slot);
   await settled();
   expect(done.at(-1)).toBe('stop a#1');
-  const follows = [all.follow([named('b')], slot), all.follow([named('c')], slot), all.follow([named('d')], slot)];
+  const follows = [
+    all.follow([named('b')], () => slot),
+    all.follow([named('c')], () => slot),
+    all.follow([named('d')], () => slot),
+  ];
   stopping.open();
   await Promise.all([first, ...follows]);
   expect(done).toEqual(['start a#1 0/4', 'stop a#1', 'start d#1 0/4']);
@@ -69,11 +77,11 @@ it('skips the charters that came while a task was stopping, but for the newest',
 it('starts nothing once it is told to stop, even in the middle of a charter', async () => {
   const stopping = gate();
   const { tasks: all, done } = tasks(stopping.passed);
-  await all.follow([named('a'), named('b')], slot);
-  const following = all.follow([named('c')], slot);
+  await all.follow([named('a'), named('b')], () => slot);
+  const following = all.follow([named('c')], () => slot);
   await settled();
   const stopped = all.stop();
-  const late = all.follow([named('d')], slot);
+  const late = all.follow([named('d')], () => slot);
   stopping.open();
   await Promise.all([following, stopped, late]);
   expect(done.filter((what) => what.startsWith('start'))).toEqual(['start a#1 0/4', 'start b#1 0/4']);

@@ -55,7 +55,7 @@ it('keeps the weights of a model when its strategy is changed', async () => {
   for (const [generation, strategy] of strategies.entries()) {
     goesOn = generation === 0;
     const learning = { strategy, waitMilliseconds: WAIT_MILLISECONDS };
-    await tasks.follow([{ ...digits({ learning }), generation }], slot);
+    await tasks.follow([{ ...digits({ learning }), generation }], () => slot);
     const task = tasks.list()[0]!;
     await until(() => task.learner !== undefined);
     const learner = task.learner!;

@@ -1,0 +1,47 @@
+/** What the ValidatorNodes of a network are to one Model. Pure. */
+import {
+  isServer,
+  isTraining,
+  isTrue,
+  type ModelSpec,
+  NODE_CONDITIONS,
+  selectable,
+  serves,
+  trains,
+} from '../../api/index.ts';
+import type { ValidatorNode } from '../kinds.ts';
+import type { ReceivedReport } from '../network/received-report.ts';
+import { isConvicted } from '../network/weights.ts';
+import { factorOf } from '../node/stake-status.ts';
+import { isStopped } from '../node/stopped.ts';
+import type { Learner, ModelWorld } from './world.ts';
+
+export const isOutOfService = (node: ValidatorNode): boolean =>
+  !isTrue(node, NODE_CONDITIONS.PodReady) || isConvicted(node);
+
+/** A pretrained model that is served as it is needs no votes. In a network without validators, its servers agree on its files. */
+export const isOnServersAlone = (spec: ModelSpec, nodes: readonly ValidatorNode[]): boolean =>
+  !isTraining(spec) && spec.pipeline === undefined && nodes.length > 0 && nodes.every(isServer);
+
+/** @param nodes the validators and servers of the network */
+export function learnersOf(
+  spec: ModelSpec,
+  nodes: readonly ValidatorNode[],
+  received: (node: string) => ReceivedReport | undefined,
+): Pick<ModelWorld, 'learners' | 'others'> {
+  const decides = isOnServersAlone(spec, nodes) ? serves : trains;
+  const { learners = [], others = [] } = Object.groupBy(nodes, (node) =>
+    decides(selectable(node), spec) ? 'learners' : 'others',
+  );
+  const learnerOf = (node: ValidatorNode): Learner => ({
+    node: node.metadata.name,
+    weight: node.spec.stake.amount,
+    factor: factorOf(node),
+    leaving: node.metadata.deletionTimestamp !== undefined,
+    stopped: isStopped(node),
+    isOutOfService: isOutOfService(node),
+    onlyForwards: !serves(selectable(node), spec),
+    received: received(node.metadata.name),
+  });
+  return { learners: learners.map(learnerOf), others: others.map(learnerOf) };
+}
