@@ -1,5 +1,6 @@
 import type { Decoder, SequenceCache } from '../../pretrained/index.ts';
 import type { QueueState } from '../pretrained/protocol.ts';
+import { draftOf } from '../scheduler/draft.ts';
 import { GenerationScheduler, type Piece, type Request } from '../scheduler/generation-scheduler.ts';
 import { PrefixCache } from '../scheduler/prefix-cache.ts';
 import type { CompletionPiece } from '../types.ts';
@@ -108,33 +109,34 @@ export class GenerationQueue {
     const inputs = pieces.map(({ request, cache, tokens }) => {
       if (request.scope !== undefined) request.cachedTokens ??= cache.length;
       const isLast = cache.length + tokens.length === request.tokens.length;
-      const logits = request.completion.scorePrompt ? tokens.length : Number(isLast);
-      return { cache, tokens, logits, adapter: request.job.adapter };
+      const draft = isLast ? this.#draft(request) : [];
+      const logits = request.completion.scorePrompt ? tokens.length : Number(isLast) + draft.length;
+      return { request, draft, cache, tokens: [...tokens, ...draft], logits, adapter: request.job.adapter };
     });
     const outputs = pieces[0]?.request.decoder.step(inputs) ?? [];
-    for (const [index, { request, cache }] of pieces.entries())
-      void this.#accept(request, cache, outputs[index] ?? new Float32Array());
+    for (const [index, { request, cache, draft }] of inputs.entries())
+      void this.#accept(request, cache, outputs[index] ?? new Float32Array(), draft);
   }
 
-  /** Never rejects. @param rows [count, vocabulary]: the logits after the last tokens of the cache */
-  async #accept(entry: Entry, { length }: SequenceCache, rows: Float32Array): Promise<void> {
-    const { completion, tokens, cachedTokens, vocabulary } = entry;
-    const count = rows.length / vocabulary;
+  /** Only a request that is alone has time to spare. One with a grammar would wait for it while its cache has unchecked tokens. */
+  #draft({ tokens, completion, fixedPiece, job }: Entry): readonly number[] {
+    if (this.#scheduler.requests.length > 1 || fixedPiece !== undefined || job.constraint !== undefined) return [];
+    return completion.tokens.length === 0 ? [] : draftOf(tokens, completion.maxTokens - completion.tokens.length - 1);
+  }
+
+  /** Never rejects. @param output the logits after the last tokens of the cache, which ends with `draft` */
+  async #accept(entry: Entry, cache: SequenceCache, output: Float32Array, draft: readonly number[]): Promise<void> {
+    const { tokens, vocabulary } = entry;
+    const rows = Array.from({ length: output.length / vocabulary }, (_, row) =>
+      output.subarray(row * vocabulary, (row + 1) * vocabulary),
+    );
     entry.isPaused = true;
     try {
-      for (let row = 0; row < count; row++) {
-        const logits = rows.subarray(row * vocabulary, (row + 1) * vocabulary);
-        const read = length - count + row + 1;
-        if (read === tokens.length) {
-          const piece = { ...(await completion.accept(logits)), ...(cachedTokens !== undefined && { cachedTokens }) };
-          tokens.push(...completion.tokens.slice(-1));
-          if (piece.finishReason !== undefined) return this.#end(entry, 'ended').resolve(piece);
-          entry.job.onPiece(piece);
-        } else if (read > entry.scored && read < entry.promptTokens) {
-          entry.scored = read;
-          completion.scorePrompt?.(logits);
-        }
-      }
+      score(entry, rows, cache.length);
+      if (cache.length < tokens.length) return;
+      const last = await sample(entry, rows.slice(-1 - draft.length), draft);
+      if (draft.length > 0) cache.truncate(tokens.length - 1);
+      if (last !== undefined) this.#end(entry, 'ended').resolve(last);
     } catch (error) {
       this.#end(entry, 'failed').reject(error);
     } finally {
@@ -152,4 +154,30 @@ export class GenerationQueue {
     this.#scheduler.remove(entry, outcome);
     return entry.done;
   }
+}
+
+/** Gives `scorePrompt` the rows that it has not had. @param length the tokens before the last row */
+function score(entry: Entry, rows: readonly Float32Array[], length: number): void {
+  for (const [row, logits] of rows.entries()) {
+    const read = length - rows.length + row + 1;
+    if (read <= entry.scored || read >= entry.promptTokens) continue;
+    entry.scored = read;
+    entry.completion.scorePrompt?.(logits);
+  }
+}
+
+/** Chooses a token from each row, as long as the draft has guessed the one before. @returns the last piece, if the completion ends */
+async function sample(
+  { completion, tokens, cachedTokens, job }: Entry,
+  rows: readonly Float32Array[],
+  draft: readonly number[],
+): Promise<CompletionPiece | undefined> {
+  for (const [row, logits] of rows.entries()) {
+    const piece = { ...(await completion.accept(logits)), ...(cachedTokens !== undefined && { cachedTokens }) };
+    tokens.push(...completion.tokens.slice(-1));
+    if (piece.finishReason !== undefined) return piece;
+    job.onPiece(piece);
+    if (tokens.at(-1) !== draft[row]) break;
+  }
+  return undefined;
 }

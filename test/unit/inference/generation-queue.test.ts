@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { beforeAll, expect, it, vi } from 'vitest';
+import { afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { loadOnnxRuntime } from '../../../src/graph/index.ts';
 import type { QueueState } from '../../../src/inference/pretrained/protocol.ts';
 import { GenerationQueue } from '../../../src/inference/runners/generation-queue.ts';
@@ -19,6 +19,8 @@ beforeAll(async () => {
   base = { kind: 'decoder', model: { ...model, endTokens: [] }, session };
   return () => session.dispose();
 });
+
+afterEach(() => void vi.restoreAllMocks());
 
 function setUp(cacheTokens = 4096) {
   const states: QueueState[] = [];
@@ -71,6 +73,32 @@ it('gives the same tokens after a preemption, and reports the wait', async () =>
   expect([Math.max(...states.map(({ cacheUsage }) => cacheUsage)), states.at(-1)?.cacheUsage]).toEqual([1, 0]);
 });
 
+it('checks drafts in fewer steps, and chooses the same tokens as without them', async () => {
+  // With only two likely tokens, the text repeats itself, though not always.
+  const sampling = { maxTokens: 60, temperature: 1, logitBias: { 40: 50, 41: 49 } };
+  const [drafting, batching] = [setUp(), setUp()];
+  const step = vi.spyOn(base.session, 'step');
+  const [drafted] = await drafting.complete([[9]], sampling);
+  const sizes = step.mock.calls.map(([[piece]]) => piece!.tokens.length);
+  expect(drafted).toEqual((await batching.complete([[9], [9]], sampling))[0]);
+  expect(sizes.length).toBeLessThan(60);
+  expect(sizes.reduce((sum, size) => sum + size)).toBeGreaterThan(60);
+});
+
+it('scores each token of a prompt, also if it is cached', async () => {
+  const { complete } = setUp();
+  const prompt = tokensOf(40);
+  await complete([prompt], { maxTokens: 1 });
+  const [scored] = await complete([prompt], { maxTokens: 1, logprobs: 1, scoresPrompt: true });
+  const [last] = await complete([prompt.slice(0, -1)], {
+    maxTokens: 1,
+    logprobs: 1,
+    logitBias: { [prompt[39]!]: 100 },
+  });
+  expect(scored!.promptLogprobs).toHaveLength(40);
+  expect(scored!.promptLogprobs![39]!.logprob).toBeCloseTo(last!.logprobs![0]!.logprob!, 3);
+});
+
 it('refuses a request that can never have the memory', async () => {
   await expect(setUp(30).complete([tokensOf(17)], { maxTokens: 14 })).rejects.toThrow(
     'this validator has memory for 30',
@@ -79,7 +107,7 @@ it('refuses a request that can never have the memory', async () => {
 
 it('keeps nothing of a step that has failed, and goes on', async () => {
   const { complete } = setUp();
-  const step = base.session.step.bind(base.session);
+  const { step } = base.session;
   vi.spyOn(base.session, 'step').mockImplementationOnce((pieces) => {
     step(pieces);
     throw new Error('out of memory');

@@ -82,6 +82,13 @@ describe('a step', () => {
     expect(ask('b', text(2, 6), 1)).toEqual(['a256', 'b6 a250', 'a194']);
   });
 
+  it('goes on without a request that is paused', () => {
+    const { add, step } = setUp();
+    add('a', [1], 1, { isPaused: true });
+    add('b', [2], 1);
+    expect(step()).toBe('b1');
+  });
+
   it('has at most 16 requests', () => {
     const { add, run } = setUp();
     for (let at = 0; at < 17; at++) add('a', [at], 1);
