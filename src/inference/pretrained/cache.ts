@@ -106,7 +106,7 @@ export class PretrainedCache {
   /** Frees the prefixes that are old or do not fit any more. Call it regularly. */
   trim(): void {
     this.keptSequences.expire(this.#thread?.held ?? new Set());
-    this.keptSequences.shrink(KEPT_SHARE * this.#options.memoryLimit);
+    this.keptSequences.shrink(() => KEPT_SHARE * this.#options.memoryLimit);
     this.#thread?.send({ kind: 'trim' });
   }
 

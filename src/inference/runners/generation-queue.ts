@@ -1,11 +1,12 @@
 import type { Decoder, SequenceCache } from '../../pretrained/index.ts';
+import { OverloadedError } from '../errors.ts';
 import type { QueueState } from '../pretrained/protocol.ts';
 import { draftOf } from '../scheduler/draft.ts';
 import { GenerationScheduler, type Piece, type Request } from '../scheduler/generation-scheduler.ts';
 import { PrefixCache } from '../scheduler/prefix-cache.ts';
 import type { CompletionPiece } from '../types.ts';
 import { type Completion, completionOf } from './completion.ts';
-import type { LoadedDecoder } from './loaded-bases.ts';
+import type { CacheBytes, LoadedDecoder } from './loaded-bases.ts';
 import type { GenerationJob } from './runner.ts';
 
 /** The bits of signed answers depend on these two, so they never change. */
@@ -27,8 +28,8 @@ interface Entry extends Request<SequenceCache> {
 }
 
 export interface GenerationQueueOptions {
-  /** The limit for all key-value caches together, given what they take now. */
-  readonly cacheBytes: (allocated: number) => number;
+  /** @param allocated the bytes that the caches take now */
+  readonly cacheBytes: (allocated: number) => CacheBytes;
   /** Monotonic milliseconds. */
   readonly now: () => number;
   /** It may have work again. */
@@ -41,7 +42,7 @@ export class GenerationQueue {
   readonly prefixes: PrefixCache<SequenceCache>;
   readonly #options: GenerationQueueOptions;
   readonly #scheduler: GenerationScheduler<Entry, SequenceCache>;
-  #maxBytes = 0;
+  #limits: CacheBytes = { most: 0, now: 0 };
   #hasWork = false;
 
   constructor(options: GenerationQueueOptions) {
@@ -54,10 +55,18 @@ export class GenerationQueue {
     return this.#hasWork;
   }
 
-  /** Resolves with the last piece. @throws BadInputError, or the signal's reason */
+  /** Resolves with the last piece. @throws BadInputError, OverloadedError, or the signal's reason */
   async add({ model, session }: LoadedDecoder, job: GenerationJob): Promise<CompletionPiece> {
+    job.signal.throwIfAborted();
     this.resize();
-    const completion = completionOf(model, job, Math.floor(this.#maxBytes / session.cacheBytesPerToken));
+    const completion = completionOf(model, job, Math.floor(this.#limits.most / session.cacheBytesPerToken));
+    const asked = completion.prompt.length + (job.request.sampling.maxTokens ?? 0);
+    const fitting = Math.floor(this.#limits.now / session.cacheBytesPerToken);
+    if (asked > fitting) {
+      throw new OverloadedError(
+        `The request has up to ${asked} tokens, and this validator has memory for ${fitting} at the moment. Try again later, or raise resources.requests.memory and resources.limits.memory of the validators.`,
+      );
+    }
     const fixedPiece = completion.scorePrompt ? SCORED_PIECE : model.isExact ? EXACT_PIECE : undefined;
     const entry: Entry = {
       job,
@@ -81,8 +90,8 @@ export class GenerationQueue {
 
   /** Follows the memory that the rest of the process leaves. */
   resize(): void {
-    this.#maxBytes = this.#options.cacheBytes(this.#scheduler.allocatedBytes);
-    this.prefixes.shrink(this.#maxBytes - this.#scheduler.neededBytes);
+    this.#limits = this.#options.cacheBytes(this.#scheduler.allocatedBytes);
+    this.prefixes.shrink(() => this.#limits.now - this.#scheduler.neededBytes);
   }
 
   /** Computes one batch. Never throws. */
@@ -92,12 +101,12 @@ export class GenerationQueue {
       if (entry.job.signal.aborted) this.#end(entry, 'ended').reject(entry.job.signal.reason);
     let affected = scheduler.requests;
     try {
-      const pieces = scheduler.schedule(this.#maxBytes);
+      const pieces = scheduler.schedule(this.#limits.now);
       affected = pieces.map(({ request }) => request);
       this.#hasWork = pieces.length > 0;
       this.#options.onState({
         waiting: scheduler.waiting,
-        cacheUsage: Math.min(1, scheduler.neededBytes / this.#maxBytes),
+        cacheUsage: Math.min(1, scheduler.neededBytes / this.#limits.now),
       });
       this.#compute(pieces);
     } catch (error) {

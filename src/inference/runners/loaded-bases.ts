@@ -44,6 +44,14 @@ interface Entry {
   users: number;
 }
 
+/** Limits for all key-value caches together. */
+export interface CacheBytes {
+  /** Beside the loaded bases. */
+  readonly most: number;
+  /** Beside all that the process and the machine use at the moment. */
+  readonly now: number;
+}
+
 export interface LoadedBasesOptions {
   readonly executor: (isExact: boolean) => Promise<Executor>;
   /** Bytes that the whole process may use. */
@@ -73,11 +81,13 @@ export class LoadedBases {
     this.#options = options;
   }
 
-  /** The limit for all key-value caches together. @param allocated the bytes that they take now */
-  cacheBytes(allocated: number): number {
+  /** @param allocated the bytes that the key-value caches take now */
+  cacheBytes(allocated: number): CacheBytes {
     const { memoryLimit, usedBytes, freeBytes } = this.#options;
     const free = Math.min(memoryLimit - usedBytes(), freeBytes?.() ?? Infinity);
-    return MIN_CACHE_BYTES + CACHE_SHARE * Math.max(0, Math.min(this.#remaining(), free + allocated - MIN_CACHE_BYTES));
+    const limitFor = (left: number): number => MIN_CACHE_BYTES + CACHE_SHARE * Math.max(0, left);
+    const most = limitFor(this.#remaining());
+    return { most, now: Math.min(most, limitFor(free + allocated - MIN_CACHE_BYTES)) };
   }
 
   /** Runs `job` with a base, which is loaded if necessary, and kept meanwhile. @throws PretrainedError, OverloadedError */

@@ -15,7 +15,7 @@ export interface LocalRunnerOptions extends LoadedBasesOptions {
 /** Loads bases, and computes them on this thread. */
 export function localRunner(options: LocalRunnerOptions, send: (notice: Notice) => void): Runner {
   // Prefixes give way to a new base, and must not outlive their own.
-  const bases: LoadedBases = new LoadedBases(options, () => generations.prefixes.shrink(0));
+  const bases: LoadedBases = new LoadedBases(options, () => generations.prefixes.clear());
   const encoders = new EncoderQueue((inputs) => send({ kind: 'batch', inputs }));
   const generations: GenerationQueue = new GenerationQueue({
     cacheBytes: (allocated) => bases.cacheBytes(allocated),

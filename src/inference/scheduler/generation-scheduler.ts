@@ -91,29 +91,27 @@ export class GenerationScheduler<T extends Request<C>, C extends Cache<C>> {
 
   /** The next step, which is for one decoder. @param maxBytes for all caches together */
   schedule(maxBytes: number): readonly Piece<T, C>[] {
-    this.#preempt(maxBytes);
+    const room = (): number => maxBytes - this.neededBytes;
     this.#admit(maxBytes);
     for (const request of this.#running)
       if (!this.#caches.has(request) && !this.#awaitsPrefix(request))
-        this.#caches.set(request, this.#cacheFor(request, maxBytes - this.neededBytes));
-    this.#prefixes.shrink(maxBytes - this.neededBytes);
+        this.#caches.set(request, this.#cacheFor(request, room));
+    this.#prefixes.shrink(room);
+    for (const youngest of this.#running.slice(1).reverse()) {
+      if (room() >= 0) break;
+      this.remove(youngest, 'ended');
+      this.#waiting.unshift(youngest);
+      this.#prefixes.shrink(room);
+    }
     return this.#pieces();
   }
 
   #bytesOf(requests: readonly T[], growth = 0): number {
-    return requests.reduce(
-      (sum, one) =>
-        sum + Math.max(one.decoder.cacheBytes(one.tokens.length + growth), this.#caches.get(one)?.bytes ?? 0),
-      0,
-    );
-  }
-
-  #preempt(maxBytes: number): void {
-    for (const youngest of this.#running.slice(1).reverse()) {
-      if (this.neededBytes <= maxBytes) return;
-      this.remove(youngest, 'ended');
-      this.#waiting.unshift(youngest);
-    }
+    return requests.reduce((sum, request) => {
+      const { decoder, tokens } = request;
+      const { bytes = 0, length = 0 } = this.#caches.get(request) ?? {};
+      return sum + bytes + decoder.cacheBytes(tokens.length + growth) - decoder.cacheBytes(length);
+    }, 0);
   }
 
   /** In the order of arrival, so that a large request is not overtaken for ever. */
@@ -125,18 +123,22 @@ export class GenerationScheduler<T extends Request<C>, C extends Cache<C>> {
     }
   }
 
-  /** Whether another request is still computing tokens that this one can then copy. */
+  /** Whether an older request is still computing tokens that this one can then copy. */
   #awaitsPrefix(request: T): boolean {
-    return [...this.#caches].some(([other, { length }]) => sharedTokens(request, other) >= length + MIN_PREFIX_TOKENS);
+    return this.#running
+      .slice(0, this.#running.indexOf(request))
+      .some(
+        (older) => sharedTokens(request, older) >= (this.#caches.get(older)?.length ?? Infinity) + MIN_PREFIX_TOKENS,
+      );
   }
 
   /** @param room the bytes that are left for prefixes */
-  #cacheFor(request: T, room: number): C {
+  #cacheFor(request: T, room: () => number): C {
     const running = Array.from(this.#caches, ([other, cache]) => ({ ...other, cache }));
     const found = this.#prefixes.find(request, running);
     if (found === undefined) return request.decoder.newCache();
     const { prefix, length } = found;
-    if ((supersedes(request, prefix) || prefix.cache.bytes > room) && this.#prefixes.take(prefix)) {
+    if ((supersedes(request, prefix) || prefix.cache.bytes > room()) && this.#prefixes.take(prefix)) {
       prefix.cache.truncate(length);
       return prefix.cache;
     }

@@ -23,6 +23,7 @@ export interface ScopedTokens {
 /** What was computed for the first `length` tokens of a sequence. */
 export interface Computed {
   readonly length: number;
+  /** Memory that several share is divided among them, so this can grow when another is freed. */
   readonly bytes: number;
   free(): void;
 }
@@ -87,13 +88,15 @@ export class PrefixCache<C extends Computed> {
   }
 
   /** Frees the oldest, except `spared`, until the rest fits. */
-  shrink(maxBytes: number, spared?: Prefix<C>): void {
-    let excess = this.bytes - maxBytes;
-    this.#drop((prefix) => {
-      if (excess <= 0 || prefix === spared) return false;
-      excess -= prefix.cache.bytes;
-      return true;
-    });
+  shrink(maxBytes: () => number, spared?: Prefix<C>): void {
+    for (const prefix of this.#kept.keys()) {
+      if (this.bytes <= maxBytes()) return;
+      if (prefix !== spared && this.take(prefix)) prefix.cache.free();
+    }
+  }
+
+  clear(): void {
+    this.#drop(() => true);
   }
 
   /** Frees those that are old, or whose weights are not `held`. */

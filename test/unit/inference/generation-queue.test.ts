@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { loadOnnxRuntime } from '../../../src/graph/index.ts';
+import { OverloadedError } from '../../../src/inference/errors.ts';
 import type { QueueState } from '../../../src/inference/pretrained/protocol.ts';
 import { GenerationQueue } from '../../../src/inference/runners/generation-queue.ts';
 import type { LoadedDecoder } from '../../../src/inference/runners/loaded-bases.ts';
@@ -22,10 +23,13 @@ beforeAll(async () => {
 
 afterEach(() => void vi.restoreAllMocks());
 
-function setUp(cacheTokens = 4096) {
+function setUp(cacheTokens = 4096, freeTokens = cacheTokens) {
   const states: QueueState[] = [];
   const queue = new GenerationQueue({
-    cacheBytes: () => cacheTokens * base.session.cacheBytesPerToken,
+    cacheBytes: () => ({
+      most: cacheTokens * base.session.cacheBytesPerToken,
+      now: freeTokens * base.session.cacheBytesPerToken,
+    }),
     now: () => 0,
     wake: () => undefined,
     onState: (state) => states.push(state),
@@ -103,6 +107,16 @@ it('refuses a request that can never have the memory', async () => {
   await expect(setUp(30).complete([tokensOf(17)], { maxTokens: 14 })).rejects.toThrow(
     'this validator has memory for 30',
   );
+});
+
+it('asks to try again while the memory is taken by something else', async () => {
+  await expect(setUp(256, 30).complete([tokensOf(17)], { maxTokens: 14 })).rejects.toThrow(OverloadedError);
+});
+
+it('counts the memory of a shared prompt once', async () => {
+  const step = vi.spyOn(base.session, 'step');
+  await setUp(640).complete(Array(4).fill(tokensOf(193)), { maxTokens: 8 });
+  expect(Math.max(...step.mock.calls.map(([pieces]) => pieces.length))).toBe(4);
 });
 
 it('keeps nothing of a step that has failed, and goes on', async () => {

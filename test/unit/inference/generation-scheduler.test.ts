@@ -3,14 +3,15 @@ import { describe, expect, it } from 'vitest';
 import { GenerationScheduler, type Request } from '../../../src/inference/scheduler/generation-scheduler.ts';
 import { PREFIX_IDLE_MS, PrefixCache } from '../../../src/inference/scheduler/prefix-cache.ts';
 
-/** Remembers each token with the scope that wrote it. A token takes one byte. */
+/** Remembers each token with the scope that wrote it. A token takes one byte, which forks share. */
 class Written {
   readonly #live: Set<Written>;
-  readonly entries: string[];
+  readonly entries: { readonly text: string; users: number }[];
 
-  constructor(live: Set<Written>, entries: string[] = []) {
+  constructor(live: Set<Written>, entries: Written['entries'] = []) {
     this.#live = live.add(this);
     this.entries = entries;
+    for (const entry of entries) entry.users += 1;
   }
 
   get length() {
@@ -18,12 +19,21 @@ class Written {
   }
 
   get bytes() {
-    return this.length;
+    return this.entries.reduce((sum, { users }) => sum + 1 / users, 0);
   }
 
-  truncate = (length: number) => void this.entries.splice(length);
-  fork = (length: number) => new Written(this.#live, this.entries.slice(0, length));
-  free = () => expect(this.#live.delete(this)).toBe(true);
+  truncate(length: number) {
+    for (const entry of this.entries.splice(length)) entry.users -= 1;
+  }
+
+  fork(length: number) {
+    return new Written(this.#live, this.entries.slice(0, length));
+  }
+
+  free() {
+    this.truncate(0);
+    expect(this.#live.delete(this)).toBe(true);
+  }
 }
 
 type Asked = Request<Written> & { readonly name: string; readonly tokens: number[]; readonly total: number };
@@ -47,12 +57,13 @@ function setUp(maxBytes = 10_000) {
     if (pieces.length === 0) throw new Error('no request goes on');
     for (const { request, cache, tokens } of pieces) {
       if (!live.has(cache)) throw new Error('the cache was freed');
-      cache.entries.push(...entriesOf(request, tokens));
+      cache.entries.push(...entriesOf(request, tokens).map((text) => ({ text, users: 1 })));
       if (cache.length < request.tokens.length || request.tokens.push(0) < request.total) continue;
-      expect(cache.entries.join()).toBe(entriesOf(request, request.tokens.slice(0, -1)).join());
+      expect(cache.entries.map(({ text }) => text).join()).toBe(entriesOf(request, request.tokens.slice(0, -1)).join());
       scheduler.remove(request, 'ended');
     }
-    if ([...live].reduce((sum, { bytes }) => sum + bytes, 0) > maxBytes) throw new Error('the memory is exceeded');
+    if (Math.round([...live].reduce((sum, { bytes }) => sum + bytes, 0)) > maxBytes)
+      throw new Error('the memory is exceeded');
     return pieces.map(({ request, tokens }) => request.name + tokens.length).join(' ');
   };
   const run = () => {
@@ -179,7 +190,7 @@ it('ends all requests within the memory, each with only the tokens of its own sc
         if (next === 'cancel') scheduler.remove(scheduler.requests[0]!, 'ended');
       }
       run();
-      prefixes.shrink(0);
+      prefixes.clear();
       expect(live.size).toBe(0);
     }),
   );

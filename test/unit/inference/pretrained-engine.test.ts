@@ -124,7 +124,7 @@ describe('the engine for pretrained models', () => {
     const cacheGiB = (used: number, free: number, allocated: number) => {
       const memory = { memoryLimit: 64 * 2 ** 30, usedBytes: () => used * 2 ** 30, freeBytes: () => free * 2 ** 30 };
       const bases = new LoadedBases({ ...memory, executor: async () => loadOnnxRuntime(1) }, () => undefined);
-      return Math.round(bases.cacheBytes(allocated * 2 ** 30) / 2 ** 30);
+      return Math.round(bases.cacheBytes(allocated * 2 ** 30).now / 2 ** 30);
     };
     expect([cacheGiB(0, 99, 0), cacheGiB(32, 99, 0), cacheGiB(32, 99, 32), cacheGiB(0, 4, 0)]).toEqual([48, 24, 48, 3]);
   });

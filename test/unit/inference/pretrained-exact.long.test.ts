@@ -108,7 +108,7 @@ describe('exact answers of pretrained models', () => {
     });
     onTestFinished(() => session.dispose());
     const adding = new GenerationQueue({
-      cacheBytes: () => 30 * session.cacheBytesPerToken,
+      cacheBytes: () => ({ most: 30 * session.cacheBytesPerToken, now: 0 }),
       now: () => 0,
       wake: () => undefined,
       onState: () => undefined,

@@ -53,7 +53,7 @@ describe.each([
       const results = stepper.step(all.map(([cache, tokens, logits]) => ({ cache, tokens, logits })));
       for (const [at, [cache, , logits]] of all.entries()) {
         expectClose(results[at]!, expected(history.get(cache)!, logits));
-        expect(cache.bytes).toBe(stepper.cacheBytes(history.get(cache)!.length));
+        expect(cache.bytes).toBeLessThanOrEqual(stepper.cacheBytes(history.get(cache)!.length));
       }
     };
     const [a, b] = [stepper.newCache(), stepper.newCache()];

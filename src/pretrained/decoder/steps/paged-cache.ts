@@ -16,7 +16,7 @@ export class PagedCache implements SequenceCache {
   }
 
   get bytes(): number {
-    return this.#pages.length * this.pool.pageBytes;
+    return this.#pages.reduce((sum, { users }) => sum + this.pool.pageBytes / users, 0);
   }
 
   /** Fills `slots` with the first row in the pool of each of its last tokens. */

@@ -4,7 +4,7 @@ import type { NamedTensor } from '../../../codec/index.ts';
 export interface SequenceCache {
   /** The number of tokens. */
   readonly length: number;
-  /** Memory that it shares with other caches counts in full. */
+  /** Memory that it shares with other caches is divided among them. */
   readonly bytes: number;
   /** Keeps at most this many tokens. */
   truncate(tokens: number): void;
