@@ -7,7 +7,8 @@ import { gapsOf, streamCompletion, type Token } from '../models/stream.ts';
 import { samplesOf, sum } from '../operator/parse-metrics.ts';
 import { ONE_EACH, type Result, type Setting, STAGES, startStaged, startWhole, validatorOf } from './setting.ts';
 
-const SPEC = { task: 'generation', architecture: { pretrained: MOUNTED } };
+/** With a prefix cache, all requests for one prompt would be routed to one driver. */
+const SPEC = { task: 'generation', architecture: { pretrained: MOUNTED }, serving: { prefixCache: false } };
 const PROMPT = 'Once upon a time, there was a small bird that';
 const TURNS = 5;
 const DELAY_MS = 20;

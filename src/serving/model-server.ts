@@ -163,7 +163,7 @@ export class ModelServer {
       if (!('kind' in here)) return here.status === 429 ? this.#overflow(model, call, here) : here;
       if (call.signal?.aborted === true) return errorAnswer(here.status, here.message);
       const left = end - clock.monotonic();
-      const forwarded = left > 0 ? await this.#forward(model, call, here, left) : undefined;
+      const forwarded = left > 0 || isLong(model, call) ? await this.#forward(model, call, here, left) : undefined;
       if (forwarded !== undefined && forwarded.status !== 429) return forwarded;
       const mayHelp = here.status === 503 && here.fallback === undefined && forwarded === undefined;
       const waits = here.isTransient || (mayHelp && this.#options.isExpected?.(model) === true);
@@ -196,7 +196,7 @@ export class ModelServer {
     return isUnchecked || (selection.kind === 'ready' && 'training' in selection.servable.version);
   }
 
-  /** Asks neighbours, for at most `ms` unless the call is long, and only until the version is loaded here. */
+  /** Asks neighbours. A short call waits for at most `ms`, and only until the version is loaded here. */
   async #forward(
     model: CharterModel,
     call: Call,
@@ -206,16 +206,18 @@ export class ModelServer {
     const { clock, forward, training } = this.#options;
     // A validator that is training knows the newest age. One that is not may be far behind.
     if (here.status === 404 && training(model.uid)?.learner !== undefined) return undefined;
-    const limit = deadline(clock, [call.signal], isLong(model, call) ? undefined : ms);
+    const sent = { ...call, cid: here.cid };
+    if (isLong(model, call)) return forward(model, sent);
+    const limit = deadline(clock, [call.signal], ms);
     void here.loading?.then(() => limit.abort(new Error('the version is loaded here')));
-    return forward(model, { ...call, cid: here.cid }, limit.signal).finally(limit.done);
+    return forward(model, sent, limit.signal).finally(limit.done);
   }
 
   /** @param busy the refusal of a neighbour that could answer, but has too many requests */
   async #giveUp(model: CharterModel, call: Call, here: Unavailable, busy: Answer | undefined): Promise<Answer> {
-    const { status, message, fallback } = here;
+    const { status, message, fallback, loading } = here;
     // It is selected again: the weights may have been replaced meanwhile, and nothing would unload the old ones once they are opened.
-    const servable = fallback && servableOf(this.#models.select(this.#latest(model), call));
+    const servable = (fallback ?? loading) && servableOf(this.#models.select(this.#latest(model), call));
     const answer = servable && (await answerWith(servable, model, call, this.#options));
     if (answer !== undefined && !('kind' in answer)) return answer;
     if (call.verb !== 'status' || status === 404) return busy ?? errorAnswer(status, message);

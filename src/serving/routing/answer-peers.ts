@@ -2,6 +2,7 @@ import { aborted } from '../../base/index.ts';
 import { type HandleOptions, type Overlay, Refusal, refusingMalformed } from '../../overlay/index.ts';
 import type { Drain } from '../drain.ts';
 import type { Answer, Call } from '../types.ts';
+import { isCompletion } from './conversation.ts';
 import { encodeEvents } from './events.ts';
 import {
   CHECK_ANSWER_PROTOCOL,
@@ -24,7 +25,11 @@ export interface AnswerForwardedOptions {
 }
 
 /** Answers the calls that other validators forward. They have checked the API key. Users are members too, and are refused. */
-export function answerForwarded(overlay: Pick<Overlay, 'handle'>, answering: AnswerForwardedOptions): void {
+export function answerForwarded(
+  overlay: Pick<Overlay, 'handle'>,
+  answering: AnswerForwardedOptions,
+  drain: Pick<Drain, 'begin' | 'isDraining'>,
+): void {
   const options = {
     maxRequestBytes: MAX_MESSAGE_BYTES,
     timeoutMs: PROTOCOL_TIMEOUT_MS,
@@ -32,7 +37,12 @@ export function answerForwarded(overlay: Pick<Overlay, 'handle'>, answering: Ans
     maxConcurrentPerPeer: 2 * MAX_CALLS_PER_PEER,
     isFrequent: true,
   };
-  answerCalls(overlay, PREDICT_PROTOCOL, options, answering);
+  // Earlier releases send completions this way. Other calls need no draining, since another neighbour repeats them quickly.
+  const answer: AnswerForwardedOptions['answer'] = async (uid, call, from) => {
+    if (!isCompletion(call)) return answering.answer(uid, call, from);
+    return drain.isDraining ? undefined : answering.answer(uid, call, from).finally(drain.begin());
+  };
+  answerCalls(overlay, PREDICT_PROTOCOL, options, { ...answering, answer });
 }
 
 /** The same for calls that can take long. A validator that is stopped finishes those that are open, and takes no more. */

@@ -113,7 +113,7 @@ export function buildServing(context: ValidatorContext, links: ServingLinks): Se
     log,
   });
   const { isValidator } = roster.withServers;
-  answerForwarded(overlay, { isValidator, answer: (uid, call) => server.answerForwarded(uid, call) });
+  answerForwarded(overlay, { isValidator, answer: (uid, call) => server.answerForwarded(uid, call) }, drain);
   streamForwarded(overlay, { isValidator, answer: (uid, call) => server.streamForwarded(uid, call) }, drain);
   /** Follows new versions, and frees what is not used. */
   const refresh = async (): Promise<void> => {

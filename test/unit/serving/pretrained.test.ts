@@ -162,6 +162,32 @@ describe('a pretrained model', () => {
     expect((await stand.ask(call)).from).toBe('neighbour');
   });
 
+  it('asks a neighbour however late its own attempt fails', async () => {
+    const generation = Promise.withResolvers<never>();
+    const { stand, clock } = setUp({ generate: () => generation.promise });
+    const answer = stand.ask(call);
+    await clock.pass(30_000);
+    stand.neighbour = () => ({ status: 200, body: '{"from": "neighbour"}' });
+    generation.reject(new InferenceUnavailableError('The worker has stopped.'));
+    expect((await answer).from).toBe('neighbour');
+  });
+
+  it('lets a neighbour go on computing when its own attempt to load the version is over', async () => {
+    const { stand, clock } = setUp();
+    const fetching = Promise.withResolvers<void>();
+    Object.assign(stand, { stored: [200], selected: 200, fetch: () => fetching.promise });
+    let given: AbortSignal | undefined;
+    stand.neighbour = (_call, signal) => {
+      given = signal;
+      return new Promise(() => undefined);
+    };
+    void stand.ask(call);
+    await clock.pass(10_000);
+    fetching.resolve();
+    await settled();
+    expect(given?.aborted).toBe(false);
+  });
+
   it('does not keep the request of a client that leaves while the base is being loaded', async () => {
     const { stand } = setUp({ load: () => new Promise(() => undefined) });
     const left = new AbortController();

@@ -112,6 +112,7 @@ export class SigningStand {
     answerForwarded(
       { handle: (_protocol, _options, handler) => void this.#handlers.push(handler) },
       { isValidator: () => true, answer: (uid, call) => this.server.answerForwarded(uid, call) },
+      new Drain(systemClock),
     );
   }
 

@@ -74,6 +74,8 @@ test.runIf(FULL)(
       spec: ModelSpec.parse({
         task: 'generation',
         architecture: { pretrained: { claim: { claimName: 'models' } } },
+        // The validator that is asked drives the request, and not a holder that is stopped.
+        serving: { prefixCache: false },
         ...more,
       }),
     });

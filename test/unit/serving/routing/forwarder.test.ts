@@ -2,20 +2,24 @@ import { describe, expect, it } from 'vitest';
 import { silent } from '../../../../src/base/index.ts';
 import { encode } from '../../../../src/codec/index.ts';
 import { RequestError, type RequestHandler } from '../../../../src/overlay/index.ts';
-import { answerForwarded, Forwarder } from '../../../../src/serving/index.ts';
+import { answerForwarded, Drain, Forwarder } from '../../../../src/serving/index.ts';
 import type { Answer, Call } from '../../../../src/serving/types.ts';
-import { ManualClock } from '../../chunks/manual-clock.ts';
+import { ManualClock, settled } from '../../chunks/manual-clock.ts';
 import { digits } from '../../validator/flock.ts';
 import { cidOf } from '../fixtures.ts';
 
 const call: Call = { verb: 'predict', version: '7', body: '{"instances": [[1]]}' };
 const answerOf = (served: string): Answer => ({ status: 200, body: '{"predictions": [[1]]}', served });
 
-function handlerOf(answer: (uid: string, call: Call) => Answer | undefined): RequestHandler {
+function handlerOf(
+  answer: (uid: string, call: Call) => Answer | Promise<Answer> | undefined,
+  drain = new Drain(new ManualClock()),
+): RequestHandler {
   const handlers: RequestHandler[] = [];
   answerForwarded(
     { handle: (_protocol, _options, given) => void handlers.push(given) },
     { isValidator: (peer) => peer === 'validator', answer: async (uid, asked) => answer(uid, asked) },
+    drain,
   );
   return handlers[0]!;
 }
@@ -73,6 +77,24 @@ describe('forwarding', () => {
       return undefined;
     });
     await handler(encode({ v: 1, model: 'uid', ...call }), 'validator', left.signal);
+  });
+
+  it('finishes the completion of an earlier release before it stops, and takes no other', async () => {
+    const clock = new ManualClock();
+    const drain = new Drain(clock, () => true);
+    const generation = Promise.withResolvers<Answer>();
+    const handler = handlerOf(() => generation.promise, drain);
+    const ask = () =>
+      handler(encode({ v: 1, model: 'uid', verb: 'chat', body: '{}' }), 'validator', new AbortController().signal);
+    void ask();
+    await settled();
+    const stopped = drain.run(() => undefined).then(() => 'stopped');
+    await clock.pass(5_000);
+    expect(await Promise.race([stopped, settled()])).toBeUndefined();
+    expect(await ask()).toEqual(encode({ v: 1 }));
+    generation.resolve(answerOf('training'));
+    await clock.pass(100);
+    expect(await stopped).toBe('stopped');
   });
 
   it('asks those that serve the model, then those without a report, and no others', async () => {
