@@ -52,7 +52,7 @@ describe('the matrix of features', () => {
   });
 
   test('refuses the pairs that release 0.3.0 refuses', () => {
-    const released = cells.filter((cell) => !cell.includes('pace'));
+    const released = cells.filter((cell) => !cell.includes('pace') && !cell.includes('trainers'));
     expect(released.filter((cell) => refusals(cell).length > 0).map(String)).toEqual([
       ...['privacy,lora', 'privacy,pipeline', 'privacy,job', 'audits,pipeline'],
       ...['pipeline,receipts', 'pipeline,agreement', 'pipeline,job', 'quantization,receipts'],

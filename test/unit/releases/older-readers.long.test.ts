@@ -46,3 +46,19 @@ test.runIf(hasHistory()).each([
     }
   },
 );
+
+test.runIf(hasHistory())('release 0.3.0 takes a server for a user', async () => {
+  const old = createRequire(import.meta.url)(
+    join(await unpack('0.3.0', await folder()), 'membership/charter-schemas.ts'),
+  );
+  const member = {
+    peerId: `12D3KooW${'a'.repeat(44)}`,
+    name: 'web-0',
+    stakeKey: '',
+    weight: 0,
+    notAfter: 0,
+    addresses: [],
+  };
+  const sent = current.encodedMembers([{ ...member, role: 'server', labels: { pool: 'web' } }]);
+  expect(old.membersSchema.parse(sent)).toEqual([{ ...member, role: 'user' }]);
+});

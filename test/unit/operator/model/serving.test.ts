@@ -289,3 +289,25 @@ describe('the warning about the learning rate', () => {
     expect(warnings(optimizer)).toBeUndefined();
   });
 });
+
+describe('a Model that is served by others than its trainers', () => {
+  const trainers = four({ best: BEST }).map((one) => ({ ...one, onlyForwards: true }));
+  const server = (more: Partial<ModelReport>) => learner('web', { age: 0, loss: null, accuracy: null, ...more });
+  const others = [server(servingBest)];
+
+  it('is ready once one of them answers', () => {
+    expect(is(judge(model(), trainers), 'Ready')).toBe('False TooFewValidators');
+    expect(is(judge(model(), trainers, { others: [server({})] }), 'Ready')).toBe('False Pending');
+    expect(is(judge(model(), trainers, { others }), 'Ready')).toBe('True Reconciled');
+  });
+
+  it('is served while its trainers are scaled to zero', () => {
+    const stopped = trainers.map((one) => ({ ...one, stopped: true }));
+    expect(is(judge(model(), stopped, { others }), 'Serving')).toBe('True Reconciled');
+  });
+
+  it('keeps its version while no trainer is selected', () => {
+    const before = judge(model(), trainers, { others });
+    expect(judge(model({}, before), [], { others, version: undefined }).version?.cid).toBe(NEWEST.cid);
+  });
+});

@@ -13,6 +13,7 @@ import {
   probeSeed,
 } from '../../../../src/operator/network/plan.ts';
 import { relevant } from '../../../../src/operator/watch/watched.ts';
+import { generateStakeKey, publicKeyOf } from '../../../../src/trust/index.ts';
 import { Cluster, NOW, nodeOf, reportOf } from '../cluster.ts';
 
 /** The generator of secp256k1. */
@@ -375,5 +376,41 @@ describe('the charter of a model whose version is lost', () => {
   it('names the lost version while a key may have voted before (invariant 9)', () => {
     expect(planned([])).toEqual([certified, voting]);
     expect(planned([fresh, { ...validator('b'), hasOwnKey: false }])).toEqual([certified, voting]);
+  });
+});
+
+describe('servers and selectors', () => {
+  const keyed = (name: string) =>
+    validator(
+      name,
+      { stake: { publicKey: publicKeyOf(generateStakeKey()), reserved: true } },
+      { labels: { pool: name, team: 'birds' } },
+    );
+  const nodes = [keyed('a'), keyed('b')];
+  function planned(change: Partial<NetworkWorld>) {
+    const voters = { ...world().voters, reportOf: () => ({ ...reportOf('a', NOW), votes: 2 }) };
+    const plan = planCharter(
+      world({ nodes, voters, recorded: { seq: 1, issuedAt: 0, models: [], sets: new Map() }, ...change }),
+    );
+    if (plan.say !== 'charter') throw new Error('no charter is planned');
+    return plan;
+  }
+
+  it('adds a server to the members, and changes nothing else', () => {
+    const web = validator('web', { stake: undefined });
+    const server = { ...web, node: { ...web.node, spec: { ...web.node.spec, role: 'server' as const } } };
+    const { content } = planned({});
+    const added = expect.objectContaining({ name: 'web', role: 'server', stakeKey: '', weight: 0 });
+    expect(planned({ nodes: [...nodes, server] }).content).toEqual({
+      ...content,
+      members: [...content.members, added],
+    });
+  });
+
+  it('lets only the selected trainers vote, and publishes only the labels that select them', () => {
+    const spec = { ...model.spec, learning: { ...model.spec.learning, validatorSelector: { pool: 'b' } } };
+    const { content, sets } = planned({ models: [{ ...model, spec }] });
+    expect(content.members.map(({ labels }) => labels)).toEqual([undefined, undefined, { pool: 'b' }]);
+    expect([...sets.values()]).toMatchObject([{ voters: [{ stakeKey: content.members[2]?.stakeKey }] }]);
   });
 });

@@ -2,8 +2,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ValidatorNode } from '../../../../src/api/index.ts';
 import type { Pod } from '../../../../src/kube/index.ts';
+import { buildPod } from '../../../../src/operator/node/children/pod.ts';
 import { planNode } from '../../../../src/operator/node/plan.ts';
-import { Cluster, nodeOf } from '../cluster.ts';
+import { Cluster, nodeOf, SETTING } from '../cluster.ts';
 
 const MAX_ROUNDS = 60;
 
@@ -205,3 +206,15 @@ function assertSafe(cluster: Cluster, name: string): void {
   expect(world.node.status?.stake?.reserved).toBe(true);
   expect(world.reservation?.spec.nodeRef.uid).toBe(world.node.metadata.uid);
 }
+
+it('runs a server without a stake key, a signer or the data of Models', () => {
+  const cluster = new Cluster();
+  cluster.put(nodeOf('web', { role: 'server' }));
+  settle(cluster, 'web');
+  const node = cluster.get<ValidatorNode>('ValidatorNode', 'web')!;
+  expect(node.status?.ready).toBe('yes');
+  expect(cluster.list('Secret').map(({ metadata }) => metadata.name)).toEqual(['web-identity']);
+  expect(cluster.list('StakeKeyReservation')).toEqual([]);
+  const pod = buildPod(node, { ...SETTING, sources: [{ configMap: { name: 'rows', key: 'data.csv' } }] });
+  expect(JSON.stringify(pod)).not.toMatch(/signer|stake|rows/);
+});

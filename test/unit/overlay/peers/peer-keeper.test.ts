@@ -122,3 +122,20 @@ describe('the peer keeper', () => {
     expect(other.dials).toHaveLength(before);
   });
 });
+
+it.each([{ role: 'server' }, { labels: { pool: 'other' } }] as const)(
+  'keeps a few trainers connected among many with %j',
+  async (kind) => {
+    const crowd = Array.from({ length: 100 }, (_, at) => ({ ...memberOf(`other-${at}`, `o${at}`, address), ...kind }));
+    const trainers = ['x', 'y', 'z'];
+    const { made, connected } = keeper(
+      [self, ...crowd, ...trainers.map((id) => memberOf(id, id, address))],
+      async () => {},
+    );
+    made.start();
+    await vi.advanceTimersByTimeAsync(second);
+    made.stop();
+    expect([...connected]).toEqual(expect.arrayContaining(trainers));
+    expect(connected.size).toBe(3 + 8);
+  },
+);

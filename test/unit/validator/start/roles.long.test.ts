@@ -5,36 +5,56 @@ import { digits, eventually, Flock } from '../flock.ts';
 
 const model = digits({ versions: { everyAge: 50, minimumVoters: 1, keep: 100 } });
 
-const withoutSigner =
-  (trains: boolean): typeof startValidator =>
-  (options) =>
-    startValidator({ ...options, signer: `${options.signer}.missing` }, { trains, votes: false });
+const withoutSigner: typeof startValidator = (options) =>
+  startValidator({ ...options, signer: `${options.signer}.missing` }, { trains: true, votes: false });
+const asServer: typeof startValidator = (options) =>
+  startValidator({ ...options, signer: `${options.signer}.missing`, role: 'server' });
 
-test('a validator without a trainer fetches a certified version, and serves it alone', async () => {
+test('the selected validator trains and certifies alone, and a server answers for all, also when they are gone', async () => {
   await using flock = await Flock.make();
-  const [voter, server] = [await flock.hatch('voter'), await flock.hatch('server')];
-  await flock.charter([voter.member], [model]);
-  await flock.start(voter);
-  const first = await eventually('a version', 60, async () => (await flock.status('voter')).models[0]?.certified);
-  const certified = { version: first.cid, age: first.age };
-  const placement = { model: model.uid, index: 0, of: 1, holders: [voter.member.peerId, server.member.peerId] };
-  await flock.charter([voter.member, server.member], [{ ...model, certified }], [placement]);
-  const createLearner = vi.fn(realWorld.createLearner);
-  const { running } = await flock.start(server, { createLearner }, withoutSigner(false));
-  const wholeVersion = async (): Promise<{ readonly age: number } | undefined> =>
-    (await flock.status('server')).held.find(({ have, chunks }: Record<string, number>) => have === chunks);
-  const { age } = await eventually('a whole version on the server', 60, wholeVersion);
-  // Nobody is left to forward to. A newer version may have arrived only in part, so the request names this one.
-  await flock.stop('voter');
-  const answer = await eventually('an answer', 30, async () => {
-    const reply = await fetch(`${running.url}/v1/models/digits/versions/${age}:predict`, {
-      method: 'POST',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify({ instances: [new Array(64).fill(0)] }),
-    });
-    return reply.ok ? ((await reply.json()) as { predictions: number[][] }) : undefined;
+  const [trainer, idle, server] = [
+    await flock.hatch('trainer'),
+    await flock.hatch('idle'),
+    await flock.hatch('server'),
+  ];
+  const selecting = digits({
+    versions: { everyAge: 50, keep: 100 },
+    learning: { waitMilliseconds: 50, validatorSelector: { pool: 'train' } },
+    serving: { version: 'best', validatorSelector: { pool: 'web' } },
   });
-  expect(answer.predictions[0]).toHaveLength(10);
+  const serving = { ...server.member, role: 'server', stakeKey: '', weight: 0, labels: { pool: 'web' } } as const;
+  const placement = { model: selecting.uid, index: 0, of: 1, holders: [trainer.member.peerId] };
+  await flock.charter(
+    [{ ...trainer.member, labels: { pool: 'train' } }, idle.member, serving],
+    [selecting],
+    [placement],
+  );
+  const createLearner = vi.fn(realWorld.createLearner);
+  await Promise.all([
+    flock.start(trainer),
+    flock.start(idle, { createLearner }),
+    flock.start(server, { createLearner }, asServer),
+  ]);
+  const predict = (name: string) =>
+    eventually(`an answer of ${name}`, 60, async () => {
+      const reply = await fetch(`${flock.birds.get(name)?.running.url}/v1/models/digits:predict`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: JSON.stringify({ instances: [new Array(64).fill(0)] }),
+      });
+      return reply.ok ? ((await reply.json()) as { predictions: number[][] }).predictions[0] : undefined;
+    });
+
+  await eventually('a whole version on the server before any request', 60, async () =>
+    (await flock.status('server')).held.find(({ have, chunks }: Record<string, number>) => have === chunks),
+  );
+  for (const name of ['trainer', 'idle']) {
+    expect(await predict(name)).toHaveLength(10);
+    expect((await flock.status(name)).models[0].serves).toBeUndefined();
+  }
+  expect((await flock.status('trainer')).models[0].partition).toMatchObject({ index: 0, of: 1 });
+  await Promise.all([flock.stop('trainer'), flock.stop('idle')]);
+  expect(await predict('server')).toHaveLength(10);
   expect(createLearner).not.toHaveBeenCalled();
 });
 
@@ -42,7 +62,7 @@ test('a validator without a signer trains, and neither judges nor signs a versio
   await using flock = await Flock.make();
   const worker = await flock.hatch('worker');
   await flock.charter([worker.member], [model]);
-  const { running } = await flock.start(worker, {}, withoutSigner(true));
+  const { running } = await flock.start(worker, {}, withoutSigner);
   const status = await eventually('a good model that has passed several heights', 60, async () => {
     const seen = await flock.status('worker');
     return seen.models[0]?.accuracy > 0.8 && seen.models[0].age > 200 ? seen : undefined;
