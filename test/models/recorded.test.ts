@@ -12,7 +12,12 @@ const TITLE = 'real models on onnxruntime';
 const TOLERANCE = 1e-4;
 
 /** Large models that only the full form runs. Tiny models of their families are in the unit tests. */
-const LARGE = ['openai-community/gpt2', 'google/vit-base-patch16-224'];
+const LARGE = [
+  'openai-community/gpt2',
+  'google/vit-base-patch16-224',
+  'sentence-transformers/all-mpnet-base-v2',
+  'answerdotai/ModernBERT-base',
+];
 
 const RECORDED = join(import.meta.dirname, 'recorded');
 const records: readonly (DecoderRecord | EncoderRecord)[] = await Promise.all(
