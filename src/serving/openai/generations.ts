@@ -17,7 +17,8 @@ export type ChoicePiece = readonly [index: number, piece: CompletionPiece];
 export class Generations {
   readonly #answering: Answering;
   readonly #n: number;
-  readonly #first = Promise.withResolvers<void>();
+  /** For each choice of those that start together: resolves with its first piece, and rejects when any choice fails. */
+  readonly #begun: readonly PromiseWithResolvers<void>[];
   readonly #unread: ChoicePiece[] = [];
   readonly #tokens = { prompt: 0, completion: 0 };
   readonly #cancel: (reason: unknown) => void;
@@ -27,10 +28,10 @@ export class Generations {
   #failure: { readonly error: unknown } | undefined;
   #wake: (() => void) | undefined;
 
-  /** Resolves with the first piece, so that a refused stream still gets its status. @throws what the predictor throws */
+  /** Waits for the first pieces, so that a refused stream still gets its status. @throws what the predictor throws */
   static async start(answering: Answering, asked: CompletionCall): Promise<Generations> {
     const generations = new Generations(answering, asked);
-    await generations.#first.promise;
+    await Promise.all(generations.#begun.map(({ promise }) => promise));
     return generations;
   }
 
@@ -41,12 +42,17 @@ export class Generations {
     this.#n = n;
     this.#unfinished = requests.length;
     this.#cancel = abort;
-    const waiting = requests.entries();
-    const work = async (): Promise<void> => {
-      for (const [index, request] of waiting) await this.#generate(index, request, signal);
-    };
     // The order of signed events must not depend on timing.
-    void Promise.all(Array.from({ length: call.needsReceipt === true ? 1 : MAX_PARALLEL }, work))
+    const parallel = call.needsReceipt === true ? 1 : MAX_PARALLEL;
+    this.#begun = requests.slice(0, parallel).map(() => Promise.withResolvers<void>());
+    const waiting = requests.entries();
+    const work = async (lane: number): Promise<void> => {
+      // Tokenizing holds up all streams, so a prompt that is refused must be tokenized only once.
+      if (lane > 0) await this.#begun[0]?.promise;
+      for (const [index, request] of waiting)
+        if (this.#failure === undefined) await this.#generate(index, request, signal);
+    };
+    void Promise.all(this.#begun.map((_, lane) => work(lane)))
       .catch((error: unknown) => this.#fail(error))
       .finally(done);
   }
@@ -83,11 +89,15 @@ export class Generations {
 
   async #generate(index: number, request: CompletionRequest, signal: AbortSignal): Promise<void> {
     const { predictor, call } = this.#answering;
+    const { logprobs, scoresPrompt } = request.sampling;
     const countsPrompt = index % this.#n === 0;
     let before = { promptTokens: 0, completionTokens: 0 };
     const onPiece = (piece: CompletionPiece): void => {
-      const prompt = countsPrompt ? piece.promptTokens - before.promptTokens : 0;
-      this.#count(prompt, piece.completionTokens - before.completionTokens);
+      const prompt = piece.promptTokens - before.promptTokens;
+      const completion = piece.completionTokens - before.completionTokens;
+      this.#count(countsPrompt ? prompt : 0, completion);
+      // The first piece has the length of the prompt, before the worker scores it.
+      if (logprobs !== undefined) this.#logprobs += (1 + logprobs) * (completion + (scoresPrompt ? prompt : 0));
       before = piece;
       this.#add(index, piece);
     };
@@ -107,8 +117,6 @@ export class Generations {
   }
 
   #add(index: number, piece: CompletionPiece): void {
-    for (const { top } of [...(piece.promptLogprobs ?? []), ...(piece.logprobs ?? [])])
-      this.#logprobs += 1 + top.length;
     if (this.#logprobs > MAX_LOGPROBS) {
       const message = `An answer can have ${MAX_LOGPROBS} "logprobs". Ask for fewer tokens, alternatives or choices.`;
       this.#fail(new ParameterError('logprobs', message));
@@ -117,14 +125,14 @@ export class Generations {
       this.#fail(new InferenceUnavailableError(`The client is ${MAX_UNREAD_PIECES} tokens behind. Read faster.`));
     if (this.#failure !== undefined) return;
     this.#unread.push([index, piece]);
-    this.#first.resolve();
+    this.#begun[index]?.resolve();
     this.#wake?.();
   }
 
   #fail(error: unknown): void {
     this.#failure ??= { error };
     this.#cancel(error);
-    this.#first.reject(error);
+    for (const { reject } of this.#begun) reject(error);
     this.#wake?.();
   }
 }

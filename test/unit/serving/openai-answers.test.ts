@@ -69,8 +69,11 @@ describe.each(['whole', 'streamed'])("OpenAI's client reads, %s,", (form) => {
 
   it('429 if one choice has no room, and the others are cancelled', async () => {
     const signals: AbortSignal[] = [];
-    const generate: Generate = async (_request, _onPiece, { signal }) => {
-      if (signals.push(signal!) === 1) await once(signal!, 'abort');
+    const generate: Generate = async (_request, onPiece, { signal }) => {
+      if (signals.push(signal!) === 1) {
+        onPiece({ text: '', promptTokens: 1, completionTokens: 0 });
+        await once(signal!, 'abort');
+      }
       throw new OverloadedError('Send fewer.');
     };
     await expect(complete(generate, { n: 2 })).rejects.toMatchObject({ status: 429 });
@@ -78,7 +81,7 @@ describe.each(['whole', 'streamed'])("OpenAI's client reads, %s,", (form) => {
   });
 
   it('a refusal of too many logprobs', async () => {
-    const generate = script(scored('a'), { logprobs: Array(50_000).fill(scored('b').logprobs[0]) });
+    const generate = script(scored('a'), { completionTokens: 100_001 });
     await expect(complete(generate, { logprobs: true })).rejects.toMatchObject({ param: 'logprobs' });
   });
 
@@ -133,6 +136,13 @@ it('an echoed prompt has logprobs, except for its first token', async () => {
       text_offset: [0, 2],
     },
   });
+});
+
+it('a prompt with too many logprobs is refused before it is scored, and is read only once', async () => {
+  const generate = vi.fn(script({ promptTokens: 5000, completionTokens: 0 }, {}));
+  const body = JSON.stringify({ model: 'm', prompt: 'a', echo: true, logprobs: 20, n: 8, stream: true });
+  await expect(answerOf(generate, { verb: 'completions', body })).rejects.toMatchObject({ param: 'logprobs' });
+  expect(generate).toHaveBeenCalledOnce();
 });
 
 it('a generation is cancelled when its reader is far behind', async () => {

@@ -153,6 +153,10 @@ describe('a request for a response', () => {
     });
   });
 
+  it('keeps the key by which it is routed', () => {
+    expect(JSON.parse(respond({ prompt_cache_key: 'shop' }).chat).prompt_cache_key).toBe('shop');
+  });
+
   it.each([
     ['previous_response_id', 'resp_1', 'not stored'],
     ['input', [{ type: 'item_reference', id: 'msg_1' }], 'whole items'],

@@ -59,6 +59,8 @@ const request = generation.extend({
   metadata: z
     .custom((value) => isRecord(value) && Object.values(value).every((one) => typeof one === 'string'), 'Use texts')
     .default({}),
+  // Routing reads it.
+  prompt_cache_key: z.string().optional(),
   previous_response_id: stored,
   conversation: stored,
 });
