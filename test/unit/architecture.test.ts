@@ -36,7 +36,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
   ],
   pretrained: ['checkpoint', 'hub', 'encoder', 'decoder', 'lora', 'stages'],
   learning: ['task', 'model', 'export', 'runtime', 'privacy', 'head', 'exchange', 'audit', 'worker'],
-  inference: ['layers', 'scheduler', 'runners', 'pretrained', 'engines', 'stages'],
+  inference: ['layers', 'scheduler', 'grammar', 'runners', 'pretrained', 'engines', 'stages'],
 };
 /** Modules that may import fewer modules than their layer allows, besides `base`. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {
@@ -124,7 +124,7 @@ describe('the architecture', () => {
   });
 
   it('has each file of the built image that a test or a script names', () => {
-    const built = /(?<!onnxruntime-node)['"`/]dist\/([\w./-]+)\.js\b/g;
+    const built = /(?<!onnxruntime-node|ajv)['"`/]dist\/([\w./-]+)\.js\b/g;
     const missing = files.flatMap((file) =>
       [...read(file).matchAll(built)]
         .map(([, name = '']) => `src/${name}.ts`)
