@@ -38,7 +38,7 @@ export class Decoding {
     checkTokens(model, 'logit_bias', Object.keys(sampling.logitBias ?? {}).map(Number));
     this.#prompt = prompt;
     this.#endTokens = model.endTokens;
-    this.#sampler = new Sampler(sampling, seeded(sampling.seed), math.exp, prompt);
+    this.#sampler = new Sampler(sampling, seeded(sampling.seed), model.isExact, prompt);
     this.#stream = shape === undefined ? new TextStream(tokenizer, prompt) : new ByteStream(tokenizer);
     // JSON that has finished must be valid.
     this.#stops = new StopTexts(shape?.isJson === true ? [] : (sampling.stop ?? []));

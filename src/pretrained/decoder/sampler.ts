@@ -1,3 +1,4 @@
+import { mathOf } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import type { Sampling } from './types.ts';
 
@@ -5,16 +6,16 @@ import type { Sampling } from './types.ts';
 export class Sampler {
   readonly #sampling: Sampling;
   readonly #random: () => number;
-  readonly #exp: (x: number) => number;
+  readonly #isExact: boolean;
   readonly #counts = new Map<number, number>();
   /** The tokens of prompt and completion, if there is a repetition penalty. */
   readonly #seen: Set<number> | undefined;
 
   /** @param random uniform in [0, 1) */
-  constructor(sampling: Sampling, random: () => number, exp = Math.exp, prompt: readonly number[] = []) {
+  constructor(sampling: Sampling, random: () => number, isExact = false, prompt: readonly number[] = []) {
     this.#sampling = sampling;
     this.#random = random;
-    this.#exp = exp;
+    this.#isExact = isExact;
     this.#seen = (sampling.repetitionPenalty ?? 1) === 1 ? undefined : new Set(prompt);
   }
 
@@ -27,8 +28,7 @@ export class Sampler {
     const { temperature } = this.#sampling;
     this.#adjust(logits);
     if (mask !== undefined) applyMask(logits, mask);
-    let best = 0;
-    for (let token = 1; token < logits.length; token++) if ((logits[token] ?? 0) > (logits[best] ?? 0)) best = token;
+    const best = likeliest(logits);
     const token = temperature === 0 ? best : (this.#draw(logits, logits[best] ?? 0) ?? best);
     this.#counts.set(token, (this.#counts.get(token) ?? 0) + 1);
     this.#seen?.add(token);
@@ -48,14 +48,20 @@ export class Sampler {
 
   #draw(weights: Float32Array, largest: number): number | undefined {
     const { temperature, topK = 0, topP = 1, minP = 0 } = this.#sampling;
-    let tokens: Int32Array = new Int32Array(weights.length);
-    for (let token = 0; token < weights.length; token++) {
-      tokens[token] = token;
-      weights[token] = this.#exp(((weights[token] ?? 0) - largest) / temperature);
+    const { exp } = mathOf(this.#isExact);
+    // Fewer candidates change the order of tokens with equal weights, and signed answers depend on it.
+    const canSkip = !this.#isExact;
+    let tokens = atLeast(weights, canSkip && topK > 0 ? reachedBy(weights, topK) : Number.NEGATIVE_INFINITY);
+    for (let at = 0; at < tokens.length; at++) {
+      const token = tokens[at] ?? 0;
+      weights[token] = exp(((weights[token] ?? 0) - largest) / temperature);
     }
     if (topK > 0) tokens = heaviest(tokens, weights, (count) => count >= topK);
     if (topP < 1) {
-      const wanted = topP * sumOf(tokens, weights);
+      const total = sumOf(tokens, weights);
+      const wanted = topP * total;
+      // All lighter tokens together weigh less than what top-p leaves out.
+      if (canSkip && topK <= 0) tokens = atLeast(weights, (total - wanted) / weights.length);
       tokens = heaviest(tokens, weights, (_, sum) => sum >= wanted);
     }
     // The likeliest token has the weight 1.
@@ -77,6 +83,34 @@ function applyMask(logits: Float32Array, mask: Int32Array): void {
   }
   if (!hasChoice)
     throw new BadInputError('The model has no token for a character that the schema requires. Change the schema.');
+}
+
+function likeliest(logits: Float32Array): number {
+  let best = 0;
+  for (let token = 1, largest = logits[0] ?? 0; token < logits.length; token++) {
+    const logit = logits[token] ?? 0;
+    if (!(logit > largest)) continue;
+    best = token;
+    largest = logit;
+  }
+  return best;
+}
+
+/** A logit that at least `count` tokens reach, and usually few more: the least of the maxima of as many groups. */
+function reachedBy(logits: Float32Array, count: number): number {
+  const maxima = logits.slice(0, count);
+  for (let token = count, group = 0; token < logits.length; token++, group = group + 1 < count ? group + 1 : 0)
+    if ((logits[token] ?? 0) > (maxima[group] ?? 0)) maxima[group] = logits[token] ?? 0;
+  return maxima.reduce((a, b) => Math.min(a, b));
+}
+
+/** The tokens whose value is not below `least`. They are counted first, since allocating for all takes longer. */
+function atLeast(values: Float32Array, least: number): Int32Array {
+  let count = values.length;
+  for (let token = 0; token < values.length; token++) if ((values[token] ?? 0) < least) count--;
+  const tokens = new Int32Array(count);
+  for (let token = 0, at = 0; at < count; token++) if (!((values[token] ?? 0) < least)) tokens[at++] = token;
+  return tokens;
 }
 
 function sumOf(tokens: Int32Array, weights: Float32Array): number {

@@ -125,3 +125,15 @@ describe('sampling', () => {
     expect(tokens(1)).not.toEqual(tokens(2));
   });
 });
+
+it.each([{ topK: 7 }, { topK: 900 }, { topP: 0.9 }, { topK: 40, topP: 0.8 }])(
+  'draws the same tokens with %o if it skips unlikely ones',
+  (settings) => {
+    const [fast, exact] = [false, true].map((isExact) => {
+      const sampler = new Sampler({ temperature: 2, seed: 0, ...settings }, seeded(1), isExact);
+      const random = seeded(2);
+      return Array.from({ length: 50 }, () => sampler.choose(new Float32Array(300).map(() => 12 * random() ** 3)));
+    });
+    expect(fast).toEqual(exact);
+  },
+);
