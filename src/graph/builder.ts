@@ -154,17 +154,19 @@ export class GraphBuilder {
    * Causal attention of several sequences, whose earlier keys and values lie in pages. It is no operator of ONNX: see Executor.canPage.
    * - `query`, `key` and `value`, [rows, heads, 1, size]: those of the new tokens. The result is [rows, queries * size].
    * - `pool`, [any, size]. Head `h` of a token is in row `slot + (firstHead + h) * stride`. The heads of values follow those of keys.
-   * - `slots`: for each sequence, those of the earlier tokens that its first new token sees.
+   * - `slots`, [1, 1, any]: for each sequence, those of the earlier tokens that its first new token sees.
    * - `spans`, [sequences, 6]: the range of its rows, the range of its slots, the number of its rows, and that of both together.
+   *
+   * If `spans` is empty, each row is a sequence, `slots` is [rows, 1, n], and `padding`, [rows, 1, 1, n + 1], is added to the scores.
    */
   pagedAttention(
-    inputs: Readonly<Record<'query' | 'key' | 'value' | 'pool' | 'slots' | 'spans', Value>>,
+    inputs: Readonly<Record<'query' | 'key' | 'value' | 'pool' | 'slots' | 'spans' | 'padding', Value>>,
     settings: Readonly<Record<'queries' | 'keys' | 'size' | 'firstHead' | 'stride', number>> & {
       readonly window?: number;
     },
   ): Value {
-    const { query, key, value, pool, slots, spans } = inputs;
-    return this.#op('PagedAttention', [query, key, value, pool, slots, spans], 2, settings);
+    const { query, key, value, pool, slots, spans, padding } = inputs;
+    return this.#op('PagedAttention', [query, key, value, pool, slots, spans, padding], 2, settings);
   }
 
   /** The loss of each row of `logits`, [rows, classes], for int32 `labels`, [rows]. */

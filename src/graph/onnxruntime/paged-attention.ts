@@ -7,26 +7,25 @@ type Settings = Readonly<Record<'queries' | 'keys' | 'size' | 'window' | 'firstH
 /** The inputs of GraphBuilder.pagedAttention, or their parts for one sequence. */
 type Inputs = Readonly<Record<'query' | 'key' | 'value' | 'pool' | 'slots', string>>;
 
-/** See GraphBuilder.pagedAttention. onnxruntime has no such kernel for CPUs, so the cache of one sequence at a time is gathered. */
+/** See GraphBuilder.pagedAttention. onnxruntime has no such kernel for CPUs, so the caches of a layer are gathered first. */
 export function pagedAttention(node: OnnxNode, constants: Map<string, OnnxTensor>): OnnxNode[] {
-  const [query = '', key = '', value = '', pool = '', slots = '', spans = ''] = node.inputs;
+  const [query = '', key = '', value = '', pool = '', slots = '', spans = '', padding = ''] = node.inputs;
   const inputs = { query, key, value, pool, slots };
   const setting = (name: keyof Settings): number => numberOf(node, name) ?? -1;
   const heads = { queries: setting('queries'), keys: setting('keys'), size: setting('size') };
   const settings = { ...heads, window: setting('window'), firstHead: setting('firstHead'), stride: setting('stride') };
   const f = new Fragment(`${node.outputs[0]}`, constants);
-  const rows = f.op('GatherND', [spans, f.ints(-1, 1)]);
-  // A single stream spares the operators of the loop, which take a tenth of its time with a small model.
-  f.op('If', [f.op('Equal', [rows, one(f)])], {
+  f.op('If', [f.op('Equal', [countOf(f, spans), f.ints(0)])], {
     outputs: node.outputs,
     attributes: f.branches(
-      (inner) => attendOne(inner, inputs, settings),
+      (inner) => attendOne(inner, inputs, settings, padding),
       (inner) => attendEach(inner, inputs, spans, settings),
     ),
   });
   return f.nodes;
 }
 
+const countOf = (f: Fragment, x: string): string => f.op('Shape', [x], { attributes: { end: 1 } });
 const one = (f: Fragment): string => f.constant('int32:1', [1], Int32Array.of(1));
 
 /** The loop over the sequences. */
@@ -37,7 +36,8 @@ function attendEach(f: Fragment, all: Inputs, spans: string, settings: Settings)
   const span = body.op('Gather', [spans, named('index')]);
   body.op('Split', [span], { outputs, attributes: { num_outputs: outputs.length } });
   const rowsOf = (x: string): string => body.op('Slice', [x, named('firstRow'), named('endRow')]);
-  const slots = body.op('Slice', [all.slots, named('firstSlot'), named('endSlot')]);
+  const lastAxis = body.constant('int32:2', [1], Int32Array.of(2));
+  const slots = body.op('Slice', [all.slots, named('firstSlot'), named('endSlot'), lastAxis]);
   const own = { ...all, query: rowsOf(all.query), key: rowsOf(all.key), value: rowsOf(all.value), slots };
   const mixed = body.op('If', [body.op('Equal', [named('rows'), one(body)])], {
     attributes: body.branches(
@@ -52,12 +52,12 @@ function attendEach(f: Fragment, all: Inputs, spans: string, settings: Settings)
     [goesOn, { name: done, type: 'float32' }],
   );
   const nothing = f.constant(named('nothing'), [0, settings.queries * settings.size], new Float32Array(0));
-  return f.op('Loop', [f.op('Shape', [spans], { attributes: { end: 1 } }), '', nothing], {
+  return f.op('Loop', [countOf(f, spans), '', nothing], {
     attributes: { body: loop },
   });
 }
 
-/** Both are [1, heads, slots, size]. */
+/** Both are [sequences, heads, slots, size]. */
 function earlier(
   f: Fragment,
   { pool, slots }: Inputs,
@@ -84,13 +84,14 @@ function attendMany(f: Fragment, inputs: Inputs, length: string, settings: Setti
   return f.op('Reshape', [mixed, f.ints(-1, queries * size)]);
 }
 
-/** One token sees all its slots, and so needs no mask. Its score is appended to theirs, which is cheaper than appending its key. */
-function attendOne(f: Fragment, inputs: Inputs, settings: Settings): string {
+/** For one new token of each sequence. Its score is appended to theirs, which is cheaper than appending its key. */
+function attendOne(f: Fragment, inputs: Inputs, settings: Settings, padding?: string): string {
   const [keys, values] = earlier(f, inputs, settings);
-  const groups = f.op('Reshape', [inputs.query, f.ints(1, settings.keys, -1, settings.size)]);
+  const groups = f.op('Reshape', [inputs.query, f.ints(0, settings.keys, -1, settings.size)]);
   const scaled = { domain: MICROSOFT, attributes: { transB: 1, alpha: { float: 1 / Math.sqrt(settings.size) } } };
   const scores = [keys, inputs.key].map((k) => f.op('FusedMatMul', [groups, k], scaled));
-  const shares = f.op('Softmax', [f.op('Concat', scores, { attributes: { axis: 3 } })]);
+  const joined = f.op('Concat', scores, { attributes: { axis: 3 } });
+  const shares = f.op('Softmax', [padding === undefined ? joined : f.op('Add', [joined, padding])]);
   const part = (from: number, to: number): string => f.op('Slice', [shares, f.ints(from), f.ints(to), f.ints(3)]);
   const mixed = f.op('Add', [f.op('MatMul', [part(0, -1), values]), f.op('Mul', [part(-1, 2 ** 31), inputs.value])]);
   return f.op('Reshape', [mixed, f.ints(-1, settings.queries * settings.size)]);

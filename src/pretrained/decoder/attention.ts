@@ -30,7 +30,7 @@ interface LayerInputs {
 }
 
 /** Added to the score of a key that a token must not see. */
-const HIDDEN = -1e30;
+export const HIDDEN = -1e30;
 
 /** The names of a layer's inputs for earlier tokens, and of its outputs for the new ones. */
 export const cacheNames = (layer: number) => ({ keys: `keys.${layer}`, values: `values.${layer}` });

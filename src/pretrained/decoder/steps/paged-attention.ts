@@ -1,19 +1,32 @@
 import type { GraphBuilder, Value } from '../../../graph/index.ts';
-import { SLIDING } from '../attention.ts';
+import { HIDDEN, SLIDING } from '../attention.ts';
 import type { Architecture, Feeds } from '../family.ts';
 import { PAGE_TOKENS } from './page-pool.ts';
 import type { PagedCache } from './paged-cache.ts';
 
 /** The numbers that describe a sequence to GraphBuilder.pagedAttention. */
 const SPAN = 6;
+/** A turn of the loop over sequences costs about as much as attending to this many tokens. */
+const LOOP_TOKENS = 64;
+/** Sequences that attend together are copied together. This limits the memory for that. */
+const MAX_PADDED_TOKENS = 4096;
 
-/** Causal self-attention for the rows of several sequences. It declares the inputs `pool`, `slots`, `spans`, `cos` and `sin`. */
+interface Piece {
+  readonly cache: PagedCache;
+  readonly tokens: ArrayLike<number>;
+}
+
+/** With the number of earlier tokens that it sees. */
+type Seeing = Piece & { readonly seen: number };
+
+/** Causal self-attention for the rows of several sequences. Its inputs are `pool`, `cos`, `sin` and those of `pageFeeds`. */
 export function pagedAttention(g: GraphBuilder, { heads, frequencies, sliding }: Architecture) {
   const { queries, keys, size } = heads;
   const pool = g.input('pool', 'float32', ['pool', size]);
   const inputs = (suffix: string) => ({
-    slots: g.input(`slots${suffix}`, 'int32', [`slots${suffix}`]),
-    spans: g.input(`spans${suffix}`, 'int32', ['sequences', SPAN]),
+    slots: g.input(`slots${suffix}`, 'int32', [`lists${suffix}`, 1, `slots${suffix}`]),
+    padding: g.input(`padding${suffix}`, 'float32', [`padded${suffix}`, 1, 1, `scores${suffix}`]),
+    spans: g.input(`spans${suffix}`, 'int32', [`spans${suffix}`, SPAN]),
     cos: g.input(`cos${suffix}`, 'float32', ['rows', 1, size / 2]),
     sin: g.input(`sin${suffix}`, 'float32', ['rows', 1, size / 2]),
   });
@@ -23,7 +36,7 @@ export function pagedAttention(g: GraphBuilder, { heads, frequencies, sliding }:
     /** As Attention.attend. */
     attend(layer: number, query: Value, key: Value, value: Value): Value {
       const isLocal = sliding?.layers.has(layer) === true;
-      const { slots, spans, cos, sin } = isLocal ? local : full;
+      const { cos, sin, ...places } = isLocal ? local : full;
       const byHead = (x: Value, count: number): Value => g.reshape(x, [-1, count, 1, size]);
       const rotated = (x: Value): Value => (frequencies ? g.rotaryEmbedding(x, cos, sin) : x);
       const settings = {
@@ -34,7 +47,7 @@ export function pagedAttention(g: GraphBuilder, { heads, frequencies, sliding }:
       };
       const own = { key: rotated(byHead(key, keys)), value: byHead(value, keys) };
       added.push(own.key, own.value);
-      return g.pagedAttention({ query: rotated(byHead(query, queries)), ...own, pool, slots, spans }, settings);
+      return g.pagedAttention({ query: rotated(byHead(query, queries)), ...own, pool, ...places }, settings);
     },
     /** `added` has a row for each new token, as PagePool.write takes it. */
     get outputs(): Readonly<Record<string, Value>> {
@@ -43,27 +56,51 @@ export function pagedAttention(g: GraphBuilder, { heads, frequencies, sliding }:
   };
 }
 
-/** The inputs `slots` and `spans`. */
-export function pageFeeds(
-  pieces: readonly { readonly cache: PagedCache; readonly tokens: ArrayLike<number> }[],
-  { sliding }: Architecture,
-): Feeds {
+/** The inputs `slots`, `spans` and `padding`. */
+export function pageFeeds(pieces: readonly Piece[], { sliding }: Architecture): Feeds {
   const feeds = (suffix: string, window: number): Feeds => {
-    const seenIn = ({ length }: PagedCache): number => Math.min(length, window - 1);
-    const slots = new Int32Array(pieces.reduce((sum, { cache }) => sum + seenIn(cache), 0));
-    const spans = new Int32Array(pieces.length * SPAN);
-    let [row, slot] = [0, 0];
-    for (const [index, { cache, tokens }] of pieces.entries()) {
-      const [rows, seen] = [tokens.length, seenIn(cache)];
-      cache.writeSlots(slots.subarray(slot, slot + seen));
-      spans.set([row, row + rows, slot, slot + seen, rows, rows + seen], index * SPAN);
-      row += rows;
-      slot += seen;
-    }
-    return {
-      [`slots${suffix}`]: { shape: [slots.length], data: slots },
-      [`spans${suffix}`]: { shape: [pieces.length, SPAN], data: spans },
-    };
+    const all = pieces.map(({ cache, tokens }) => ({ cache, tokens, seen: Math.min(cache.length, window - 1) }));
+    const total = all.reduce((sum, { seen }) => sum + seen, 0);
+    const longest = Math.max(...all.map(({ seen }) => seen));
+    const isPadded =
+      all.every(({ tokens, seen }) => tokens.length === 1 && seen > 0) &&
+      all.length * longest <= Math.min(total + all.length * LOOP_TOKENS, MAX_PADDED_TOKENS);
+    const chosen = isPadded ? paddedFeeds(all, longest) : loopFeeds(all, total);
+    return Object.fromEntries(Object.entries(chosen).map(([name, feed]) => [name + suffix, feed]));
   };
   return { ...feeds('', Number.POSITIVE_INFINITY), ...(sliding && feeds(SLIDING, sliding.window)) };
+}
+
+function paddedFeeds(all: readonly Seeing[], longest: number): Feeds {
+  const slots = new Int32Array(all.length * longest);
+  const padding = new Float32Array(all.length * (longest + 1));
+  for (const [row, { cache, seen }] of all.entries()) {
+    const own = slots.subarray(row * longest, (row + 1) * longest);
+    cache.writeSlots(own.subarray(0, seen));
+    // No mask would hide a NaN of another sequence.
+    own.fill(own[0] ?? 0, seen);
+    padding.subarray(row * (longest + 1)).fill(HIDDEN, seen, longest);
+  }
+  return {
+    slots: { shape: [all.length, 1, longest], data: slots },
+    spans: { shape: [0, SPAN], data: new Int32Array(0) },
+    padding: { shape: [all.length, 1, 1, longest + 1], data: padding },
+  };
+}
+
+function loopFeeds(all: readonly Seeing[], total: number): Feeds {
+  const slots = new Int32Array(total);
+  const spans = new Int32Array(all.length * SPAN);
+  let [row, slot] = [0, 0];
+  for (const [index, { cache, tokens, seen }] of all.entries()) {
+    cache.writeSlots(slots.subarray(slot, slot + seen));
+    spans.set([row, row + tokens.length, slot, slot + seen, tokens.length, tokens.length + seen], index * SPAN);
+    row += tokens.length;
+    slot += seen;
+  }
+  return {
+    slots: { shape: [1, 1, total], data: slots },
+    spans: { shape: [all.length, SPAN], data: spans },
+    padding: { shape: [0, 1, 1, 0], data: new Float32Array(0) },
+  };
 }
