@@ -246,6 +246,9 @@ const NODES: readonly Case[] = [
       'storage.storageClassName cannot be changed once set',
     ),
   ),
+  node('that only serves', { role: 'server' }),
+  node('that only serves, with a stake', { role: 'server', stake: { amount: 2 } }, 'role server cannot be used'),
+  from(node('', {}), node('that becomes a server', { role: 'server' }, 'role cannot be changed once set')),
 ];
 
 const FLEETS: readonly Case[] = [

@@ -1,8 +1,9 @@
 import { Registry } from 'prom-client';
 import { describe, expect, it } from 'vitest';
-import { findCondition, Model, ModelShard, type ModelStatus } from '../../../../src/api/index.ts';
+import { findCondition, Model, ModelShard, type ModelStatus, ValidatorNode } from '../../../../src/api/index.ts';
 import { operatorMetrics } from '../../../../src/operator/metrics.ts';
 import { modelEvents } from '../../../../src/operator/model/events.ts';
+import { isOnServersAlone, learnersOf } from '../../../../src/operator/model/learners.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../../src/operator/model/status.ts';
 import { nodeStatus } from '../../../../src/operator/node/status.ts';
 import type { ModelReport } from '../../../../src/overlay/index.ts';
@@ -213,4 +214,17 @@ describe('a Model without data', () => {
     const { serving } = judge(model(STORED, { task }), all({ pretrained }));
     expect(serving?.url).toBe(`http://songs-serving.garden.svc:8080/v1/${route}`);
   });
+});
+
+it('is pinned by servers and ready without shards, but only in a network without validators', () => {
+  const server = nodeOf('a', { role: 'server' });
+  const among = (nodes: readonly object[], of: Model, said: Said) => {
+    const status = { conditions: [{ type: 'PodReady', status: 'True' }] };
+    const all = nodes.map((node) => ({ ...ValidatorNode.parse(node), status }) as ValidatorNode);
+    const heard = learnersOf(of.spec, all, (name) => validators([said]).find(({ node }) => node === name)?.received);
+    return judge(of, [], { ...heard, shards: [], hasNoShards: isOnServersAlone(of.spec, all) });
+  };
+  expect(among([server], model(), lists(PIN)).pretrained).toEqual(PIN);
+  expect(ready(among([server], model(STORED), HOLDING))).toMatch(/^True/);
+  expect(among([server, nodeOf('b')], model(), lists(PIN)).pretrained).toBeUndefined();
 });
