@@ -8,6 +8,7 @@ import { Wakeup } from '../wakeup.ts';
 import { askLatest } from './ask-latest.ts';
 import { catchUp } from './catch-up.ts';
 import { NotVotingError } from './doppelganger.ts';
+import { fetchFirstCertificates } from './first-certificates.ts';
 import { OwnBest } from './own-best.ts';
 import { Proposals } from './proposals.ts';
 import type { StoredVersions } from './stored-versions.ts';
@@ -152,19 +153,15 @@ export class Versions {
 
   /** Asks a neighbour for the certificates of models that are not trained here and have none yet. Gossip brings the later ones. */
   async fetchFirstCertificates(signal: AbortSignal): Promise<void> {
-    const { overlay, peers, task, world, log } = this.#options;
+    const { overlay, peers, task, stored, world, log } = this.#options;
     const connected = peers();
     const peer = connected[Math.floor(world.random() * connected.length)];
     if (peer === undefined) return;
-    try {
-      for (const { uid, certified } of overlay.charter?.models ?? []) {
-        if (certified === undefined || (task(uid) ?? this.latest(uid)) !== undefined) continue;
-        const certificate = await askLatest(overlay, peer, uid, signal);
-        if (certificate !== undefined) this.#certifier.accept(certificate);
-      }
-    } catch (error) {
-      log.debug({ err: error, peer }, 'a neighbour did not answer which version is the newest');
-    }
+    const uids = (overlay.charter?.models ?? []).flatMap(({ uid, certified }) =>
+      certified !== undefined && (task(uid) ?? this.latest(uid)) === undefined ? uid : [],
+    );
+    const ask = (uid: string) => askLatest(overlay, peer, uid, signal);
+    await fetchFirstCertificates(uids, { ask, stored, accept: (one) => this.#certifier.accept(one), log }, signal);
   }
 
   /** To be called about once a second: repeats and ends votes. */

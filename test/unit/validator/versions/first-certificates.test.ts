@@ -1,0 +1,18 @@
+import { pino } from 'pino';
+import { expect, test, vi } from 'vitest';
+import { cidOf } from '../../../../src/membership/index.ts';
+import type { Certificate } from '../../../../src/trust/index.ts';
+import { fetchFirstCertificates } from '../../../../src/validator/versions/first-certificates.ts';
+
+test('passes over a certificate whose version nobody sends, and goes on with the next model', async () => {
+  const version = String(await cidOf(new Uint8Array()));
+  const ask = async (model: string) => ({ model, version }) as Certificate;
+  const stored = { manifest: vi.fn().mockRejectedValueOnce(new Error('stalled')) };
+  const accept = vi.fn();
+  await fetchFirstCertificates(
+    ['gone', 'held'],
+    { ask, stored, accept, log: pino({ level: 'silent' }) },
+    new AbortController().signal,
+  );
+  expect(accept.mock.calls).toEqual([[{ model: 'held', version }]]);
+});
