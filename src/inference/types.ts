@@ -125,6 +125,13 @@ export interface CompletionPiece extends GenerationStep, Repeatable {
   readonly promptText?: string | undefined;
 }
 
+/** Of the completions that the worker computes itself. */
+export interface QueueState {
+  readonly waiting: number;
+  /** The share of the memory for key-value caches that running completions need, 0..1. */
+  readonly cacheUsage: number;
+}
+
 export type Work = Pick<CallOptions, 'tokenization'> &
   (
     | { readonly kind: 'load' }

@@ -110,10 +110,10 @@ describe('the architecture', () => {
     expect(left.map(text)).toEqual([]);
   });
 
-  it('keeps tensors and I/O out of the schedulers, which import nothing', () => {
+  it('keeps tensors and I/O out of the schedulers, which import only each other', () => {
     const schedulers = sources.filter((file) => file.startsWith('src/inference/scheduler/'));
     expect(schedulers).not.toEqual([]);
-    expect(schedulers.filter((file) => /^import\b/m.test(read(file)))).toEqual([]);
+    expect(schedulers.filter((file) => /\b(from|import) '(?!\.\/)/.test(read(file)))).toEqual([]);
   });
 
   it('reads and writes CBOR in one module', () => {

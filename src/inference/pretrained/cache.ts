@@ -10,10 +10,11 @@ import type {
   Pass,
   PassResult,
   PretrainedPredictor,
+  QueueState,
   TrainedWeights,
   Work,
 } from '../types.ts';
-import type { PretrainedWorkerOptions, QueueState, Result } from './protocol.ts';
+import type { PretrainedWorkerOptions, Result } from './protocol.ts';
 import { PretrainedThread, type PretrainedThreadOptions, startPretrainedWorker } from './thread.ts';
 
 /** Limits for what is being computed or waits, over all models. */

@@ -34,7 +34,11 @@ export class PretrainedJobs {
     this.#send = send;
     this.#constraints = new Constraints(options.memoryLimit);
     this.#runners = {
-      local: localRunner(options, send),
+      local: localRunner(
+        options,
+        (inputs) => send({ kind: 'batch', inputs }),
+        (state) => send({ kind: 'queue', state }),
+      ),
       pipeline: pipelineRunner(),
     };
   }

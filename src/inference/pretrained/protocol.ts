@@ -1,6 +1,16 @@
 import type { BackendName, LearnerLog } from '../../learning/index.ts';
 import type { WireError } from '../../threads/index.ts';
-import type { BaseInfo, BaseUse, CompletionPiece, Encoded, Pass, PassResult, TrainedWeights, Work } from '../types.ts';
+import type {
+  BaseInfo,
+  BaseUse,
+  CompletionPiece,
+  Encoded,
+  Pass,
+  PassResult,
+  QueueState,
+  TrainedWeights,
+  Work,
+} from '../types.ts';
 
 /** `workerData` of the worker for pretrained models. */
 export interface PretrainedWorkerOptions {
@@ -20,13 +30,6 @@ export type Command =
   | { readonly kind: 'close' };
 
 export type Result = BaseInfo | Encoded | CompletionPiece;
-
-/** Of the completions that the worker computes itself. */
-export interface QueueState {
-  readonly waiting: number;
-  /** The share of the memory for key-value caches that running completions need, 0..1. */
-  readonly cacheUsage: number;
-}
 
 /** Messages of the worker. */
 export type Notice =

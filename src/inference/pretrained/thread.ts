@@ -2,8 +2,8 @@ import type { Clock, Log } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import { startWorker, Thread, type WireError, type WorkerHandle } from '../../threads/index.ts';
 import { BaseUnusableError, InferenceUnavailableError, OverloadedError } from '../errors.ts';
-import type { Pass, PassResult, Work } from '../types.ts';
-import type { Command, Notice, PretrainedWorkerOptions, QueueState, Result } from './protocol.ts';
+import type { Pass, PassResult, QueueState, Work } from '../types.ts';
+import type { Command, Notice, PretrainedWorkerOptions, Result } from './protocol.ts';
 
 /** Converting the weights of a large model takes minutes. */
 const SILENCE_MS = 600_000;

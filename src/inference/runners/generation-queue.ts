@@ -1,10 +1,9 @@
 import type { Decoder, SequenceCache } from '../../pretrained/index.ts';
 import { OverloadedError } from '../errors.ts';
-import type { QueueState } from '../pretrained/protocol.ts';
 import { draftOf } from '../scheduler/draft.ts';
 import { GenerationScheduler, type Piece, type Request } from '../scheduler/generation-scheduler.ts';
 import { PrefixCache } from '../scheduler/prefix-cache.ts';
-import type { CompletionPiece } from '../types.ts';
+import type { CompletionPiece, QueueState } from '../types.ts';
 import { type Completion, completionOf } from './completion.ts';
 import type { CacheBytes, LoadedDecoder } from './loaded-bases.ts';
 import type { GenerationJob } from './runner.ts';

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { Notice } from '../pretrained/protocol.ts';
 import { timeShare } from '../scheduler/time-share.ts';
+import type { QueueState } from '../types.ts';
 import { EncoderQueue } from './encoder-queue.ts';
 import { GenerationQueue } from './generation-queue.ts';
 import { LoadedBases, type LoadedBasesOptions } from './loaded-bases.ts';
@@ -12,16 +12,20 @@ export interface LocalRunnerOptions extends LoadedBasesOptions {
   readonly now: () => number;
 }
 
-/** Loads bases, and computes them on this thread. */
-export function localRunner(options: LocalRunnerOptions, send: (notice: Notice) => void): Runner {
+/** Loads bases, and computes them on this thread. @param onBatch gets the number of inputs that an encoder has computed together */
+export function localRunner(
+  options: LocalRunnerOptions,
+  onBatch: (inputs: number) => void,
+  onState: (state: QueueState) => void,
+): Runner {
   // Prefixes give way to a new base, and must not outlive their own.
   const bases: LoadedBases = new LoadedBases(options, () => generations.prefixes.clear());
-  const encoders = new EncoderQueue((inputs) => send({ kind: 'batch', inputs }));
+  const encoders = new EncoderQueue(onBatch);
   const generations: GenerationQueue = new GenerationQueue({
     cacheBytes: (allocated) => bases.cacheBytes(allocated),
     now: options.now,
     wake: () => void run(),
-    onState: (state) => send({ kind: 'queue', state }),
+    onState,
   });
   // Between two steps the thread reads its messages: new requests join, and cancelled ones leave.
   const run = timeShare(encoders, generations, options.now, nextTurn);

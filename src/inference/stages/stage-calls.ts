@@ -1,4 +1,4 @@
-import { type StageCall, StageError } from '../../pipeline/index.ts';
+import { MAX_PIECE_TOKENS, type StageCall, StageError } from '../../pipeline/index.ts';
 import type { Stage, StageSequence, StageSequences, StageSession, StepPiece } from '../../pretrained/index.ts';
 import { stageBatch } from '../scheduler/stage-batch.ts';
 import type { StageAnswer } from './protocol.ts';
@@ -107,7 +107,7 @@ export class StageCalls {
   }
 
   #step({ step, share }: StageSequences): void {
-    const batch = stageBatch([...this.#waiting.values()], share * this.sessions.size);
+    const batch = stageBatch([...this.#waiting.values()], share * this.sessions.size, MAX_PIECE_TOKENS);
     for (const { sequence } of batch) this.#waiting.delete(sequence);
     const start = this.#options.now();
     try {
