@@ -1,8 +1,9 @@
 import { z } from 'zod';
 import type { Value } from '../../graph/index.ts';
+import { quotient, requireSetting, size } from '../checkpoint/config-checks.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
 import type { Layers } from '../checkpoint/layers.ts';
-import { type Architecture, quotient, requireSetting, size } from './family.ts';
+import type { Architecture } from './family.ts';
 
 const schema = z.looseObject({
   vocab_size: size.default(50_257),

@@ -1,12 +1,13 @@
 // The families that are variations of Llama. Each reads config.json with the defaults of transformers, and throws PretrainedError.
 import { z } from 'zod';
 import type { Elementary } from '../../base/index.ts';
+import { requireSetting, size } from '../checkpoint/config-checks.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
+import { slidingLayers } from '../checkpoint/layer-types.ts';
+import { type RopeParameters, ropeByLayerType, ropeParameters, ropeTypeOf } from '../checkpoint/rope.ts';
 import { malformed } from '../errors.ts';
-import { type Architecture, requireSetting, size } from './family.ts';
-import { slidingLayers } from './layer-types.ts';
+import type { Architecture } from './family.ts';
 import { llamaSchema, llamaWith, type Variation } from './llama.ts';
-import { type RopeParameters, ropeByLayerType, ropeParameters, ropeTypeOf } from './rope.ts';
 
 const positive = z.number().positive();
 const slidingWindow = size.nullable().default(4096);

@@ -1,10 +1,11 @@
 import { z } from 'zod';
 import type { Elementary } from '../../base/index.ts';
 import type { Value } from '../../graph/index.ts';
+import { quotient, requireSetting, size } from '../checkpoint/config-checks.ts';
 import type { Layers } from '../checkpoint/layers.ts';
+import { type RopeParameters, ropeOf } from '../checkpoint/rope.ts';
 import type { Sliding } from './attention.ts';
-import { type Architecture, type Pass, quotient, requireSetting, size } from './family.ts';
-import { type RopeParameters, ropeOf } from './rope.ts';
+import type { Architecture, Pass } from './family.ts';
 import { rotaryHeads } from './rotary-heads.ts';
 
 /** The settings in config.json that all variations have. */

@@ -3,11 +3,11 @@ import type { Elementary } from '../../base/index.ts';
 import { type Graph, GraphBuilder, type Value } from '../../graph/index.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
 import { Layers } from '../checkpoint/layers.ts';
+import { rotationFeeds } from '../checkpoint/rope.ts';
 import { malformed } from '../errors.ts';
 import { Attention, causalMask, SLIDING } from './attention.ts';
 import type { Architecture, Feeds, Pass } from './family.ts';
 import { KeyValueCache } from './key-value-cache.ts';
-import { rotationFeeds } from './rope.ts';
 import { pagedAttention } from './steps/paged-attention.ts';
 
 /** Builds the graphs of a decoder from the parts of its architecture, and makes their inputs. */

@@ -1,11 +1,12 @@
 import { z } from 'zod';
 import { type Elementary, mathOf } from '../../base/index.ts';
+import { requireSetting } from '../checkpoint/config-checks.ts';
 import type { Checkpoint, Tokenizer } from '../checkpoint/index.ts';
 import { loadTokenizer } from '../checkpoint/tokenizer.ts';
 import { malformed, PretrainedError } from '../errors.ts';
 import { chatOf } from './chat.ts';
 import { chatTemplateOf, loadChatTemplate, specialTokensOf } from './chat-template.ts';
-import { type Architecture, requireSetting } from './family.ts';
+import type { Architecture } from './family.ts';
 import { gpt2 } from './gpt2.ts';
 import { gemma3Text, llama, mistral, phi3, qwen2, qwen3 } from './llama-variations.ts';
 import { Network } from './network.ts';

@@ -1,5 +1,5 @@
 import type { GraphBuilder, Value } from '../../graph/index.ts';
-import type { Rope } from './rope.ts';
+import type { Rope } from '../checkpoint/rope.ts';
 
 /** Attention rotates whole heads, with an amplitude of 1. This expresses any other rotation in those terms. */
 export interface RotaryHeads {

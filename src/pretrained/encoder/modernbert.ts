@@ -1,11 +1,11 @@
 import { z } from 'zod';
 import { mathOf } from '../../base/index.ts';
 import type { Value } from '../../graph/index.ts';
+import { quotient } from '../checkpoint/config-checks.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
+import { slidingLayers } from '../checkpoint/layer-types.ts';
 import type { Layers } from '../checkpoint/layers.ts';
-import { quotient } from '../decoder/family.ts';
-import { slidingLayers } from '../decoder/layer-types.ts';
-import { ropeByLayerType, ropeOf, rotationFeeds } from '../decoder/rope.ts';
+import { ropeByLayerType, ropeOf, rotationFeeds } from '../checkpoint/rope.ts';
 import { activationOf } from './block.ts';
 import { byDistance, MASKED, type TextNetwork } from './family.ts';
 import { epsilon, layerCount, requireSettings, size } from './settings.ts';

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { Elementary } from '../../base/index.ts';
 import type { Tensor } from '../../graph/index.ts';
 import { malformed } from '../errors.ts';
-import { requireSetting, size } from './family.ts';
+import { requireSetting, size } from './config-checks.ts';
 
 /** Models have heads of 64 to 256. Frequencies are computed before the tensors can contradict this size. */
 const MAX_HEAD_SIZE = 4096;

@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import type { Checkpoint } from '../checkpoint/index.ts';
 import { malformed } from '../errors.ts';
-import { requireSetting } from './family.ts';
+import type { Checkpoint } from './checkpoint.ts';
+import { requireSetting } from './config-checks.ts';
 
 /** Layers are listed before the tensors can contradict their number. */
 const MAX_LAYERS = 1024;
