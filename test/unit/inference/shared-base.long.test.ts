@@ -19,7 +19,11 @@ it.each(EXECUTORS)(
     const model = await openDecoder(await openCheckpoint(folder));
     const load = vi.fn(executor.load);
     const options = { executor: async () => ({ ...executor, load }), memoryLimit, usedBytes: () => 0, now: () => 0 };
-    const runner = localRunner(options, () => undefined);
+    const runner = localRunner(
+      options,
+      () => undefined,
+      () => undefined,
+    );
     const answers = [{ rank: 2 }, { rank: 3, alpha: 20 }].map(async (lora) => {
       const adapter = model.forward(new GraphBuilder(), lora).adapter.map(({ name, shape }) => {
         return { name, shape, data: new Float32Array(shape[0] * shape[1]).map((_, at) => Math.sin(at * at) / 4) };
