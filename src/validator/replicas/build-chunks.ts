@@ -92,6 +92,7 @@ export function buildChunks(
     holdsAll: (uid) =>
       topology().isRelay() ||
       (roster.self() === undefined && keptModels({ overlay, roster }).some((model) => model.uid === uid)),
+    maySkip: (uid) => roster.trainersOf(uid).self() === undefined,
     bases: baseReplicas,
     kept: () => versions().stored.kept(),
     selected: () => versions().stored.selected(),

@@ -41,6 +41,8 @@ export interface ReplicasOptions {
   readonly peers: () => readonly string[];
   /** Whether whole versions are held here, whatever is placed. A seat does that for its fleet, and a server to answer alone. */
   readonly holdsAll?: (uid: string) => boolean;
+  /** Whether a version can be replaced before its manifest was fetched. That happens to those who do not judge it. */
+  readonly maySkip?: (uid: string) => boolean;
   /** Certified versions that are kept, newest of a model first. */
   readonly kept: () => readonly CertifiedVersion[];
   /** Older versions that are replicated like the newest: the best one of a model, and the one that its spec pins. */
@@ -199,6 +201,7 @@ export class Replicas {
     const versions: (Wanted & Pick<Holding, 'manifest'>)[] = [];
     for (const { cid, model } of kept()) {
       const manifest = holdings.get(cid)?.manifest;
+      if (manifest === undefined && this.#isSkipped(cid, model)) continue;
       if (manifest === undefined) return undefined;
       versions.push({ cid, model, isCertified: true, manifest });
     }
@@ -208,6 +211,11 @@ export class Replicas {
       versions.push({ cid, model, isCertified, manifest });
     }
     return versions;
+  }
+
+  #isSkipped(cid: CID, model: string): boolean {
+    const { maySkip, store } = this.#options;
+    return maySkip?.(model) === true && !store.has(cid) && !this.#wanted().some((one) => one.cid.equals(cid));
   }
 
   #assigned(version: Wanted, { manifest }: Holding): ReadonlySet<number> {

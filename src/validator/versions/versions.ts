@@ -102,7 +102,7 @@ export class Versions {
       VERSIONS_PROTOCOL,
       { maxRequestBytes: 1024, timeoutMs: 5_000, isJoint: true },
       async (request, from) => {
-        const certificate = this.#certifier.latest(decodeLatest(request).model);
+        const certificate = this.#offered(decodeLatest(request).model);
         const mayGet = certificate && topology().mayRead(from, { kind: 'certificate', network: certificate.network });
         return encodeLatestReply(mayGet ? encodeCertificate(certificate) : undefined);
       },
@@ -196,6 +196,13 @@ export class Versions {
       },
       signal,
     );
+  }
+
+  /** One that does not train a model learns of versions before it has them. It offers the newest that it can send. */
+  #offered(uid: string): Certificate | undefined {
+    const { task, certificates } = this.#options;
+    const held = task(uid) === undefined ? this.stored.newest(uid)?.cid.toString() : undefined;
+    return certificates.list(uid).find(({ version }) => version === held) ?? this.latest(uid);
   }
 
   #certified(certificate: Certificate): void {

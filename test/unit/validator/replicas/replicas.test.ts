@@ -27,6 +27,7 @@ async function replicas(options: {
   readonly there?: Readonly<Record<string, readonly (readonly [BuiltVersion, readonly number[]])[]>>;
   readonly selected?: readonly BuiltVersion[];
   readonly maxBytes?: number;
+  readonly maySkip?: boolean;
   readonly inUse?: () => ReadonlySet<string>;
 }) {
   const store = await stock(options.here ?? [], options.maxBytes);
@@ -51,6 +52,7 @@ async function replicas(options: {
     peers: () => others.map(([name]) => name),
     kept: () => world.kept.map(({ cid, manifest }) => ({ cid, model: manifest.model, age: manifest.age })),
     selected: () => (options.selected ?? []).map(({ cid, manifest }) => ({ cid, model: manifest.model })),
+    maySkip: () => options.maySkip === true,
     inUse: options.inUse ?? (() => new Set()),
     problems,
     log,
@@ -185,6 +187,17 @@ describe('a chunk that is not placed here', () => {
     await one.replicas.sync(never);
     expect(one.held(built)).toEqual([0, 1]);
   });
+
+  it.each([true, false])(
+    'is deleted although an older version was never fetched, if that may happen: %s',
+    async (maySkip) => {
+      const [newest, skipped, old] = [version(2, 300), version(2, 200), version(2, 100)];
+      const here = [newest, old].map((built) => [built, [0, 1]] as const);
+      const one = await replicas({ placements: [shard(0, 1, [self])], kept: [newest, skipped], here, maySkip });
+      await one.replicas.sync(never);
+      expect(one.held(old)).toEqual(maySkip ? [] : [0, 1]);
+    },
+  );
 
   it('is deleted when it belongs to no kept version, unless it is in use', async () => {
     const [proposed, forgotten] = [version(2, 300), version(2, 100)];

@@ -1,6 +1,8 @@
 import { expect, test, vi } from 'vitest';
+import { cidOf } from '../../../../src/membership/index.ts';
 import { startValidator } from '../../../../src/validator/index.ts';
 import { realWorld } from '../../../../src/validator/world.ts';
+import { FULL } from '../../../full-form.ts';
 import { digits, eventually, Flock } from '../flock.ts';
 
 const model = digits({ versions: { everyAge: 50, minimumVoters: 1, keep: 100 } });
@@ -56,6 +58,20 @@ test('the selected validator trains and certifies alone, and a server answers fo
   await Promise.all([flock.stop('trainer'), flock.stop('idle')]);
   expect(await predict('server')).toHaveLength(10);
   expect(createLearner).not.toHaveBeenCalled();
+  if (!FULL) return;
+
+  // The validators have taken their newest version with them.
+  const late = await flock.hatch('late');
+  const { name, peerId, addresses } = late.member;
+  const certified = { version: String(await cidOf(new Uint8Array())), age: 1_000_000 };
+  const members = [{ ...trainer.member, labels: { pool: 'train' } }, serving, { ...serving, name, peerId, addresses }];
+  await flock.charter(members, [{ ...selecting, certified }]);
+  await flock.start(late, {}, asServer);
+  await eventually(
+    'a new server to serve what the first holds',
+    60,
+    async () => (await flock.status(name)).models[0]?.serves,
+  );
 });
 
 test('a validator without a signer trains, and neither judges nor signs a version', async () => {
