@@ -22,7 +22,7 @@ export async function startValidator(base: string, folder: string, signal: Abort
   const model = modelOf({ task: 'generation', architecture: { pretrained: { ...MOUNTED, quantize: 'int8' } } });
   await using starting = new AsyncDisposableStack();
   const fleet = starting.use(
-    await startFleet({ folder: () => folder }, { validators: 1, model, claims: { base }, signal }),
+    await startFleet({ folder: () => folder }, { validators: 1, hasAllCores: true, model, claims: { base }, signal }),
   );
   await reportedByAll(fleet, signal, ({ serves }) => serves);
   await complete(validatorOf(fleet), signal);

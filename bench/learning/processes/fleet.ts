@@ -31,6 +31,7 @@ export interface FleetOptions {
   /** Path of the own data file of a validator. */
   readonly ownData?: (validator: number) => string;
   readonly isLikeImage?: boolean;
+  readonly hasAllCores?: boolean;
   readonly script?: (validator: number) => ValidatorConfig['script'];
   /** Folder for this fleet only. */
   readonly folder: string;
@@ -196,6 +197,7 @@ export class Fleet implements AsyncDisposable {
           charter: join(isIsolated ? home : folder, 'charter.bin'),
           mounts,
           isLikeImage,
+          hasAllCores: this.#options.hasAllCores,
           ownData: this.#options.ownData?.(at),
           recorded: this.#options.recorded?.(at),
           script: this.#options.script?.(at),

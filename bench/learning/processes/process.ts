@@ -20,7 +20,7 @@ export class ValidatorProcess extends BenchProcess<Command, Event> {
       start: (stderr) =>
         fork(script, [JSON.stringify(config), ...given], {
           execArgv: [...process.execArgv, ...IMAGE_FLAGS],
-          env: { ...process.env, ...(config.isLikeImage && LIKE_IMAGE) },
+          env: { ...process.env, ...(config.isLikeImage && (config.hasAllCores ? IMAGE_ENV : LIKE_IMAGE)) },
           stdio: ['ignore', 'ignore', stderr, 'ipc'],
         }),
       send: (child, command) => void (child.connected && child.send(command)),
