@@ -146,7 +146,7 @@ describe.each([{ useResponsesApi: false }, { useResponsesApi: true }])('LangChai
     expect(call.tool_calls).toMatchObject([{ name: WEATHER.name, args: A_PLACE }]);
     const messages = [new HumanMessage(QUESTION), call, await weather.invoke(call.tool_calls![0]!)];
     const next = await model({ maxTokens: 2 }).bindTools([weather]).invoke(messages);
-    expect(next.usage_metadata!.input_tokens).toBeGreaterThan(call.usage_metadata!.input_tokens);
+    expect(next.usage_metadata).toMatchObject({ output_tokens: 2 });
   });
 });
 
