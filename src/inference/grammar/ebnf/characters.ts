@@ -17,24 +17,30 @@ const WIDE: readonly Range[] = [
   [0x10000, 0x10ffff],
 ];
 const CONTINUATION: Range = [0x80, 0xbf];
-/** A surrogate can be escaped only in a pair. */
+/** Without their backslash. A surrogate can be escaped only in a pair. */
 const OTHER_ESCAPES = [
   '"/"',
   '"u" [0-9a-cefA-CEF] H H H',
   '"u" [dD] [0-7] H H',
   '"u" [dD] [89abAB] H H "\\\\u" [dD] [c-fC-F] H H',
-].map((one) => `"\\\\" ${one.replaceAll('H', '[0-9a-fA-F]')}`);
+].map((one) => one.replaceAll('H', '[0-9a-fA-F]'));
 
 /** The alternatives for one of these code points. There may be none. */
-export function charactersOf(rules: Rules, ranges: readonly Range[], more: readonly string[] = []): readonly string[] {
+export function charactersOf(
+  rules: Rules,
+  ranges: readonly Range[],
+  moreEscapes: readonly string[] = [],
+): readonly string[] {
   const has = (code: number): boolean => ranges.some(([first, last]) => first <= code && code <= last);
   const plain = common(ranges, PLAIN);
+  const escapes = ESCAPED.filter((one) => has(one.charCodeAt(0)))
+    .map((one) => literal(JSON.stringify(one).charAt(2)))
+    .concat(moreEscapes);
   const others = [
-    ...ESCAPED.filter((one) => has(one.charCodeAt(0))).map((one) => literal(JSON.stringify(one).slice(1, -1))),
+    ...(escapes.length > 0 ? [`${literal('\\')} ${rules.choice(escapes)}`] : []),
     ...common(ranges, WIDE)
       .flatMap(([first, last]) => sequencesBetween(utf8(first), utf8(last), CONTINUATION))
       .map(sequenceOf),
-    ...more,
   ];
   return [...(plain.length > 0 ? [byteClass(...plain)] : []), ...(others.length > 0 ? [rules.choice(others)] : [])];
 }

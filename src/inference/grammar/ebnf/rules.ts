@@ -17,11 +17,14 @@ export type Range = readonly [first: number, last: number];
 export class Rules {
   readonly #lines: string[] = [];
   readonly #byBody = new Map<string, string>();
+  /** By rule: the bytes among the starts of its alternatives. */
+  readonly #firstBytes = new Map<string, readonly number[]>();
   #size = 0;
+  #emptyRules = 0;
 
   /** For rules that refer to each other. */
   define(name: string, alternatives: readonly string[]): string {
-    const line = `${name} ::= ${alternatives.join(' | ')}`;
+    const line = `${name} ::= ${this.#keptApart(name, alternatives).join(' | ')}`;
     this.#size += line.length;
     if (this.#size > MAX_SIZE) throw tooLarge();
     this.#lines.push(line);
@@ -55,7 +58,37 @@ export class Rules {
   }
 
   toString(): string {
-    return this.#lines.join('\n');
+    const empty = Array.from({ length: this.#emptyRules }, (_, at) => `e${at} ::= ${EMPTY}`);
+    return [...this.#lines, ...empty].join('\n');
+  }
+
+  /**
+   * This version of XGrammar merges equal starts and equal ends of alternatives at once, so that "aca" | "aac" | "aaa" matches "acc". So an
+   * alternative that may start like an earlier one gets an empty rule of its own before it. Giving one to all would make masks slow.
+   */
+  #keptApart(name: string, alternatives: readonly string[]): readonly string[] {
+    const taken = new Set<string | number>();
+    let count = 0;
+    const apart = alternatives.map((one) => {
+      const starts = one === EMPTY ? [] : this.#startsOf(one.trimStart());
+      if (starts === undefined || starts.some((start) => taken.has(start))) return `e${count++} ${one}`;
+      for (const start of starts) taken.add(start);
+      return one;
+    });
+    this.#emptyRules = Math.max(this.#emptyRules, count);
+    this.#firstBytes.set(
+      name,
+      [...taken].filter((start) => typeof start === 'number'),
+    );
+    return apart;
+  }
+
+  /** The first byte of a literal or a `byteClass`, or a rule with its own first bytes, since it may be inlined. Undefined if not known. */
+  #startsOf(expression: string): readonly (string | number)[] | undefined {
+    const [, rule, hex, character] = /^(?:(\w+)|\[\\u(\w{4})|"(\\["\\]|[ !#-[\]-~]))/.exec(expression) ?? [];
+    if (rule !== undefined) return [rule, ...(this.#firstBytes.get(rule) ?? [])];
+    if (hex !== undefined) return [Number.parseInt(hex, 16)];
+    return character === undefined ? undefined : [character.charCodeAt(character.length - 1)];
   }
 }
 

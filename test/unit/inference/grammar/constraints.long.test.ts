@@ -83,6 +83,8 @@ describe('a schema', () => {
     [{ type: 'string', minLength: 2, maxLength: 3 }, ['"é😀\\""', '"ab"'], ['"😀"', '"abcd"', '"\\ud83d\\ude00"']],
     [{ type: 'string', format: 'date' }, ['"2024-02-29"'], ['"2100-02-29"', '"2024-04-31"']],
     [{ type: 'string', pattern: '^[а-я]+\\_' }, ['"да_ 1"'], ['"da_"']],
+    [{ enum: ['aca', 'aac', 'aaa'] }, ['"aca"', '"aac"', '"aaa"'], ['"acc"']],
+    [{ enum: [121, 112, 111] }, ['121', '112', '111'], ['122']],
     [{ type: 'string', pattern: '@', minLength: 3 }, ['"me@home"'], ['"home"', '"@"']],
     [
       z.toJSONSchema(person),
