@@ -2,7 +2,6 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { loadOnnxRuntime } from '../../src/graph/index.ts';
 import { PretrainedJobs } from '../../src/inference/pretrained/jobs.ts';
 import { FULL } from '../full-form.ts';
-import { patient } from '../time-limits.ts';
 import { scratchFolder } from '../unit/graph/executors.ts';
 import { isValid, randomSchemas } from '../unit/inference/grammar/random-schemas.ts';
 import { download, hubIsReachable } from './hub.ts';
@@ -14,7 +13,7 @@ const CLIENTS = 8;
 describe.runIf(FULL && (await hubIsReachable(TITLE)))(TITLE, () => {
   const cache = scratchFolder();
 
-  test('finishes only valid answers', { timeout: patient(900_000) }, async ({ signal, annotate }) => {
+  test('finishes only valid answers', async ({ signal, annotate }) => {
     const folder = await download('HuggingFaceTB/SmolLM2-135M-Instruct', signal);
     const answers = randomSchemas(SCHEMAS).map((schema) => ({ schema, text: '', end: '' }));
     const jobs = new PretrainedJobs({
