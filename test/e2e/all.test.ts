@@ -11,6 +11,7 @@ import { pipeline } from './pipeline.ts';
 import { removal } from './removal.ts';
 import { rollout } from './rollout.ts';
 import { strangers } from './strangers.ts';
+import { streams } from './streams.ts';
 import { trialChain } from './trial-chain.ts';
 import { users } from './users.ts';
 
@@ -37,6 +38,7 @@ sideBySide(function theFleet() {
 }, badInput);
 operatorAway();
 removal();
+if (FULL) streams();
 byzantine();
 if (FULL) sideBySide(pipeline, trialChain);
 byHand();

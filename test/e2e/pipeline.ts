@@ -2,30 +2,13 @@ import { readFile } from 'node:fs/promises';
 import { afterAll, describe, expect, inject, test } from 'vitest';
 import { download } from '../models/hub.ts';
 import { patient } from '../time-limits.ts';
-import { Cluster, command, condition, eventually } from './cluster.ts';
+import { Cluster, condition, eventually } from './cluster.ts';
+import { provideFiles } from './model-files.ts';
 
 const HUB = 'HuggingFaceTB/SmolLM2-135M-Instruct';
 /** The name of the volume and of its claim. */
 const VOLUME = 'pipeline-model';
-const ON_NODES = `/var/${VOLUME}`;
 const PODS = ['runners-0', 'runners-1', 'runners-2'];
-
-/** Nodes may not reach the hub. So this machine downloads the model, and all nodes get a copy at the same path. */
-async function provideFiles(cluster: Cluster): Promise<void> {
-  const folder = await download(HUB, AbortSignal.timeout(patient(300_000)));
-  // The nodes of kind are containers of the same name.
-  for (const { metadata } of await cluster.list('nodes')) {
-    await command('docker', ['cp', `${folder}/.`, `${metadata.name}:${ON_NODES}`]);
-    await command('docker', ['exec', metadata.name, 'chmod', '-R', 'a+rX', ON_NODES]);
-  }
-  const [size, shared] = [{ storage: '1Gi' }, { accessModes: ['ReadOnlyMany'], storageClassName: '' }];
-  const specs = {
-    PersistentVolume: { ...shared, capacity: size, hostPath: { path: ON_NODES, type: 'Directory' } },
-    PersistentVolumeClaim: { ...shared, resources: { requests: size }, volumeName: VOLUME },
-  };
-  for (const [kind, spec] of Object.entries(specs))
-    await cluster.apply(JSON.stringify({ apiVersion: 'v1', kind, metadata: { name: VOLUME }, spec }));
-}
 
 export const pipeline = (): void => {
   describe('a pipeline', () => {
@@ -59,7 +42,7 @@ export const pipeline = (): void => {
 
     test('answers with a real model from pods that hold a third of it each', async () => {
       await cluster.ensureNamespace();
-      await provideFiles(cluster);
+      await provideFiles(cluster, await download(HUB, AbortSignal.timeout(patient(300_000))), VOLUME);
       const manifest = await readFile(new URL('../../manifests/pipeline.yaml', import.meta.url), 'utf8');
       await cluster.apply(manifest.replace(`hub: ${HUB}`, `claim: {claimName: ${VOLUME}}`));
       await untilModel('relay', 300, ({ status }) => status === 'True');

@@ -1,8 +1,8 @@
-import { readFile } from 'node:fs/promises';
 import { afterAll, describe, expect, inject, test } from 'vitest';
 import { generateIdentity } from '../../src/membership/index.ts';
 import { patient } from '../time-limits.ts';
 import { Cluster, eventually } from './cluster.ts';
+import { startScript } from './script-pod.ts';
 
 interface Line {
   readonly event: 'dialed' | 'protocols' | 'refused' | 'closed';
@@ -11,41 +11,14 @@ interface Line {
 }
 
 /** Starts a pod that connects to a validator with a given identity. Returns a function that reads its output. */
-async function dialer(cluster: Cluster, name: string, key: Uint8Array): Promise<() => Promise<readonly Line[]>> {
-  const image = (await cluster.get('pod', 'flock-0'))?.spec.containers[0].image as string;
-  const script = await readFile(new URL('./dialer.mjs', import.meta.url), 'utf8');
-  await cluster.kubectl('delete', 'pod', name, '--ignore-not-found', '--wait');
-  await cluster.apply(
-    JSON.stringify({
-      apiVersion: 'v1',
-      kind: 'Pod',
-      metadata: { name, labels: { 'murmuration.dev/network': 'default', app: 'dialer' } },
-      spec: {
-        restartPolicy: 'Never',
-        automountServiceAccountToken: false,
-        securityContext: { runAsNonRoot: true, runAsUser: 65532, seccompProfile: { type: 'RuntimeDefault' } },
-        containers: [
-          {
-            name: 'dialer',
-            image,
-            imagePullPolicy: 'IfNotPresent',
-            command: ['node', '--input-type=module', '-e', script],
-            env: [
-              { name: 'DIAL', value: `/dns4/flock-0.${cluster.namespace}.svc/tcp/4001` },
-              { name: 'IDENTITY', value: Buffer.from(key).toString('base64') },
-            ],
-            securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
-          },
-        ],
-      },
-    }),
-  );
-  return async () =>
-    (await cluster.kubectl('logs', name))
-      .split('\n')
-      .filter((line) => line.startsWith('{'))
-      .map((line) => JSON.parse(line) as Line);
-}
+const dialer = (cluster: Cluster, name: string, key: Uint8Array) =>
+  startScript<Line>(cluster, {
+    name,
+    labels: { 'murmuration.dev/network': 'default', app: 'dialer' },
+    script: 'dialer.mjs',
+    imageOf: 'flock-0',
+    env: { DIAL: `/dns4/flock-0.${cluster.namespace}.svc/tcp/4001`, IDENTITY: Buffer.from(key).toString('base64') },
+  });
 
 export const strangers = (): void => {
   describe('members only', () => {
