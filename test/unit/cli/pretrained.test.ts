@@ -57,7 +57,11 @@ beforeAll(async () => {
   cluster = await FakeCluster.start({
     pods: () => new Map(['a', 'b'].map((pod) => [pod, { url: `${url}/${pod}`, blocksUrl: url }])),
     models: () =>
-      Object.entries(specs).map(([name, spec]) => ({ name, uid: name, spec: { network: 'default', ...spec } })),
+      Object.entries(specs).map(([name, spec]) => ({
+        name,
+        uid: name,
+        spec: { network: 'default', learning: {}, ...spec },
+      })),
     charter: '',
     authority: '',
   });
