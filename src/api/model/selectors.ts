@@ -19,8 +19,8 @@ const matches = (selector: Labels | undefined, { labels }: Selectable): boolean 
   Object.entries(selector ?? {}).every(([name, value]) => labels?.[name] === value);
 
 /** Whether it trains the Model and votes on its versions. On the files of a Model without data, all validators decide. */
-export const trains = (who: Selectable, spec: ModelSpec): boolean =>
-  who.role === 'validator' && matches(spec.learning.validatorSelector, who);
+export const trains = (who: Selectable, spec: Partial<ModelSpec>): boolean =>
+  who.role === 'validator' && matches(spec.learning?.validatorSelector, who);
 
 /** Whether it computes answers. Only trainers have the latest weights, and only validators the stake key that a receipt names. */
 export function serves(who: Selectable, spec: ModelSpec): boolean {
