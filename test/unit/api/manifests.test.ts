@@ -20,6 +20,7 @@ describe('the manifests', () => {
       'own-data.yaml',
       'pipeline.yaml',
       'privacy.yaml',
+      'serving.yaml',
       'text-classifier.yaml',
       'validator-by-label.yaml',
       'validator-gpu.yaml',

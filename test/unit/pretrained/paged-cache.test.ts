@@ -42,6 +42,8 @@ it('shows each cache only its own tokens, and returns all memory in the end', ()
 it('copies only the page that a fork writes to', () => {
   const cache = new PagedCache(newPool());
   for (let at = 0; at <= 2 * PAGE_TOKENS; at++) cache.append(Float32Array.of(at, 0));
-  cache.fork(cache.length).append(Float32Array.of(0, 0));
-  expect(cache.pool.tensor.data.byteLength).toBe(cache.bytes + cache.pool.pageBytes);
+  const fork = cache.fork(cache.length);
+  fork.append(Float32Array.of(0, 0));
+  expect(cache.pool.tensor.data.byteLength).toBe(4 * cache.pool.pageBytes);
+  expect(cache.bytes + fork.bytes).toBe(4 * cache.pool.pageBytes);
 });
