@@ -19,7 +19,7 @@ test.each([
   [{ serving: { receipts: 'always' } }, 'cpu gpu', 'cpu gpu'],
 ])('with %j, "%s" train and "%s" serve', (given, ...expected) => {
   const spec = ModelSpec.parse({ data, ...given });
-  const namesOf = (does: typeof trains) => MEMBERS.flatMap((one) => (does(one, spec) ? one.name : [])).join(' ');
+  const namesOf = (does: typeof serves) => MEMBERS.flatMap((one) => (does(one, spec) ? one.name : [])).join(' ');
   expect([trains, serves].map(namesOf)).toEqual(expected);
 });
 
