@@ -1,3 +1,4 @@
+import type { Device } from './device.ts';
 import type { OnnxNode, OnnxTensor, OnnxValue } from './onnx-protobuf.ts';
 import type { StoredTensor } from './stored-tensor.ts';
 
@@ -39,6 +40,8 @@ export interface LoadOptions {
   readonly isGenerating?: boolean;
   /** Makes TensorFlow.js read the weights again, even if another session has them in memory. */
   readonly isUnshared?: boolean;
+  /** Outputs that stay on the executor's device, each as a DeviceTensor. */
+  readonly keptOutputs?: readonly string[];
 }
 
 /** A loaded graph. */
@@ -50,8 +53,9 @@ export interface Session {
 
 /** Runs graphs. */
 export interface Executor {
-  /** `onnxruntime`, or the backend of TensorFlow.js. */
+  /** `onnxruntime`, `webgpu`, `webgpu-software`, or the backend of TensorFlow.js. */
   readonly name: string;
+  readonly device?: Device;
   /**
    * Whether it gives the same bits on every processor. If a number overflows, all outputs are NaN. Results may still depend on padding,
    * and on inputs that `Math` computed.
@@ -68,7 +72,7 @@ export interface Executor {
 /** This executor cannot run a graph, but another one could. The message says what to do. */
 export class ExecutorLimitError extends Error {
   override readonly name = 'ExecutorLimitError';
-  readonly limit: 'memory' | 'quantize';
+  readonly limit: 'memory' | 'quantize' | 'device';
 
   constructor(limit: ExecutorLimitError['limit'], message: string) {
     super(message);

@@ -1,8 +1,9 @@
-// Computation graphs of standard ONNX operators, their gradients, and two executors: onnxruntime and TensorFlow.js. It knows no model.
+// Computation graphs of standard ONNX operators, their gradients, and executors: onnxruntime, WebGPU and TensorFlow.js. It knows no model.
 // It imports base, codec, disk, simd and threads. Other modules import only this file. onnxruntime is loaded only when it is asked for.
 
 export { cutBeforeBackward } from './backward-pass.ts';
 export { GraphBuilder } from './builder.ts';
+export { type Device, type DeviceTensor, isOnDevice } from './device.ts';
 export { gradientsOf } from './gradients.ts';
 export {
   type Executor,
@@ -18,3 +19,4 @@ export { convertedBytes, removeUnfinished } from './onnxruntime/converted-weight
 export { loadOnnxRuntime } from './onnxruntime/executor.ts';
 export { elementsOf, FLOAT_BYTES, type FloatType, readFloats, type StoredTensor } from './stored-tensor.ts';
 export { exactExecutor, tensorFlowExecutor } from './tensorflow/executor.ts';
+export { loadWebGpu } from './webgpu/executor.ts';

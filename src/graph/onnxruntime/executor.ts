@@ -1,31 +1,9 @@
-import { createRequire } from 'node:module';
 import { availableParallelism } from 'node:os';
 import { uninterrupted } from '../../threads/index.ts';
 import type { Executor, Graph, Session } from '../graph.ts';
+import { encodeOnnx } from '../onnx-protobuf.ts';
+import { hostTensor, loadAddon, type NativeSession, type NativeTensor } from './addon.ts';
 import { onnxModelOf, ROOT, weightBytes } from './onnx-model.ts';
-
-interface NativeTensor {
-  readonly type: 'float32' | 'int32';
-  readonly dims: readonly number[];
-  readonly data: Float32Array | Int32Array;
-  readonly location: 'cpu';
-}
-
-interface NativeSession {
-  loadModel(model: ArrayBufferLike, offset: number, length: number, options: object): Promise<void>;
-  run(
-    feeds: Record<string, NativeTensor>,
-    fetches: Record<string, null>,
-    options: object,
-  ): Record<string, { readonly dims: readonly number[]; readonly data: Float32Array }>;
-  dispose(): void;
-}
-
-/** The addon of onnxruntime-node. Its public API wraps the same blocking call in a promise, which synchronous training cannot use. */
-interface Addon {
-  readonly binding: { readonly InferenceSession: new () => NativeSession };
-  initOrt(): void;
-}
 
 /** Longer than the gaps between the products of a decoder, and short enough to leave a busy core to others. */
 const SPIN_US = 500;
@@ -36,16 +14,13 @@ const SPIN_US = 500;
  * @throws the error of `require` if it is not installed, or has no library for this machine
  */
 export function loadOnnxRuntime(threads = availableParallelism()): Executor {
-  // The library reads this when it is loaded. For a worker, startWorker has set it.
-  process.env.ORT_DISABLE_TELEMETRY = '1';
-  const addon = uninterrupted(() => createRequire(import.meta.url)('onnxruntime-node/dist/binding.js') as Addon);
-  uninterrupted(addon.initOrt);
+  const addon = loadAddon();
   return {
     name: 'onnxruntime',
     canPage: (headSize) => headSize % 8 === 0,
     weightBytes,
     async load(graph, options) {
-      const model = await onnxModelOf(graph, options);
+      const model = encodeOnnx(await onnxModelOf(graph, options));
       const native = uninterrupted(() => new addon.binding.InferenceSession());
       const settings = {
         intraOpNumThreads: threads,
@@ -77,8 +52,7 @@ function sessionOf(native: NativeSession, { inputs, outputs }: Graph): Session {
       const tensors = inputs.map(({ name }): [string, NativeTensor] => {
         const feed = feeds[name];
         if (feed === undefined) throw new TypeError(`the input ${name} is missing`);
-        const { shape: dims, data } = feed;
-        return [name, { type: data instanceof Int32Array ? 'int32' : 'float32', dims, data, location: 'cpu' }];
+        return [name, hostTensor(feed.shape, feed.data)];
       });
       const results = uninterrupted(() => native.run(Object.fromEntries(tensors), fetches, {}));
       return Object.fromEntries(

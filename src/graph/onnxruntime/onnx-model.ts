@@ -2,7 +2,7 @@ import { realpathSync } from 'node:fs';
 import { relative } from 'node:path';
 import { numberOf } from '../attributes.ts';
 import type { Graph, LoadOptions } from '../graph.ts';
-import { type ExternalTensor, encodeOnnx, ONNX_TYPES, type OnnxNode } from '../onnx-protobuf.ts';
+import { type ExternalTensor, ONNX_TYPES, type OnnxModel, type OnnxNode } from '../onnx-protobuf.ts';
 import { elementsOf, FLOAT_BYTES, type StoredTensor } from '../stored-tensor.ts';
 import { asFloat32, asHadamardInt8, asInt8, blockSizeOf } from './converted-weights.ts';
 import { MICROSOFT } from './fragment.ts';
@@ -40,8 +40,8 @@ export function weightBytes(graph: Graph, { quantize }: Pick<LoadOptions, 'quant
   return [...sizes.values()].reduce((sum, bytes) => sum + bytes, 0);
 }
 
-/** Encodes a graph for onnxruntime. Its weights stay in files, and are converted where that is needed. @throws VolumeFullError */
-export async function onnxModelOf(graph: Graph, { cache, quantize, isGenerating }: LoadOptions): Promise<Uint8Array> {
+/** Translates a graph for onnxruntime. Its weights stay in files, and are converted where that is needed. @throws VolumeFullError */
+export async function onnxModelOf(graph: Graph, { cache, quantize, isGenerating }: LoadOptions): Promise<OnnxModel> {
   const externals = new Map<string, ExternalTensor>();
   const declare = (tensor: Omit<ExternalTensor, 'location'>, file: string): string => {
     externals.set(tensor.name, { ...tensor, location: relative(ROOT, realpathSync(file)) });
@@ -106,7 +106,7 @@ export async function onnxModelOf(graph: Graph, { cache, quantize, isGenerating 
   // onnxruntime sorts the nodes itself, but packs weights in the given order, and has each twice meanwhile. The largest should not be last.
   const bytesOf = ({ inputs: [, matrix = ''] }: OnnxNode): number => externals.get(matrix)?.length ?? 0;
   const largest = nodes.reduce((a, b) => (bytesOf(b) > bytesOf(a) ? b : a));
-  return encodeOnnx({
+  return {
     irVersion: 10,
     opset: 23,
     domains: { [MICROSOFT]: 1 },
@@ -119,5 +119,5 @@ export async function onnxModelOf(graph: Graph, { cache, quantize, isGenerating 
       inputs: graph.inputs,
       outputs: [...new Set(graph.outputs.values())].map((name) => ({ name, type: 'float32' })),
     },
-  });
+  };
 }

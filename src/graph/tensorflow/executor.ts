@@ -4,6 +4,7 @@ import { checkedTable, type TableReader } from '../checked-table.ts';
 import { type Executor, ExecutorLimitError, type Graph, type Session } from '../graph.ts';
 import type { OnnxNode } from '../onnx-protobuf.ts';
 import { elementsOf, readRows, type StoredTensor } from '../stored-tensor.ts';
+import { KeptTensor } from './kept-tensor.ts';
 import { type Operand, type Operators, operatorsOf } from './operators.ts';
 import { OverflowWatch } from './overflow.ts';
 import { onOwnBackend } from './own-backend.ts';
@@ -21,6 +22,12 @@ interface Plan {
   readonly resident: ReadonlyMap<string, WeightForm>;
   /** Embedding tables, by the name of the value that is gathered. Their rows are read from the file when they are needed. */
   readonly tables: ReadonlyMap<string, StoredTensor>;
+}
+
+interface LoadedPlan extends Plan {
+  readonly readers: ReadonlyMap<string, TableReader>;
+  /** See LoadOptions.keptOutputs. */
+  readonly kept: ReadonlySet<string>;
 }
 
 /**
@@ -69,8 +76,11 @@ function executorOf(tf: typeof Core, { backend, kernels, maxWasmBytes, isExact }
   return {
     name: backend,
     isExact,
+    ...(!isWasm && {
+      device: { name: backend, upload: ({ data, shape }) => new KeptTensor(tf, tf.tensor(data, [...shape])) },
+    }),
     weightBytes: (graph) => bytesOf([...planOf(graph, isPacking).resident.values()]),
-    async load(graph, { quantize, isUnshared }) {
+    async load(graph, { quantize, isUnshared, keptOutputs }) {
       if (quantize !== undefined) {
         throw new ExecutorLimitError(
           'quantize',
@@ -106,7 +116,9 @@ function executorOf(tf: typeof Core, { backend, kernels, maxWasmBytes, isExact }
         if (!Array.isArray(value)) constants.push(value);
         fixed.set(name, value);
       }
-      const run = interpreter(tf, operators, graph, { ...plan, readers }, fixed, () => checkMemory(0));
+      const run = interpreter(tf, operators, graph, { ...plan, readers, kept: new Set(keptOutputs) }, fixed, () =>
+        checkMemory(0),
+      );
       return { run: watch === undefined ? run : (feeds) => watch.guarded(() => run(feeds)), dispose };
     },
   };
@@ -147,7 +159,7 @@ function interpreter(
   tf: typeof Core,
   operators: Operators,
   graph: Graph,
-  { nodes, tables, readers }: Plan & { readonly readers: ReadonlyMap<string, TableReader> },
+  { nodes, tables, readers, kept }: LoadedPlan,
   fixed: ReadonlyMap<string, Operand>,
   checkMemory: () => void,
 ): Session['run'] {
@@ -180,7 +192,8 @@ function interpreter(
       for (const { name } of graph.inputs) {
         const feed = feeds[name];
         if (feed === undefined) throw new TypeError(`the input ${name} is missing`);
-        values.set(name, tf.tensor(feed.data, [...feed.shape]));
+        // A clone shares the memory.
+        values.set(name, feed instanceof KeptTensor ? tf.clone(feed.value) : tf.tensor(feed.data, [...feed.shape]));
       }
       for (const node of nodes) {
         const results = tf.tidy(() => [...compute(node, node.inputs.map(operandOf))]);
@@ -190,6 +203,7 @@ function interpreter(
       return Object.fromEntries(
         [...graph.outputs].map(([output, name]) => {
           const value = operandOf(name) as Core.Tensor;
+          if (kept.has(output)) return [output, new KeptTensor(tf, tf.clone(value))];
           return [output, { shape: value.shape, data: new Float32Array(value.dataSync()) }];
         }),
       );

@@ -11,8 +11,18 @@ export function onOwnBackend(tf: typeof Core, executor: Executor): Executor {
     // This takes effect at once, because the backend has started before.
     if (tf.getBackend() !== backend) void tf.setBackend(backend);
   };
+  const { device } = executor;
   return {
     ...executor,
+    ...(device && {
+      device: {
+        ...device,
+        upload(tensor) {
+          select();
+          return device.upload(tensor);
+        },
+      },
+    }),
     async load(graph, options) {
       select();
       const session = await executor.load(graph, options);

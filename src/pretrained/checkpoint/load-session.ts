@@ -47,7 +47,13 @@ export async function loadSession(graph: Graph, options: LoadModelOptions, moreB
   };
 }
 
+const LIMIT_REASONS = {
+  memory: 'InsufficientMemory',
+  quantize: 'PretrainedUnsupported',
+  device: 'PretrainedLoadFailed',
+} as const;
+
 function translate(error: unknown): never {
   if (!(error instanceof ExecutorLimitError)) throw error;
-  throw new PretrainedError(error.limit === 'memory' ? 'InsufficientMemory' : 'PretrainedUnsupported', error.message);
+  throw new PretrainedError(LIMIT_REASONS[error.limit], error.message);
 }

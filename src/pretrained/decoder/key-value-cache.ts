@@ -15,8 +15,17 @@ interface Part {
   data: Float32Array<ArrayBuffer>;
 }
 
+/** A cache that is fed to `cachedGraph`. */
+export interface FedCache extends SequenceCache {
+  /** The tokens that its feeds have room for. */
+  readonly slots: number;
+  bytesFor(tokens: number): number;
+  feeds(): Readonly<Record<string, Tensor>>;
+  append(outputs: Readonly<Record<string, Tensor>>, tokens: number): void;
+}
+
 /** The keys and values of one sequence in some layers, as the inputs of `cachedGraph`. */
-export class KeyValueCache implements SequenceCache {
+export class KeyValueCache implements FedCache {
   #length = 0;
   #slots = 0;
   readonly #parts: readonly Part[];

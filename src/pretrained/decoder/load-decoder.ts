@@ -5,6 +5,7 @@ import { type LoadModelOptions, loadSession } from '../checkpoint/index.ts';
 import type { Feeds } from './family.ts';
 import { startGeneration } from './generation.ts';
 import type { Network } from './network.ts';
+import { loadDeviceStepper } from './steps/device-stepper.ts';
 import { PagePool } from './steps/page-pool.ts';
 import { pagedStepper } from './steps/paged-stepper.ts';
 import { serialStepper } from './steps/serial-stepper.ts';
@@ -51,11 +52,12 @@ export async function loadStepper(
   options: LoadModelOptions & { readonly lora?: Lora | undefined; readonly layers: LayerRange },
 ): Promise<Stepper> {
   const { executor, lora, layers } = options;
+  if (executor.device !== undefined) return loadDeviceStepper(network, executor.device, options);
   const { heads } = network.architecture;
   const isPaged = executor.canPage?.(heads.size) === true;
   const graph = isPaged ? network.pagedGraph(lora, layers) : network.cachedGraph(lora, layers);
   const session = await loadSession(graph, { ...options, isGenerating: true });
-  if (!isPaged) return serialStepper(network, session, layers);
+  if (!isPaged) return serialStepper(network, session, () => network.emptyCache(layers));
   return pagedStepper(network, session, new PagePool(heads, layers.to - layers.from, totalmem()));
 }
 

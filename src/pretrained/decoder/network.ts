@@ -7,7 +7,7 @@ import { rotationFeeds } from '../checkpoint/rope.ts';
 import { malformed } from '../errors.ts';
 import { Attention, causalMask, SLIDING } from './attention.ts';
 import type { Architecture, Feeds, Pass } from './family.ts';
-import { KeyValueCache } from './key-value-cache.ts';
+import { type FedCache, KeyValueCache } from './key-value-cache.ts';
 import { pagedAttention } from './steps/paged-attention.ts';
 
 /** Builds the graphs of a decoder from the parts of its architecture, and makes their inputs. */
@@ -82,7 +82,7 @@ export class Network {
   }
 
   /** @param logits how many of the last tokens need them */
-  cachedFeeds(tokens: readonly number[], cache: KeyValueCache, logits = 1): Feeds {
+  cachedFeeds(tokens: readonly number[], cache: FedCache, logits = 1): Feeds {
     const wanted = { shape: [logits], data: new Int32Array(logits).map((_, at) => tokens.length - logits + at) };
     return { ...this.#feeds(Int32Array.from(tokens), 1, cache), ...cache.feeds(), wanted };
   }
@@ -132,7 +132,7 @@ export class Network {
     return x;
   }
 
-  #feeds(tokens: Int32Array, batch: number, cache?: KeyValueCache): Feeds {
+  #feeds(tokens: Int32Array, batch: number, cache?: FedCache): Feeds {
     const { heads, sliding } = this.architecture;
     const each = tokens.length / batch;
     const positions = tokens.map((_, at) => (cache?.length ?? 0) + (at % each));

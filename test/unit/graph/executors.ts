@@ -2,18 +2,27 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll } from 'vitest';
-import { type Executor, exactExecutor, loadOnnxRuntime, tensorFlowExecutor } from '../../../src/graph/index.ts';
+import {
+  type Executor,
+  exactExecutor,
+  loadOnnxRuntime,
+  loadWebGpu,
+  tensorFlowExecutor,
+} from '../../../src/graph/index.ts';
 import { loadBackend } from '../../../src/learning/runtime/tensorflow/backend.ts';
 import type { BackendName } from '../../../src/learning/types.ts';
 import { wasm } from '../learning/fleet.ts';
 
-/** Set in the images with native TensorFlow, where these tests run on that backend only. */
-const native = process.env.MURMURATION_TEST_BACKEND as BackendName | undefined;
+/** Set in the images with native TensorFlow and in the project `vulkan`, where these tests run on that backend only. */
+const native = process.env.MURMURATION_TEST_BACKEND as BackendName | 'webgpu' | undefined;
 
-async function onTensorFlow(): Promise<Executor> {
-  const { core, name } = await (native === undefined ? wasm() : loadBackend(native, () => undefined));
+async function onTensorFlow(backend?: BackendName): Promise<Executor> {
+  const { core, name } = await (backend === undefined ? wasm() : loadBackend(backend, () => undefined));
   return tensorFlowExecutor(core, name);
 }
+
+let webGpu: Promise<Executor> | undefined;
+export const onWebGpu = (): Promise<Executor> => (webGpu ??= loadWebGpu({ allowsSoftware: true }));
 
 export const onExact = async (): Promise<Executor> => exactExecutor((await wasm()).core)!;
 
@@ -22,9 +31,9 @@ export const EXECUTORS: readonly (readonly [name: string, load: () => Promise<Ex
   native === undefined
     ? [
         ['onnxruntime', async () => loadOnnxRuntime(1)],
-        ['wasm', onTensorFlow],
+        ['wasm', () => onTensorFlow()],
       ]
-    : [[native, onTensorFlow]];
+    : [[native, native === 'webgpu' ? onWebGpu : () => onTensorFlow(native)]];
 
 /** A folder that is removed after the tests of the file or suite. */
 export function scratchFolder(): string {

@@ -1,0 +1,147 @@
+import { errorMessage } from '../../base/index.ts';
+import { uninterrupted } from '../../threads/index.ts';
+import type { DeviceTensor } from '../device.ts';
+import { ExecutorLimitError, type Tensor } from '../graph.ts';
+import { encodeOnnx, type OnnxModel, type OnnxValue } from '../onnx-protobuf.ts';
+import { type Addon, hostTensor, type NativeSession, type NativeTensor } from '../onnxruntime/addon.ts';
+import { ROOT } from '../onnxruntime/onnx-model.ts';
+
+/** How Vulkan and WebGPU say that memory is full, or that a buffer is too large. */
+const OUT_OF_MEMORY =
+  /out.?of.?(device.|host.)?memory|exceeds the max|too many storage buffers|failed to (create|allocate)/i;
+
+type Operator = (...inputs: readonly NativeTensor[]) => NativeTensor;
+
+export interface Placement {
+  /** Outputs that stay on the device. */
+  readonly kept: readonly string[];
+  /** Names of nodes that the CPU computes. */
+  readonly cpuNodes?: readonly string[];
+}
+
+/** The sessions and tensors of one thread on the device. */
+export interface Context {
+  open(model: OnnxModel, placement: Placement): Promise<NativeSession>;
+  /** Makes a call of the addon. @throws ExecutorLimitError if the device is full or lost */
+  call<T>(native: () => T): T;
+  upload(tensor: NativeTensor): NativeTensor;
+  /** @param live has the tensor until it is freed */
+  wrap(native: NativeTensor, live?: Set<DeviceTensor>): DeviceTensor;
+  /** A feed as the addon takes it, without a copy. */
+  unwrap(tensor: Tensor<Float32Array | Int32Array>): NativeTensor;
+}
+
+/** @param name that of the device, for messages @throws the addon's error if the device cannot compute */
+export async function openContext(addon: Addon, name: string, onLost: (error: Error) => void): Promise<Context> {
+  // The addon cannot copy to or from the device, except by running a model.
+  const uploadFloats = await operatorOf(addon, 'Identity', ['float32'], true);
+  const uploadBytes = await operatorOf(addon, 'Identity', ['uint8'], true);
+  const download = await operatorOf(addon, 'Identity', ['float32'], false);
+  const slice = await operatorOf(addon, 'Slice', ['float32', 'int32', 'int32', 'int32'], true);
+  const negate = await operatorOf(addon, 'Neg', ['float32'], false);
+  const probe = (): void => {
+    const { data } = uninterrupted(() => negate(hostTensor([1], Float32Array.of(1))));
+    if (data[0] !== -1) throw new Error('its results are wrong');
+  };
+  probe();
+
+  let lost: ExecutorLimitError | undefined;
+  /** Drivers describe a loss in many ways, so a trial decides. */
+  function explained(error: unknown): unknown {
+    const why = errorMessage(error);
+    try {
+      probe();
+    } catch {
+      lost = new ExecutorLimitError(
+        'device',
+        `The GPU (${name}) was lost, so transformers go on with the CPU. Check the node and the GPU's memory, then delete the pod.`,
+      );
+      lost.cause = error;
+      onLost(lost);
+      return lost;
+    }
+    if (!OUT_OF_MEMORY.test(why)) return error;
+    return new ExecutorLimitError(
+      'memory',
+      `The GPU (${name}) has no room for the model and its input. Use quantize, shorter texts or a larger GPU.`,
+    );
+  }
+
+  function call<T>(native: () => T): T {
+    if (lost !== undefined) throw lost;
+    try {
+      return uninterrupted(native);
+    } catch (error) {
+      throw explained(error);
+    }
+  }
+
+  const natives = new WeakMap<object, NativeTensor>();
+  const int = (value: number): NativeTensor => hostTensor([1], Int32Array.of(value));
+  function wrap(native: NativeTensor, live = new Set<DeviceTensor>()): DeviceTensor {
+    const tensor: DeviceTensor = {
+      shape: native.dims,
+      get data() {
+        return call(() => download(native)).data as Float32Array;
+      },
+      prefix: (axis, length) =>
+        wrap(
+          call(() => slice(native, int(0), int(length), int(axis))),
+          live,
+        ),
+      free() {
+        if (live.delete(tensor)) uninterrupted(() => native.dispose?.());
+      },
+    };
+    natives.set(tensor, native);
+    live.add(tensor);
+    return tensor;
+  }
+
+  return {
+    open: (model, placement) => open(addon, model, placement).catch((error) => Promise.reject(explained(error))),
+    call,
+    upload(tensor) {
+      const upload = tensor.type === 'uint8' ? uploadBytes : uploadFloats;
+      return call(() => {
+        const copy = upload(tensor);
+        // A session holds its last input and output until it runs again.
+        upload(hostTensor([1], tensor.data.slice(0, 1))).dispose?.();
+        return copy;
+      });
+    },
+    wrap,
+    unwrap: (tensor) => natives.get(tensor) ?? hostTensor(tensor.shape, tensor.data),
+  };
+}
+
+async function open(addon: Addon, model: OnnxModel, { kept, cpuNodes = [] }: Placement): Promise<NativeSession> {
+  const { buffer, byteOffset, byteLength } = encodeOnnx(model);
+  const settings = {
+    executionProviders: [{ name: 'webgpu', forceCpuNodeNames: cpuNodes }],
+    ...(kept.length > 0 && { preferredOutputLocation: Object.fromEntries(kept.map((name) => [name, 'gpu-buffer'])) }),
+    intraOpNumThreads: 1,
+    logSeverityLevel: 4,
+    enableMemPattern: false,
+    extra: { session: { model_external_initializers_file_folder_path: ROOT } },
+  };
+  const native = uninterrupted(() => new addon.binding.InferenceSession());
+  await uninterrupted(() => native.loadModel(buffer, byteOffset, byteLength, settings));
+  return native;
+}
+
+/** A session with one node, whose result has the type of its first input. */
+async function operatorOf(
+  addon: Addon,
+  op: string,
+  types: readonly [OnnxValue['type'], ...OnnxValue['type'][]],
+  isKept: boolean,
+): Promise<Operator> {
+  const inputs = types.map((type, at) => ({ name: `x${at}`, type }));
+  const nodes = [{ op, inputs: inputs.map(({ name }) => name), outputs: ['y'], attributes: {} }];
+  const graph = { name: op, nodes, initializers: [], inputs, outputs: [{ name: 'y', type: types[0] }] };
+  const model = { irVersion: 10, opset: 23, producer: { name: 'murmuration', version: '' }, metadata: {}, graph };
+  const session = await open(addon, model, { kept: isKept ? ['y'] : [] });
+  return (...tensors) =>
+    session.run(Object.fromEntries(tensors.map((x, at) => [`x${at}`, x])), { y: null }, {}).y as NativeTensor;
+}
