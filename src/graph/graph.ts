@@ -26,11 +26,14 @@ export interface Tensor<Data = Float32Array> {
   readonly data: Data;
 }
 
+/** With `int4`, the matrices that suffer most from rounding keep 8 bits. */
+export type Quantization = 'int8' | 'int4';
+
 export interface LoadOptions {
   /** Folder for weights that have to be converted. Sessions that use the same folder share their memory, also across threads. */
   readonly cache: string;
-  /** Multiplies by 8-bit copies of the stored matrices. The graph must have no gradients. */
-  readonly quantize?: 'int8' | undefined;
+  /** Multiplies by quantized copies of the stored matrices. The graph must have no gradients. */
+  readonly quantize?: Quantization | undefined;
   /** Lets onnxruntime pack the matrices. That is faster for few rows, but other sessions cannot share their memory. */
   readonly isPacked?: boolean;
   /**

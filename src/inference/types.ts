@@ -1,4 +1,4 @@
-import type { Lora } from '../api/index.ts';
+import type { Lora, Pretrained } from '../api/index.ts';
 import type { Tokenization } from '../base/index.ts';
 import type { BaseModel, ModelDescription, NamedTensor } from '../learning/index.ts';
 import type { EncoderBatch, Widths } from '../pipeline/index.ts';
@@ -43,7 +43,7 @@ export interface BaseUse {
   readonly base: BaseModel;
   /** `logits` are those of the checkpoint's own classifier, and `text` needs a decoder. */
   readonly output: 'embeddings' | 'logits' | 'text';
-  readonly quantize?: 'int8' | undefined;
+  readonly quantize?: Pretrained['quantize'];
   readonly lora?: Lora | undefined;
   /**
    * Computes with exact arithmetic, on wasm. Results then have the same bits on every machine, whatever else is being computed. It

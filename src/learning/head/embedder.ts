@@ -20,7 +20,7 @@ const MAX_PART_BYTES = 1024 * 1024;
 /** Images that are in memory at once, each with about 600 KB. */
 const IMAGES_AT_ONCE = 8;
 /** Largest distance between honest embeddings of length 1. Processors round differently, GPUs and 8-bit kernels much more. */
-const TOLERANCE = { float32: 0.005, int8: 0.05 } as const;
+const TOLERANCE = { float32: 0.005, int8: 0.05, int4: 0.05 } as const;
 
 interface EmbedderContext {
   readonly base: BaseModel;

@@ -46,7 +46,11 @@ export function exactExecutorOf({ core }: Backend): Executor {
 }
 
 /** How a base is loaded in this process. */
-export function loadOptionsOf(executor: Executor, base: BaseModel, quantize?: 'int8'): LoadModelOptions {
+export function loadOptionsOf(
+  executor: Executor,
+  base: BaseModel,
+  quantize?: LoadModelOptions['quantize'],
+): LoadModelOptions {
   return {
     executor: executor.isExact === true ? checkingFiles(executor, base) : executor,
     cache: base.cache,

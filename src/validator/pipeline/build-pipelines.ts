@@ -15,7 +15,7 @@ import { planStages, stagesOf } from './stage-plan.ts';
 import { answerStageCalls, callStage } from './stage-protocol.ts';
 
 /** Executors and processors differ by about a thousandth of this. With 8-bit weights, results also depend on the size of a batch. */
-const TOLERANCE = { float32: 0.005, int8: 0.1 } as const;
+const TOLERANCE = { float32: 0.005, int8: 0.1, int4: 0.1 } as const;
 
 /** The stages that a validator runs, and its drivers. */
 export interface Pipelines extends Service {

@@ -13,7 +13,7 @@ import { canDescribe, type VersionContext } from './propose-version.ts';
 /** Backends round differently, so a claimed validation loss may differ from the measured one by this share. */
 const LOSS_TOLERANCE = 0.001;
 /** The same with a pretrained model, whose embeddings differ between processors and executors, and more so with 8-bit weights. */
-const PRETRAINED_TOLERANCE = { float32: 0.005, int8: 0.05 } as const;
+const PRETRAINED_TOLERANCE = { float32: 0.005, int8: 0.05, int4: 0.05 } as const;
 const MIN_LOSS_TOLERANCE = 1e-6;
 
 /** How long fetching a proposal may take; after that it is judged later. */
