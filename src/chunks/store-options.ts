@@ -33,6 +33,12 @@ export interface PutNewOptions extends PutOptions {
   readonly onHashed?: (cid: CID) => void;
 }
 
+/** The place of a block inside files that are not the store's. */
+export interface BlockLink {
+  /** The bytes there, unchecked. @param memory has room for them, and may be used */
+  readonly read: (memory?: Uint8Array) => Promise<Uint8Array>;
+}
+
 /** Why a block is gone: it was deleted; its bytes did not match its CID; or the disk could not sync it after it was written. */
 export type Loss = 'deleted' | 'corrupt' | 'not durable';
 

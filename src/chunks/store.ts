@@ -8,10 +8,17 @@ import { type Codec, cidOf, DAG_CBOR, isBlockCid, parseBlockCid, RAW } from './c
 import { WrongBytesError } from './errors.ts';
 import { Hasher } from './hasher.ts';
 import { type CheckResult, Scrub, type ScrubCounts, type Verification } from './scrub.ts';
-import type { ChunkStoreEvents, ChunkStoreOptions, Loss, PutNewOptions, PutOptions } from './store-options.ts';
+import type {
+  BlockLink,
+  ChunkStoreEvents,
+  ChunkStoreOptions,
+  Loss,
+  PutNewOptions,
+  PutOptions,
+} from './store-options.ts';
 
 export type { ScrubCounts, Verification } from './scrub.ts';
-export type { ChunkStoreEvents, ChunkStoreOptions, Loss } from './store-options.ts';
+export type { BlockLink, ChunkStoreEvents, ChunkStoreOptions, Loss } from './store-options.ts';
 
 /** Blocks that {@link ChunkStore.putAll} writes in parallel. */
 const WRITERS = 16;
@@ -29,6 +36,8 @@ interface Entry {
   checksum: string | undefined;
   /** Settles when the file is synced, or could not be. Undefined once it is synced. */
   durable: Promise<void> | undefined;
+  /** Present if it has no file of its own. */
+  readonly link?: BlockLink;
 }
 
 /** Bytes that match their CID, on their way to the disk. */
@@ -37,6 +46,7 @@ interface Checked {
   /** Made together with the hash, so that a change of the bytes before they are written is found too. */
   readonly checksum: string | undefined;
   readonly cache: boolean;
+  readonly replacesLink?: boolean;
 }
 
 /**
@@ -70,12 +80,14 @@ export class ChunkStore {
   readonly #reading = new Map<string, Promise<Uint8Array | undefined>>();
   readonly #removing = new Map<string, Promise<void>>();
   readonly #listeners = new Set<ChunkStoreEvents>();
+  readonly #keptFiles = new Map<object, ReadonlySet<string>>();
   readonly #closed = new AbortController();
   readonly #scrub: Scrub;
   #verification: Promise<Verification> = Promise.resolve({ checked: 0, corrupt: 0 });
   #scrubbing: Promise<void> = Promise.resolve();
   #usedBytes = 0;
   #allocatedBytes = 0;
+  #linkedBytes = 0;
   #reservedBytes = 0;
 
   private constructor(dir: string, options: ChunkStoreOptions) {
@@ -116,9 +128,19 @@ export class ChunkStore {
     return this.#usedBytes;
   }
 
-  /** The same, with each file rounded up to whole blocks of the file system. */
+  /** Bytes of the store's own files, each rounded up to whole blocks of the file system. */
   get allocatedBytes(): number {
     return this.#allocatedBytes;
+  }
+
+  /** The part of {@link ChunkStore.usedBytes} that is in other files. */
+  get linkedBytes(): number {
+    return this.#linkedBytes;
+  }
+
+  /** Has a file for each block that is not linked, named by its CID. Readers must check the hash. */
+  get folder(): string {
+    return `${this.#dir}/blocks`;
   }
 
   /** The length of a block, by the text of its CID; 0 if it is not on disk. */
@@ -223,6 +245,48 @@ export class ChunkStore {
     return this.has(cid) || (await this.#read(cid, cid.toString())) instanceof Uint8Array;
   }
 
+  /** Reads a block from the disk, and removes it if it is corrupt. @param memory see {@link ChunkStore.getInto} */
+  async recheck(cid: CID, memory: Uint8Array): Promise<void> {
+    await this.#read(cid, cid.toString(), { memory });
+  }
+
+  /**
+   * Reads a block from another durable place until the store is closed, and removes the block's own file. Nothing changes if the bytes
+   * there are wrong, if the block is linked already, or if {@link ChunkStore.keepFiles} names it.
+   */
+  async link(cid: CID, link: BlockLink, memory: Uint8Array): Promise<void> {
+    const key = cid.toString();
+    const before = this.#entries.get(key);
+    const isKept = (): boolean => before !== undefined && this.#keptFiles.values().some((names) => names.has(key));
+    if (before?.link !== undefined || isKept()) return;
+    const bytes = await link.read(memory);
+    const checksum = this.#checksums.of(bytes);
+    const isKnown = checksum !== undefined && checksum === before?.checksum;
+    if (!isKnown && !(await this.#hasher.matches(cid, bytes))) return;
+    if (this.#entries.get(key) !== before || this.#writing.has(key) || this.#removing.has(key) || isKept()) return;
+    this.#add(key, { bytes: bytes.byteLength, checked: true, checksum, durable: undefined, link });
+    const removed = before && this.#removeFile(key);
+    if (before?.checked !== true) this.#emit((events) => events.onHave?.(cid));
+    await removed;
+  }
+
+  linkOf(cid: CID): BlockLink | undefined {
+    return this.#entries.get(cid.toString())?.link;
+  }
+
+  /** Gives a linked block a file of its own, which is durable after {@link ChunkStore.flush}. @throws VolumeFullError */
+  async copyIn(cid: CID, memory: Uint8Array): Promise<void> {
+    const bytes = await this.getInto(cid, memory);
+    if (bytes === undefined) return;
+    await this.#write(cid, { bytes, checksum: this.#checksums.of(bytes), cache: false, replacesLink: true });
+  }
+
+  /** Names the blocks that somebody reads from {@link ChunkStore.folder}, in place of the names that it gave before. */
+  keepFiles(reader: object, names: ReadonlySet<string>): void {
+    if (names.size === 0) this.#keptFiles.delete(reader);
+    else this.#keptFiles.set(reader, names);
+  }
+
   /** Remove a block; false when it was not in the store. `has` returns false at once, unless the block is being written. */
   async delete(cid: CID): Promise<boolean> {
     const key = cid.toString();
@@ -292,7 +356,7 @@ export class ChunkStore {
       const pending = this.#writing.get(key);
       if (pending !== undefined) return pending;
       const entry = this.#entries.get(key);
-      if (entry?.checked === true) return entry;
+      if (entry?.checked === true && !(block.replacesLink && entry.link)) return entry;
       const removing = this.#removing.get(key);
       if (removing === undefined) break;
       await removing;
@@ -377,7 +441,8 @@ export class ChunkStore {
       if (entry === undefined) return 'gone';
       // Until the hash is checked, the whole file has to be read: its size is not known to be right.
       const fits = entry.checked && memory !== undefined && entry.bytes <= memory.byteLength;
-      const bytes = await this.#files.read(key, fits ? memory.subarray(0, entry.bytes) : undefined);
+      const into = fits ? memory.subarray(0, entry.bytes) : undefined;
+      const bytes = await (entry.link?.read(into) ?? this.#files.read(key, into));
       const checksum = bytes && this.#checksums.of(bytes);
       const isKnown = !mustHash && checksum !== undefined && checksum === entry.checksum;
       if (bytes !== undefined && (isKnown || (await this.#hasher.matches(cid, bytes)))) {
@@ -398,9 +463,21 @@ export class ChunkStore {
   }
 
   #add(key: string, entry: Entry): void {
-    this.#usedBytes += entry.bytes - this.sizeOf(key);
-    this.#allocatedBytes += inBlocks(entry.bytes) - inBlocks(this.sizeOf(key));
+    const before = this.#entries.get(key);
+    if (before !== undefined) this.#count(before, -1);
+    this.#count(entry, 1);
     this.#entries.set(key, entry);
+  }
+
+  #count({ bytes, link }: Entry, sign: 1 | -1): void {
+    this.#usedBytes += sign * bytes;
+    if (link === undefined) {
+      this.#allocatedBytes += sign * inBlocks(bytes);
+      return;
+    }
+    this.#linkedBytes += sign * bytes;
+    // A link takes no room from other blocks.
+    this.maxBytes += sign * bytes;
   }
 
   /** Forgets a block at once, then removes its file. Writers of the same block wait for that. */
@@ -409,15 +486,19 @@ export class ChunkStore {
     if (entry === undefined) return;
     this.#entries.delete(key);
     this.#cache.delete(key);
-    this.#usedBytes -= entry.bytes;
-    this.#allocatedBytes -= inBlocks(entry.bytes);
+    this.#count(entry, -1);
+    const removed = entry.link === undefined ? this.#removeFile(key) : undefined;
+    this.#emit((events) => (error === undefined ? events.onLost?.(cid, why) : events.onLost?.(cid, why, error)));
+    await removed;
+  }
+
+  #removeFile(key: string): Promise<void> {
     const removed = this.#files.remove(key).finally(() => this.#removing.delete(key));
     this.#removing.set(
       key,
-      removed.catch(() => undefined), // thrown below
+      removed.catch(() => undefined), // thrown by the caller
     );
-    this.#emit((events) => (error === undefined ? events.onLost?.(cid, why) : events.onLost?.(cid, why, error)));
-    await removed;
+    return removed;
   }
 
   #emit(call: (events: ChunkStoreEvents) => void): void {

@@ -15,7 +15,7 @@ export {
   type Value,
 } from './graph.ts';
 export { encodeOnnx, ONNX_TYPES, type OnnxNode, type OnnxTensor, type OnnxValue } from './onnx-protobuf.ts';
-export { convertedBytes, removeUnfinished } from './onnxruntime/converted-weights.ts';
+export { convertedBytes, removeConverted, removeUnfinished } from './onnxruntime/converted-weights.ts';
 export { loadOnnxRuntime } from './onnxruntime/executor.ts';
 export { elementsOf, FLOAT_BYTES, type FloatType, readFloats, type StoredTensor } from './stored-tensor.ts';
 export { exactExecutor, tensorFlowExecutor } from './tensorflow/executor.ts';

@@ -1,5 +1,5 @@
-import { closeSync, openSync, readSync } from 'node:fs';
 import { elementsOf } from '../codec/index.ts';
+import { openStoredFile, type StoredFile } from '../disk/index.ts';
 
 /** Bytes per element. */
 export const FLOAT_BYTES = { float32: 4, float16: 2, bfloat16: 2 } as const;
@@ -10,6 +10,7 @@ export interface StoredTensor {
   readonly name: string;
   readonly dtype: FloatType;
   readonly shape: readonly number[];
+  /** It may exist only as chunks, which the functions here read and check. */
   readonly file: string;
   /** Position of its first byte. */
   readonly offset: number;
@@ -20,6 +21,11 @@ export { elementsOf };
 /** Reads the elements `[from, to)`, by default all, as float32. */
 export function readFloats(tensor: StoredTensor, from = 0, to = elementsOf(tensor.shape)): Float32Array {
   return withFile(tensor, (file) => read(file, tensor, from, to));
+}
+
+/** Fills `into` with the stored bytes, from the tensor's byte `from` on. */
+export function readBytes(tensor: StoredTensor, from: number, into: Uint8Array): void {
+  withFile(tensor, (file) => fill(file, tensor, from, into));
 }
 
 /** Reads all elements as float32, this many at a time. A piece may be overwritten by the next. */
@@ -35,10 +41,11 @@ export function readRows(tensor: StoredTensor, rows: Int32Array): Float32Array {
   const [count = 0, width = 1] = tensor.shape;
   const values = new Float32Array(rows.length * width);
   withFile(tensor, (file) => {
-    rows.forEach((row, at) => {
+    // In this order, each chunk is checked once.
+    for (const [at, row] of [...rows.entries()].sort(([, a], [, b]) => a - b)) {
       if (row < 0 || row >= count) throw new RangeError(`${tensor.name} has no row ${row}`);
       values.set(read(file, tensor, row * width, (row + 1) * width), at * width);
-    });
+    }
   });
   return values;
 }
@@ -58,24 +65,20 @@ export function readTransposed(tensor: StoredTensor): Float32Array {
   return transposed;
 }
 
-function withFile<T>({ file }: StoredTensor, use: (descriptor: number) => T): T {
-  const descriptor = openSync(file, 'r');
-  try {
-    return use(descriptor);
-  } finally {
-    closeSync(descriptor);
-  }
+function withFile<T>({ file }: StoredTensor, use: (file: StoredFile) => T): T {
+  using opened = openStoredFile(file);
+  return use(opened);
 }
 
-function read(descriptor: number, tensor: StoredTensor, from: number, to: number, memory?: Uint8Array): Float32Array {
-  const { name, dtype, file, offset } = tensor;
+function fill(opened: StoredFile, { name, file, offset }: StoredTensor, from: number, into: Uint8Array): void {
+  if (opened.read(offset + from, into) < into.length) throw new RangeError(`${file} ends inside the tensor ${name}`);
+}
+
+function read(file: StoredFile, tensor: StoredTensor, from: number, to: number, memory?: Uint8Array): Float32Array {
+  const { dtype } = tensor;
   const length = to - from;
   const bytes = memory?.subarray(0, length * FLOAT_BYTES[dtype]) ?? new Uint8Array(length * FLOAT_BYTES[dtype]);
-  for (let at = 0; at < bytes.length; ) {
-    const count = readSync(descriptor, bytes, at, bytes.length - at, offset + from * FLOAT_BYTES[dtype] + at);
-    if (count === 0) throw new RangeError(`${file} ends inside the tensor ${name}`);
-    at += count;
-  }
+  fill(file, tensor, from * FLOAT_BYTES[dtype], bytes);
   if (dtype === 'float32') return new Float32Array(bytes.buffer, 0, length);
   if (dtype === 'float16') return new Float32Array(new Float16Array(bytes.buffer, 0, length));
   // A bfloat16 is the upper half of a float32.

@@ -1,10 +1,10 @@
 import { createHash, randomUUID } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { mkdir, open, rename, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { existsSync, renameSync } from 'node:fs';
+import { mkdir, open, rm } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { inBlocks, isVolumeFull, namesIn, realDisk, VolumeFullError } from '../../disk/index.ts';
-import { elementsOf, readPieces, readTransposed, type StoredTensor } from '../stored-tensor.ts';
+import { inBlocks, isInChunks, isVolumeFull, namesIn, realDisk, VolumeFullError } from '../../disk/index.ts';
+import { elementsOf, FLOAT_BYTES, readBytes, readPieces, readTransposed, type StoredTensor } from '../stored-tensor.ts';
 import { quantizeRows } from './hadamard-int8.ts';
 
 /** Numbers of consecutive 8-bit weights that may share one scale. The larger is faster, and needs less memory. */
@@ -25,7 +25,7 @@ const isMappable = ({ dtype, offset }: Pick<StoredTensor, 'dtype' | 'offset'>): 
 /** The most that the converted copies of a tensor take on disk. @param use how graphs are loaded, and whether they gather its rows */
 export function convertedBytes(
   tensor: Pick<StoredTensor, 'dtype' | 'shape' | 'offset'>,
-  use: { readonly float32: boolean; readonly int8: boolean; readonly isTable: boolean },
+  use: { readonly float32: boolean; readonly int8: boolean; readonly isTable: boolean; readonly isInChunks?: boolean },
 ): number {
   const { dtype, shape } = tensor;
   const elements = elementsOf(shape);
@@ -33,7 +33,8 @@ export function convertedBytes(
   const isOnlyInt8 =
     mayBeInt8 && !use.float32 && !(use.isTable && dtype === 'float32') && shape.every((side) => blockSizeOf(side));
   const int8 = mayBeInt8 ? inBlocks(elements * (1 + 4 / BLOCK_SIZES[1])) : 0;
-  return int8 + (isOnlyInt8 || isMappable(tensor) ? 0 : inBlocks(4 * elements));
+  const table = use.isInChunks && use.isTable && dtype !== 'float32' ? inBlocks(elements * FLOAT_BYTES[dtype]) : 0;
+  return int8 + table + (isOnlyInt8 || (isMappable(tensor) && !use.isInChunks) ? 0 : inBlocks(4 * elements));
 }
 
 /** Deletes the files that threads were writing when they were killed. No thread may use the folder meanwhile. */
@@ -42,9 +43,35 @@ export async function removeUnfinished(cache: string): Promise<void> {
     if (name.split('.').length > 2) await rm(join(cache, name), { force: true });
 }
 
-/** The tensor itself if it is aligned float32, else such a copy. @throws VolumeFullError */
+/** Deletes all converted copies of these tensors. Sessions that have loaded them go on. */
+export async function removeConverted(
+  cache: string,
+  tensors: readonly Pick<StoredTensor, 'file' | 'offset'>[],
+): Promise<void> {
+  if (tensors.length === 0) return;
+  const stems = new Set(tensors.map((tensor) => pathOf(tensor, cache, '')));
+  for (const name of await namesIn(realDisk, cache))
+    if (stems.has(join(cache, name.slice(0, name.lastIndexOf('.') + 1)))) await rm(join(cache, name), { force: true });
+}
+
+/** The tensor itself if its file can be mapped, else a copy of the same type. @throws VolumeFullError */
+export async function asStored(tensor: StoredTensor, cache: string): Promise<StoredTensor> {
+  if (!isInChunks(tensor.file)) return tensor;
+  const file = await convertOnce(tensor, cache, tensor.dtype, function* () {
+    const bytes = elementsOf(tensor.shape) * FLOAT_BYTES[tensor.dtype];
+    const memory = new Uint8Array(Math.min(bytes, 2 ** 20));
+    for (let from = 0; from < bytes; from += memory.length) {
+      const piece = memory.subarray(0, bytes - from);
+      readBytes(tensor, from, piece);
+      yield piece;
+    }
+  });
+  return { ...tensor, file, offset: 0 };
+}
+
+/** The tensor itself if it is aligned float32 in a whole file, else such a copy. @throws VolumeFullError */
 export async function asFloat32(tensor: StoredTensor, cache: string): Promise<StoredTensor> {
-  if (isMappable(tensor)) return tensor;
+  if (isMappable(tensor)) return asStored(tensor, cache);
   const file = await convertOnce(tensor, cache, 'float32', () => readPieces(tensor, PIECE));
   return { ...tensor, dtype: 'float32', file, offset: 0 };
 }
@@ -102,7 +129,7 @@ export function asHadamardInt8(
   });
 }
 
-const pathOf = ({ file, offset }: StoredTensor, cache: string, form: string): string =>
+const pathOf = ({ file, offset }: Pick<StoredTensor, 'file' | 'offset'>, cache: string, form: string): string =>
   join(cache, `${createHash('sha256').update(`${offset} ${file}`).digest('hex').slice(0, 32)}.${form}`);
 
 /** Several threads may convert a tensor at once, so each writes a file of its own, and renames it. */
@@ -122,10 +149,16 @@ async function convertOnce(
       await handle.writeFile(new Uint8Array(buffer, byteOffset, byteLength));
     await handle.datasync();
     // A file that another thread has mapped would keep its space after it was replaced.
-    await (existsSync(converted) ? rm(partial) : rename(partial, converted));
-    return converted;
+    if (!existsSync(converted)) renameSync(partial, converted);
   } catch (error) {
+    // Another thread may have finished first, and deleted this one's file.
+    if (!existsSync(converted))
+      throw isVolumeFull(error) ? new VolumeFullError(cache, 4 * elementsOf(tensor.shape), { cause: error }) : error;
+  } finally {
     await rm(partial, { force: true });
-    throw isVolumeFull(error) ? new VolumeFullError(cache, 4 * elementsOf(tensor.shape), { cause: error }) : error;
   }
+  // A thread that was ended has left its file behind.
+  for (const name of await namesIn(realDisk, cache))
+    if (name.startsWith(`${basename(converted)}.`)) await rm(join(cache, name), { force: true });
+  return converted;
 }

@@ -4,7 +4,7 @@ import { numberOf } from '../attributes.ts';
 import type { Graph, LoadOptions } from '../graph.ts';
 import { type ExternalTensor, ONNX_TYPES, type OnnxModel, type OnnxNode } from '../onnx-protobuf.ts';
 import { elementsOf, FLOAT_BYTES, type StoredTensor } from '../stored-tensor.ts';
-import { asFloat32, asHadamardInt8, asInt8, blockSizeOf } from './converted-weights.ts';
+import { asFloat32, asHadamardInt8, asInt8, asStored, blockSizeOf } from './converted-weights.ts';
 import { MICROSOFT } from './fragment.ts';
 import { int8Products } from './hadamard-int8.ts';
 import { pagedAttention } from './paged-attention.ts';
@@ -98,7 +98,7 @@ export async function onnxModelOf(graph: Graph, { cache, quantize, isGenerating 
       if (tensor === undefined) continue;
       const form = formOf(node, index, tensor, quantize);
       if (typeof form === 'object') written = await quantized(node, tensor, form.blockSize);
-      else if (form === 'rows' && tensor.dtype !== 'float32') written = gathered(node, tensor);
+      else if (form === 'rows' && tensor.dtype !== 'float32') written = gathered(node, await asStored(tensor, cache));
       else stored(name, await asFloat32(tensor, cache));
     }
     nodes.push(...written);

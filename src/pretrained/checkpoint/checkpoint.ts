@@ -2,6 +2,7 @@ import { existsSync, statSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { z } from 'zod';
+import { isInChunks } from '../../disk/index.ts';
 import type { FloatType, StoredTensor } from '../../graph/index.ts';
 import { malformed } from '../errors.ts';
 import {
@@ -47,19 +48,20 @@ export async function openCheckpoint(folder: string, { hasWeights = true } = {})
   };
   const config = await json(CONFIG, configSchema);
   if (config === undefined) throw malformed(`The model has no ${CONFIG}`);
-  const shards = isFile(join(folder, WEIGHTS)) ? undefined : await json(INDEX, indexSchema);
+  const shards = isStored(join(folder, WEIGHTS)) ? undefined : await json(INDEX, indexSchema);
   const tensors = new Map<string, StoredTensor>();
   for (const path of hasWeights ? (shards ?? [WEIGHTS]) : []) {
     const file = join(folder, path);
-    if (!isFile(file)) throw missingWeights('The model', path);
+    if (!isStored(file)) throw missingWeights('The model', path);
     for (const { name, dtype, shape, offset } of await readSafetensorsHeader(file)) {
       if (tensors.has(name)) throw malformed(`Two files have the tensor ${JSON.stringify(name.slice(0, 80))}`);
       const type = FLOAT_TYPES[dtype];
       if (type !== undefined) tensors.set(name, { name, dtype: type, shape, file, offset });
     }
   }
-  const has: Checkpoint['has'] = async (path) => isFile(join(folder, path));
+  const has: Checkpoint['has'] = async (path) => isStored(join(folder, path));
   return { family: config.model_type, tensors, config: (schema) => checked(CONFIG, config, schema), json, text, has };
 }
 
 const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
+const isStored = (path: string): boolean => isInChunks(path) || isFile(path);

@@ -1,8 +1,8 @@
-import { open } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { z } from 'zod';
 import { isRecord } from '../../base/index.ts';
 import { littleEndian, type NamedTensor } from '../../codec/index.ts';
+import { openStoredFile } from '../../disk/index.ts';
 import { elementsOf } from '../../graph/index.ts';
 import { malformed } from '../errors.ts';
 
@@ -37,11 +37,12 @@ export interface SafetensorsEntry {
  * @throws PretrainedError
  */
 export async function readSafetensorsHeader(file: string): Promise<readonly SafetensorsEntry[]> {
-  await using handle = await open(file);
-  const { size } = await handle.stat();
-  const read = async (from: number, length: number): Promise<Buffer> =>
-    (await handle.read(Buffer.alloc(length), 0, length, from)).buffer;
-  return await parseSafetensorsHeader(basename(file), size, read);
+  using opened = openStoredFile(file);
+  return await parseSafetensorsHeader(basename(file), opened.bytes, async (from, length) => {
+    const bytes = Buffer.alloc(length);
+    opened.read(from, bytes);
+    return bytes;
+  });
 }
 
 /** As {@link readSafetensorsHeader}, for a file that is elsewhere. @param read gives zeros beyond the end of the file */

@@ -1,6 +1,6 @@
 import type { ModelSpec } from '../../api/index.ts';
 import { BLOCK_BYTES, inBlocks } from '../../disk/index.ts';
-import type { BaseLayout } from '../../downloads/index.ts';
+import { type BaseLayout, type WantedLayers, wantedChunks, wantedPieces } from '../../downloads/index.ts';
 import { convertedBytes, FLOAT_BYTES, type StoredTensor } from '../../graph/index.ts';
 import { adapterParameters, EMBEDDING_TABLE, type SizedFiles } from '../../pretrained/index.ts';
 import type { Footprint } from '../volume/budget.ts';
@@ -14,12 +14,20 @@ const COPIES_IN_CHECKPOINTS = 3 * 4;
 const MORE_VERSIONS = 4;
 
 type Spec = Pick<ModelSpec, 'architecture' | 'data' | 'versions'>;
-type Weight = Omit<StoredTensor, 'file'>;
+type Weight = Omit<StoredTensor, 'file'> & { readonly isInChunks: boolean };
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
+/** The files that are kept whole: the small ones, and weights that onnxruntime maps as they are. The others stay in chunks. */
+export function wholeFiles(pin: SizedFiles, layout: BaseLayout, layers: WantedLayers): SizedFiles['files'] {
+  const mappable = new Map<string, number>();
+  for (const { path, dtype, offset, bytes } of layers === 'all' ? wantedPieces(layout, layers) : [])
+    if (dtype === 'float32' && offset % 4 === 0) mappable.set(path, (mappable.get(path) ?? 0) + bytes);
+  return pin.files.filter(({ path, bytes }) => !path.endsWith('.safetensors') || 2 * (mappable.get(path) ?? 0) > bytes);
+}
+
 /**
- * The most that a pretrained model takes on a volume, for all Models that name it. Stages move between validators, so a pipeline counts whole.
+ * The most that a pretrained model takes on a volume, for all Models that name it.
  * @param layout undefined until the headers of the weights are read. The weights are then taken to have 16 bits, which needs the most
  * @param forms into which the weights are converted
  */
@@ -28,19 +36,30 @@ export function footprintOf(
   layout: BaseLayout | undefined,
   specs: readonly Spec[],
   forms: readonly string[] = specs.flatMap(formsOf),
+  layers: WantedLayers = 'all',
 ): Footprint {
-  const files = sum(pin.files.map(({ bytes }) => inBlocks(bytes))) + FOLDERS * BLOCK_BYTES;
-  if (layout === undefined) return { files, chunks: files, converted: 3 * files, adapters: 0 };
+  if (layout === undefined) {
+    const chunks = sum(pin.files.map(({ bytes }) => inBlocks(bytes)));
+    return { files: FOLDERS * BLOCK_BYTES, chunks, converted: 3 * chunks, adapters: 0 };
+  }
   const { pieces, bytes, chunkBytes } = layout;
   const manifest = inBlocks(ENTRY_BYTES * (pieces.length + bytes / chunkBytes));
-  const weights = pieces.flatMap(({ dtype, ...piece }): readonly Weight[] =>
-    dtype === 'float32' || dtype === 'float16' || dtype === 'bfloat16' ? [{ ...piece, dtype }] : [],
-  );
+  const whole = wholeFiles(pin, layout, layers);
+  const weightsOf = (some: WantedLayers): readonly Weight[] =>
+    wantedPieces(layout, some).flatMap(({ dtype, ...piece }) =>
+      dtype === 'float32' || dtype === 'float16' || dtype === 'bfloat16'
+        ? { ...piece, dtype, isInChunks: !whole.some(({ path }) => path === piece.path) }
+        : [],
+    );
+  const weights = weightsOf(layers);
+  const sizesOf = (areWeights: boolean): readonly number[] =>
+    whole.flatMap((file) => (file.path.endsWith('.safetensors') === areWeights ? inBlocks(file.bytes) : []));
   return {
-    files: files + manifest,
-    chunks: inBlocks(bytes) + manifest,
+    // A file replaces its chunks when it is complete, so only one is there twice at a time.
+    files: sum(sizesOf(false)) + Math.max(0, ...sizesOf(true)) + manifest + (FOLDERS + pin.files.length) * BLOCK_BYTES,
+    chunks: Math.min(inBlocks(bytes), wantedChunks(layout, layers).length * chunkBytes) + manifest,
     converted: conversionsOf(weights, specs, forms),
-    adapters: sum(specs.map((spec) => adaptersOf(weights, spec))),
+    adapters: sum(specs.map((spec) => adaptersOf(weightsOf('all'), spec))),
   };
 }
 
@@ -53,7 +72,14 @@ export function formsOf({ architecture: { pretrained } }: Spec): readonly string
 function conversionsOf(weights: readonly Weight[], specs: readonly Spec[], forms: readonly string[]): number {
   const [int8, float32] = [forms.includes('int8'), forms.includes('float32')];
   const sizes = weights
-    .map((weight) => convertedBytes(weight, { int8, float32, isTable: EMBEDDING_TABLE.test(weight.name) }))
+    .map((weight) =>
+      convertedBytes(weight, {
+        int8,
+        float32,
+        isInChunks: weight.isInChunks,
+        isTable: EMBEDDING_TABLE.test(weight.name),
+      }),
+    )
     .filter((bytes) => bytes > 0);
   // Each Model may be served in one thread and trained in another, and all may write a copy of the same tensor at once.
   const threads = sum(specs.map(({ data }) => (data === undefined ? 1 : 2)));

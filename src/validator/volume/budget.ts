@@ -52,7 +52,7 @@ export interface Budget {
   readonly space: Space;
   /** All that is on the volume, in whole blocks. */
   readonly used: number;
-  /** The length of all chunks. */
+  /** The length of all chunks that are not inside the files of a pretrained model. */
   readonly chunks: number;
   readonly demands: readonly Demand[];
   /** The volume is from a release that held only chunks and pretrained files to `size`, so it may be above that and work. */
@@ -87,7 +87,8 @@ export const promisedBytes = (budget: Budget): number => unwritten(granted(budge
 /** How much more chunks may take. Negative if they take too much. */
 export function roomForChunks(budget: Budget): number {
   if (!budget.isLegacy) return room(budget) - promisedBytes(budget);
-  return room({ ...budget, used: budget.chunks + sum(granted(budget).map(({ peak }) => peak.files)) });
+  const files = granted(budget).map(({ peak, present }) => Math.max(peak.files, present.files));
+  return room({ ...budget, used: budget.chunks + sum(files) });
 }
 
 /** A `storage.size` for what is on the volume, and for all demands at once. */

@@ -19,7 +19,7 @@ const CONTENTS = [
   'accusations',
 ] as const;
 
-type Chunks = Pick<ChunkStore, 'usedBytes' | 'allocatedBytes' | 'maxBytes'>;
+type Chunks = Pick<ChunkStore, 'usedBytes' | 'linkedBytes' | 'allocatedBytes' | 'maxBytes'>;
 
 /**
  * Measures a validator's volume, and limits chunks to what all else leaves. Files are measured, not booked by their writers, so those of
@@ -85,7 +85,7 @@ export class Volume {
       size: this.size,
       space: { ...this.#space, freeBytes },
       used: this.usedBytes,
-      chunks: this.#chunks.usedBytes,
+      chunks: this.#chunks.usedBytes - this.#chunks.linkedBytes,
       demands: this.#demands.flatMap((list) => list()),
       isLegacy: this.#isLegacy,
     };
