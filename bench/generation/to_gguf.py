@@ -1,4 +1,4 @@
-"""to_gguf.py FOLDER OUT: converts a Llama in bfloat16 with the tokenizer of SmolLM2 to GGUF in Q8_0."""
+"""to_gguf.py FOLDER OUT TYPE: converts a Llama in bfloat16 with the tokenizer of SmolLM2 to GGUF in Q8_0 or Q4_0."""
 
 import json
 import sys
@@ -6,8 +6,6 @@ from pathlib import Path
 
 import gguf
 import numpy as np
-
-Q8_0 = gguf.GGMLQuantizationType.Q8_0
 
 
 def add_settings(writer: gguf.GGUFWriter, config: dict) -> None:
@@ -33,8 +31,8 @@ def add_tokenizer(writer: gguf.GGUFWriter, folder: Path) -> None:
     gguf.SpecialVocab(folder, load_merges=True).add_to_gguf(writer)
 
 
-def add_weights(writer: gguf.GGUFWriter, folder: Path, config: dict) -> None:
-    raw = np.memmap(folder / "model.safetensors", mode="r")
+def add_weights(writer: gguf.GGUFWriter, file: Path, config: dict, kind: gguf.GGMLQuantizationType) -> None:
+    raw = np.memmap(file, mode="r")
     body = 8 + int.from_bytes(raw[:8], "little")
     index = json.loads(raw[8:body].tobytes())
     index.pop("__metadata__", None)
@@ -50,15 +48,16 @@ def add_weights(writer: gguf.GGUFWriter, folder: Path, config: dict) -> None:
         if values.ndim == 1:
             writer.add_tensor(target, values)
         else:
-            writer.add_tensor(target, gguf.quantize(values, Q8_0), raw_dtype=Q8_0)
+            writer.add_tensor(target, gguf.quantize(values, kind), raw_dtype=kind)
 
 
-def convert(folder: Path, out: Path) -> None:
+def convert(folder: Path, out: Path, kind: str) -> None:
     config = json.loads((folder / "config.json").read_bytes())
     writer = gguf.GGUFWriter(out, "llama")
     add_settings(writer, config)
     add_tokenizer(writer, folder)
-    add_weights(writer, folder, config)
+    for file in sorted(folder.glob("*.safetensors")):
+        add_weights(writer, file, config, gguf.GGMLQuantizationType[kind])
     writer.write_header_to_file()
     writer.write_kv_data_to_file()
     writer.write_tensors_to_file()
@@ -66,4 +65,4 @@ def convert(folder: Path, out: Path) -> None:
 
 
 if __name__ == "__main__":
-    convert(*map(Path, sys.argv[1:]))
+    convert(Path(sys.argv[1]), Path(sys.argv[2]), sys.argv[3])

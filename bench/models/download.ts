@@ -3,9 +3,8 @@ import { join } from 'node:path';
 import { freePort } from '../../test/free-port.ts';
 import { MockHub } from '../../test/unit/pretrained/mock-hub.ts';
 import { grid } from '../figures.ts';
-import { Fleet, type RunningValidator } from '../learning/processes/fleet.ts';
+import { Fleet } from '../learning/processes/fleet.ts';
 import { monotonicMs } from '../learning/processes/messages.ts';
-import { samplesOf, sum } from '../operator/parse-metrics.ts';
 import { libtorrent } from '../swarm/engines.ts';
 import type { PeerConfig } from '../swarm/messages.ts';
 import { PeerProcess } from '../swarm/process.ts';
@@ -21,7 +20,6 @@ const TIMEOUT_MS = 300_000;
 interface Transfer {
   /** Size of the weights. */
   readonly bytes: number;
-  readonly receivers: number;
   readonly seconds: number;
   /** The largest of all processes. */
   readonly peakBytes: number;
@@ -33,8 +31,6 @@ interface FleetTransfer extends Transfer {
   readonly firstSeconds: number;
   /** Of all validators together. It includes loading the model in those that have it. */
   readonly cpuSeconds: number;
-  /** What the killed validator had received from its peers. Absent if the transfer was over before. */
-  readonly killedAtBytes: number | undefined;
   /** From the deletion of a volume to a completion by that validator. */
   readonly recoverySeconds?: number;
 }
@@ -48,17 +44,15 @@ export async function download(context: Context): Promise<string> {
   const mb = (bytes?: number): string => (bytes === undefined ? '' : (bytes / 1e6).toFixed(0));
   const both = (cell: (one: Transfer) => string): string[] => [ours, peer].map((one) => (one ? cell(one) : ''));
   return grid(
-    ['', `${VALIDATORS} validators`, 'libtorrent, 2 peers'],
+    ['', `${VALIDATORS} validators`, `libtorrent, a seed and ${VALIDATORS} peers`],
     [
       ['weights, MB', ...both(({ bytes }) => mb(bytes))],
       ['sent by the hub, MB', mb(ours?.hubBytes), ''],
       ['seconds until the first has the model', ours?.firstSeconds.toFixed(1) ?? '', ''],
       ['seconds until all have it', ...both(({ seconds }) => seconds.toFixed(1))],
       ['MB/s for each receiver', ...both(({ bytes, seconds }) => mb(bytes / seconds))],
-      ['MB/s for all receivers', ...both(({ bytes, seconds, receivers }) => mb((receivers * bytes) / seconds))],
       ['seconds of CPU, all validators', ours?.cpuSeconds.toFixed(0) ?? '', ''],
       ['peak RSS, MB', ...both(({ peakBytes }) => mb(peakBytes))],
-      ['one is killed after MB', ours ? mb(ours.killedAtBytes) || 'none was killed' : '', ''],
       ['seconds from a lost volume to a completion, without the hub', ours?.recoverySeconds?.toFixed(1) ?? '', ''],
     ],
   );
@@ -85,12 +79,6 @@ async function toFleet(context: Context): Promise<FleetTransfer> {
   await reported(fleet, signal, (all) => all.find(baseOf));
   const firstSeconds = elapsed();
   context.log('the first validator has the model');
-  const copied = ({ pretrained }: ModelStatus): number =>
-    pretrained?.download?.from === 'peers' ? pretrained.download.bytes : 0;
-  const { victim, killedAtBytes } = await reported(fleet, signal, (all) => {
-    const victim = all.findIndex((status) => copied(status) >= bytes / 4);
-    return victim >= 0 || all.every(baseOf) ? { victim, killedAtBytes: all.map(copied)[victim] } : undefined;
-  });
   // Each peak is read when its validator has the base, since it loads the model afterwards.
   const peaks = new Map<object, number>();
   const notePeaks = (all: readonly ModelStatus[]): void => {
@@ -98,27 +86,13 @@ async function toFleet(context: Context): Promise<FleetTransfer> {
       if (!peaks.has(one) || !baseOf(all[at] ?? {})) peaks.set(one, peakRssOf(one));
   };
   notePeaks([]);
-  const killed = fleet.validators[victim];
-  if (killed !== undefined) {
-    cpuSeconds += await cpuSecondsOf(killed);
-    await fleet.restart(victim, 'kept');
-  }
   const base = await reported(fleet, signal, (all) => {
     notePeaks(all);
     return all.every(baseOf) ? all[0]?.pretrained?.base : undefined;
   });
   const [seconds, peakBytes, hubBytes] = [elapsed(), Math.max(...peaks.values()), hub.weightBytes];
   cpuSeconds += await cpu();
-  const transfer = {
-    bytes,
-    receivers: VALIDATORS,
-    seconds,
-    peakBytes,
-    hubBytes,
-    firstSeconds,
-    cpuSeconds,
-    killedAtBytes,
-  };
+  const transfer = { bytes, seconds, peakBytes, hubBytes, firstSeconds, cpuSeconds };
   context.save('download-fleet', transfer);
 
   await fleet.amend({ ...model, pin, base });
@@ -136,14 +110,11 @@ async function toFleet(context: Context): Promise<FleetTransfer> {
   return { ...transfer, recoverySeconds: elapsed() };
 }
 
-async function cpuSecondsOf({ url }: RunningValidator): Promise<number> {
-  return sum(samplesOf(await (await fetch(`${url}/metrics`)).text(), 'process_cpu_seconds_total'));
-}
-
 async function withLibtorrent(context: Context): Promise<Transfer> {
   const path = join(context.model('gpt2'), 'model.safetensors');
   const file = { path, bytes: statSync(path).size, chunkBytes: PIECE_BYTES, seed: 1 };
-  const [addresses, port] = [['127.0.0.1', '127.0.0.2'], await freePort()];
+  const addresses = Array.from({ length: 1 + VALIDATORS }, (_, at) => `127.0.0.${1 + at}`);
+  const port = await freePort();
   const { command, prepare } = libtorrent('tuned');
   const [engine] = await prepare(addresses, port, file);
   await using stack = new AsyncDisposableStack();
@@ -155,15 +126,16 @@ async function withLibtorrent(context: Context): Promise<Transfer> {
     return stack.adopt(peer, () => peer.stop());
   };
   const seed = start({ index: 0, role: 'seed' });
-  const receiver = start({ index: 1, role: 'receiver', version: (await seed.next('up')).version ?? '' });
-  await receiver.next('up');
-  const peers = [seed, receiver];
+  const { version = '' } = await seed.next('up');
+  const receivers = Array.from({ length: VALIDATORS }, (_, at) => start({ index: 1 + at, role: 'receiver', version }));
+  await Promise.all(receivers.map((peer) => peer.next('up')));
+  const peers = [seed, ...receivers];
   for (const peer of peers) peer.tell({ do: 'meet' });
   await Promise.all(peers.map((peer) => peer.next('ready')));
-  receiver.tell({ do: 'go', at: monotonicMs() });
-  const { ms } = await receiver.next('done');
+  for (const peer of receivers) peer.tell({ do: 'go', at: monotonicMs() });
+  const ms = Math.max(...(await Promise.all(receivers.map(async (peer) => (await peer.next('done')).ms))));
   for (const peer of peers) peer.tell({ do: 'stats' });
   const stats = await Promise.all(peers.map((peer) => peer.next('stats')));
   const peakBytes = 1e6 * Math.max(...stats.map(({ maxRssMb }) => maxRssMb));
-  return { bytes: file.bytes, receivers: 1, seconds: ms / 1000, peakBytes };
+  return { bytes: file.bytes, seconds: ms / 1000, peakBytes };
 }

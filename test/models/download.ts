@@ -7,7 +7,7 @@ import { sourceOf } from '../../src/validator/pretrained/sources.ts';
 import { patient } from '../time-limits.ts';
 
 /** Within CACHE of tools/lib.sh. */
-const MODELS = join(process.env.MURMURATION_CACHE || join(homedir(), '.cache', 'murmuration'), 'models');
+export const MODELS = join(process.env.MURMURATION_CACHE || join(homedir(), '.cache', 'murmuration'), 'models');
 
 export const pinOf = (source: PretrainedSource) => source.pin({ signal: AbortSignal.timeout(patient(120_000)) });
 
