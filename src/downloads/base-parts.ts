@@ -12,8 +12,8 @@ export type PlacedPiece = BaseLayout['pieces'][number] & {
 };
 
 const LAYER = /[:.](?:layers?|blocks?|h)\.(\d{1,3})\./;
-const TOKEN_TABLE = /[:.](?:embed_tokens|wte|word_embeddings|tok_embeddings)\.weight$/;
-const HEAD = /[:.]lm_head\.weight$/;
+export const TOKEN_TABLE = /[:.](?:embed_tokens|wte|word_embeddings|tok_embeddings)\.weight$/;
+export const OUTPUT_HEAD = /[:.]lm_head\.weight$/;
 
 const layerOf = (name: string): number | undefined => {
   const number = LAYER.exec(name.slice(name.indexOf(':')))?.[1];
@@ -28,7 +28,7 @@ export function wantedPieces({ pieces }: BaseLayout, layers: WantedLayers): read
   const isWanted = (name: string): boolean => {
     const layer = layerOf(name);
     if (layer !== undefined) return runs(layer);
-    return TOKEN_TABLE.test(name) ? runs(0) || runs(last) : !HEAD.test(name) || runs(last);
+    return TOKEN_TABLE.test(name) ? runs(0) || runs(last) : !OUTPUT_HEAD.test(name) || runs(last);
   };
   let end = 0;
   return pieces.flatMap((piece) => {

@@ -1,11 +1,13 @@
 import type { PretrainedReason } from '../api/index.ts';
 
+type Reason = PretrainedReason | 'VolumeFull';
+
 /** A pretrained model cannot be fetched or used. `message` says why and what to do, and never has a token. */
 export class PretrainedError extends Error {
   override readonly name = 'PretrainedError';
-  readonly reason: PretrainedReason;
+  readonly reason: Reason;
 
-  constructor(reason: PretrainedReason, message: string, options?: ErrorOptions) {
+  constructor(reason: Reason, message: string, options?: ErrorOptions) {
     super(message, options);
     this.reason = reason;
   }

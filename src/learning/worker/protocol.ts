@@ -93,6 +93,8 @@ export function fromWire({ name, reason, message, code }: WireError): Error {
       return new DataError(reason as DataReason, message);
     case 'PretrainedError':
       return new PretrainedError(reason as PretrainedReason, message);
+    case 'DamagedChunkError':
+      return new PretrainedError('PretrainedLoadFailed', message);
     case 'ModelError':
       return new ModelError(message);
     case 'TrainingDivergedError':

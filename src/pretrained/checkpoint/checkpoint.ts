@@ -48,7 +48,7 @@ export async function openCheckpoint(folder: string, { hasWeights = true } = {})
   };
   const config = await json(CONFIG, configSchema);
   if (config === undefined) throw malformed(`The model has no ${CONFIG}`);
-  const shards = isStored(join(folder, WEIGHTS)) ? undefined : await json(INDEX, indexSchema);
+  const shards = isFile(join(folder, WEIGHTS)) ? undefined : await json(INDEX, indexSchema);
   const tensors = new Map<string, StoredTensor>();
   for (const path of hasWeights ? (shards ?? [WEIGHTS]) : []) {
     const file = join(folder, path);

@@ -1,3 +1,4 @@
+import { isVolumeFull } from '../../disk/index.ts';
 import { type Executor, ExecutorLimitError, type Graph, type LoadOptions, type Session } from '../../graph/index.ts';
 import { PretrainedError } from '../errors.ts';
 
@@ -19,7 +20,7 @@ export interface LoadModelOptions extends LoadOptions {
 /**
  * Loads a graph if it fits into the memory limit. A container that exceeds its limit would be killed again and again.
  * @param moreBytes what else the caller needs, such as the activations of training
- * @throws PretrainedError, also from `run`; VolumeFullError
+ * @throws PretrainedError, also from `run`
  */
 export async function loadSession(graph: Graph, options: LoadModelOptions, moreBytes = 0): Promise<Session> {
   const { executor, memoryLimit } = options;
@@ -54,6 +55,13 @@ const LIMIT_REASONS = {
 } as const;
 
 function translate(error: unknown): never {
+  if (isVolumeFull(error)) {
+    throw new PretrainedError(
+      'VolumeFull',
+      'The volume filled up while the weights were converted. Raise storage.size of the validators, or delete a Model. The conversion then goes on.',
+      { cause: error },
+    );
+  }
   if (!(error instanceof ExecutorLimitError)) throw error;
   throw new PretrainedError(LIMIT_REASONS[error.limit], error.message);
 }

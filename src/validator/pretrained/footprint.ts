@@ -1,6 +1,13 @@
 import type { ModelSpec } from '../../api/index.ts';
 import { BLOCK_BYTES, inBlocks } from '../../disk/index.ts';
-import { type BaseLayout, type WantedLayers, wantedChunks, wantedPieces } from '../../downloads/index.ts';
+import {
+  type BaseLayout,
+  OUTPUT_HEAD,
+  TOKEN_TABLE,
+  type WantedLayers,
+  wantedChunks,
+  wantedPieces,
+} from '../../downloads/index.ts';
 import { convertedBytes, FLOAT_BYTES, type StoredTensor } from '../../graph/index.ts';
 import { adapterParameters, EMBEDDING_TABLE, type SizedFiles } from '../../pretrained/index.ts';
 import type { Footprint } from '../volume/budget.ts';
@@ -14,7 +21,7 @@ const COPIES_IN_CHECKPOINTS = 3 * 4;
 const MORE_VERSIONS = 4;
 
 type Spec = Pick<ModelSpec, 'architecture' | 'data' | 'versions'>;
-type Weight = Omit<StoredTensor, 'file'> & { readonly isInChunks: boolean };
+type Weight = Omit<StoredTensor, 'file'> & { readonly bytes: number; readonly isInChunks: boolean };
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
@@ -51,14 +58,19 @@ export function footprintOf(
         ? { ...piece, dtype, isInChunks: !whole.some(({ path }) => path === piece.path) }
         : [],
     );
-  const weights = weightsOf(layers);
+  // Beside a head, the table of tokens is only copied, and only for the first stage.
+  const hasHead = pieces.some(({ name }) => OUTPUT_HEAD.test(name));
+  const { weights = [], tables = [] } = Object.groupBy(weightsOf(layers), ({ name, isInChunks }) =>
+    hasHead && isInChunks && TOKEN_TABLE.test(name) ? 'tables' : 'weights',
+  );
+  const copied = layers === 'all' || layers.some(({ from }) => from === 0) ? tables : [];
   const sizesOf = (areWeights: boolean): readonly number[] =>
     whole.flatMap((file) => (file.path.endsWith('.safetensors') === areWeights ? inBlocks(file.bytes) : []));
   return {
     // A file replaces its chunks when it is complete, so only one is there twice at a time.
     files: sum(sizesOf(false)) + Math.max(0, ...sizesOf(true)) + manifest + (FOLDERS + pin.files.length) * BLOCK_BYTES,
     chunks: Math.min(inBlocks(bytes), wantedChunks(layout, layers).length * chunkBytes) + manifest,
-    converted: conversionsOf(weights, specs, forms),
+    converted: conversionsOf(weights, specs, forms) + sum(copied.map((table) => inBlocks(table.bytes))),
     adapters: sum(specs.map((spec) => adaptersOf(weightsOf('all'), spec))),
   };
 }

@@ -7,6 +7,7 @@ import { baseFile, wantedChunks } from '../../../../src/downloads/index.ts';
 import { loadOnnxRuntime, readFloats } from '../../../../src/graph/index.ts';
 import { loadDecoder, loadStage, openCheckpoint, openDecoder } from '../../../../src/pretrained/index.ts';
 import { HeldBase } from '../../../../src/validator/pretrained/held-base.ts';
+import { FULL } from '../../../full-form.ts';
 import { folder } from '../fixtures.ts';
 import { bytesUnder, flipByte, heldBase, modelFolder, WEIGHTS } from './held.ts';
 
@@ -83,8 +84,8 @@ describe('a base with all layers', () => {
 });
 
 describe('a base with some layers', () => {
-  const encoders = ['bert', 'distilbert', 'roberta', 'mpnet', 'modernbert', 'vit', 'dinov2'];
-  it.each([...encoders, 'llama', 'gpt2', 'qwen3', 'gemma3_text', 'phi3'])(
+  const encoders = ['mpnet', 'dinov2', ...(FULL ? ['bert', 'distilbert', 'roberta', 'modernbert', 'vit'] : [])];
+  it.each([...encoders, 'llama', 'gpt2', ...(FULL ? ['qwen3', 'gemma3_text', 'phi3'] : [])])(
     'loads each stage of %s from its chunks',
     async (family) => {
       for (const layers of [FIRST, SECOND]) {

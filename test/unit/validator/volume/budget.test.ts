@@ -3,6 +3,7 @@ import path from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
+import { SHAPES, tensorsOf } from '../../../../bench/large/shapes.ts';
 import { ModelSpec } from '../../../../src/api/index.ts';
 import { parseQuantity } from '../../../../src/base/index.ts';
 import { layoutOfHeaders } from '../../../../src/downloads/base-format.ts';
@@ -67,6 +68,27 @@ describe('the budget of a volume', () => {
   });
 });
 
+describe('Llama 8B in int8', async () => {
+  let bytes = 4096;
+  const entries = tensorsOf(SHAPES['8b']).map((tensor): SafetensorsEntry => {
+    const offset = bytes;
+    bytes += tensor.shape.reduce((a, b) => a * b, 2);
+    return { ...tensor, dtype: 'BF16', offset, bytes: bytes - offset };
+  });
+  const pin = { files: [{ path: 'model.safetensors', bytes }] };
+  const layout = await layoutOfHeaders(pin, async () => entries);
+  const spec = ModelSpec.parse({ task: 'generation', architecture: { pretrained: { hub: 'a/b', quantize: 'int8' } } });
+
+  it('reserves at most 1.6 times its files', () => {
+    expect(Object.values(footprintOf(pin, layout, [spec])).reduce((a, b) => a + b) / bytes).toBeLessThan(1.6);
+  });
+
+  it.each([0, 8, 16, 24])('has room in 12Gi for eight layers from %i on', (from) => {
+    const peak = footprintOf(pin, layout, [spec], undefined, [{ from, to: from + 8 }]);
+    expect(refusalOf(budget(12 * 1024 * MIB, [demand('a', peak)]), 'a')).toBeUndefined();
+  });
+});
+
 /** From the recorded sizes of a model on the hub. `*` in the name of a tensor stands for each layer. */
 async function demandOf(given: unknown): Promise<Demand> {
   const spec = ModelSpec.parse(given);
@@ -100,7 +122,7 @@ describe('the examples', () => {
       expect(parseQuantity((spec.template?.spec ?? spec).storage?.size ?? '1Gi')).toBeGreaterThanOrEqual(needed);
   });
 
-  it('lora.yaml is refused on the 1Gi of which it would take 1041Mi', async () => {
+  it('lora.yaml is refused on 1Gi', async () => {
     const demands = await demandsOf(read('manifests/lora.yaml'));
     expect(refusalOf(budget(1024 * MIB, demands), demands[0]!.key)).toContain('at least 1728Mi');
   });

@@ -15,7 +15,7 @@ const disk = { ...realDisk, space: async () => ({ freeBytes: 2 ** 40, totalBytes
 const sizeIn = (message = ''): number => Number(/at least (\d+)Mi/.exec(message)?.[1]) * MIB;
 
 async function volumeOf(root: string, mebibytes: number): Promise<Volume> {
-  const volume = await Volume.open(root, disk, { usedBytes: 0, allocatedBytes: 0, maxBytes: 0 });
+  const volume = await Volume.open(root, disk, { usedBytes: 0, linkedBytes: 0, allocatedBytes: 0, maxBytes: 0 });
   volume.size = mebibytes * MIB;
   return volume;
 }
@@ -26,8 +26,13 @@ describe('a Model that names a stored base', () => {
     spec: ModelSpec.parse({ task: 'generation', architecture: { pretrained: { hub: 'a/b', ...use } }, ...rest }),
   });
   const [int8, float32] = [modelOf('int8', { quantize: 'int8' }), modelOf('float32')];
-  /** 128Mi of files, which are 72Mi in int8 and 256Mi in float32. */
-  const pieces = Array.from({ length: 64 }, (_, i) => ({ name: `attn.${i}`, dtype: 'bfloat16', shape: [1024, 1024] }));
+  /** 128Mi of chunks, which are 72Mi in int8 and 256Mi in float32. */
+  const pieces = Array.from({ length: 64 }, (_, i) => ({
+    name: `model.safetensors:attn.${i}`,
+    bytes: 2 * MIB,
+    dtype: 'bfloat16',
+    shape: [1024, 1024],
+  }));
   const layout = { pieces, bytes: 128 * MIB, chunkBytes: MIB } as unknown as BaseLayout;
   const pin = { files: [{ path: 'model.safetensors', bytes: layout.bytes }] };
 
@@ -47,7 +52,7 @@ describe('a Model that names a stored base', () => {
   }
 
   it('waits for the size that a second conversion needs, and takes no room until then', async () => {
-    const { volume, uses, follow } = await started(await folder(), 512, [int8]);
+    const { volume, uses, follow } = await started(await folder(), 384, [int8]);
     const promised = promisedBytes(volume.budget());
     expect(follow([float32, int8])).toEqual([false, true]);
     expect(promisedBytes(volume.budget())).toBe(promised);
@@ -59,19 +64,19 @@ describe('a Model that names a stored base', () => {
   it('waits for room for its adapters, but not for a conversion that it shares', async () => {
     const data = { source: { claim: { claimName: 'data', path: 'chats.jsonl' } } };
     const lora = modelOf('lora', { lora: { rank: 8 } }, { data });
-    const { uses, follow } = await started(await folder(), 600, [float32]);
+    const { uses, follow } = await started(await folder(), 472, [float32]);
     expect(follow([float32, lora, modelOf('twin')])).toEqual([true, false, true]);
     expect(uses.refusal(lora)).toContain('adapters 76Mi');
   });
 
   it('does not get the room of converted weights that a deleted Model has left', async () => {
-    const { follow } = await started(await folder(), 600, [float32]);
+    const { follow } = await started(await folder(), 472, [float32]);
     expect(follow([int8])).toEqual([false]);
   });
 
   it('keeps its answer after a restart on a full volume', async () => {
     const root = await folder();
-    await started(root, 512, [int8]);
+    await started(root, 384, [int8]);
     expect((await started(root, 1, [float32, int8])).follow([float32, int8])).toEqual([false, true]);
   });
 
