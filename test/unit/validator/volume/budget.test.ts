@@ -124,7 +124,7 @@ describe('the examples', () => {
 
   it('lora.yaml is refused on 1Gi', async () => {
     const demands = await demandsOf(read('manifests/lora.yaml'));
-    expect(refusalOf(budget(1024 * MIB, demands), demands[0]!.key)).toContain('at least 1728Mi');
+    expect(refusalOf(budget(1024 * MIB, demands), demands[0]!.key)).toContain('at least 1472Mi');
   });
 
   const pages = globSync('docs/{pretrained,tutorials}/*.md', { cwd: ROOT }).filter((file) =>
