@@ -257,7 +257,7 @@ export class ChunkStore {
   async link(cid: CID, link: BlockLink, memory: Uint8Array): Promise<void> {
     const key = cid.toString();
     const before = this.#entries.get(key);
-    const isKept = (): boolean => before !== undefined && this.#keptFiles.values().some((names) => names.has(key));
+    const isKept = (): boolean => before !== undefined && [...this.#keptFiles.values()].some((names) => names.has(key));
     if (before?.link !== undefined || isKept()) return;
     const bytes = await link.read(memory);
     const checksum = this.#checksums.of(bytes);
