@@ -2103,7 +2103,7 @@ spec:
                               maximum: 1024
                               format: int32
                             targetModules:
-                              description: "Linear layers that get adapters, by the end of their names, as in peft. Default: as in peft."
+                              description: "Linear layers that get adapters, by the end of their names, as in peft, or [all-linear]. Default: as in peft."
                               minItems: 1
                               maxItems: 16
                               type: array
@@ -2111,8 +2111,58 @@ spec:
                                 type: string
                                 minLength: 1
                                 maxLength: 64
+                            maxLength:
+                              description: "For task: generation. Tokens of a row in training. Longer chats are truncated, and longer texts are split. Default: 512 for chats, and 128 for texts."
+                              type: integer
+                              minimum: 8
+                              maximum: 32768
+                              format: int32
                           required:
                             - rank
+                        adapter:
+                          description: An existing LoRA adapter in the format of peft. It is served, and with lora, training starts from it.
+                          type: object
+                          properties:
+                            hub:
+                              description: A repository on the hub. It is read with the endpoint and the token of the base.
+                              type: string
+                              maxLength: 200
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[A-Za-z0-9][-._A-Za-z0-9]*(\/[A-Za-z0-9][-._A-Za-z0-9]*)?$')
+                                  message: architecture.pretrained.adapter.hub must be the name of a repository, such as team/support-lora.
+                            revision:
+                              description: "Branch, tag or commit of the repository. It is resolved once. Default: main."
+                              type: string
+                              minLength: 1
+                              maxLength: 128
+                            claim:
+                              description: A folder that peft or murmur pull has written, in a PersistentVolumeClaim that all validators can mount.
+                              type: object
+                              properties:
+                                claimName:
+                                  type: string
+                                  maxLength: 253
+                                  x-kubernetes-validations:
+                                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                      message: 'architecture.pretrained.adapter.claim.claimName must be the name of an object: lower-case letters, digits, "-" and ".".'
+                                  description: The PersistentVolumeClaim.
+                                path:
+                                  description: "Path of the folder with adapter_config.json in the volume. Default: the root of the volume."
+                                  type: string
+                                  maxLength: 1024
+                                  x-kubernetes-validations:
+                                    - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$')
+                                      message: architecture.pretrained.adapter.claim.path must be the path of a file within the volume, such as "adapters/support".
+                              required:
+                                - claimName
+                            ignoreBaseName:
+                              description: "true: accepts an adapter that names another base, such as a renamed copy. Shapes must still fit. Default: false."
+                              type: boolean
+                          x-kubernetes-validations:
+                            - rule: "(has(self.hub) ? 1 : 0) + (has(self.claim) ? 1 : 0) == 1"
+                              message: architecture.pretrained.adapter must set exactly one of hub and claim.
+                            - rule: has(self.hub) || !has(self.revision)
+                              message: "architecture.pretrained.adapter takes revision only with hub: remove it."
                       x-kubernetes-validations:
                         - rule: "(has(self.hub) ? 1 : 0) + (has(self.claim) ? 1 : 0) == 1"
                           message: architecture.pretrained must set exactly one of hub and claim.
@@ -2707,6 +2757,18 @@ spec:
                       minimum: 1
                       maximum: 65536
                       format: int32
+                    gradientAccumulationSteps:
+                      description: "For LoRA. A training step adds up the gradients of this many batches. Default: 1."
+                      type: integer
+                      minimum: 1
+                      maximum: 1024
+                      format: int32
+                    epochs:
+                      description: "For LoRA. Training ends after this many passes of the fleet over the rows. Default: it goes on."
+                      type: integer
+                      minimum: 1
+                      maximum: 10000
+                      format: int32
                     explicit:
                       description: Fields whose value is a choice, although it equals a default. Only needed for those in status.defaulted.
                       maxItems: 2
@@ -2778,6 +2840,18 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
                               message: learning.optimizer.weightDecay must be a decimal number in quotes such as "0.001".
+                        warmupSteps:
+                          description: "For LoRA. The learning rate rises linearly during this many steps. Default: 0."
+                          type: integer
+                          minimum: 0
+                          maximum: 1000000000
+                          format: int32
+                        schedule:
+                          description: "For LoRA. How the learning rate falls to zero, from the end of the warm-up to that of learning.epochs or learning.privacy.steps. Default: it stays."
+                          type: string
+                          enum:
+                            - linear
+                            - cosine
                         decaySteps:
                           description: "Learning rate decay: the rate is learningRate / (1 + age / decaySteps), where age is the number of updates. Ignored with preset: pegasos. Default: no decay."
                           type: integer
@@ -3401,6 +3475,39 @@ spec:
                 - rule: "!((has(self.architecture) && has(self.architecture.pretrained)) && !has(self.data)) || !(has(self.serving) && has(self.serving.version)) || self.serving.version == 'best' || self.serving.version == 'latest'"
                   message: "serving.version cannot name a version without data, since there is only the pretrained model: remove it."
                   fieldPath: .serving.version
+                - rule: "!(!(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora))) || !(has(self.learning) && has(self.learning.epochs))"
+                  message: "learning.epochs cannot be used without architecture.pretrained.lora: remove it."
+                  fieldPath: .learning.epochs
+                - rule: "!(!(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora))) || !(has(self.learning) && has(self.learning.gradientAccumulationSteps))"
+                  message: "learning.gradientAccumulationSteps cannot be used without architecture.pretrained.lora: remove it."
+                  fieldPath: .learning.gradientAccumulationSteps
+                - rule: "!(!(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora))) || !(has(self.learning) && has(self.learning.optimizer) && has(self.learning.optimizer.schedule))"
+                  message: "learning.optimizer.schedule cannot be used without architecture.pretrained.lora: remove it."
+                  fieldPath: .learning.optimizer.schedule
+                - rule: "!(!(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora))) || !(has(self.learning) && has(self.learning.optimizer) && has(self.learning.optimizer.warmupSteps))"
+                  message: "learning.optimizer.warmupSteps cannot be used without architecture.pretrained.lora: remove it."
+                  fieldPath: .learning.optimizer.warmupSteps
+                - rule: "!(!(has(self.task) && self.task == 'generation')) || !(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora) && has(self.architecture.pretrained.lora.maxLength))"
+                  message: "architecture.pretrained.lora.maxLength cannot be used without task: generation, since an encoder has a length of its own: remove it."
+                  fieldPath: .architecture.pretrained.lora.maxLength
+                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.learning) && has(self.learning.epochs))"
+                  message: "learning.epochs cannot be used with learning.privacy, whose steps and samplingRate replace it: remove it."
+                  fieldPath: .learning.epochs
+                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.learning) && has(self.learning.gradientAccumulationSteps))"
+                  message: "learning.gradientAccumulationSteps cannot be used with learning.privacy, whose steps and samplingRate replace it: remove it."
+                  fieldPath: .learning.gradientAccumulationSteps
+                - rule: "!((has(self.learning) && has(self.learning.strategy)) && self.learning.strategy != 'gossip') || !(has(self.learning) && has(self.learning.epochs))"
+                  message: "learning.epochs cannot be used with another strategy than gossip: remove one of them."
+                  fieldPath: .learning.epochs
+                - rule: "!(!(has(self.learning) && has(self.learning.epochs)) && !(has(self.learning) && has(self.learning.privacy))) || !(has(self.learning) && has(self.learning.optimizer) && has(self.learning.optimizer.schedule))"
+                  message: "learning.optimizer.schedule cannot be used without a last step: set learning.epochs, or use decaySteps."
+                  fieldPath: .learning.optimizer.schedule
+                - rule: "!(has(self.learning) && has(self.learning.optimizer) && has(self.learning.optimizer.schedule)) || !(has(self.learning) && has(self.learning.optimizer) && has(self.learning.optimizer.decaySteps))"
+                  message: "learning.optimizer.decaySteps cannot be used with learning.optimizer.schedule: remove one of them."
+                  fieldPath: .learning.optimizer.decaySteps
+                - rule: "!(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.adapter)) || (has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora)) || (has(self.task) && self.task == 'generation') || (has(self.task) && self.task == 'embedding')"
+                  message: "architecture.pretrained.adapter brings no head for labels: set data and architecture.pretrained.lora to train one, or set task to generation or embedding."
+                  fieldPath: .architecture
                 - rule: "!(has(self.data) && !(has(self.data.source) && (has(self.data.source.builtin) || has(self.data.source.url) || has(self.data.source.configMap) || has(self.data.source.claim) || has(self.data.source.upload)))) || !(has(self.data) && has(self.data.partition)) || self.data.partition != 'own' || (has(self.data) && has(self.data.schema)) || (has(self.task) && self.task == 'generation')"
                   message: "data.schema is required without data.source, so that all validators encode their rows alike: murmur data FILE --schema suggests one."
                   fieldPath: .data.schema
@@ -3497,6 +3604,9 @@ spec:
                 - rule: "!((has(self.serving) && has(self.serving.receipts)) && self.serving.receipts == 'always' && (has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.quantize)))"
                   message: "serving.receipts always cannot be used with architecture.pretrained.quantize, which has no exact arithmetic: remove one of them."
                   fieldPath: .serving.receipts
+                - rule: "!((has(self.serving) && has(self.serving.receipts)) && self.serving.receipts == 'always' && (has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.adapter)))"
+                  message: "serving.receipts always cannot be used with architecture.pretrained.adapter, which no receipt names: remove one of them."
+                  fieldPath: .serving.receipts
                 - rule: "!((has(self.learning) && has(self.learning.pace)) && self.learning.pace == 'adaptive' && (has(self.learning) && has(self.learning.privacy)))"
                   message: "learning.pace cannot be adaptive with learning.privacy, since the pace would reveal the number of rows: remove it."
                   fieldPath: .learning.pace
@@ -3509,7 +3619,7 @@ spec:
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network
-                - rule: "(has(self.architecture) && has(self.architecture.pretrained)) && (has(oldSelf.architecture) && has(oldSelf.architecture.pretrained)) ? (has(self.architecture.from) == has(oldSelf.architecture.from) && (!has(self.architecture.from) || self.architecture.from == oldSelf.architecture.from) && has(self.architecture.pretrained.hub) == has(oldSelf.architecture.pretrained.hub) && (!has(self.architecture.pretrained.hub) || self.architecture.pretrained.hub == oldSelf.architecture.pretrained.hub) && has(self.architecture.pretrained.revision) == has(oldSelf.architecture.pretrained.revision) && (!has(self.architecture.pretrained.revision) || self.architecture.pretrained.revision == oldSelf.architecture.pretrained.revision) && has(self.architecture.pretrained.quantize) == has(oldSelf.architecture.pretrained.quantize) && (!has(self.architecture.pretrained.quantize) || self.architecture.pretrained.quantize == oldSelf.architecture.pretrained.quantize) && has(self.architecture.pretrained.claim) == has(oldSelf.architecture.pretrained.claim) && (!has(self.architecture.pretrained.claim) || self.architecture.pretrained.claim == oldSelf.architecture.pretrained.claim) && has(self.architecture.pretrained.lora) == has(oldSelf.architecture.pretrained.lora) && (!has(self.architecture.pretrained.lora) || self.architecture.pretrained.lora == oldSelf.architecture.pretrained.lora)) : (has(self.architecture) == has(oldSelf.architecture) && (!has(self.architecture) || self.architecture == oldSelf.architecture))"
+                - rule: "(has(self.architecture) && has(self.architecture.pretrained)) && (has(oldSelf.architecture) && has(oldSelf.architecture.pretrained)) ? (has(self.architecture.from) == has(oldSelf.architecture.from) && (!has(self.architecture.from) || self.architecture.from == oldSelf.architecture.from) && has(self.architecture.pretrained.hub) == has(oldSelf.architecture.pretrained.hub) && (!has(self.architecture.pretrained.hub) || self.architecture.pretrained.hub == oldSelf.architecture.pretrained.hub) && has(self.architecture.pretrained.revision) == has(oldSelf.architecture.pretrained.revision) && (!has(self.architecture.pretrained.revision) || self.architecture.pretrained.revision == oldSelf.architecture.pretrained.revision) && has(self.architecture.pretrained.quantize) == has(oldSelf.architecture.pretrained.quantize) && (!has(self.architecture.pretrained.quantize) || self.architecture.pretrained.quantize == oldSelf.architecture.pretrained.quantize) && has(self.architecture.pretrained.claim) == has(oldSelf.architecture.pretrained.claim) && (!has(self.architecture.pretrained.claim) || self.architecture.pretrained.claim == oldSelf.architecture.pretrained.claim) && has(self.architecture.pretrained.lora) == has(oldSelf.architecture.pretrained.lora) && (!has(self.architecture.pretrained.lora) || self.architecture.pretrained.lora == oldSelf.architecture.pretrained.lora) && has(self.architecture.pretrained.adapter) == has(oldSelf.architecture.pretrained.adapter) && (!has(self.architecture.pretrained.adapter) || self.architecture.pretrained.adapter == oldSelf.architecture.pretrained.adapter)) : (has(self.architecture) == has(oldSelf.architecture) && (!has(self.architecture) || self.architecture == oldSelf.architecture))"
                   message: "architecture cannot be changed once set. Weights fit one architecture only: create a new Model for another one."
                   fieldPath: .architecture
                 - rule: "!(has(self.architecture) && has(self.architecture.pretrained)) || !(has(oldSelf.architecture) && has(oldSelf.architecture.pretrained)) || has(self.data) == has(oldSelf.data)"
@@ -3664,6 +3774,60 @@ spec:
                           - path
                           - bytes
                           - digest
+                    adapter:
+                      description: The files of architecture.pretrained.adapter.
+                      type: object
+                      properties:
+                        commit:
+                          description: Commit of the repository. Absent for a claim.
+                          type: string
+                          maxLength: 64
+                        files:
+                          minItems: 2
+                          maxItems: 2
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              path:
+                                type: string
+                                minLength: 1
+                                maxLength: 128
+                                description: Path in the repository.
+                              bytes:
+                                type: integer
+                                minimum: 0
+                                description: Size in bytes.
+                                format: int64
+                              digest:
+                                type: string
+                                maxLength: 72
+                                pattern: ^(sha256:[0-9a-f]{64}|gitsha1:[0-9a-f]{40})$
+                                description: SHA-256 of the file, or its object name in git if the hub does not list that.
+                            required:
+                              - path
+                              - bytes
+                              - digest
+                          description: Its settings and its weights.
+                        rank:
+                          type: integer
+                          minimum: 1
+                          maximum: 128
+                          description: The highest rank of its matrices.
+                          format: int32
+                        targetModules:
+                          minItems: 1
+                          maxItems: 16
+                          type: array
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 64
+                          description: The linear layers that it adapts.
+                      required:
+                        - files
+                        - rank
+                        - targetModules
                     base:
                       description: The version with these files. Absent until most validators have it.
                       type: object

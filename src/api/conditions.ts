@@ -303,6 +303,8 @@ export const REASONS = {
   BackupExists: 'BackupExists',
   /** Training has stopped at a plateau, since learning.earlyStopping is set. */
   EarlyStopped: 'EarlyStopped',
+  /** Training has ended after learning.epochs, and its result is certified. */
+  EpochsCompleted: 'EpochsCompleted',
   /** Training has stopped for good, since all steps of learning.privacy are spent. */
   PrivacyBudgetSpent: 'PrivacyBudgetSpent',
   /** A job is not trained, since more work would not be paid now. */

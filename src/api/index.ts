@@ -35,10 +35,13 @@ export * from './model/model.ts';
 export { DEFAULT_OPTIMIZER, HEAD_OPTIMIZER, stepSizeOf } from './model/optimizer.ts';
 export { LayerRange, MAX_STAGES } from './model/pipeline.ts';
 export {
+  type AdapterPin,
+  ALL_LINEAR,
   BaseVersion,
   DEFAULT_HUB,
   LayerSizes,
   type Lora,
+  MAX_LORA_RANK,
   MAX_PRETRAINED_FILES,
   type PinnedFile,
   type Pretrained,

@@ -22,6 +22,11 @@ function rangesOf(spec: ModelSpec): Readonly<Record<string, Range>> {
   const { learning, data, versions, shards } = spec;
   return {
     'learning.batchSize': { value: learning.batchSize, max: 256 },
+    'learning.batchSize times gradientAccumulationSteps': {
+      value: learning.gradientAccumulationSteps && loraSettingsOf(spec).batchSize,
+      max: 256,
+    },
+    'architecture.pretrained.lora.maxLength': { value: spec.architecture.pretrained?.lora?.maxLength, max: 512 },
     'learning.localSteps': { value: learning.localSteps, max: 200 },
     'learning.waitMilliseconds': { value: learning.waitMilliseconds, min: 20, max: 60_000 },
     'learning.checkpointSeconds': { value: learning.checkpointSeconds, min: 5 },
@@ -65,6 +70,8 @@ export function jobProblems(spec: ModelSpec, policy: SpecPolicy | undefined): re
       'data.partition: own cannot be used in a job, since the result would reveal private rows: use shared data.',
     architecture.pretrained?.endpoint !== undefined &&
       'architecture.pretrained.endpoint cannot be used in a job: remove it.',
+    learning.epochs !== undefined &&
+      'learning.epochs cannot be used in a job, whose budget sets its length: remove it.',
     learning.earlyStopping !== undefined &&
       'learning.earlyStopping cannot be used in a job: set learning.target, or cancel the job.',
     everyAgeOf(spec) < leastAge &&

@@ -84,6 +84,8 @@ export interface Updated {
   readonly unused?: number;
   /** With `learning.audit`: no claim was made, so the update earns nothing. */
   readonly isUnclaimed?: true;
+  /** With `learning.epochs`: they are over, and the weights have settled with this update or an earlier one. */
+  readonly end?: 'now' | 'earlier';
   /** With `learning.weighByRows`: the number of training rows. */
   readonly rows?: number;
 }

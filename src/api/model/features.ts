@@ -13,6 +13,7 @@ const features = {
   privacy: { title: 'privacy', path: 'learning.privacy' },
   audits: { title: 'audits', path: 'learning.audit' },
   lora: { title: 'LoRA', path: 'architecture.pretrained.lora' },
+  adapter: { title: 'existing adapter', path: 'architecture.pretrained.adapter' },
   pipeline: { title: 'pipeline', path: 'pipeline' },
   quantization: { title: 'quantization', path: 'architecture.pretrained.quantize' },
   compression: { title: 'compression', path: 'learning.compression' },
@@ -67,6 +68,23 @@ export const PAIRS: readonly Pair[] = [
     says: 'serving.receipts always cannot be used with architecture.pretrained.quantize, which has no exact arithmetic: remove one of them.',
     onRequest:
       'is quantized, which has no exact arithmetic and gives no receipts. Create a Model without architecture.pretrained.quantize.',
+  },
+  {
+    of: ['receipts', 'adapter'],
+    is: 'refused',
+    says: 'serving.receipts always cannot be used with architecture.pretrained.adapter, which no receipt names: remove one of them.',
+    onRequest:
+      'has an existing adapter, which no receipt names. Merge it with murmur pull --merge, and serve the result.',
+  },
+  {
+    of: ['adapter', 'agreement'],
+    is: 'refused',
+    says: 'architecture.pretrained.adapter cannot be used in a joint network: merge it into the base with murmur pull --merge.',
+  },
+  {
+    of: ['adapter', 'job'],
+    is: 'refused',
+    says: 'architecture.pretrained.adapter cannot be used in a job: merge it into the base with murmur pull --merge.',
   },
   {
     of: ['pipeline', 'agreement'],

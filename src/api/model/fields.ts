@@ -1,6 +1,7 @@
 /** What each field of a Model's spec affects. The schemas define types and defaults. See ADR 52. */
 import { isWebUrl } from '../grants.ts';
 import { fieldAt } from '../rules.ts';
+import { ALL_LINEAR } from './pretrained.ts';
 
 /** Oldest first. */
 export const RELEASES = ['0.1.0', '0.2.0', '0.3.0', '0.4.0'] as const;
@@ -78,7 +79,8 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   }),
   'architecture.from.url': agreed('0.1.0', FILE_URL),
   'architecture.from.claim': { since: '0.1.0', ...CLAIM, instead: 'use architecture.from.url' },
-  'architecture.pretrained': agreed('0.3.0', { fields: ['hub', 'revision', 'quantize'] }),
+  'architecture.pretrained': agreed('0.3.0', { fields: ['hub', 'revision'] }),
+  'architecture.pretrained.quantize': agreed('0.3.0', { newValues: { '0.4.0': oneOf(['int4']) } }),
   'architecture.pretrained.claim': { since: '0.3.0', ...CLAIM, instead: 'use architecture.pretrained.hub' },
   'architecture.pretrained.endpoint': agreed('0.3.0', { views: [] }),
   'architecture.pretrained.tokenSecretRef': {
@@ -87,7 +89,14 @@ const TABLE: Readonly<Record<string, SpecField>> = {
     sentTo: ['architecture.pretrained.endpoint', 'architecture.pretrained.hub'],
     instead: 'use a repository that needs no token',
   },
-  'architecture.pretrained.lora': agreed('0.3.0', { fields: ['rank', 'alpha', 'targetModules'] }),
+  'architecture.pretrained.lora': agreed('0.3.0', { fields: ['rank', 'alpha'] }),
+  'architecture.pretrained.lora.targetModules': agreed('0.3.0', {
+    newValues: { '0.4.0': (targets) => Array.isArray(targets) && targets.includes(ALL_LINEAR) },
+  }),
+  'architecture.pretrained.lora.maxLength': agreed('0.4.0'),
+  // features.ts refuses it in agreements and jobs.
+  'architecture.pretrained.adapter': agreed('0.4.0', { views: ORIGIN, fields: ['hub', 'revision', 'ignoreBaseName'] }),
+  'architecture.pretrained.adapter.claim': { since: '0.4.0', ...CLAIM },
 
   data: agreed('0.1.0', { fields: ['shape', 'label', 'classes', 'scale'] }),
   'data.source': agreed('0.1.0', { views: ORIGIN, fields: ['builtin'] }),
@@ -132,8 +141,12 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'learning.explicit': agreed('0.4.0'),
   // It decides only when steps are taken.
   'learning.pace': agreed('0.4.0', { views: [], olderReaders: 'ignore' }),
+  'learning.epochs': agreed('0.4.0'),
+  'learning.gradientAccumulationSteps': agreed('0.4.0'),
   'learning.weighByRows': agreed('0.4.0'),
   'learning.optimizer': agreed('0.1.0', { fields: ['name', 'learningRate', 'decaySteps'] }),
+  'learning.optimizer.warmupSteps': agreed('0.4.0'),
+  'learning.optimizer.schedule': agreed('0.4.0'),
   'learning.optimizer.explicit': agreed('0.4.0'),
   // The default optimizer has momentum. Steps without it minimise the same loss.
   'learning.optimizer.momentum': agreed('0.2.0', { olderReaders: 'ignore' }),

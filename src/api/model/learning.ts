@@ -174,6 +174,12 @@ export const learning = withRules(
       .default(GENERAL_DEFAULTS.batchSize)
       .meta(UNSTORED_DEFAULT)
       .describe('Number of rows in a training step. Default: 32; with LoRA 1 for generation, else 16.'),
+    gradientAccumulationSteps: integer(1, 1024)
+      .optional()
+      .describe('For LoRA. A training step adds up the gradients of this many batches. Default: 1.'),
+    epochs: integer(1, 10_000)
+      .optional()
+      .describe('For LoRA. Training ends after this many passes of the fleet over the rows. Default: it goes on.'),
     explicit: explicit('batchSize', 'localSteps'),
     checkpointSeconds: integer(1, 3600)
       .default(WITNESS_DEFAULTS.checkpointSeconds)

@@ -36,6 +36,7 @@ export interface LoraSettings {
   /** Gradients are clipped to this norm. */
   readonly maxNorm: number;
   readonly weightDecay: number;
+  /** The rows of a step, in all accumulated batches. They are computed in micro-batches that fit into memory. */
   readonly batchSize: number;
   readonly localSteps: number;
   readonly everyAge: number;
@@ -53,7 +54,7 @@ export function loraSettingsOf({ task, learning, data, versions }: LoraSpec): Lo
     momentum: Number(momentum),
     maxNorm: Number(maxVelocity),
     weightDecay: Number(weightDecay),
-    batchSize: chosen(learning, 'batchSize') ?? defaults.batchSize,
+    batchSize: (chosen(learning, 'batchSize') ?? defaults.batchSize) * (learning.gradientAccumulationSteps ?? 1),
     localSteps: chosen(learning, 'localSteps') ?? defaults.localSteps,
     everyAge: (versions && chosen(versions, 'everyAge')) ?? EVERY_AGE,
     testRows: data && chosenTestRows(data.split),

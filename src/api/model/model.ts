@@ -11,6 +11,7 @@ import { data, type ModelData } from './data.ts';
 import { explicit, GENERAL_DEFAULTS } from './explicit.ts';
 import { featureRules } from './features.ts';
 import { learning } from './learning.ts';
+import { loraRules } from './lora-rules.ts';
 import { METRIC_NAMES, type MetricName, TASK_NAMES } from './metrics.ts';
 import { pipeline, pipelineRules } from './pipeline.ts';
 import { pretrainedStatus } from './pretrained.ts';
@@ -112,6 +113,7 @@ export const ModelSpec = withRules(
     },
     ...taskRules,
     ...pretrainedRules,
+    ...loraRules,
     ...schemaRules,
     ...privacyRules,
     rowWeightsRule,

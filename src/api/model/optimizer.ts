@@ -43,6 +43,15 @@ const fields = z.object({
       'Decoupled weight decay, as in AdamW and Keras: each step multiplies the weights, except biases and those of normalization ' +
         'layers, by 1 - learningRate * weightDecay. Default: "0".',
     ),
+  warmupSteps: integer(0, 1_000_000_000)
+    .optional()
+    .describe('For LoRA. The learning rate rises linearly during this many steps. Default: 0.'),
+  schedule: z
+    .enum(['linear', 'cosine'])
+    .optional()
+    .describe(
+      'For LoRA. How the learning rate falls to zero, from the end of the warm-up to that of learning.epochs or learning.privacy.steps. Default: it stays.',
+    ),
   decaySteps: integer(1, 1_000_000_000)
     .optional()
     .describe(

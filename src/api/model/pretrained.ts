@@ -4,17 +4,72 @@ import { exactlyOne, integer, text, withRules } from '../rules.ts';
 
 export const DEFAULT_HUB = 'https://huggingface.co';
 
+/** As a target of LoRA, it stands for all linear layers but the head. */
+export const ALL_LINEAR = 'all-linear';
+export const MAX_LORA_RANK = 128;
+const REPOSITORY = /^[A-Za-z0-9][-._A-Za-z0-9]*(\/[A-Za-z0-9][-._A-Za-z0-9]*)?$/;
+
 const lora = z.object({
-  rank: integer(1, 128).describe('Rank of the adapters, r in peft.'),
+  rank: integer(1, MAX_LORA_RANK).describe('Rank of the adapters, r in peft.'),
   alpha: integer(1, 1024).optional().describe('Adapters are scaled by alpha / rank. Default: twice the rank.'),
   targetModules: z
     .array(z.string().min(1).max(64))
     .min(1)
     .max(16)
     .optional()
-    .describe('Linear layers that get adapters, by the end of their names, as in peft. Default: as in peft.'),
+    .describe(
+      'Linear layers that get adapters, by the end of their names, as in peft, or [all-linear]. Default: as in peft.',
+    ),
+  maxLength: integer(8, 32_768)
+    .optional()
+    .describe(
+      'For task: generation. Tokens of a row in training. Longer chats are truncated, and longer texts are split. Default: 512 for chats, and 128 for texts.',
+    ),
 });
 export type Lora = z.output<typeof lora>;
+
+const adapter = withRules(
+  z.object({
+    hub: text(
+      REPOSITORY,
+      200,
+      'architecture.pretrained.adapter.hub must be the name of a repository, such as team/support-lora.',
+    )
+      .optional()
+      .describe('A repository on the hub. It is read with the endpoint and the token of the base.'),
+    revision: z
+      .string()
+      .min(1)
+      .max(128)
+      .optional()
+      .describe('Branch, tag or commit of the repository. It is resolved once. Default: main.'),
+    claim: z
+      .object({
+        claimName: objectName('architecture.pretrained.adapter.claim.claimName').describe('The PersistentVolumeClaim.'),
+        path: filePath('architecture.pretrained.adapter.claim.path', 'adapters/support')
+          .optional()
+          .describe('Path of the folder with adapter_config.json in the volume. Default: the root of the volume.'),
+      })
+      .optional()
+      .describe(
+        'A folder that peft or murmur pull has written, in a PersistentVolumeClaim that all validators can mount.',
+      ),
+    ignoreBaseName: z
+      .boolean()
+      .optional()
+      .describe(
+        'true: accepts an adapter that names another base, such as a renamed copy. Shapes must still fit. Default: false.',
+      ),
+  }),
+  [
+    exactlyOne(['hub', 'claim'], 'architecture.pretrained.adapter must set exactly one of hub and claim.'),
+    {
+      cel: 'has(self.hub) || !has(self.revision)',
+      says: 'architecture.pretrained.adapter takes revision only with hub: remove it.',
+      holds: (self) => self.hub !== undefined || self.revision === undefined,
+    },
+  ],
+);
 
 /** The key is a file name in every pod of the network. Its content goes to the endpoint, so it must not be a private key. */
 const tokenKey = withRules(
@@ -36,7 +91,7 @@ const tokenKey = withRules(
 export const pretrained = withRules(
   z.object({
     hub: text(
-      /^[A-Za-z0-9][-._A-Za-z0-9]*(\/[A-Za-z0-9][-._A-Za-z0-9]*)?$/,
+      REPOSITORY,
       200,
       'architecture.pretrained.hub must be the name of a repository, such as sentence-transformers/all-MiniLM-L6-v2.',
     )
@@ -71,8 +126,16 @@ export const pretrained = withRules(
       })
       .optional()
       .describe('An access token of the hub, for gated and private repositories. It can be changed.'),
-    quantize: z.enum(['int8']).optional().describe('Serves the linear layers with 8-bit weights. Needs onnxruntime.'),
+    quantize: z
+      .enum(['int8', 'int4'])
+      .optional()
+      .describe('Serves the linear layers with 8-bit or mostly 4-bit weights. Needs onnxruntime.'),
     lora: lora.optional().describe('Trains LoRA adapters. Without it, only a head is trained on frozen embeddings.'),
+    adapter: adapter
+      .optional()
+      .describe(
+        'An existing LoRA adapter in the format of peft. It is served, and with lora, training starts from it.',
+      ),
   }),
   [
     exactlyOne(['hub', 'claim'], 'architecture.pretrained must set exactly one of hub and claim.'),
@@ -99,11 +162,20 @@ const pinnedFile = z.object({
 });
 export type PinnedFile = z.output<typeof pinnedFile>;
 
+const adapterPin = z.object({
+  commit: z.string().max(64).exactOptional().describe('Commit of the repository. Absent for a claim.'),
+  files: z.array(pinnedFile).min(2).max(2).describe('Its settings and its weights.'),
+  rank: z.int().min(1).max(MAX_LORA_RANK).describe('The highest rank of its matrices.'),
+  targetModules: z.array(z.string().min(1).max(64)).min(1).max(16).describe('The linear layers that it adapts.'),
+});
+export type AdapterPin = z.output<typeof adapterPin>;
+
 /** The exact files of a pretrained model. Validators accept no others. */
 export const PretrainedPin = z.object({
   commit: z.string().max(64).exactOptional().describe('Commit of the repository. Absent for a claim.'),
   license: z.string().max(64).exactOptional().describe('License that the model card names.'),
   files: z.array(pinnedFile).min(1).max(MAX_PRETRAINED_FILES).describe('The files that are used, sorted by path.'),
+  adapter: adapterPin.exactOptional().describe('The files of architecture.pretrained.adapter.'),
 });
 export type PretrainedPin = z.output<typeof PretrainedPin>;
 
@@ -147,6 +219,13 @@ export const pretrainedStatus = z.object({
 export type PretrainedStatus = z.output<typeof pretrainedStatus>;
 
 /** The files that a status has pinned. */
-export function pinOf({ commit, license, files }: PretrainedStatus = {}): PretrainedPin | undefined {
-  return files && { ...(commit === undefined ? {} : { commit }), ...(license === undefined ? {} : { license }), files };
+export function pinOf({ commit, license, files, adapter }: PretrainedStatus = {}): PretrainedPin | undefined {
+  return (
+    files && {
+      ...(commit === undefined ? {} : { commit }),
+      ...(license === undefined ? {} : { license }),
+      files,
+      ...(adapter && { adapter }),
+    }
+  );
 }

@@ -38,6 +38,7 @@ const normalReasons: ReadonlySet<string> = new Set<string>([
   REASONS.Drained,
   REASONS.BelowTarget,
   REASONS.TargetReached,
+  REASONS.EpochsCompleted,
   REASONS.PrivacyBudgetSpent,
   REASONS.JobPaused,
   REASONS.NoVersion,

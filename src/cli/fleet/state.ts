@@ -70,6 +70,8 @@ export interface ModelLine {
   readonly privacy?: Readonly<Record<'epsilon' | 'delta' | 'steps' | 'spentEpsilon' | 'spentSteps', number>>;
   /** Set once validators have taken all of these steps. */
   readonly budgetSpent?: true;
+  /** Set once training has ended after `learning.epochs`. */
+  readonly epochsCompleted?: true;
   /** The certified version that answers requests for predictions. */
   readonly servedVersion?: {
     readonly cid: string;
@@ -234,6 +236,7 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
     improving: improving === 'Unknown' ? undefined : improving === 'True',
     earlyStopped: isStopped || undefined,
     privacy: privacyOf(model),
+    epochsCompleted: findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.EpochsCompleted || undefined,
     budgetSpent: findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.PrivacyBudgetSpent || undefined,
     servedVersion: served && {
       cid: served.cid,

@@ -176,7 +176,8 @@ function versionText({ version, servingOnly }: ModelLine): string {
 }
 
 /** Undefined unless training has stopped helping, or has ended. */
-export function plateauText({ improving, earlyStopped, budgetSpent }: ModelLine): string | undefined {
+export function plateauText({ improving, earlyStopped, budgetSpent, epochsCompleted }: ModelLine): string | undefined {
+  if (epochsCompleted) return 'epochs completed';
   if (budgetSpent) return 'privacy budget spent';
   if (improving !== false) return undefined;
   return earlyStopped ? 'stopped early' : 'no longer improving';

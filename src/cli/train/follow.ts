@@ -40,7 +40,8 @@ export const followTraining = (connection: Connection, model: Model, timeout: nu
     'training',
     io,
     (report) => untilDone(connection, model, timeout, report, io),
-    ({ status }) => `no longer improves after ${plural(status?.updates ?? 0, 'update')}`,
+    ({ spec, status }) =>
+      `${spec.learning.epochs === undefined ? 'no longer improves' : 'has ended'} after ${plural(status?.updates ?? 0, 'update')}`,
   );
 
 async function untilDone(
@@ -107,6 +108,8 @@ function isDone(model: Model): boolean {
   const hasReadFile = findCondition(model, MODEL_CONDITIONS.Ready)?.status === 'True' && Boolean(model.status?.updates);
   if (model.spec.data?.ownFiles !== undefined && !hasReadFile) return false;
   if (learning?.reason === REASONS.TargetReached || learning?.reason === REASONS.PrivacyBudgetSpent) return true;
+  if (model.spec.learning.epochs !== undefined)
+    return learning?.reason === REASONS.EpochsCompleted || learning?.reason === REASONS.EarlyStopped;
   return improving === undefined || improving.reason === REASONS.Plateau;
 }
 

@@ -52,11 +52,7 @@ export async function follow(connection: Connection, wanted: FollowOptions, io: 
       const hasEnded = stoppedAt !== undefined && io.now() - stoppedAt >= SETTLE_MS;
       show(seen.state, missing.length === 0 || hasEnded);
       if (missing.length === 0) return seen.state;
-      if (hasEnded)
-        throw stoppedError(
-          missing,
-          stoppedShort(seen.state, wanted).some(({ budgetSpent }) => budgetSpent),
-        );
+      if (hasEnded) throw stoppedError(missing, stoppedShort(seen.state, wanted));
       if (io.now() - advancedAt >= wanted.timeout)
         throw timeoutError(missing, seen.state.problems, elapsed, connection.namespace);
     } else {
@@ -123,13 +119,13 @@ function inLines(io: Io): Show {
 const sameProblem = (a: Problem, b: Problem): boolean =>
   a.kind === b.kind && a.name === b.name && a.reason === b.reason;
 
-const stoppedError = (missing: readonly string[], isBudgetSpent: boolean): CommandError =>
+const stoppedError = (missing: readonly string[], stopped: FleetState['models']): CommandError =>
   failed(
     `Training has ended below the target: ${missing.join('; ')}.`,
     'Everything keeps running, and the model can be used. Change learning.target, or ' +
-      (isBudgetSpent
+      (stopped.some(({ budgetSpent }) => budgetSpent)
         ? 'create a new Model with more rows or a larger epsilon.'
-        : 'train on with a larger learning.earlyStopping.patience.'),
+        : `train on with a larger learning.${stopped.some(({ epochsCompleted }) => epochsCompleted) ? 'epochs' : 'earlyStopping.patience'}.`),
   );
 
 function timeoutError(

@@ -24,8 +24,11 @@ export function missingOf(state: FleetState, names: ObjectNames): readonly strin
 /** The models that cannot reach their targets, because training has stopped early or at the privacy budget. */
 export const stoppedShort = (state: FleetState, names: ObjectNames): readonly ModelLine[] =>
   state.models.filter(
-    ({ name, target, earlyStopped, budgetSpent, converged }) =>
-      names.models.includes(name) && target !== undefined && (earlyStopped || budgetSpent) && !converged,
+    ({ name, target, earlyStopped, budgetSpent, epochsCompleted, converged }) =>
+      names.models.includes(name) &&
+      target !== undefined &&
+      (earlyStopped || budgetSpent || epochsCompleted) &&
+      !converged,
   );
 
 function missingOfModel(state: FleetState, name: string): string | undefined {

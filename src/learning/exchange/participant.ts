@@ -93,7 +93,7 @@ export class Participant {
       this.own.age += steps;
       this.#loss = loss;
       strategy.trained(this.own, steps);
-      this.#isAsTrained = true;
+      this.#isAsTrained = steps > 0;
     }
     return { age: this.own.age, loss: this.#loss };
   }

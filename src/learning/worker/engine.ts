@@ -36,6 +36,7 @@ import { Baseline } from './baseline.ts';
 import { BestWeights } from './best-weights.ts';
 import { calibrationOf } from './calibrate.ts';
 import { type EngineRows, engineRowsOf } from './engine-rows.ts';
+import { untilLastEpoch } from './epoch-steps.ts';
 import { analysisOf } from './error-analysis.ts';
 import { Evaluator } from './evaluator.ts';
 import { fullOversight } from './oversight.ts';
@@ -116,9 +117,11 @@ export class Engine {
     this.#audits = audits;
     this.audit = typeof auditing === 'object' ? { unaudited: auditing } : audits && { terms: audits.terms };
     const context = { model, compiled, rows: this.#trainingRows };
-    this.#steps =
+    const steps =
       privateSteps(context, { ...tables, ...(own && { own }) }, scaling) ??
       (audits ? auditedSteps(context, audits, oversight.firstClaimedAge) : plainSteps(context));
+    const { lastAge } = prepared;
+    this.#steps = lastAge ? untilLastEpoch(steps, () => lastAge(this.#trainingRows.partition.of)) : steps;
     this.#baseline =
       prepared.copy &&
       new Baseline({
@@ -197,7 +200,11 @@ export class Engine {
     const updated = this.#steps.update(() => this.#participant.update(), leased);
     this.#baseline?.follow(updated.age);
     // Without steps, the age at which the next validation is due may never come.
-    this.#validation?.observe(this.#participant.average, updated.age, updated.unused !== undefined && leased === 0);
+    this.#validation?.observe(
+      this.#participant.average,
+      updated.age,
+      updated.end === 'now' || (updated.unused !== undefined && leased === 0),
+    );
     return updated;
   }
 

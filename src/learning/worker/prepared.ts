@@ -71,6 +71,8 @@ export interface Prepared {
   readonly input?: ModelInput;
   /** Default: fullOversight. */
   readonly oversight?: Oversight;
+  /** With `learning.epochs`: the age at which training ends in a fleet of this size. */
+  readonly lastAge?: (validators: number) => number;
 }
 
 export function closeTables({ shared, own }: Tables): void {

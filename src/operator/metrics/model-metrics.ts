@@ -1,6 +1,6 @@
 import { findCondition, isTraining, isTrue, METRIC_NAMES, type ModelStatus, modelUid } from '../../api/index.ts';
 import type { Model } from '../kinds.ts';
-import { isEarlyStopped } from '../model/improving.ts';
+import { isEarlyStopped, whyPaused } from '../model/improving.ts';
 import { worstMetrics } from '../model/measurements.ts';
 import { reportingVotes } from '../model/reporting-votes.ts';
 import { convergence } from '../model/status.ts';
@@ -77,7 +77,7 @@ export function modelMetrics(gauges: Gauges) {
   );
   const earlyStopped = ofAll(
     'murmuration_model_early_stopped_bool',
-    '1 if training is paused by learning.earlyStopping, else 0.',
+    '1 if training is paused by learning.earlyStopping or learning.epochs, else 0.',
   );
   const unmet = gauges.facts({ name: 'murmuration_model_unmet_condition', help: `Models' ${UNMET_HELP}` }, OF_MODEL, [
     'condition',
@@ -139,7 +139,7 @@ export function modelMetrics(gauges: Gauges) {
       const improving = findCondition({ status }, 'Improving');
       const isCompared = improving !== undefined && improving.status !== 'Unknown';
       show(plateau, labels, isCompared ? Number(improving.status === 'False') : undefined);
-      show(earlyStopped, labels, Number(isEarlyStopped(model, improving)));
+      show(earlyStopped, labels, Number(isEarlyStopped(model, improving) || whyPaused(model) === 'EpochsCompleted'));
       show(versionUpdates, labels, version?.age);
       show(versionTime, labels, version === undefined ? undefined : Date.parse(version.certifiedAt) / 1000);
       for (const showMore of ofFeatures) showMore(show, labels, { ...model, status });

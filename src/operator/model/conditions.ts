@@ -16,7 +16,7 @@ import { differingData } from './data-status.ts';
 import { shardCountOf } from './division.ts';
 import type { Findings } from './findings.ts';
 import { heldOutCondition } from './held-out-status.ts';
-import { EARLY_STOPPED, isEarlyStopped, JOB_PAUSED } from './improving.ts';
+import { EARLY_STOPPED, EPOCHS_COMPLETED, isEarlyStopped, JOB_PAUSED } from './improving.ts';
 import type { ModelPart } from './part.ts';
 import { notStored, reportedProblem } from './pretrained-condition.ts';
 import { reportingVotes } from './reporting-votes.ts';
@@ -160,6 +160,8 @@ function learningCondition(found: Findings, parts: readonly ModelPart[]): Desire
   }
   const [ended] = parts.flatMap((part) => part.whyEnded?.(found) ?? []);
   if (ended !== undefined) return ended;
+  if (reports.every(({ report }) => report.hasEnded))
+    return falseCondition('Learning', REASONS.EpochsCompleted, EPOCHS_COMPLETED);
   const growing = reports.filter(({ trainedAt }) => trainedAt !== undefined && now - trainedAt < STUCK_MS).length;
   if (growing > 0)
     return trueCondition(

@@ -19,6 +19,8 @@ import type { RecentReport } from './world.ts';
 export const BUDGET_SPENT =
   'Training has stopped because the budget of learning.privacy is spent. Validators still merge, vote and serve.';
 
+export const EPOCHS_COMPLETED = 'Training has ended after learning.epochs. To train on, also on new rows, raise it.';
+
 export const JOB_PAUSED =
   'Jobs are trained only while the work is paid. See status.chain.jobs of the Network, and condition Audited of the Model.';
 
@@ -72,8 +74,11 @@ export const isEarlyStopped = (
 ): boolean => spec.learning.earlyStopping !== undefined && improving?.reason === REASONS.Plateau;
 
 /** Why validators have paused the training of a Model, according to its status; undefined if they have not. */
-export function whyPaused(model: Model): 'TargetReached' | 'EarlyStopped' | 'PrivacyBudgetSpent' | undefined {
-  if (findCondition(model, 'Learning')?.reason === REASONS.PrivacyBudgetSpent) return REASONS.PrivacyBudgetSpent;
+export function whyPaused(
+  model: Model,
+): 'TargetReached' | 'EarlyStopped' | 'EpochsCompleted' | 'PrivacyBudgetSpent' | undefined {
+  const reason = findCondition(model, 'Learning')?.reason;
+  if (reason === REASONS.PrivacyBudgetSpent || reason === REASONS.EpochsCompleted) return reason;
   if (isTrainingStopped(model, model.status ?? {})) return REASONS.TargetReached;
   return isEarlyStopped(model, findCondition(model, 'Improving')) ? REASONS.EarlyStopped : undefined;
 }

@@ -8,7 +8,7 @@ import {
   type ValidatorNodeStatus,
 } from '../../api/index.ts';
 import { defined } from '../../base/index.ts';
-import { BUDGET_SPENT, EARLY_STOPPED, JOB_PAUSED } from '../model/improving.ts';
+import { BUDGET_SPENT, EARLY_STOPPED, EPOCHS_COMPLETED, JOB_PAUSED } from '../model/improving.ts';
 import { isFresh, type ReceivedReport, STUCK_MS } from '../network/received-report.ts';
 import {
   type DesiredCondition,
@@ -49,7 +49,7 @@ export type ModelNames = ReadonlyMap<string, string>;
 /** Why models are not being trained, by uid. */
 export type PausedModels = ReadonlyMap<
   string,
-  'TargetReached' | 'EarlyStopped' | 'PrivacyBudgetSpent' | 'NoData' | undefined
+  'TargetReached' | 'EarlyStopped' | 'EpochsCompleted' | 'PrivacyBudgetSpent' | 'NoData' | undefined
 >;
 
 /**
@@ -292,6 +292,8 @@ function learningCondition(world: NodeWorld, paused: PausedModels): DesiredCondi
   // Before the other cases, since a validator that has joined later never trains.
   if (pauses.every((why) => why !== undefined) && pauses.includes(REASONS.PrivacyBudgetSpent))
     return falseCondition('Learning', REASONS.PrivacyBudgetSpent, BUDGET_SPENT);
+  if (pauses.every((why) => why !== undefined) && pauses.includes(REASONS.EpochsCompleted))
+    return falseCondition('Learning', REASONS.EpochsCompleted, EPOCHS_COMPLETED);
   const trainedAt = received.trainedAt.size === 0 ? undefined : Math.max(...received.trainedAt.values());
   const isResting =
     models.some(({ isPaused }) => isPaused) && models.every(({ isPaused }, at) => isPaused ?? pauses[at]);

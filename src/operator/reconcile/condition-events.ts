@@ -24,6 +24,7 @@ const ASKED_FOR: ReadonlySet<string> = new Set<Reason>([
   'TargetReached',
   'Plateau',
   'EarlyStopped',
+  'EpochsCompleted',
   'PrivacyBudgetSpent',
   'JobPaused',
   'NoAgreement',

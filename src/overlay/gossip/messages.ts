@@ -103,6 +103,7 @@ const report = z.object({
         ownDataAge: count.exactOptional(),
         votingAge: count.exactOptional(),
         isDone: z.literal(true).exactOptional(),
+        hasEnded: z.literal(true).exactOptional(),
         isPaused: z.literal(true).exactOptional(),
         best: version.exactOptional(),
         pinned: version.exactOptional(),

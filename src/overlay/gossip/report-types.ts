@@ -91,6 +91,8 @@ export interface ModelReport {
   readonly votingAge?: number;
   /** Only from seats: their owner has spent the budget of `learning.privacy`, would stop early, or has finished a job. */
   readonly isDone?: true;
+  /** The steps of `learning.epochs` are taken, and a version was certified after them. */
+  readonly hasEnded?: true;
   /** The model of a job is not trained now, since the work would not be paid. */
   readonly isPaused?: true;
   /** The best version, as the newest certified one names it, or as the owner's validators have chosen it by `losses`. */

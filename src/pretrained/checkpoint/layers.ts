@@ -1,4 +1,4 @@
-import type { Lora } from '../../api/index.ts';
+import { ALL_LINEAR, type Lora } from '../../api/index.ts';
 import type { NamedTensor } from '../../codec/index.ts';
 import type { GraphBuilder, StoredTensor, Tensor, Value } from '../../graph/index.ts';
 import { malformed, PretrainedError } from '../errors.ts';
@@ -110,4 +110,5 @@ export class Layers {
   }
 }
 
-const matches = (module: string, target: string): boolean => module === target || module.endsWith(`.${target}`);
+const matches = (module: string, target: string): boolean =>
+  target === ALL_LINEAR || module === target || module.endsWith(`.${target}`);

@@ -11,6 +11,7 @@ import type { ValidatorContext } from '../start/context.ts';
 import type { Versions } from '../versions/versions.ts';
 import { earlyStopping } from './early-stopping.ts';
 import { buildEmbeddings } from './embeddings/build-embeddings.ts';
+import { epochsGate, withTrainedAge } from './epochs.ts';
 import { LearningCurves } from './learning-curves.ts';
 import { loadFiles, watchFiles } from './load-files.ts';
 import { ModelTask } from './model-task.ts';
@@ -70,7 +71,14 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
     log,
   });
   const plateau = earlyStopping(context, tasks, versions.stored);
-  const gate = allGates(() => [pause, plateau, ...services().flatMap((service) => service.gate ?? [])]);
+  const epochs = epochsGate({
+    task: (uid) => tasks.get(uid),
+    ages: (uid) => topology().ages(uid, overlay.peerId),
+    manifest: (uid) => versions.stored.newest(uid)?.manifest,
+    isAwaited: (uid) => topology().isAwaited(uid),
+    certifyAt: (uid, height) => versions.advance(uid, height),
+  });
+  const gate = allGates(() => [epochs, pause, plateau, ...services().flatMap((service) => service.gate ?? [])]);
   const pace = buildPace(context, { ...links, tasks, gate, trainers, isAtPlateau: plateau.isAtPlateau });
   const curves = new LearningCurves({
     file: state.curve,
@@ -88,6 +96,7 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
     pause,
     curves,
     isDone: gate.isDone,
+    modelReport: ({ uid }) => (epochs.hasEnded(uid) ? { hasEnded: true } : {}),
     loops: [
       { what: 'update learning curves', everyMs: LOOK_MS, run: () => curves.look() },
       { what: 'decide whether to pause training', everyMs: LOOK_MS, run: () => pause.look() },
@@ -149,7 +158,11 @@ function modelTaskOptions(
         onUnusable: () => metrics.checkpoints.inc({ model: name, outcome: 'unusable' }),
       }),
     split: buildSplits(context, () => versions.stored),
-    catchUp: (model, age, signal) => versions.catchUp(model, age, signal),
+    async catchUp(model, age, signal) {
+      const certified = await versions.catchUp(model, age, signal);
+      if (certified === undefined || model.spec.learning.epochs === undefined) return certified;
+      return withTrainedAge(certified, age, topology().ages(model.uid, overlay.peerId));
+    },
     async readBest(uid, signal) {
       const best = versions.stored.best(uid);
       return best && versions.stored.read(best.cid, signal);

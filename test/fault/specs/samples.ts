@@ -64,6 +64,14 @@ const withHub: Readonly<Record<string, unknown>> = {
 const withFolder = { ...withHub, architecture: { pretrained: { claim: { claimName: BROUGHT.claim } } } };
 const withToken = { ...withHub, 'architecture.pretrained.tokenSecretRef.name': BROUGHT.shapeless };
 const withLora = { ...withHub, 'architecture.pretrained.lora.rank': 8 };
+const withChats = {
+  task: 'generation',
+  architecture: { pretrained: { hub: 'birds/songs', lora: { rank: 8 } } },
+  data: { source: { configMap: { name: BROUGHT.configMap } } },
+  learning: { epochs: 3 },
+};
+const withAdapter = { ...withLora, 'architecture.pretrained.adapter': { hub: 'birds/owls' } };
+const withAdapterFolder = { ...withLora, 'architecture.pretrained.adapter': { claim: { claimName: BROUGHT.claim } } };
 
 /** A Model with differential privacy, whatever it was before. */
 const withPrivacy: Readonly<Record<string, unknown>> = {
@@ -86,6 +94,12 @@ const PRETRAINED: Readonly<Record<string, Sample>> = {
   'tokenSecretRef.key': { valid: ['read'], nonsense: ['a/b', '..', 'stake.key'], alongside: withToken },
   quantize: { valid: ['int8'], alongside: withHub },
   'lora.rank': { valid: [4], alongside: withHub },
+  'lora.maxLength': { valid: [4096], alongside: withChats },
+  'adapter.hub': { valid: ['birds/larks'], nonsense: ['a/b/c', '../up'], alongside: withAdapter },
+  'adapter.revision': { valid: ['v1.0'], nonsense: [''], alongside: withAdapter },
+  'adapter.ignoreBaseName': { valid: [true], alongside: withAdapter },
+  'adapter.claim.claimName': { valid: [BROUGHT.claim], nonsense: [NOTHING, 'a b'], alongside: withAdapterFolder },
+  'adapter.claim.path': { valid: ['adapters/owls'], nonsense: ['../up', '/abs'], alongside: withAdapterFolder },
   'lora.alpha': { valid: [32], alongside: withLora },
   'lora.targetModules': { valid: [['query', 'value']], nonsense: [[], ['']], alongside: withLora },
 };
@@ -417,6 +431,10 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   'Model.learning.optimizer.learningRate': decimalText,
   'Model.learning.optimizer.maxVelocity': { valid: ['0.5', '1000'], nonsense: ['0', '-1', ''] },
   'Model.learning.optimizer.momentum': { valid: ['0', '0.9'], nonsense: ['1', '0,9', ''] },
+  'Model.learning.epochs': { valid: [1], alongside: withChats },
+  'Model.learning.gradientAccumulationSteps': { valid: [4], alongside: withChats },
+  'Model.learning.optimizer.warmupSteps': { valid: [10], alongside: withChats },
+  'Model.learning.optimizer.schedule': { valid: ['cosine'], alongside: withChats },
   'Model.learning.optimizer.decaySteps': { valid: [2000] },
   'Model.learning.merge': { valid: ['mean'], nonsense: ['limited'], alongside: { 'learning.mergeLimit': undefined } },
   'Model.learning.mergeLimit': { valid: [5], alongside: { 'learning.merge': 'limited' } },

@@ -14,6 +14,7 @@ const USES: Readonly<Record<FeatureName, Values>> = {
   privacy: { 'learning.privacy.epsilon': '3', 'data.partition': 'own' },
   audits: { 'learning.audit': {} },
   lora: LORA,
+  adapter: { ...LORA, 'architecture.pretrained.adapter.hub': 'birds/owls' },
   pipeline: { ...LORA, pipeline: {} },
   quantization: { ...BASE, 'architecture.pretrained.quantize': 'int8' },
   compression: { 'learning.compression.partitions': 2 },
@@ -52,7 +53,9 @@ describe('the matrix of features', () => {
   });
 
   test('refuses the pairs that release 0.3.0 refuses', () => {
-    const released = cells.filter((cell) => !cell.includes('pace') && !cell.includes('trainers'));
+    const released = cells.filter(
+      (cell) => !cell.includes('pace') && !cell.includes('trainers') && !cell.includes('adapter'),
+    );
     expect(released.filter((cell) => refusals(cell).length > 0).map(String)).toEqual([
       ...['privacy,lora', 'privacy,pipeline', 'privacy,job', 'audits,pipeline'],
       ...['pipeline,receipts', 'pipeline,agreement', 'pipeline,job', 'quantization,receipts'],

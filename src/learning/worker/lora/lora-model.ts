@@ -30,6 +30,8 @@ export interface LoraModelOptions<Example> {
   readonly exampleOf: (row: Float32Array, label: number) => Example;
   readonly settings: LoraSettings;
   readonly decaySteps: number | undefined;
+  /** See Schedule.factor. Default: 1. */
+  readonly rateFactor?: (age: number, validators: number) => number;
   /** Gives the first weights, and must be seeded equally on all validators. */
   readonly random: Random;
 }
@@ -102,7 +104,9 @@ export class LoraModel<Example> implements Compiled {
     const { loss, weight, flat, embeddingNorm } = session.gradients(examples, this.#tensors);
     // Classes may have the weight 0.
     if (weight === 0) return 0;
-    const rate = rateAt(settings.learningRate(this.validators), decaySteps, age - 1);
+    const rate =
+      rateAt(settings.learningRate(this.validators), decaySteps, age - 1) *
+      (this.#options.rateFactor?.(age - 1, this.validators) ?? 1);
     const gain = this.task.lossName === 'crossEntropy' ? HEAD_GAIN.crossEntropy : HEAD_GAIN.other;
     const groups = this.layout.slots.map((slot) => ({
       ...slot,

@@ -57,7 +57,7 @@ export function loraOversight<Example>(model: LoraModel<Example>, plan: Evaluati
             const before = weights.slice();
             model.validators = validators();
             const result = train(weights, age);
-            guard.trained(before, weights);
+            if (result.steps > 0) guard.trained(before, weights);
             return result;
           },
         },

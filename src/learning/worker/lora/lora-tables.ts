@@ -1,4 +1,4 @@
-import { hasOwnProbe } from '../../../api/index.ts';
+import { hasOwnProbe, type Lora } from '../../../api/index.ts';
 import type { Tokenization } from '../../../base/index.ts';
 import {
   asOwn,
@@ -42,7 +42,7 @@ export interface LoraTables extends Tables {
 
 /** The token sequences of a language model. Their labels are the numbers of predicted tokens. @throws DataError */
 export async function decoderTables(
-  model: DecoderModel,
+  model: DecoderModel & Pick<Lora, 'maxLength'>,
   options: EngineOptions,
   context: ReadContext,
 ): Promise<LoraTables> {
@@ -61,7 +61,7 @@ export async function decoderTables(
 }
 
 async function sequenceTable(
-  model: DecoderModel,
+  model: DecoderModel & Pick<Lora, 'maxLength'>,
   conversations: ReturnType<typeof readConversations>,
   file: string,
   { tokenization, ...context }: ReadContext & { readonly tokenization: Tokenization },

@@ -33,6 +33,7 @@ import { LoraModel } from './lora-model.ts';
 import { loraOversight } from './lora-oversight.ts';
 import { decoderTables, encoderTables, type LoraTables } from './lora-tables.ts';
 import { trainThrough } from './remote-pipeline.ts';
+import { scheduleOf } from './schedule.ts';
 import { readTokens } from './token-rows.ts';
 
 type PreparedLora = Omit<Prepared, 'backend'>;
@@ -87,7 +88,7 @@ async function prepareDecoder(
     ...(port && {
       session: (network) => pipelineSession(network, model.hiddenSize, (pass) => trainThrough(port, pass)),
     }),
-    tables: await decoderTables(model, options, context),
+    tables: await decoderTables({ ...model, maxLength: lora.maxLength }, options, context),
     dimensions: model.hiddenSize,
     network: () => decoderNetwork(model, lora),
     task: generation,
@@ -140,6 +141,9 @@ async function assemble<Example>(
     const split = heldOutRows(withProgress(tables.shared, options), effective);
     if (isInheritedSplit(options.split) && !isInheritedSplit(split.summary.record)) throw new RowsChangedError();
     const task = kind.task(split.fitted);
+    const schedule = scheduleOf(spec.learning, settings, (validators) =>
+      spec.data.partition === 'own' ? (tables.own?.rows ?? split.train.length) : split.train.length / validators,
+    );
     const compiled = new LoraModel({
       network,
       session: kind.session?.(network) ?? (await loadAdapterSession(network, tables.longest, load)),
@@ -150,6 +154,7 @@ async function assemble<Example>(
       exampleOf: (row, label) => kind.exampleOf(row, label, task),
       settings,
       decaySteps: spec.learning.optimizer.decaySteps,
+      rateFactor: schedule.factor,
       random: seeded(seedOf(uid)),
     });
     const ownNotes = tables.own?.notes;
@@ -162,7 +167,15 @@ async function assemble<Example>(
       ...(ownNotes && { ownNotes }),
       ...(task.output.scaling && { targetScaling: task.output.scaling }),
     };
-    return { options: effective, tables, split, compiled, input, oversight: loraOversight(compiled, plan) };
+    return {
+      options: effective,
+      tables,
+      split,
+      compiled,
+      input,
+      oversight: loraOversight(compiled, plan),
+      ...(spec.learning.epochs && { lastAge: schedule.lastAge }),
+    };
   } catch (error) {
     closeTables(tables);
     throw error;

@@ -1,16 +1,23 @@
+import type { Lora } from '../../../api/index.ts';
 import { commonLength, TOKENIZATION, type Tokenization } from '../../../base/index.ts';
 import { BadInputError, type Conversation } from '../../../data/index.ts';
 import type { DecoderModel, TokenSequence } from '../../../pretrained/index.ts';
 import { allAssistantTurns, learnedTurns, type Masked } from './learned-turns.ts';
 
-/** Texts are split into pieces with this many predicted tokens. Short rows make short steps, and so frequent exchanges. */
+/** By default, texts are split into pieces with this many predicted tokens. Short rows make short steps, and so frequent exchanges. */
 export const PIECE_TOKENS = 128;
-/** Chats and prompts with completions cannot be split, and are truncated to this length. Memory grows with it. */
+/** Chats and prompts with completions cannot be split, and are by default truncated to this length. Memory grows with it. */
 const MAX_TOKENS = 512;
 
-type Tokenizing = Pick<DecoderModel, 'tokenizer' | 'chat' | 'answer' | 'endTokens' | 'contextLength'>;
+type Tokenizing = Pick<DecoderModel, 'tokenizer' | 'chat' | 'answer' | 'endTokens' | 'contextLength'> &
+  Pick<Lora, 'maxLength'>;
 
-export const maxTokensOf = ({ contextLength }: Tokenizing): number => Math.min(contextLength, MAX_TOKENS);
+export const maxTokensOf = ({ contextLength, maxLength = MAX_TOKENS }: Tokenizing): number =>
+  Math.min(contextLength, maxLength);
+
+/** The most predicted tokens in a piece of a text. */
+export const pieceTokensOf = (model: Tokenizing): number =>
+  Math.min(model.maxLength ?? PIECE_TOKENS, maxTokensOf(model) - 1);
 
 /** What a row of the data becomes. It has no sequences if nothing is left to predict. */
 export interface Tokenized {
@@ -51,7 +58,7 @@ export function tokenize(
     return truncated([{ tokens, spans: [[commonLength(tokens, served), tokens.length]] }], limit);
   }
   // Pieces have equal lengths, and overlap by one token so that each is predicted once.
-  const pieces = Math.ceil((all.length - 1) / Math.min(PIECE_TOKENS, limit - 1));
+  const pieces = Math.ceil((all.length - 1) / pieceTokensOf(model));
   const startOf = (piece: number): number => Math.floor((piece * (all.length - 1)) / pieces);
   const sequences = range(0, pieces).flatMap((piece) => {
     const tokens = all.slice(startOf(piece), startOf(piece + 1) + 1);

@@ -1,8 +1,9 @@
+import type { Lora } from '../../../api/index.ts';
 import { TOKENIZATION, type Tokenization } from '../../../base/index.ts';
 import { BadInputError, type Conversation, DataError } from '../../../data/index.ts';
 import type { DecoderText, TokenSequence } from '../../../pretrained/index.ts';
 import { differ, INHERITED_TOKENS_NOTE } from '../inherited-tokens.ts';
-import { maxTokensOf, PIECE_TOKENS, tokenize } from './sequences.ts';
+import { maxTokensOf, pieceTokensOf, tokenize } from './sequences.ts';
 
 export interface TokenizedRows {
   readonly rows: number;
@@ -17,7 +18,7 @@ export interface TokenizedRows {
 
 /** Hands each sequence of a file to `take`, and counts what became of the rows. @throws DataError */
 export async function tokenizeRows(
-  model: DecoderText,
+  model: DecoderText & Pick<Lora, 'maxLength'>,
   conversations: AsyncIterable<Conversation>,
   { file, tokenization = TOKENIZATION }: { readonly file: string; readonly tokenization?: Tokenization },
   take: (sequences: readonly TokenSequence[], conversation: Conversation) => void,
@@ -59,7 +60,7 @@ export async function tokenizeRows(
       plain,
       'with a text in "prompt", which are learned for /v1/completions and not for chat (for chat, write "messages")',
     ),
-    ...note(split, `that were split into pieces of at most ${Math.min(PIECE_TOKENS, limit - 1)} tokens`),
+    ...note(split, `that were split into pieces of at most ${pieceTokensOf(model)} tokens`),
     ...note(truncated, `that were truncated to ${limit} tokens`),
     ...note(empty, `that were left out, because they have no text or answer within ${limit} tokens`),
   ];

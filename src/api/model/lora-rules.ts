@@ -1,0 +1,59 @@
+/** Rules for the settings of fine-tuning: lengths, epochs, schedules and existing adapters. */
+import { has, type Rule } from '../rules.ts';
+import { type Circumstance, isTask, type PretrainedFields, refuse } from './pretrained-rules.ts';
+
+const LORA = 'architecture.pretrained.lora';
+const ADAPTER = 'architecture.pretrained.adapter';
+const EPOCHS = 'learning.epochs';
+const ACCUMULATION = 'learning.gradientAccumulationSteps';
+const SCHEDULE = 'learning.optimizer.schedule';
+
+const WITHOUT_LORA: Circumstance = {
+  cel: `(!${has(LORA)})`,
+  applies: ({ architecture }) => architecture.pretrained?.lora === undefined,
+  words: `without ${LORA}`,
+};
+const WITHOUT_GENERATION: Circumstance = {
+  cel: `(!${isTask('generation')})`,
+  applies: ({ task }) => task !== 'generation',
+  words: 'without task: generation',
+};
+const WITH_PRIVACY: Circumstance = {
+  cel: has('learning.privacy'),
+  applies: ({ learning }) => learning.privacy !== undefined,
+  words: 'with learning.privacy',
+};
+const WITHOUT_GOSSIP: Circumstance = {
+  cel: `(${has('learning.strategy')} && self.learning.strategy != 'gossip')`,
+  applies: ({ learning }) => learning.strategy !== 'gossip',
+  words: 'with another strategy than gossip',
+};
+const WITHOUT_END: Circumstance = {
+  cel: `(!${has(EPOCHS)} && !${WITH_PRIVACY.cel})`,
+  applies: ({ learning }) => (learning.epochs ?? learning.privacy) === undefined,
+  words: 'without a last step',
+};
+const WITH_SCHEDULE: Circumstance = {
+  cel: has(SCHEDULE),
+  applies: ({ learning }) => learning.optimizer.schedule !== undefined,
+  words: `with ${SCHEDULE}`,
+};
+
+export const loraRules: readonly Rule<PretrainedFields>[] = [
+  ...refuse([EPOCHS, ACCUMULATION, SCHEDULE, 'learning.optimizer.warmupSteps'], WITHOUT_LORA, ': remove it.'),
+  ...refuse([`${LORA}.maxLength`], WITHOUT_GENERATION, ', since an encoder has a length of its own: remove it.'),
+  ...refuse([EPOCHS, ACCUMULATION], WITH_PRIVACY, ', whose steps and samplingRate replace it: remove it.'),
+  ...refuse([EPOCHS], WITHOUT_GOSSIP, ': remove one of them.'),
+  ...refuse([SCHEDULE], WITHOUT_END, `: set ${EPOCHS}, or use decaySteps.`),
+  ...refuse(['learning.optimizer.decaySteps'], WITH_SCHEDULE, ': remove one of them.'),
+  {
+    cel: `!${has(ADAPTER)} || ${has(LORA)} || ${isTask('generation')} || ${isTask('embedding')}`,
+    says: `${ADAPTER} brings no head for labels: set data and ${LORA} to train one, or set task to generation or embedding.`,
+    at: '.architecture',
+    holds: ({ task, architecture: { pretrained } }) =>
+      pretrained?.adapter === undefined ||
+      pretrained.lora !== undefined ||
+      task === 'generation' ||
+      task === 'embedding',
+  },
+];
