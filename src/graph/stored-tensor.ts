@@ -50,21 +50,6 @@ export function readRows(tensor: StoredTensor, rows: Int32Array): Float32Array {
   return values;
 }
 
-/** Reads the transpose of a matrix as float32. */
-export function readTransposed(tensor: StoredTensor): Float32Array {
-  const [rows = 0, columns = 1] = tensor.shape;
-  const transposed = new Float32Array(rows * columns);
-  // A few rows at a time fill whole cache lines of the result.
-  for (let first = 0; first < rows; first += 32) {
-    const count = Math.min(32, rows - first);
-    const block = readFloats(tensor, first * columns, (first + count) * columns);
-    for (let column = 0; column < columns; column++)
-      for (let row = 0; row < count; row++)
-        transposed[column * rows + first + row] = block[row * columns + column] ?? 0;
-  }
-  return transposed;
-}
-
 function withFile<T>({ file }: StoredTensor, use: (file: StoredFile) => T): T {
   using opened = openStoredFile(file);
   return use(opened);

@@ -40,6 +40,7 @@ export const v128 = {
   /** Sets all 16 bytes to `byte`. */
   const: (byte: number): Code => [...simd(0x0c), ...Array<number>(16).fill(byte)],
   load: (address: Code, offset: number): Code => [...address, ...simd(0x00), ...memarg(offset)],
+  load16x4_u: (address: Code): Code => [...address, ...simd(0x04), ...memarg(0)],
   load32_splat: (address: Code, offset: number): Code => [...address, ...simd(0x09), ...memarg(offset)],
   load32_zero: (address: Code): Code => [...address, ...simd(0x5c), ...memarg(0)],
   store: (address: Code, offset: number, value: Code): Code => [...address, ...value, ...simd(0x0b), ...memarg(offset)],
@@ -48,16 +49,38 @@ export const v128 = {
   and: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x4e)],
   andnot: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x4f)],
   or: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x50)],
+  /** The bits of `a` where the mask has ones, and else those of `b`. */
+  bitselect: (a: Code, b: Code, mask: Code): Code => [...a, ...b, ...mask, ...simd(0x52)],
+};
+
+export const i8x16 = {
+  /** @param bytes 16 indexes into the 32 bytes of both vectors */
+  shuffle: (a: Code, b: Code, bytes: readonly number[]): Code => [...a, ...b, ...simd(0x0d), ...bytes],
+  narrow_i16x8_u: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x66)],
+};
+
+export const i16x8 = {
+  narrow_i32x4_s: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x85)],
+};
+
+export const i32x4 = {
+  shl: (a: Code, bits: number): Code => [...a, ...i32.const(bits), ...simd(0xab)],
+  shr_u: (a: Code, bits: number): Code => [...a, ...i32.const(bits), ...simd(0xad)],
+  trunc_sat_f32x4_s: (a: Code): Code => [...a, ...simd(0xf8)],
 };
 
 export const f32x4 = {
   /** `v128.const` with `value` in each lane. */
   const: (value: number): Code => [...simd(0x0c), ...new Uint8Array(new Float32Array(4).fill(value).buffer)],
+  /** `v128.const` with these four numbers. */
+  lanes: (values: readonly number[]): Code => [...simd(0x0c), ...new Uint8Array(Float32Array.from(values).buffer)],
+  nearest: (a: Code): Code => [...a, ...simd(0x6a)],
   eq: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x41)],
   gt: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x44)],
   abs: (a: Code): Code => [...a, ...simd(0xe0)],
   sqrt: (a: Code): Code => [...a, ...simd(0xe3)],
   add: (a: Code, b: Code): Code => [...a, ...b, ...simd(0xe4)],
+  sub: (a: Code, b: Code): Code => [...a, ...b, ...simd(0xe5)],
   mul: (a: Code, b: Code): Code => [...a, ...b, ...simd(0xe6)],
   div: (a: Code, b: Code): Code => [...a, ...b, ...simd(0xe7)],
   max: (a: Code, b: Code): Code => [...a, ...b, ...simd(0xe9)],

@@ -1,40 +1,37 @@
 import { createHash, randomUUID } from 'node:crypto';
-import { existsSync, renameSync } from 'node:fs';
+import { existsSync, renameSync, writeSync } from 'node:fs';
 import { mkdir, open, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { inBlocks, isInChunks, isVolumeFull, namesIn, realDisk, VolumeFullError } from '../../disk/index.ts';
-import { elementsOf, FLOAT_BYTES, readBytes, readPieces, readTransposed, type StoredTensor } from '../stored-tensor.ts';
-import { quantizeRows } from './hadamard-int8.ts';
+import type { Quantization } from '../graph.ts';
+import { elementsOf, FLOAT_BYTES, readBytes, readPieces, type StoredTensor } from '../stored-tensor.ts';
+import { fileBytesOf, formatOf } from './matrix-format.ts';
+import { type Write, writeHadamardInt8, writeInt4, writeInt8 } from './quantize-matrix.ts';
 
-/** Numbers of consecutive 8-bit weights that may share one scale. The larger is faster, and needs less memory. */
-const BLOCK_SIZES = [64, 32] as const;
-/** Elements that are converted at a time. */
-const PIECE = 4096 * BLOCK_SIZES[0];
-/** Rows that `asHadamardInt8` converts at a time. They are transposed, and so must fit into the processor's cache. */
-const PIECE_ROWS = 16;
-/** After this many rows, the other work of the thread has a turn. */
-const TURN_ROWS = 64 * PIECE_ROWS;
-
-/** Undefined if a matrix with this number of inputs cannot be quantized. */
-export const blockSizeOf = (inputs: number): number | undefined => BLOCK_SIZES.find((size) => inputs % size === 0);
+/** Elements that are converted to float32 at a time. */
+const PIECE = 2 ** 18;
+/** The matrices of GPT-2, which have a row for each input. */
+const TRANSPOSED = /\.c_(attn|proj|fc)\./;
 
 const isMappable = ({ dtype, offset }: Pick<StoredTensor, 'dtype' | 'offset'>): boolean =>
   dtype === 'float32' && offset % 4 === 0;
 
 /** The most that the converted copies of a tensor take on disk. @param use how graphs are loaded, and whether they gather its rows */
 export function convertedBytes(
-  tensor: Pick<StoredTensor, 'dtype' | 'shape' | 'offset'>,
-  use: { readonly float32: boolean; readonly int8: boolean; readonly isTable: boolean; readonly isInChunks?: boolean },
+  tensor: Omit<StoredTensor, 'file'>,
+  use: Readonly<Partial<Record<Quantization | 'float32' | 'isTable' | 'isInChunks', boolean>>>,
 ): number {
-  const { dtype, shape } = tensor;
+  const { name, dtype, shape } = tensor;
   const elements = elementsOf(shape);
-  const mayBeInt8 = use.int8 && shape.length === 2;
-  const isOnlyInt8 =
-    mayBeInt8 && !use.float32 && !(use.isTable && dtype === 'float32') && shape.every((side) => blockSizeOf(side));
-  const int8 = mayBeInt8 ? inBlocks(elements * (1 + 4 / BLOCK_SIZES[1])) : 0;
+  const formats = (['int8', 'int4'] as const).flatMap(
+    (quantize) => (use[quantize] && formatOf(tensor, TRANSPOSED.test(name), quantize)) || [],
+  );
+  const isOnlyQuantized = formats.length > 0 && !use.float32 && !(use.isTable && dtype === 'float32');
+  // Both settings share the file of a matrix that keeps 8 bits.
+  const quantized = [...new Set(formats.map(fileBytesOf))].reduce((sum, bytes) => sum + inBlocks(bytes), 0);
   const table = use.isInChunks && use.isTable && dtype !== 'float32' ? inBlocks(elements * FLOAT_BYTES[dtype]) : 0;
-  return int8 + table + (isOnlyInt8 || (isMappable(tensor) && !use.isInChunks) ? 0 : inBlocks(4 * elements));
+  return quantized + table + (isOnlyQuantized || (isMappable(tensor) && !use.isInChunks) ? 0 : inBlocks(4 * elements));
 }
 
 /** Deletes the files that threads were writing when they were killed. No thread may use the folder meanwhile. */
@@ -76,68 +73,66 @@ export async function asFloat32(tensor: StoredTensor, cache: string): Promise<St
   return { ...tensor, dtype: 'float32', file, offset: 0 };
 }
 
+const variantOf = (isTransposed: boolean, blockSize: number): string =>
+  `${blockSize}${isTransposed ? '-transposed' : ''}`;
+
 /**
- * A file with a matrix of one row for each output, quantized symmetrically in blocks: a byte for each weight, with 128 for zero, and
- * then a float32 scale for each block.
+ * A file with the `int8Parts` of a matrix.
  * @param isTransposed whether the stored matrix has one row for each input
  * @throws VolumeFullError
  */
 export function asInt8(tensor: StoredTensor, cache: string, isTransposed: boolean, blockSize: number): Promise<string> {
-  return convertOnce(tensor, cache, `int8-${blockSize}${isTransposed ? '-transposed' : ''}`, function* () {
-    const scales = new Float32Array(elementsOf(tensor.shape) / blockSize);
-    let block = 0;
-    for (const piece of isTransposed ? [readTransposed(tensor)] : readPieces(tensor, PIECE)) {
-      yield quantize(piece, scales.subarray(block), blockSize);
-      block += piece.length / blockSize;
-    }
-    yield scales;
-  });
+  const form = `int8-${variantOf(isTransposed, blockSize)}`;
+  return writeOnce(tensor, cache, form, (write) => writeInt8({ tensor, isTransposed, blockSize }, write));
 }
 
-function quantize(values: Float32Array, scales: Float32Array, blockSize: number): Uint8Array {
-  const bytes = new Uint8Array(values.length);
-  for (let from = 0; from < values.length; from += blockSize) {
-    let largest = 1e-20;
-    for (let at = from; at < from + blockSize; at++) largest = Math.max(largest, Math.abs(values[at] ?? 0));
-    scales[from / blockSize] = largest / 127;
-    for (let at = from; at < from + blockSize; at++) bytes[at] = ((values[at] ?? 0) * 127) / largest + 128.5;
-  }
-  return bytes;
+/** Like `asInt8`, with `int4Parts`. */
+export function asInt4(tensor: StoredTensor, cache: string, isTransposed: boolean, blockSize: number): Promise<string> {
+  const form = `int4-${variantOf(isTransposed, blockSize)}`;
+  return writeOnce(tensor, cache, form, (write) => writeInt4({ tensor, isTransposed, blockSize }, write));
 }
 
-/** Like `asInt8`, but the file has the bytes of an Int8Matrix, and then its scales. It is no larger. */
+/** Like `asInt8`, with `hadamardParts`. It is no larger. */
 export function asHadamardInt8(
   tensor: StoredTensor,
   cache: string,
   isTransposed: boolean,
   blockSize: number,
 ): Promise<string> {
-  const variant = `${blockSize}${isTransposed ? '-transposed' : ''}`;
-  return convertOnce(tensor, cache, `int8-hadamard-${variant}`, async function* () {
+  const variant = variantOf(isTransposed, blockSize);
+  return writeOnce(tensor, cache, `int8-hadamard-${variant}`, async (write) => {
     // The volume may have no room for the copy of release 0.3.0 too, which writes it again after a rollback.
     await rm(pathOf(tensor, cache, `int8-${variant}`), { force: true });
-    const [outputs = 0, inputs = 0] = isTransposed ? tensor.shape.toReversed() : tensor.shape;
-    const matrix = { bytes: new Uint8Array(inputs * outputs), scales: new Float32Array(outputs) };
-    let done = 0;
-    for (const rows of isTransposed ? [readTransposed(tensor)] : readPieces(tensor, PIECE_ROWS * inputs)) {
-      quantizeRows(rows, done, matrix, blockSize);
-      done += rows.length / inputs;
-      if (done % TURN_ROWS === 0) await nextTurn();
-    }
-    yield* [matrix.bytes, matrix.scales];
-    matrix.bytes.buffer.transfer(0);
+    await writeHadamardInt8({ tensor, isTransposed, blockSize }, write);
   });
 }
 
 const pathOf = ({ file, offset }: Pick<StoredTensor, 'file' | 'offset'>, cache: string, form: string): string =>
   join(cache, `${createHash('sha256').update(`${offset} ${file}`).digest('hex').slice(0, 32)}.${form}`);
 
-/** Several threads may convert a tensor at once, so each writes a file of its own, and renames it. */
-async function convertOnce(
+/** `writeOnce` for a file that is written from start to end. */
+function convertOnce(
   tensor: StoredTensor,
   cache: string,
   form: string,
-  pieces: () => Iterable<Float32Array | Uint8Array> | AsyncIterable<Float32Array | Uint8Array>,
+  pieces: () => Iterable<Float32Array | Uint8Array>,
+): Promise<string> {
+  return writeOnce(tensor, cache, form, async (write) => {
+    let position = 0;
+    for (const piece of pieces()) {
+      write(piece, position);
+      position += piece.byteLength;
+      await nextTurn();
+    }
+  });
+}
+
+/** Several threads may convert a tensor at once, so each writes a file of its own, and renames it. */
+async function writeOnce(
+  tensor: StoredTensor,
+  cache: string,
+  form: string,
+  fill: (write: Write) => Promise<void>,
 ): Promise<string> {
   const converted = pathOf(tensor, cache, form);
   if (existsSync(converted)) return converted;
@@ -145,8 +140,10 @@ async function convertOnce(
   try {
     await mkdir(cache, { recursive: true });
     await using handle = await open(partial, 'wx');
-    for await (const { buffer, byteOffset, byteLength } of pieces())
-      await handle.writeFile(new Uint8Array(buffer, byteOffset, byteLength));
+    await fill((data, position) => {
+      for (let at = 0; at < data.byteLength; )
+        at += writeSync(handle.fd, data, at, data.byteLength - at, position + at);
+    });
     await handle.datasync();
     // A file that another thread has mapped would keep its space after it was replaced.
     if (!existsSync(converted)) renameSync(partial, converted);

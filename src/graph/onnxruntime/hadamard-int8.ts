@@ -8,53 +8,12 @@ import { Fragment, MICROSOFT } from './fragment.ts';
 /** Both sides are unsigned. With signed weights, sums saturate on x86 processors without VNNI. */
 const ZERO = 128;
 const LARGEST = 127;
-/** Keeps the scale of zeros from being zero. */
-const TINY = 1e-20;
 
-/** The fast Walsh-Hadamard transform of each block, in place. Applying it twice multiplies by `blockSize`. */
-function mix(values: Float32Array, blockSize: number): Float32Array {
-  for (let half = 1; half < blockSize; half *= 2) {
-    for (let at = 0; at < values.length; at = (at + half + 1) & ~half) {
-      const a = values[at] ?? 0;
-      const b = values[at + half] ?? 0;
-      values[at] = a + b;
-      values[at + half] = a - b;
-    }
-  }
-  return values;
-}
+/** An entry of Sylvester's Hadamard matrix. @param bits those that its row and column have in common */
+const signOf = (bits: number): number => (bits === 0 ? 1 : -signOf(bits & (bits - 1)));
 
-export interface Int8Matrix {
-  /** [inputs, outputs] */
-  readonly bytes: Uint8Array;
-  /** [outputs]. A sum of integers is multiplied by this, and by the largest number of its input. */
-  readonly scales: Float32Array;
-}
-
-/** Writes some outputs of a matrix, from `first` on. @param rows their weights, [outputs, inputs], which are overwritten */
-export function quantizeRows(
-  rows: Float32Array,
-  first: number,
-  { bytes, scales }: Int8Matrix,
-  blockSize: number,
-): void {
-  const inputs = bytes.length / scales.length;
-  const factors = new Float64Array(rows.length / inputs).map((_, index) => {
-    const row = mix(rows.subarray(index * inputs, (index + 1) * inputs), blockSize);
-    let largest = TINY;
-    for (let at = 0; at < inputs; at++) largest = Math.max(largest, Math.abs(row[at] ?? 0));
-    scales[first + index] = largest / LARGEST ** 2 / blockSize;
-    return LARGEST / largest;
-  });
-  for (let at = 0; at < inputs; at++) {
-    const start = at * scales.length + first;
-    for (let index = 0; index < factors.length; index++)
-      bytes[start + index] = (rows[index * inputs + at] ?? 0) * (factors[index] ?? 0) + ZERO + 0.5;
-  }
-}
-
-/** An Int8Matrix in a model. */
-interface Weights extends Readonly<Record<keyof Int8Matrix, string>> {
+/** The names of `hadamardParts` in a model. */
+interface Weights extends Readonly<Record<'bytes' | 'scales', string>> {
   readonly inputs: number;
   readonly blockSize: number;
 }
@@ -79,8 +38,8 @@ export function int8Products(constants: Map<string, OnnxTensor>): (gemm: OnnxNod
 
 /** Each row has its own scale, so that it does not depend on the others in its batch. */
 function quantizeInput(f: Fragment, x: string, { inputs, blockSize }: Weights) {
-  const identity = new Float32Array(blockSize ** 2).map((_, at) => +(at % (blockSize + 1) === 0));
-  const hadamard = f.constant(`hadamard:${blockSize}`, [blockSize, blockSize], mix(identity, blockSize));
+  const signs = new Float32Array(blockSize ** 2).map((_, at) => signOf(Math.floor(at / blockSize) & at));
+  const hadamard = f.constant(`hadamard:${blockSize}`, [blockSize, blockSize], signs);
   const blocks = f.op('Reshape', [x, f.ints(-1, blockSize)]);
   const mixed = f.op('Reshape', [f.op('MatMul', [blocks, hadamard]), f.ints(-1, inputs)]);
   const largest = f.op('ReduceMax', [f.op('Abs', [mixed]), f.ints(1)]);

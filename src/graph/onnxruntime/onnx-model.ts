@@ -4,36 +4,48 @@ import { numberOf } from '../attributes.ts';
 import type { Graph, LoadOptions } from '../graph.ts';
 import { type ExternalTensor, ONNX_TYPES, type OnnxModel, type OnnxNode } from '../onnx-protobuf.ts';
 import { elementsOf, FLOAT_BYTES, type StoredTensor } from '../stored-tensor.ts';
-import { asFloat32, asHadamardInt8, asInt8, asStored, blockSizeOf } from './converted-weights.ts';
-import { MICROSOFT } from './fragment.ts';
+import { asFloat32, asHadamardInt8, asInt4, asInt8, asStored } from './converted-weights.ts';
+import { Fragment, MICROSOFT } from './fragment.ts';
 import { int8Products } from './hadamard-int8.ts';
+import {
+  formatOf,
+  hadamardParts,
+  int4Parts,
+  int8Parts,
+  type MatrixFormat,
+  type MatrixPart,
+  memoryBytesOf,
+} from './matrix-format.ts';
 import { pagedAttention } from './paged-attention.ts';
 
 /** Files of weights are named relative to this folder. onnxruntime maps them into memory. */
 export const ROOT = '/';
 
-/** How a node reads a weight: only some rows, all of it in float32, or in blocks of 8-bit numbers. */
-type Form = 'rows' | 'float32' | { readonly blockSize: number };
+/** How a node reads a weight: only some rows, all of it in float32, or quantized. */
+type Form = 'rows' | 'float32' | MatrixFormat;
 
-function formOf(node: OnnxNode, index: number, { shape }: StoredTensor, quantize: LoadOptions['quantize']): Form {
+function formOf(node: OnnxNode, index: number, tensor: StoredTensor, quantize: LoadOptions['quantize']): Form {
   if (node.op === 'Gather' && index === 0) return 'rows';
   const isProduct = node.op === 'Gemm' && index === 1 && numberOf(node, 'transA') === 0;
-  const blockSize = blockSizeOf(shape[numberOf(node, 'transB') ?? 0] ?? 1);
-  return quantize !== undefined && isProduct && blockSize !== undefined ? { blockSize } : 'float32';
+  return (isProduct && formatOf(tensor, numberOf(node, 'transB') === 0, quantize)) || 'float32';
 }
 
-/** See Executor.weightBytes. Embedding tables count in full, although only the rows in use are read. */
-export function weightBytes(graph: Graph, { quantize }: Pick<LoadOptions, 'quantize'>): number {
+/** See Executor.weightBytes. Embedding tables count only without `quantize`: just the rows in use are read, and need not stay in memory. */
+export function weightBytes(
+  graph: Graph,
+  { quantize, isGenerating }: Pick<LoadOptions, 'quantize' | 'isGenerating'>,
+): number {
   const sizes = new Map<string, number>();
   for (const node of graph.nodes) {
     node.inputs.forEach((name, index) => {
       const tensor = graph.weights.get(name);
       if (tensor === undefined) return;
       const form = formOf(node, index, tensor, quantize);
-      // onnxruntime keeps a scale and a sum for each block.
-      const perElement =
-        typeof form === 'object' ? 1 + 8 / form.blockSize : FLOAT_BYTES[form === 'rows' ? tensor.dtype : form];
-      const bytes = elementsOf(tensor.shape) * perElement;
+      if (form === 'rows' && quantize !== undefined) return;
+      const bytes =
+        typeof form === 'object'
+          ? memoryBytesOf(form, isGenerating)
+          : elementsOf(tensor.shape) * FLOAT_BYTES[form === 'rows' ? tensor.dtype : form];
       sizes.set(name, Math.max(bytes, sizes.get(name) ?? 0));
     });
   }
@@ -52,32 +64,32 @@ export async function onnxModelOf(graph: Graph, { cache, quantize, isGenerating 
 
   const constants = new Map(graph.constants.map((constant) => [constant.name, constant]));
   const product = int8Products(constants);
-  const quantized = async (node: OnnxNode, tensor: StoredTensor, blockSize: number): Promise<OnnxNode[]> => {
+  const quantized = async (node: OnnxNode, tensor: StoredTensor, format: MatrixFormat): Promise<OnnxNode[]> => {
     const [x = '', name = '', bias] = node.inputs;
-    const isTransposed = numberOf(node, 'transB') === 0;
-    const [N = 0, K = 0] = isTransposed ? tensor.shape.toReversed() : tensor.shape;
-    if (isGenerating) {
-      const file = await asHadamardInt8(tensor, cache, isTransposed, blockSize);
-      return product(node, {
-        bytes: declare({ name: `${name}:int8`, type: 'uint8', shape: [K, N], offset: 0, length: N * K }, file),
-        scales: declare({ name: `${name}:scales`, type: 'float32', shape: [N], offset: N * K, length: 4 * N }, file),
-        inputs: K,
-        blockSize,
-      });
+    const { bits, blockSize, outputs: N, inputs: K } = format;
+    const declared = async <Part extends string>(convert: typeof asInt8, parts: Readonly<Record<Part, MatrixPart>>) => {
+      const file = await convert(tensor, cache, numberOf(node, 'transB') === 0, blockSize);
+      return (part: Part): string => declare({ name: `${name}:${part}`, ...parts[part] }, file);
+    };
+    if (bits === 8 && isGenerating) {
+      const part = await declared(asHadamardInt8, hadamardParts(N, K));
+      return product(node, { bytes: part('bytes'), scales: part('scales'), inputs: K, blockSize });
     }
-    const file = await asInt8(tensor, cache, isTransposed, blockSize);
-    const shape = [N, K / blockSize];
-    const scaleBytes = 4 * elementsOf(shape);
-    const inputs = [
-      x,
-      declare({ name: `${name}:int8`, type: 'uint8', shape: [...shape, blockSize], offset: 0, length: N * K }, file),
-      declare({ name: `${name}:scales`, type: 'float32', shape, offset: N * K, length: scaleBytes }, file),
-      ...(bias === undefined ? [] : ['', '', bias]),
-    ];
-    // Accuracy level 4 quantizes the activations too, so that integers are multiplied.
-    const attributes = { K, N, bits: 8, block_size: blockSize, accuracy_level: 4 };
-    // MatMulNBits is an operator of onnxruntime, since ONNX has none for weights in blocks.
-    return [{ op: 'MatMulNBits', domain: MICROSOFT, inputs, outputs: node.outputs, attributes }];
+    const f = new Fragment(`${node.outputs[0]}`, constants);
+    const multiply = (operands: readonly string[], zeros = ''): OnnxNode[] => {
+      // Accuracy level 4 quantizes the activations too, so that integers are multiplied.
+      const attributes = { K, N, bits, block_size: blockSize, accuracy_level: 4 };
+      const optional = bias === undefined ? [zeros].filter(Boolean) : [zeros, '', bias];
+      // MatMulNBits is an operator of onnxruntime, since ONNX has none for weights in blocks.
+      f.op('MatMulNBits', [...operands, ...optional], { domain: MICROSOFT, outputs: node.outputs, attributes });
+      return f.nodes;
+    };
+    if (bits === 8) {
+      const part = await declared(asInt8, int8Parts(N, K, blockSize));
+      return multiply([x, part('bytes'), part('scales')]);
+    }
+    const part = await declared(asInt4, int4Parts(N, K, blockSize));
+    return multiply([f.op('Mul', [x, part('columns')]), part('bytes'), part('scales')], part('zeros'));
   };
 
   /** Converts only the rows that are gathered. */
@@ -97,7 +109,7 @@ export async function onnxModelOf(graph: Graph, { cache, quantize, isGenerating 
       const tensor = graph.weights.get(name);
       if (tensor === undefined) continue;
       const form = formOf(node, index, tensor, quantize);
-      if (typeof form === 'object') written = await quantized(node, tensor, form.blockSize);
+      if (typeof form === 'object') written = await quantized(node, tensor, form);
       else if (form === 'rows' && tensor.dtype !== 'float32') written = gathered(node, await asStored(tensor, cache));
       else stored(name, await asFloat32(tensor, cache));
     }

@@ -78,7 +78,7 @@ export function footprintOf(
 /** The forms in which a Model reads the weights. */
 export function formsOf({ architecture: { pretrained } }: Spec): readonly string[] {
   if (pretrained?.quantize === undefined) return ['float32'];
-  return pretrained.lora === undefined ? ['int8'] : ['int8', 'float32'];
+  return pretrained.lora === undefined ? [pretrained.quantize] : [pretrained.quantize, 'float32'];
 }
 
 function conversionsOf(weights: readonly Weight[], specs: readonly Spec[], forms: readonly string[]): number {
@@ -87,6 +87,7 @@ function conversionsOf(weights: readonly Weight[], specs: readonly Spec[], forms
     .map((weight) =>
       convertedBytes(weight, {
         int8,
+        int4: forms.includes('int4'),
         float32,
         isInChunks: weight.isInChunks,
         isTable: EMBEDDING_TABLE.test(weight.name),
