@@ -179,6 +179,8 @@ export interface BaseModel {
   readonly cache: string;
   /** If they are given, exact arithmetic checks them again whenever it has loaded the weights. */
   readonly files?: readonly PinnedFile[];
+  /** The files of `architecture.pretrained.adapter`. `cid` does not cover them. */
+  readonly adapter?: { readonly folder: string; readonly files: readonly PinnedFile[] };
 }
 
 export interface LearnerInit {

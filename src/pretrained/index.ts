@@ -9,4 +9,5 @@ export { PretrainedError } from './errors.ts';
 export * from './hub/index.ts';
 export { inspectCheckpoint } from './inspect.ts';
 export * from './lora/index.ts';
+export * from './peft/index.ts';
 export * from './stages/index.ts';

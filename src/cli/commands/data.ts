@@ -38,6 +38,7 @@ export interface DataFlags extends ReadingFlags, OutputFlags {
   readonly own?: string;
   readonly ownLabel?: string;
   readonly ownDialect?: readonly string[];
+  readonly maxLength?: number;
   readonly schema?: boolean;
 }
 
@@ -83,10 +84,10 @@ async function isForGeneration(flags: DataFlags, io: Io): Promise<boolean> {
 }
 
 async function showConversations(flags: DataFlags, io: Io): Promise<void> {
-  const { file, task, base = CHAT_MODEL } = flags;
+  const { file, task, base = CHAT_MODEL, maxLength } = flags;
   const [spec, ownReading] = [specOf(flags), ownReadingOf(flags)];
   if (flags.schema === true) throw usageError('Data for generation need no schema.', 'Leave out --schema.');
-  const decoder = await decoderTextOf(base, io);
+  const decoder = { ...(await decoderTextOf(base, io)), maxLength };
   const read = (path: string, as: TableSpec) =>
     withFile({ file: path, spec: as }, io, (...opened) =>
       summarizeConversations(decoder, readConversations(...opened), basename(path)),
@@ -97,7 +98,7 @@ async function showConversations(flags: DataFlags, io: Io): Promise<void> {
   const stored = { name: basename(file), size: await sizeOf(resolve(io.folder, file)) };
   const model = {
     task,
-    architecture: { pretrained: { ...source, lora: { rank: 8 } } },
+    architecture: { pretrained: { ...source, lora: { rank: 8, ...(maxLength && { maxLength }) } } },
     // LoRA chooses the number of test rows by their cost.
     data: { ...specFor({ rows: reading.rows, classes: 0 }, spec, stored), split: undefined },
   };

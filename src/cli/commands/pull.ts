@@ -20,6 +20,7 @@ export interface PullFlags extends ClusterFlags, OutputFlags {
   readonly version?: string;
   /** Default: by the kind of the model. */
   readonly format?: Format;
+  readonly merge?: boolean;
   readonly authority?: string;
   /** Release of this program. */
   readonly release: string;
@@ -33,11 +34,15 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
   const target = await targetFolder(shown, io.folder);
   const pulled = await withConnection(flags, io, async (connection) => {
     const listed = await listFleets(connection.client, connection.namespace, io.signal);
-    const format = chooseFormat(model, chooseModel(listed, model, connection).spec, flags.format);
+    const { spec } = chooseModel(listed, model, connection);
+    const format = chooseFormat(model, spec, flags.format);
     const pullOptions = { ...target, model, version, format, authority, release };
     const stepsOf = format === 'transformers' ? baseSteps : pullSteps;
     const abort = new AbortController();
-    const run = stepsOf(pullOptions, { connection, io, signal: AbortSignal.any([io.signal, abort.signal]) });
+    const context = { connection, io, signal: AbortSignal.any([io.signal, abort.signal]) };
+    const run = flags.merge
+      ? await (await import('../pull/merge-steps.ts')).mergeSteps(spec, pullOptions, context)
+      : stepsOf(pullOptions, context);
     try {
       await runSteps(run.steps, io, (reason) => abort.abort(reason));
       return await run.outcome();
@@ -47,6 +52,7 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
       const resumeFlags = [
         ...given('--version', cid),
         ...given('--format', format === 'tfjs' ? undefined : flags.format),
+        ...(flags.merge ? ['--merge'] : []),
         ...given('--authority', authority),
         connection.where,
       ].join(' ');
@@ -60,11 +66,11 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
 }
 
 function pulledText(
-  { model, format, version, signedBy, vouchedFor, verifiedThrough }: Pulled,
+  { model, format, merged, version, signedBy, vouchedFor, verifiedThrough }: Pulled,
   shown: string,
 ): readonly string[] {
   const next = `Next:  ${FORMATS[format].usage(`${shown}/${FORMATS[format].file}`)}`;
-  if (format === 'transformers')
+  if (format === 'transformers' && !merged)
     return [
       `The pretrained model of ${model}, as the charter pins it: ${bytes(version.bytes)} in ${shown}`,
       `version ${version.cid}`,
@@ -74,7 +80,7 @@ function pulledText(
   const by = vouchedFor ? [names, 'validators that have left'].filter((some) => some !== '').join(' and ') : names;
   const how = verifiedThrough === undefined ? 'signed' : 'named as the best in a later version that was signed';
   return [
-    `${model} at ${count(version.updates)} updates, ${how} by ${by}: ${bytes(version.bytes)} in ${shown}`,
+    `${model} at ${count(version.updates)} updates, ${how} by ${by}: ${merged ? 'merged into its base' : bytes(version.bytes)} in ${shown}`,
     `version ${version.cid}`,
     next,
   ];

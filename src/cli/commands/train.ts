@@ -12,9 +12,10 @@ import type { Io } from '../io.ts';
 import { printJson } from '../render/json.ts';
 import { yamlText } from '../render/yaml.ts';
 import { type Cluster, confirmSending, findCluster, startCluster } from '../train/cluster.ts';
-import { continuation, specToContinue } from '../train/earlier-model.ts';
+import { checkEpochs, continuation, specToContinue } from '../train/earlier-model.ts';
 import { chooseFleet } from '../train/fleet.ts';
 import type { InspectFlags } from '../train/inspect.ts';
+import { type LoraFlags, withLoraFlags } from '../train/lora-flags.ts';
 import { newModel } from '../train/new-model.ts';
 import { checkArguments, type Prepared, prepare } from '../train/prepare.ts';
 import { doubtsOf, nextCommands, resultText } from '../train/result.ts';
@@ -24,7 +25,7 @@ import { applyManifest } from '../up/manifest.ts';
 import { commandsText, murmurCommand } from '../up/next-commands.ts';
 
 /** Flags of `murmur train`. */
-export interface TrainFlags extends InspectFlags, ClusterFlags, OutputFlags {
+export interface TrainFlags extends InspectFlags, LoraFlags, ClusterFlags, OutputFlags {
   readonly name?: string;
   readonly network?: string;
   readonly testRows?: number;
@@ -47,7 +48,12 @@ interface Run extends Prepared {
 /** Trains a Model on a file. Nothing is created before the file has been checked. */
 export async function train(flags: TrainFlags, io: Io): Promise<void> {
   try {
-    const settings = { ...flags, name: await checkArguments(flags, io), endpoint: io.env.HF_ENDPOINT || undefined };
+    const name = await checkArguments(flags, io);
+    const ofAdapter =
+      flags.adapter === undefined
+        ? {}
+        : await (await import('../train/adapter.ts')).adapterDefaults(flags.adapter, flags, io);
+    const settings = { ...ofAdapter, ...flags, name, endpoint: io.env.HF_ENDPOINT || undefined };
     await (flags.dryRun === true ? printModel : trainModel)(settings, io);
   } catch (error) {
     throw io.signal.aborted ? failed('Interrupted.', 'Run the same command again to go on.') : error;
@@ -127,6 +133,7 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
     isOwnCluster: cluster.isOwn,
     isPretrained,
   });
+  if (earlier !== undefined) checkEpochs(earlier, packed.source.cid, settings);
   const how = earlier && continuation(earlier, found, await servedInputs(connection, earlier, io));
   detail('model', `${settings.name} ${how ?? 'is new'}`, io);
   detail('fleet', `${plural(validators, fleet ? 'new validator' : 'validator')} in network ${network}`, io);
@@ -136,11 +143,16 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   if (fleet !== undefined) await applyManifest(client, [fleet], namespace);
   return earlier === undefined
     ? createModel(client, model)
-    : changeData(client, earlier, { ...found.data, source: { upload: packed.source } });
+    : changeData(
+        client,
+        earlier,
+        { ...found.data, source: { upload: packed.source } },
+        withLoraFlags({ learning: undefined }, settings).learning,
+      );
 }
 
 function printResult(
-  { settings, cluster, found, isPretrained }: Run,
+  { settings, cluster, earlier, found, isPretrained }: Run,
   {
     model,
     evaluation,
@@ -150,6 +162,9 @@ function printResult(
 ): void {
   const { name, namespace } = model.metadata;
   const warnings = [...doubtsOf(evaluation, found.kind), ...heldOutWarnings(model)];
+  const hasMoreEpochs = settings.epochs !== undefined && settings.epochs !== earlier?.spec.learning.epochs;
+  if (hasMoreEpochs && earlier?.status?.updates === model.status?.updates)
+    warnings.push('Nothing was trained: the Model had taken the steps of these epochs already. Raise --epochs.');
   if (settings.output === 'json') {
     const { rows: testRows, metrics, baseline, confusion, residuals } = evaluation;
     const version = { ...evaluation.version, updates: model.status?.servedVersion?.updates };

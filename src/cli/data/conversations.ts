@@ -48,7 +48,7 @@ export async function decoderTextOf(base: string, io: Io): Promise<DecoderText> 
 
 /** Tokenizes all rows as a validator does. @throws DataError */
 export async function summarizeConversations(
-  model: DecoderText,
+  model: DecoderText & { readonly maxLength?: number | undefined },
   conversations: AsyncIterable<Conversation>,
   file: string,
 ): Promise<ConversationSummary> {

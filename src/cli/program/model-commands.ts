@@ -63,6 +63,11 @@ export function addData(program: Command, io: Io): void {
       ).choices(['classification', 'regression', 'generation']),
     )
     .option('--base <model>', 'language model whose tokens are shown: a name on the hub, or a folder')
+    .option(
+      '--max-length <tokens>',
+      'length of a row of a language model (default: 512 for chats, 128 for texts)',
+      readCount,
+    )
     .option('--labels <file>', 'file with the labels, if they are not in the first one')
     .option('--own <file>', 'another table, read by the columns and classes of the first, as data of one validator')
     .option('--own-label <column>', 'label column of the --own table, if it differs')
@@ -141,10 +146,14 @@ export function addPull(program: Command, io: Io): void {
         'format of the model (default: tfjs; peft for LoRA, safetensors for a head, transformers for a Model without data)',
       ).choices(['tfjs', 'keras', 'onnx', 'peft', 'safetensors', 'transformers']),
     )
+    .addOption(
+      new Option('--merge', 'add a LoRA adapter to its base, and save the result for transformers').conflicts('format'),
+    )
     .option('--authority <peer id>', 'expected signer of the charter (default: the authority recorded in the cluster)');
   withExamples(withOutput(withCluster(pull)), [
     ['murmur pull digits', 'save the version that answers predictions in ./digits'],
     ['murmur pull digits --format onnx', 'the same version as ./digits/model.onnx'],
+    ['murmur pull support --merge', 'a fine-tuned model that needs no peft'],
     ['murmur pull digits --out model-7 --version bafyrei...', 'save a version listed by murmur search -o wide'],
   ]).action(async (model, flags) =>
     (await import('../commands/pull.ts')).pull({ ...flags, model, release: releaseVersion() }, io),

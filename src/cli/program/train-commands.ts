@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander';
 import { readCount, readDuration, readNames, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
+import { withLora } from './lora-flags.ts';
 import { withReading } from './reading-flags.ts';
 
 const minute = 60_000;
@@ -36,9 +37,10 @@ export function addTrain(program: Command, io: Io): void {
         .argParser(readDuration)
         .default(30 * minute, '30 min'),
     );
-  withExamples(withOutput(withCluster(train)), [
+  withExamples(withLora(withOutput(withCluster(train))), [
     ['murmur train customers.csv --label churn', 'learn to predict a column'],
     ['murmur train march.csv --name customers', 'go on with a new export'],
+    ['murmur train chats.jsonl --epochs 3 --schedule cosine', 'fine-tune for a fixed length'],
     ['murmur train photos', 'images, with a folder for each class'],
     ['murmur train chats.jsonl --dry-run > model.yaml', 'a Model for git'],
   ]).action(async (file, flags) => (await import('../commands/train.ts')).train({ ...flags, file }, io));

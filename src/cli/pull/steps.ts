@@ -19,7 +19,7 @@ import type { Report, Step } from '../up/show-steps.ts';
 const BAR_WIDTH = 20;
 
 /** The steps and their outcome. `version` is known once a certificate was found. */
-interface PullRun {
+export interface PullRun {
   readonly steps: readonly Step[];
   readonly outcome: () => Promise<Pulled>;
   readonly version: () => string | undefined;

@@ -1,10 +1,11 @@
 /** Decides whether a file is a new export for the Model that has its name. A Model is never replaced. Pure. */
-import { isTraining, type Model, type TrainingSpec } from '../../api/index.ts';
+import { fieldAt, isTraining, type Model, type TrainingSpec } from '../../api/index.ts';
 import { type CommandError, usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import type { Description } from '../../client/predict/describe.ts';
 import { quoted } from '../../client/repeated-flags.ts';
 import type { FileInspection, InspectFlags } from './inspect.ts';
+import { type LoraFlags, loraFieldsOf } from './lora-flags.ts';
 
 const SHOWN_NAMES = 8;
 
@@ -14,7 +15,7 @@ const nameTaken = ({ metadata: { name, namespace } }: Model, why: string): Comma
     `Choose another --name, or delete the Model with all its versions: kubectl delete mdl ${name} -n ${namespace}`,
   );
 
-type Flags = InspectFlags & { readonly network?: string; readonly testRows?: number };
+type Flags = InspectFlags & LoraFlags & { readonly network?: string; readonly testRows?: number };
 
 /** The spec of a Model that can go on with these flags. @throws CommandError */
 export function specToContinue(model: Model, flags: Flags): TrainingSpec {
@@ -40,12 +41,25 @@ export function specToContinue(model: Model, flags: Flags): TrainingSpec {
     ['--label', flags.label, spec.data.label],
     ['--text', flags.text, spec.data.text],
     ['--test-rows', flags.testRows, spec.data.split.testRows],
+    ...loraFieldsOf(flags)
+      .filter(({ path }) => !path.startsWith('learning.') || spec.architecture.pretrained?.lora === undefined)
+      .map(({ flag, path, value }) => [flag, value, fieldAt(spec, path)] as const),
   ] as const;
   for (const [flag, wanted, present] of fixed) {
     if (wanted === undefined || String(wanted).toLowerCase() === String(present).toLowerCase()) continue;
     throw nameTaken(model, present === undefined ? `has no ${flag}.` : `has ${flag} ${present}.`);
   }
   return spec;
+}
+
+/** Epochs count from a Model's first step, so a new file would not be learned without more. @throws CommandError */
+export function checkEpochs({ metadata, spec, status }: Model, upload: string, { epochs = 0 }: LoraFlags): void {
+  const before = spec.learning.epochs;
+  if (before === undefined || epochs > before || !status?.updates || spec.data?.source.upload?.cid === upload) return;
+  throw usageError(
+    `The Model ${metadata.name} has --epochs ${before}, which count from its first step.`,
+    `To train on with this file, raise them: --epochs ${2 * before}`,
+  );
 }
 
 /**

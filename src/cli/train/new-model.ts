@@ -7,6 +7,7 @@ import type { PackedUpload } from '../../client/upload/pack.ts';
 import { CHAT_MODEL } from '../data/conversations.ts';
 import { TEXT_ARCHITECTURE } from '../data/read-file.ts';
 import type { FileInspection } from './inspect.ts';
+import { asksForLora, type LoraFlags, loraFieldsOf, withLoraFlags } from './lora-flags.ts';
 
 const PHOTO_MODEL = 'facebook/dinov2-small';
 /** Images up to this height and width, such as digits, are learned from their pixels. */
@@ -16,7 +17,7 @@ const MANY_ROWS = 5000;
 const SHORT_PATIENCE = 1500;
 const SHARD_REPLICAS = 3;
 
-export interface NewModelOptions {
+export interface NewModelOptions extends LoraFlags {
   readonly name: string;
   readonly namespace?: string | undefined;
   readonly network?: string | undefined;
@@ -53,8 +54,8 @@ export function baseOf({ kind, shape = [] }: FileInspection, given: string | und
 const loraEveryAge = (rows: number): number => Math.min(100, Math.max(20, 10 * Math.round(rows / 50)));
 
 /** Without `minDelta`, training on easy data would never end. Preset tabular has large batches, and needs few. */
-export function earlyStoppingOf({ task, rows, architecture }: FileInspection): object {
-  if (task === 'generation') return { patience: 2 * loraEveryAge(rows), minDelta: '0.01' };
+export function earlyStoppingOf({ task, rows, architecture }: FileInspection, isLora = task === 'generation'): object {
+  if (isLora) return { patience: 2 * loraEveryAge(rows), minDelta: '0.01' };
   const patience = architecture !== undefined || rows < MANY_ROWS ? SHORT_PATIENCE : undefined;
   return defined({ patience, minDelta: task === 'regression' ? '0.0001' : '0.0005' });
 }
@@ -64,7 +65,10 @@ export function newModel(found: FileInspection, upload: PackedUpload['source'], 
   const { kind, task, rows, shape = [] } = found;
   const { name, namespace, network, endpoint, validators = SHARD_REPLICAS } = options;
   const hub = baseOf(found, options.base);
-  const isLora = kind === 'conversations';
+  const [first] = loraFieldsOf(options);
+  if (hub === undefined && first !== undefined)
+    throw usageError(`${first.flag} is for pretrained models, and this file is learned without one.`, 'Leave it out.');
+  const isLora = kind === 'conversations' || asksForLora(options);
   // LoRA chooses the number of test rows by their cost.
   const testRows = options.testRows ?? (isLora ? undefined : Math.min(MAX_TEST_ROWS, Math.floor(rows / 5)));
   if (testRows !== undefined && 2 * testRows > rows)
@@ -73,18 +77,24 @@ export function newModel(found: FileInspection, upload: PackedUpload['source'], 
     apiVersion: API_VERSION,
     kind: 'Model',
     metadata: defined({ name, namespace }),
-    spec: defined({
-      network: network === DEFAULT_NETWORK ? undefined : network,
-      task: task === 'classification' ? undefined : task,
-      architecture:
-        hub === undefined
-          ? (found.architecture ?? { preset: shape.length > 1 ? 'cnn' : 'mlp' })
-          : { pretrained: defined({ hub, endpoint, lora: isLora ? { rank: 8 } : undefined }) },
-      data: { source: { upload }, ...found.data, ...(testRows && { split: { testRows } }) },
-      learning: { pace: 'adaptive', earlyStopping: earlyStoppingOf(found) },
-      versions: isLora ? { everyAge: loraEveryAge(rows) } : undefined,
-      shards: validators < SHARD_REPLICAS ? { replicas: validators } : undefined,
-    }),
+    spec: withLoraFlags(
+      defined({
+        network: network === DEFAULT_NETWORK ? undefined : network,
+        task: task === 'classification' ? undefined : task,
+        architecture:
+          hub === undefined
+            ? (found.architecture ?? { preset: shape.length > 1 ? 'cnn' : 'mlp' })
+            : { pretrained: defined({ hub, endpoint, lora: isLora ? { rank: 8 } : undefined }) },
+        data: { source: { upload }, ...found.data, ...(testRows && { split: { testRows } }) },
+        learning: {
+          pace: 'adaptive',
+          ...(options.epochs === undefined && { earlyStopping: earlyStoppingOf(found, isLora) }),
+        },
+        versions: isLora ? { everyAge: loraEveryAge(rows) } : undefined,
+        shards: validators < SHARD_REPLICAS ? { replicas: validators } : undefined,
+      }),
+      options,
+    ),
   };
   const [issue] = Model.safeParse(model).error?.issues ?? [];
   if (issue === undefined) return model;

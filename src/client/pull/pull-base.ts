@@ -19,15 +19,23 @@ import {
   type Target,
   unwritable,
 } from './fetch-version.ts';
+import type { PulledFile } from './folder.ts';
 import { json, METADATA_FILE } from './model-files.ts';
 import type { Chosen, Pulled, PullOptions } from './pull-version.ts';
 
 const holders = z.array(z.object({ name: z.string(), ranges: chunkRanges.optional() }));
 const catalog = z.object({ models: z.array(z.object({ uid: z.string(), base: z.object({ holders }).optional() })) });
 
+interface BaseTarget extends Target {
+  /** Changes the verified files before the folder gets its name, and returns their note. An interrupted pull fetches changed chunks again. */
+  readonly edit?: (folder: string) => Promise<PulledFile>;
+}
+
+const WITHOUT_ADAPTER = 'These files are the base alone, without architecture.pretrained.adapter.';
+
 /** Downloads the files, or checks those that are there. @throws CommandError */
 export async function pullBase(
-  options: Target & Pick<PullOptions, 'version'>,
+  options: BaseTarget & Pick<PullOptions, 'version'>,
   from: Chosen,
   context: PullContext,
   onProgress?: OnProgress,
@@ -70,7 +78,11 @@ export async function pullBase(
   const pulled: Pulled = {
     ...{ namespace, network: spec.network, model: name, folder: out, format: 'transformers', ...about },
     ...{ signedBy: [], verifiedThrough: undefined, input: { from: 'manifest', agreed: 0, asked: 0 } },
-    ...{ fetched: Object.fromEntries([...got.fetched].sort()), alreadyHere: got.alreadyHere, warnings: [] },
+    ...{
+      fetched: Object.fromEntries([...got.fetched].sort()),
+      alreadyHere: got.alreadyHere,
+      warnings: pin.adapter ? [WITHOUT_ADAPTER] : [],
+    },
   };
   return { pulled, manifest, pin, got };
 }
@@ -85,7 +97,7 @@ interface Base {
 }
 
 /** Writes each chunk to its places in the files as it arrives. */
-async function download(options: Target, base: Base, context: PullContext, onProgress?: OnProgress) {
+async function download(options: BaseTarget, base: Base, context: PullContext, onProgress?: OnProgress) {
   const { out, shown } = options;
   const { version, manifest, pin, note } = base;
   const layout = layoutOfManifest(manifest, pin);
@@ -109,7 +121,9 @@ async function download(options: Target, base: Base, context: PullContext, onPro
   const fetched = await fetchInto({ missing, write }, options, base, context, onProgress);
   await folder.flush(pin).catch(refuse);
   await checkFiles(folder.part, pin, context, `Do not use these files, and delete ${folder.part}.`);
-  await folder.finish({ name: METADATA_FILE, content: note }, out).catch(refuse);
+  const edited = await options.edit?.(folder.part).catch(refuse);
+  if (edited !== undefined) await folder.flush(pin).catch(refuse);
+  await folder.finish(edited ?? { name: METADATA_FILE, content: note }, out).catch(refuse);
   return { fetched, alreadyHere: manifest.chunks.length - missing.length };
 }
 

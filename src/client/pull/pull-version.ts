@@ -36,6 +36,8 @@ export interface Pulled {
   readonly model: string;
   readonly folder: string;
   readonly format: Format;
+  /** The folder has the base, to whose weights the adapter of `version` was added. */
+  readonly merged?: true;
   readonly task: TaskName;
   readonly version: {
     readonly cid: string;

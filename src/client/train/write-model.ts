@@ -35,15 +35,21 @@ export async function createModel(client: Client, object: KubeObject): Promise<W
   };
 }
 
-/** Sets or removes only these fields of `spec.data`, and writes nothing if it has them. So edits and GitOps keep all others. */
-export async function changeData(client: Client, before: Model, changes: object): Promise<WrittenModel> {
+/** Sets or removes only these fields of `spec.data` and `spec.learning`, and writes nothing if it has them. So edits and GitOps keep all others. */
+export async function changeData(
+  client: Client,
+  before: Model,
+  changes: object,
+  learning?: unknown,
+): Promise<WrittenModel> {
   const data = Object.fromEntries(Object.entries(changes).map(([name, value]) => [name, value ?? null]));
-  const earlier = valuesAt(data, before.spec.data);
+  const spec = { data, ...(learning !== undefined && { learning }) };
+  const earlier = valuesAt(spec, before.spec);
   const patch = async (metadata: object, fields: unknown): Promise<Model> =>
-    deepEqual(earlier, data)
+    deepEqual(earlier, spec)
       ? before
-      : client.patch(models, keyOf(before), { metadata, spec: { data: fields } }, { fieldManager });
-  const model = await patch({ uid: before.metadata.uid }, data);
+      : client.patch(models, keyOf(before), { metadata, spec: fields }, { fieldManager });
+  const model = await patch({ uid: before.metadata.uid }, spec);
   return {
     model,
     isNew: false,

@@ -12,7 +12,8 @@ const CAUSES: Readonly<Record<Leak, string>> = {
     'training rows repeat held-out rows, or are pieces of the same text. The data have too few different rows to keep them apart, ' +
     'or were split by release 0.3.0 or earlier. Measure it on new rows, or create the Model again with more different rows.',
   ColumnsChanged: `the columns have changed, so the rows that it was trained on cannot be recognized. ${NEW_MODEL}`,
-  StartModel: 'the model of architecture.from may have been trained on the held-out rows. Measure it on new rows.',
+  StartModel:
+    'the existing adapter or the model of architecture.from may have been trained on the held-out rows. Measure it on new rows.',
   OtherRows: `the data have changed, and new held-out rows may have been among the rows of validators or users. ${NEW_MODEL}`,
   NoRecord:
     'a validator has no record of the rows that the weights were trained on, since it is new or has lost its volume. This matters ' +

@@ -18,7 +18,10 @@ export function reportedProblem(found: Findings): DesiredCondition | undefined {
       pretrained?.base !== undefined || (pretrained?.download !== undefined && problem === undefined),
   );
   for (const { node, report } of reports) {
-    if (report.problem === undefined || (hasOtherSource && OF_THE_HUB.has(report.problem.reason))) continue;
+    // A validator that has the base lacks an existing adapter, for which it has asked the others already.
+    const needsBase = report.pretrained?.base === undefined || found.pretrained?.adapter === undefined;
+    if (report.problem === undefined || (hasOtherSource && needsBase && OF_THE_HUB.has(report.problem.reason)))
+      continue;
     const { reason, message } = report.problem;
     return falseCondition('Ready', knownReason(reason, REASONS.SpecInvalid), `${node}: ${message}`);
   }

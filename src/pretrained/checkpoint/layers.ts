@@ -10,6 +10,8 @@ export interface AdapterInput {
   /** [rank, inputs] for A, and [outputs, rank] for B. */
   readonly shape: readonly [number, number];
   readonly value: Value;
+  /** The matrix of the base. See LinearOptions. */
+  readonly adapts: { readonly weight: StoredTensor; readonly isConv1D: boolean };
 }
 
 export const isAdapterTensor = ({ name }: { readonly name: string }): boolean => /\.lora_[AB]\.weight$/.test(name);
@@ -70,15 +72,19 @@ export class Layers {
   linear(module: string, x: Value, inputs: number, outputs: number, options: LinearOptions = {}): Value {
     const { g } = this;
     const { hasBias = true, isConv1D = false } = options;
-    const weight = this.weight(`${module}.weight`, isConv1D ? [inputs, outputs] : [outputs, inputs]);
+    const adapts = {
+      weight: this.stored(`${module}.weight`, isConv1D ? [inputs, outputs] : [outputs, inputs]),
+      isConv1D,
+    };
+    const weight = g.weight(adapts.weight);
     const bias = hasBias ? this.weight(`${module}.bias`, [outputs]) : undefined;
     const y = g.gemm(x, weight, { bias, transB: !isConv1D });
     this.#linear.add(module);
     const { lora } = this.#options;
     if (lora === undefined || !this.#targets().some((target) => matches(module, target))) return y;
     const { rank, alpha = 2 * rank } = lora;
-    const down = g.gemm(x, this.#input(`${module}.lora_A.weight`, [rank, inputs]), { transB: true });
-    const up = this.#input(`${module}.lora_B.weight`, [outputs, rank]);
+    const down = g.gemm(x, this.#input(`${module}.lora_A.weight`, [rank, inputs], adapts), { transB: true });
+    const up = this.#input(`${module}.lora_B.weight`, [outputs, rank], adapts);
     return g.add(y, g.gemm(g.mul(down, alpha / rank), up, { transB: true }));
   }
 
@@ -103,9 +109,9 @@ export class Layers {
     return lora === undefined ? [] : (lora.targetModules ?? defaultTargets);
   }
 
-  #input(name: string, shape: readonly [number, number]): Value {
+  #input(name: string, shape: readonly [number, number], adapts: AdapterInput['adapts']): Value {
     const value = this.g.input(name, 'float32', shape);
-    this.#adapter.push({ name, shape, value });
+    this.#adapter.push({ name, shape, value, adapts });
     return value;
   }
 }

@@ -16,12 +16,13 @@ import { hashFile } from './digest.ts';
 export function claimSource(
   mount: string,
   claim: { readonly claimName: string; readonly path?: string | undefined },
+  { choose = chooseFiles, field = 'architecture.pretrained.claim' } = {},
 ): PretrainedSource {
   const name = `${claim.path === undefined ? 'the root' : `the folder ${claim.path}`} of the claim ${claim.claimName}`;
   const unreadable = (path: string, why: string): Error =>
     new PretrainedError(
       'PretrainedNotFound',
-      `Could not read ${path} in ${name}: ${why}. Check architecture.pretrained.claim, and that the validators may read the files.`,
+      `Could not read ${path} in ${name}: ${why}. Check ${field}, and that the validators may read the files.`,
     );
   const explain = (path: string, error: unknown): never => {
     const code = errorCode(error);
@@ -54,7 +55,7 @@ export function claimSource(
     async pin({ check, signal }) {
       const content = (path: string) => reading(path, (file) => readFile(file));
       const files: PinnedFile[] = [];
-      for (const path of await chooseFiles({ name: `T${name.slice(1)}`, size, content }, check)) {
+      for (const path of await choose({ name: `T${name.slice(1)}`, size, content }, check)) {
         const hash = createHash('sha256');
         const bytes = await reading(path, (file) => hashFile(hash, file, signal));
         if (bytes === undefined) throw unreadable(path, 'it was deleted');

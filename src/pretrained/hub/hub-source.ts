@@ -27,7 +27,7 @@ const tree = z.array(
 );
 
 /** A repository on a hub with the API of Hugging Face. @throws PretrainedError */
-export function hubSource(options: HubOptions): PretrainedSource {
+export function hubSource(options: HubOptions, choose = chooseFiles): PretrainedSource {
   const { repository, revision = 'main' } = options;
   const hub = new HubClient(options);
   const fileUrl = (commit: string | undefined, path: string): URL =>
@@ -46,7 +46,7 @@ export function hubSource(options: HubOptions): PretrainedSource {
         return bytes;
       };
       const size = async (path: string) => listed.get(path)?.bytes;
-      const paths = await chooseFiles({ name: hub.name, size, content }, check);
+      const paths = await choose({ name: hub.name, size, content }, check);
       const license = [cardData?.license ?? []].flat().join(', ').slice(0, 64);
       const files = paths.map((path) => listed.get(path));
       return checked(hub, 'the hashes', PretrainedPin, { commit, ...(license === '' ? {} : { license }), files });

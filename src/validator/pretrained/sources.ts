@@ -3,12 +3,15 @@ import type { Pretrained } from '../../api/index.ts';
 import { systemClock } from '../../base/index.ts';
 import { type Environment, type Grants, grantsOf, hubAccess } from '../../downloads/index.ts';
 import {
+  checkBaseName,
+  chooseAdapterFiles,
   claimSource,
   filesBytes,
   type HubFetch,
   hubSource,
   PretrainedError,
   type PretrainedSource,
+  pinAdapter,
 } from '../../pretrained/index.ts';
 import type { ModelLimits } from '../model-limits.ts';
 
@@ -40,14 +43,42 @@ export function limitedSourceOf(
   };
 }
 
-/** The hub or the claim that a spec names. @throws PretrainedError */
+/** The hub or the claim that a spec names. Its pin has that of the adapter. @throws PretrainedError */
 export function sourceOf(
   pretrained: Pretrained,
   mounts: string,
   fetch: HubFetch,
   grants: Grants = grantsOf({ mounts }),
 ): PretrainedSource {
-  const { hub: repository = '', claim, revision } = pretrained;
-  if (claim !== undefined) return claimSource(path.join(mounts, 'claim', claim.claimName), claim);
-  return hubSource({ repository, revision, ...hubAccess(pretrained, grants), fetch, clock: systemClock });
+  const { hub: repository = '', claim, revision, adapter } = pretrained;
+  const source =
+    claim === undefined
+      ? hubSource({ repository, revision, ...hubAccess(pretrained, grants), fetch, clock: systemClock })
+      : claimSource(path.join(mounts, 'claim', claim.claimName), claim);
+  if (adapter === undefined) return source;
+  return {
+    ...source,
+    async pin(options) {
+      const { pin, config } = await pinAdapter(adapterSourceOf(pretrained, mounts, fetch, grants), options.signal);
+      if (adapter.ignoreBaseName !== true) checkBaseName(config, pretrained.hub);
+      return { ...(await source.pin(options)), adapter: pin };
+    },
+  };
+}
+
+/** The same for `architecture.pretrained.adapter`. @throws PretrainedError */
+export function adapterSourceOf(
+  pretrained: Pretrained,
+  mounts: string,
+  fetch: HubFetch,
+  grants: Grants,
+): PretrainedSource {
+  const { hub = '', claim, revision } = pretrained.adapter ?? {};
+  if (claim !== undefined) {
+    const options = { choose: chooseAdapterFiles, field: 'architecture.pretrained.adapter.claim' };
+    return claimSource(path.join(mounts, 'claim', claim.claimName), claim, options);
+  }
+  const access = hubAccess({ ...pretrained, hub }, grants);
+  const fields = { ...access.fields, repository: 'architecture.pretrained.adapter.hub' };
+  return hubSource({ repository: hub, revision, ...access, fields, fetch, clock: systemClock }, chooseAdapterFiles);
 }

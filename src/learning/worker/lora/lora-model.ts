@@ -34,6 +34,8 @@ export interface LoraModelOptions<Example> {
   readonly rateFactor?: (age: number, validators: number) => number;
   /** Gives the first weights, and must be seeded equally on all validators. */
   readonly random: Random;
+  /** Writes an existing adapter into the first weights. */
+  readonly start?: ((tensors: readonly NamedTensor[]) => void) | undefined;
 }
 
 /** A LoRA adapter in training, with the head if the model is an encoder. The weights of the base are not part of it. */
@@ -68,6 +70,7 @@ export class LoraModel<Example> implements Compiled {
       if (name.endsWith('.lora_A.weight'))
         data.set(data.map(() => (2 * options.random() - 1) / Math.sqrt(shape[1] ?? 1)));
     }
+    options.start?.(this.#tensors);
   }
 
   write(flat: Float32Array): void {

@@ -11,6 +11,7 @@ import {
   type AdapterNetwork,
   type AdapterSession,
   type Checkpoint,
+  copyAdapter,
   costsOf,
   decoderNetwork,
   encoderNetwork,
@@ -19,6 +20,7 @@ import {
   openDecoder,
   openEncoder,
   pipelineSession,
+  readAdapter,
   type TokenSequence,
 } from '../../../pretrained/index.ts';
 import { generation } from '../../task/generation.ts';
@@ -125,7 +127,7 @@ async function prepareEncoder(
 /** It closes the tables if it fails. */
 async function assemble<Example>(
   options: EngineOptions,
-  { load }: PretrainedContext,
+  { load, base }: PretrainedContext,
   kind: Kind<Example>,
 ): Promise<PreparedLora> {
   const { tables } = kind;
@@ -144,6 +146,8 @@ async function assemble<Example>(
     const schedule = scheduleOf(spec.learning, settings, (validators) =>
       spec.data.partition === 'own' ? (tables.own?.rows ?? split.train.length) : split.train.length / validators,
     );
+    const existing = base.adapter && (await readAdapter(base.adapter));
+    const lora = spec.architecture.pretrained?.lora;
     const compiled = new LoraModel({
       network,
       session: kind.session?.(network) ?? (await loadAdapterSession(network, tables.longest, load)),
@@ -155,6 +159,7 @@ async function assemble<Example>(
       settings,
       decaySteps: spec.learning.optimizer.decaySteps,
       rateFactor: schedule.factor,
+      start: existing && lora && ((tensors) => copyAdapter(existing, tensors, lora)),
       random: seeded(seedOf(uid)),
     });
     const ownNotes = tables.own?.notes;

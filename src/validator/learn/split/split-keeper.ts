@@ -113,7 +113,7 @@ export class SplitKeeper {
       this.#inheritedLeak(summary),
       isUnrecorded && 'NoRecord',
       summary.hasRepeats && 'RepeatedRows',
-      architecture.from !== undefined && 'StartModel',
+      (architecture.from ?? architecture.pretrained?.adapter) !== undefined && 'StartModel',
     ]);
     const hasOtherRows = (data.partition === 'own' && !hasOwnProbe(data)) || data.users !== undefined;
     const compared = hasOtherRows ? summary.rows : (own?.compared ?? certified?.compared);

@@ -1,0 +1,44 @@
+/** `train --adapter`: the base and the settings of LoRA follow from the adapter. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { systemClock as clock } from '../../base/index.ts';
+import { failed, usageError } from '../../client/errors.ts';
+import { hubFetcher } from '../../downloads/index.ts';
+import {
+  checkBaseName,
+  chooseAdapterFiles,
+  hubSource,
+  namedBase,
+  PretrainedError,
+  pinAdapter,
+} from '../../pretrained/index.ts';
+import type { Io } from '../io.ts';
+import type { LoraFlags } from './lora-flags.ts';
+
+type Flags = LoraFlags & { readonly base?: string };
+
+const MAX_ALPHA = 1024;
+
+/** Values for the flags that are not given. @throws CommandError */
+export async function adapterDefaults(repository: string, flags: Flags, { env, folder, signal }: Io): Promise<Flags> {
+  if (/^[./]/.test(repository) || existsSync(resolve(folder, repository, 'adapter_config.json'))) {
+    throw usageError(
+      '--adapter takes a repository of the hub, not a folder.',
+      'Copy the folder into a volume, and name it in architecture.pretrained.adapter.claim: see docs/pretrained/adapters.md.',
+    );
+  }
+  await using fetcher = hubFetcher(env);
+  const fields = { repository: '--adapter', endpoint: 'HF_ENDPOINT', token: 'HF_TOKEN' };
+  const access = { endpoint: env.HF_ENDPOINT || undefined, token: async () => env.HF_TOKEN || undefined };
+  try {
+    const source = hubSource({ repository, ...access, fields, fetch: fetcher.fetch, clock }, chooseAdapterFiles);
+    const { pin, config } = await pinAdapter(source, signal);
+    const { base = namedBase(config), rank = pin.rank } = flags;
+    if (base === undefined) throw usageError('The adapter names no base on the hub.', 'Name it with --base.');
+    if (rank < pin.rank) throw usageError(`The adapter has the rank ${pin.rank}.`, 'Raise --rank, or leave it out.');
+    checkBaseName(config, base);
+    return { base, rank, alpha: Math.min(MAX_ALPHA, Math.ceil(config.lora_alpha)), targetModules: pin.targetModules };
+  } catch (error) {
+    throw error instanceof PretrainedError ? failed(error.message) : error;
+  }
+}

@@ -1,0 +1,47 @@
+/** The flags of `train` for fine-tuning, and the fields that they set. Pure. */
+import { fieldAt, withValue } from '../../api/index.ts';
+
+export interface LoraFlags {
+  readonly adapter?: string;
+  readonly rank?: number;
+  readonly alpha?: number;
+  readonly targetModules?: readonly string[];
+  readonly maxLength?: number;
+  readonly quantize?: string;
+  readonly quantizedBase?: boolean;
+  readonly epochs?: number;
+  readonly batchSize?: number;
+  readonly gradientAccumulationSteps?: number;
+  readonly learningRate?: string;
+  readonly warmupSteps?: number;
+  readonly schedule?: string;
+}
+
+const FIELDS: Readonly<Record<keyof LoraFlags, string>> = {
+  adapter: 'architecture.pretrained.adapter.hub',
+  rank: 'architecture.pretrained.lora.rank',
+  alpha: 'architecture.pretrained.lora.alpha',
+  targetModules: 'architecture.pretrained.lora.targetModules',
+  maxLength: 'architecture.pretrained.lora.maxLength',
+  quantize: 'architecture.pretrained.quantize',
+  quantizedBase: 'architecture.pretrained.lora.quantizedBase',
+  epochs: 'learning.epochs',
+  batchSize: 'learning.batchSize',
+  gradientAccumulationSteps: 'learning.gradientAccumulationSteps',
+  learningRate: 'learning.optimizer.learningRate',
+  warmupSteps: 'learning.optimizer.warmupSteps',
+  schedule: 'learning.optimizer.schedule',
+};
+
+/** The flags that are given. */
+export const loraFieldsOf = (flags: LoraFlags): readonly { flag: string; path: string; value: unknown }[] =>
+  Object.entries(FIELDS).flatMap(([name, path]) => {
+    const value = fieldAt(flags, name);
+    return value === undefined ? [] : { flag: `--${name.replaceAll(/[A-Z]/g, '-$&').toLowerCase()}`, path, value };
+  });
+
+/** A head on a frozen model can be quantized too. */
+export const asksForLora = (flags: LoraFlags): boolean => loraFieldsOf(flags).some(({ flag }) => flag !== '--quantize');
+
+export const withLoraFlags = <Spec extends Readonly<Record<string, unknown>>>(spec: Spec, flags: LoraFlags): Spec =>
+  loraFieldsOf(flags).reduce((changed, { path, value }) => withValue(changed, path, value) as Spec, spec);

@@ -1,0 +1,29 @@
+/** `murmur pull --merge`: a pulled adapter is added to the files of its base. */
+import { cp } from 'node:fs/promises';
+import { join } from 'node:path';
+import { mergeAdapter, PretrainedError, readAdapter } from '../../pretrained/index.ts';
+import { failed } from '../errors.ts';
+import type { PulledFile } from './folder.ts';
+import { json } from './model-files.ts';
+import type { Pulled } from './pull-version.ts';
+
+const HEAD_FILES = ['head.safetensors', 'head_config.json'];
+
+/**
+ * @param base a folder with the verified files
+ * @returns a note on the origin. It is not murmuration.json, since no version has the merged weights
+ * @throws CommandError, or the disk's error
+ */
+export async function mergePulled(
+  { folder, task, model, namespace, version, signedBy }: Pulled,
+  base: string,
+  options: Parameters<typeof mergeAdapter>[2],
+): Promise<PulledFile> {
+  try {
+    await mergeAdapter(await readAdapter({ folder }), base, options);
+  } catch (error) {
+    throw error instanceof PretrainedError ? failed(error.message) : error;
+  }
+  for (const name of task === 'generation' ? [] : HEAD_FILES) await cp(join(folder, name), join(base, name));
+  return { name: 'merged.json', content: json({ namespace, model, adapter: version, signedBy }) };
+}
