@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { FULL } from './test/full-form.ts';
 import { patient } from './test/time-limits.ts';
 
 /** Tests of test/apiserver that are skipped on the embedded API server, each with the reason: `{"kube/x.test.ts": "..."}`. */
@@ -35,6 +36,9 @@ const MARKET = 'test/scenario/market.long.test.ts';
 
 /** Long unit tests that only compute. They have no deadlines in real time, so they can run beside clusters. */
 const COMPUTE = 'test/unit/{data,inference,learning,pretrained}/**/*.long.test.ts';
+
+/** Unit tests that run on every executor. The full form of `vulkan` repeats them on WebGPU. */
+const ON_EXECUTORS = 'test/unit/{graph/graph,pretrained/{decoders.long,encoder,lora},pipeline/same-results}.test.ts';
 
 const LONG =
   /\/test\/(scenario\/|models\/|package\/|apiserver\/operator\/|fault\/(\w+-faults|stale)\.test\.ts$|unit\/(releases|validator)\/.*\.long)/;
@@ -94,6 +98,14 @@ export default defineConfig({
       { test: { ...shared, name: 'market', include: [MARKET] } },
       { test: { ...shared, name: 'models', include: ['test/models/**/*.test.ts'] } },
       { test: { ...shared, name: 'image', include: ['test/image/**/*.test.ts'] } },
+      {
+        test: {
+          ...shared,
+          name: 'vulkan',
+          include: ['test/vulkan/**/*.test.ts', ...(FULL ? [ON_EXECUTORS] : [])],
+          globalSetup: ['test/vulkan/setup.ts'],
+        },
+      },
       { test: { ...shared, name: 'package', include: ['test/package/**/*.test.ts'] } },
       {
         test: {

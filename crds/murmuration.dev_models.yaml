@@ -325,10 +325,11 @@ spec:
                           required:
                             - name
                         quantize:
-                          description: Serves the linear layers with 8-bit weights. Needs onnxruntime.
+                          description: Serves the linear layers with 8-bit or mostly 4-bit weights. Needs onnxruntime.
                           type: string
                           enum:
                             - int8
+                            - int4
                         lora:
                           description: Trains LoRA adapters. Without it, only a head is trained on frozen embeddings.
                           type: object

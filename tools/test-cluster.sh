@@ -94,7 +94,7 @@ with_api_server() {
 # The embedded clusters leave about one core idle.
 beside_clusters() {
   with_api_server apiserver
-  VITEST_MAX_WORKERS=1 suite unit-compute contract browser image
+  VITEST_MAX_WORKERS=1 suite unit-compute contract browser image vulkan
 }
 
 # shown PID LOG: shows the progress of a background command until it ends

@@ -242,7 +242,7 @@ spec:
                       message: "resources.requests must not be more than resources.limits: raise the limit, or request less."
                       fieldPath: .requests
                 backend:
-                  description: "Where to train. auto (default): on a GPU if the pod has one. gpu: the same, and condition BackendReady is False without one. cpu: never on a GPU."
+                  description: "Where to compute. auto (default): on a GPU if the pod has one. gpu: the same, and condition BackendReady is False without one. cpu: never on a GPU."
                   type: string
                   enum:
                     - auto
@@ -594,7 +594,7 @@ spec:
                   type: string
                   maxLength: 128
                 backend:
-                  description: "Backend that it trains with: tensorflow-gpu, tensorflow, wasm, cpu, or onnxruntime for LoRA. With several Models, that of the first."
+                  description: "Backend that it computes with. On a GPU: webgpu or tensorflow-gpu. On the CPU: onnxruntime, tensorflow, wasm, cpu, webgpu-software or webgpu-lost. With several Models, that of the first."
                   type: string
                   maxLength: 64
                 volumeSize:
@@ -1193,7 +1193,7 @@ spec:
                               message: "resources.requests must not be more than resources.limits: raise the limit, or request less."
                               fieldPath: .requests
                         backend:
-                          description: "Where to train. auto (default): on a GPU if the pod has one. gpu: the same, and condition BackendReady is False without one. cpu: never on a GPU."
+                          description: "Where to compute. auto (default): on a GPU if the pod has one. gpu: the same, and condition BackendReady is False without one. cpu: never on a GPU."
                           type: string
                           enum:
                             - auto
@@ -2082,10 +2082,11 @@ spec:
                           required:
                             - name
                         quantize:
-                          description: Serves the linear layers with 8-bit weights. Needs onnxruntime.
+                          description: Serves the linear layers with 8-bit or mostly 4-bit weights. Needs onnxruntime.
                           type: string
                           enum:
                             - int8
+                            - int4
                         lora:
                           description: Trains LoRA adapters. Without it, only a head is trained on frozen embeddings.
                           type: object

@@ -217,7 +217,7 @@ const nodeFields = z.object({
     // No default: it would change the hash of every fleet's template, and so begin an update of all fleets.
     .optional()
     .describe(
-      'Where to train. auto (default): on a GPU if the pod has one. gpu: the same, and condition BackendReady is False without one. cpu: never on a GPU.',
+      'Where to compute. auto (default): on a GPU if the pod has one. gpu: the same, and condition BackendReady is False without one. cpu: never on a GPU.',
     ),
   storage: storage.prefault({}).describe('Persistent volume of the validator.'),
   identity: z
@@ -307,7 +307,7 @@ const nodeStatus = z.object({
     .max(64)
     .optional()
     .describe(
-      'Backend that it trains with: tensorflow-gpu, tensorflow, wasm, cpu, or onnxruntime for LoRA. With several Models, that of the first.',
+      'Backend that it computes with. On a GPU: webgpu or tensorflow-gpu. On the CPU: onnxruntime, tensorflow, wasm, cpu, webgpu-software or webgpu-lost. With several Models, that of the first.',
     ),
   volumeSize: z.string().max(32).optional().describe('Last requested size of its volume.'),
   volumeUsed: z
@@ -430,3 +430,9 @@ export function keySecretName(node: KeyOwner, which: keyof typeof KEY_SECRET_NAM
   const ref = which === 'identity' ? node.spec.identity.secretRef : node.spec.stake.keySecretRef;
   return ref?.name ?? KEY_SECRET_NAMES[which](node.metadata.name);
 }
+
+/** Whether a backend, as a validator reports it, computes on a GPU. A software device does not. */
+export const isGpuBackend = (name: string): boolean => name === 'webgpu' || name === 'tensorflow-gpu';
+
+/** What a validator reports after it has lost its GPU, and computes transformers on the CPU. */
+export const LOST_GPU_BACKEND = 'webgpu-lost';

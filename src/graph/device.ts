@@ -18,6 +18,8 @@ export interface Device {
   upload(tensor: Tensor): DeviceTensor;
   /** Absent if its size is unknown. */
   readonly memory?: {
+    /** For weights and caches. */
+    readonly totalBytes: number;
     /** What the weights of this executor's sessions leave. */
     freeBytes(): number;
     /** The most that the weights of a graph take. */

@@ -16,7 +16,6 @@ export { OwnerTurns, type SeatView } from './exchange/owner-turns.ts';
 export type { Routing, View } from './exchange/routing.ts';
 export { type SendPolicy, STEADY, TokenAccount } from './exchange/send-policy.ts';
 export { createRouting } from './exchange/strategies.ts';
-
 export { checkTensors } from './export/complete-graph.ts';
 export { kerasFile } from './export/keras.ts';
 export { onnxFile } from './export/onnx.ts';
@@ -31,6 +30,7 @@ export { MANIFEST_FILE, pulledField, weightFilesOf } from './model/pulled-files.
 export { sha256OfJson, specSha256Of } from './model/spec-digest.ts';
 export { loadStart } from './model/start-files.ts';
 export { vocabularyOf } from './model/topology.ts';
+export { reportedBackend, webGpuModeOf } from './runtime/gpu-state.ts';
 export { maxLossOf } from './spec.ts';
 export type {
   BackendName,

@@ -151,8 +151,8 @@ export type LearnerLog = (
 /** 'tensorflow-gpu' | 'tensorflow' | 'wasm' | 'cpu', in order of preference. */
 export type BackendName = 'tensorflow-gpu' | 'tensorflow' | 'wasm' | 'cpu';
 
-/** What trains a model: a backend of TensorFlow.js, or onnxruntime for LoRA. */
-export type TrainingBackend = BackendName | 'onnxruntime';
+/** What trains a model: a backend of TensorFlow.js, or one of onnxruntime for LoRA. */
+export type TrainingBackend = BackendName | 'onnxruntime' | 'webgpu' | 'webgpu-software';
 
 export interface ModelInit {
   /** The Model's uid. It seeds the first weights, so that all validators start with the same ones, and messages carry it. */

@@ -2,6 +2,7 @@
 // It imports only base. Other modules import only this file.
 export { batched } from './batched.ts';
 export { toWire, type WireError } from './messages.ts';
+export { PROCESS_STATE, processState } from './process-state.ts';
 export { notify, serve } from './serve.ts';
-export { startWorker, uninterrupted, type WorkerHandle } from './start-worker.ts';
+export { atThreadEnd, startWorker, uninterrupted, type WorkerHandle } from './start-worker.ts';
 export { type CallOptions, Thread } from './thread.ts';

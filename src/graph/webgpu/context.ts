@@ -1,5 +1,5 @@
 import { errorMessage } from '../../base/index.ts';
-import { uninterrupted } from '../../threads/index.ts';
+import { atThreadEnd, uninterrupted } from '../../threads/index.ts';
 import type { DeviceTensor } from '../device.ts';
 import { ExecutorLimitError, type Tensor } from '../graph.ts';
 import { encodeOnnx, type OnnxModel, type OnnxValue } from '../onnx-protobuf.ts';
@@ -25,6 +25,7 @@ export interface Context {
   /** Makes a call of the addon. @throws ExecutorLimitError if the device is full or lost */
   call<T>(native: () => T): T;
   upload(tensor: NativeTensor): NativeTensor;
+  free(native: NativeTensor): void;
   /** @param live has the tensor until it is freed */
   wrap(native: NativeTensor, live?: Set<DeviceTensor>): DeviceTensor;
   /** A feed as the addon takes it, without a copy. */
@@ -76,6 +77,16 @@ export async function openContext(addon: Addon, name: string, onLost: (error: Er
     }
   }
 
+  // The addon has no finalizer for tensors, and the device outlives the thread.
+  const allocated = new Set<NativeTensor>();
+  atThreadEnd(() => {
+    for (const native of allocated) native.dispose?.();
+  });
+  const free = (native: NativeTensor): void =>
+    uninterrupted(() => {
+      if (allocated.delete(native)) native.dispose?.();
+    });
+
   const natives = new WeakMap<object, NativeTensor>();
   const int = (value: number): NativeTensor => hostTensor([1], Int32Array.of(value));
   function wrap(native: NativeTensor, live = new Set<DeviceTensor>()): DeviceTensor {
@@ -90,10 +101,11 @@ export async function openContext(addon: Addon, name: string, onLost: (error: Er
           live,
         ),
       free() {
-        if (live.delete(tensor)) uninterrupted(() => native.dispose?.());
+        if (live.delete(tensor)) free(native);
       },
     };
     natives.set(tensor, native);
+    allocated.add(native);
     live.add(tensor);
     return tensor;
   }
@@ -105,11 +117,13 @@ export async function openContext(addon: Addon, name: string, onLost: (error: Er
       const upload = tensor.type === 'uint8' ? uploadBytes : uploadFloats;
       return call(() => {
         const copy = upload(tensor);
+        allocated.add(copy);
         // A session holds its last input and output until it runs again.
         upload(hostTensor([1], tensor.data.slice(0, 1))).dispose?.();
         return copy;
       });
     },
+    free,
     wrap,
     unwrap: (tensor) => natives.get(tensor) ?? hostTensor(tensor.shape, tensor.data),
   };
@@ -118,7 +132,7 @@ export async function openContext(addon: Addon, name: string, onLost: (error: Er
 async function open(addon: Addon, model: OnnxModel, { kept, cpuNodes = [] }: Placement): Promise<NativeSession> {
   const { buffer, byteOffset, byteLength } = encodeOnnx(model);
   const settings = {
-    executionProviders: [{ name: 'webgpu', forceCpuNodeNames: cpuNodes }],
+    executionProviders: [{ name: 'webgpu', ...(cpuNodes.length > 0 && { forceCpuNodeNames: cpuNodes }) }],
     ...(kept.length > 0 && { preferredOutputLocation: Object.fromEntries(kept.map((name) => [name, 'gpu-buffer'])) }),
     intraOpNumThreads: 1,
     logSeverityLevel: 4,

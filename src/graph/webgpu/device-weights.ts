@@ -1,6 +1,5 @@
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { uninterrupted } from '../../threads/index.ts';
 import { ExecutorLimitError } from '../graph.ts';
 import type { ExternalTensor } from '../onnx-protobuf.ts';
 import { hostTensor, type NativeTensor } from '../onnxruntime/addon.ts';
@@ -61,7 +60,7 @@ export class DeviceWeights {
       if (entry === undefined || --entry.users > 0) continue;
       this.#entries.delete(key);
       this.#bytes -= entry.bytes;
-      uninterrupted(() => entry.native.dispose?.());
+      this.#context.free(entry.native);
     }
   }
 

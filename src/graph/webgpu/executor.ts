@@ -42,7 +42,7 @@ export async function loadWebGpu(options: WebGpuOptions = {}): Promise<Executor>
     device: {
       name,
       upload: (tensor) => context.wrap(context.upload(context.unwrap(tensor))),
-      memory: { freeBytes: () => weights.freeBytes, weightBytes },
+      memory: { totalBytes: weights.freeBytes, freeBytes: () => weights.freeBytes, weightBytes },
     },
     weightBytes: device.hasOwnMemory ? uploadBytes : weightBytes,
     load: (graph, given) => loadSession(context, weights, graph, given),

@@ -2,6 +2,13 @@ import type { Executor } from '../../graph/index.ts';
 import { type Backend, chooseExecutor, exactExecutorOf, loadBackend } from '../../learning/compute.ts';
 import type { BackendName, LearnerLog } from '../../learning/index.ts';
 
+/** All that this thread has loaded is gone with the GPU. Its owner starts another, once the open calls have their error. */
+function endThread(error: Error): void {
+  setImmediate(() => {
+    throw error;
+  });
+}
+
 /** The ordinary and the exact executor of this thread. Each is loaded when it is first needed. Calls must take turns. */
 export function inferenceExecutors(
   wanted: BackendName | undefined,
@@ -20,7 +27,7 @@ export function inferenceExecutors(
   };
   return (isExact) => {
     if (isExact) return loadExact();
-    ordinary ??= chooseExecutor(wanted, loadOrdinary, log).then(({ executor }) => executor);
+    ordinary ??= chooseExecutor(wanted, loadOrdinary, log, endThread).then(({ executor }) => executor);
     return ordinary;
   };
 }

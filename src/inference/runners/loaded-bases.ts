@@ -1,4 +1,4 @@
-import type { Executor } from '../../graph/index.ts';
+import type { Device, Executor } from '../../graph/index.ts';
 import { loadOptionsOf } from '../../learning/compute.ts';
 import {
   type Decoder,
@@ -19,6 +19,8 @@ const MIB = 2 ** 20;
 const MIN_CACHE_BYTES = 48 * MIB;
 /** and this share of the memory that is left. The rest is for activations, and for what else grows meanwhile. */
 const CACHE_SHARE = 0.75;
+/** On a GPU they get this share of what the weights leave, since a step has the cache of its sequence twice. */
+const DEVICE_CACHE_SHARE = 0.5;
 /** An answer is signed only if this many copies have given it. */
 const SIGNING_COPIES = 2;
 
@@ -74,6 +76,7 @@ export class LoadedBases {
   readonly #mostWeightBytes: Record<Arithmetic, number> = { ordinary: 0, exact: 0 };
   /** The sizes of the ordinary copies that were loaded and may be needed again. */
   readonly #ordinaryBytes = new Map<string, number>();
+  #deviceMemory: Device['memory'];
 
   /** @param onChange called before a base is loaded or unloaded */
   constructor(options: LoadedBasesOptions, onChange: () => void) {
@@ -86,7 +89,8 @@ export class LoadedBases {
     const { memoryLimit, usedBytes, freeBytes } = this.#options;
     const free = Math.min(memoryLimit - usedBytes(), freeBytes?.() ?? Infinity);
     const limitFor = (left: number): number => MIN_CACHE_BYTES + CACHE_SHARE * Math.max(0, left);
-    const most = limitFor(this.#remaining());
+    const onDevice = MIN_CACHE_BYTES + DEVICE_CACHE_SHARE * (this.#deviceMemory?.freeBytes() ?? Infinity);
+    const most = Math.min(limitFor(this.#remaining()), onDevice);
     return { most, now: Math.min(most, limitFor(free + allocated - MIN_CACHE_BYTES)) };
   }
 
@@ -122,6 +126,8 @@ export class LoadedBases {
         // It is called only for a model that fits into the limit alone. So one that never fits unloads no other.
         load: async (graph, options) => {
           this.#makeRoom(entry, executor.weightBytes(graph, options), use);
+          const memory = executor.device?.memory;
+          if (memory !== undefined) this.#makeRoomOnDevice(memory, memory.weightBytes(graph, options));
           return executor.load(graph, { ...options, isUnshared: arithmetic === 'exact' });
         },
       };
@@ -170,6 +176,13 @@ export class LoadedBases {
       `The model cannot be served, since the validator already uses ${Math.ceil(used / MIB)}Mi of ${Math.floor(memoryLimit / MIB)}Mi. ` +
         `Set resources.requests.memory and resources.limits.memory of the validators to at least ${needed}Mi.`,
     );
+  }
+
+  #makeRoomOnDevice(memory: NonNullable<Device['memory']>, bytes: number): void {
+    this.#deviceMemory = memory;
+    if (bytes > memory.totalBytes) return;
+    for (const [key, entry] of this.#entries)
+      if (entry.arithmetic === 'ordinary' && bytes > memory.freeBytes()) this.#unload(key, entry);
   }
 
   #weightBytes(arithmetic: Arithmetic): number {

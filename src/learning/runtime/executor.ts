@@ -1,38 +1,79 @@
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
+import { LOST_GPU_BACKEND } from '../../api/index.ts';
 import { errorMessage } from '../../base/index.ts';
-import { type Executor, exactExecutor, loadOnnxRuntime, tensorFlowExecutor } from '../../graph/index.ts';
+import { isInChunks } from '../../disk/index.ts';
+import { type Executor, exactExecutor, loadOnnxRuntime, loadWebGpu, tensorFlowExecutor } from '../../graph/index.ts';
 import { type LoadModelOptions, matchesPin, PretrainedError } from '../../pretrained/index.ts';
 import { BackendUnavailableError } from '../errors.ts';
 import type { BackendName, BaseModel, LearnerLog } from '../types.ts';
+import { gpuOutcome, recordGpuOutcome, webGpuModeOf } from './gpu-state.ts';
 import type { Backend } from './tensorflow/backend.ts';
 
 export interface ChosenExecutor {
   readonly executor: Executor;
-  /** TensorFlow.js, if the executor computes with it. */
+  /** TensorFlow.js, if it was loaded. */
   readonly backend?: Backend;
 }
 
 /**
- * Chooses what runs pretrained models in this thread: onnxruntime if it is installed, and else TensorFlow.js. The images with native
- * TensorFlow do not have onnxruntime.
+ * Chooses what runs pretrained models in this thread: a GPU if MURMURATION_WEBGPU allows it, else onnxruntime if it is installed, and
+ * else TensorFlow.js. The image murmuration-tensorflow does not have onnxruntime.
  * @param wanted a backend that MURMURATION_BACKEND names is used even if onnxruntime is installed
- * @param loadBackend loads TensorFlow.js, and is called only if that is needed
+ * @param loadBackend loads TensorFlow.js. It is called at most once, and only if that is needed
+ * @param onLost called when the executor has lost its GPU. The next choice in this process is the CPU
  */
 export async function chooseExecutor(
   wanted: BackendName | undefined,
   loadBackend: () => Promise<Backend>,
   log: LearnerLog,
+  onLost?: (error: Error) => void,
 ): Promise<ChosenExecutor> {
-  if (wanted === undefined) {
-    try {
-      return { executor: loadOnnxRuntime() };
-    } catch (error) {
-      log('info', 'onnxruntime is not available', { why: errorMessage(error).split('\n')[0] });
-    }
+  if (wanted !== undefined) return onTensorFlow(await loadBackend());
+  const mode = webGpuModeOf(process.env);
+  let backend: Backend | undefined;
+  if (mode !== 'off' && gpuOutcome() !== LOST_GPU_BACKEND) {
+    const executor = await tryWebGpu(mode === 'software', log, onLost);
+    if (executor !== undefined) return { executor };
+    // Some drivers have CUDA, but not Vulkan.
+    backend = await loadBackend();
+    recordGpuOutcome(backend.name === 'tensorflow-gpu' ? backend.name : 'onnxruntime');
+    if (backend.name === 'tensorflow-gpu') return onTensorFlow(backend);
   }
-  const backend = await loadBackend();
-  return { executor: tensorFlowExecutor(backend.core, backend.name), backend };
+  try {
+    return { executor: loadOnnxRuntime(), ...(backend && { backend }) };
+  } catch (error) {
+    log('info', 'onnxruntime is not available', { why: errorMessage(error).split('\n')[0] });
+    return onTensorFlow(backend ?? (await loadBackend()));
+  }
+}
+
+const onTensorFlow = (backend: Backend): ChosenExecutor => ({
+  executor: tensorFlowExecutor(backend.core, backend.name),
+  backend,
+});
+
+async function tryWebGpu(
+  allowsSoftware: boolean,
+  log: LearnerLog,
+  onLost?: (error: Error) => void,
+): Promise<Executor | undefined> {
+  try {
+    const executor = await loadWebGpu({
+      allowsSoftware,
+      onLost(error) {
+        recordGpuOutcome(LOST_GPU_BACKEND);
+        log('warn', 'the GPU was lost', { why: errorMessage(error.cause) });
+        onLost?.(error);
+      },
+    });
+    recordGpuOutcome(executor.name === 'webgpu' ? 'webgpu' : 'webgpu-software');
+    log('info', 'transformers run on WebGPU', { device: executor.device?.name });
+    return executor;
+  } catch (error) {
+    log('warn', 'WebGPU is not available', { why: errorMessage(error) });
+    return undefined;
+  }
 }
 
 export const NO_SIMD =
@@ -70,6 +111,8 @@ function checkingFiles(executor: Executor, { folder, files = [] }: BaseModel): E
       const session = await executor.load(graph, options);
       try {
         for (const file of files) {
+          // Chunks are checked when they are read.
+          if (isInChunks(join(folder, file.path))) continue;
           if (await matchesPin(join(folder, file.path), file, new AbortController().signal)) continue;
           throw new PretrainedError(
             'PretrainedDigestMismatch',

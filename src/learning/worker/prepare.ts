@@ -2,6 +2,7 @@ import { tmpdir } from 'node:os';
 import { DEFAULT_DATA_LIMITS, ModelError, prepareData } from '../../data/index.ts';
 import { loadOptionsOf } from '../runtime/executor.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
+import type { TrainingBackend } from '../types.ts';
 import { baseExecutor } from './base-executor.ts';
 import { prepareLora } from './lora/prepare-lora.ts';
 import { prepareHead } from './prepare-head.ts';
@@ -40,5 +41,9 @@ async function prepareByKind(loadBackend: () => Promise<Backend>, given: EngineO
   const context = { ...reading, base, load: loadOptionsOf(executor, base, pretrained.quantize) };
   if (pretrained.lora === undefined)
     return { ...(await prepareHead(backend ?? (await loadBackend()), given, context)), inexact };
-  return { ...(await prepareLora(given, pretrained.lora, context)), backend: backend?.name ?? 'onnxruntime', inexact };
+  return {
+    ...(await prepareLora(given, pretrained.lora, context)),
+    backend: executor.name as TrainingBackend,
+    inexact,
+  };
 }

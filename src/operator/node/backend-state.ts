@@ -1,4 +1,4 @@
-import { findCondition, NODE_CONDITIONS, REASONS } from '../../api/index.ts';
+import { findCondition, isGpuBackend, LOST_GPU_BACKEND, NODE_CONDITIONS, REASONS } from '../../api/index.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { gpuRequestedBy } from './gpu.ts';
 import { validatorImage } from './pod-state.ts';
@@ -30,7 +30,23 @@ export function backendCondition({
     findCondition(node, NODE_CONDITIONS.Connected)?.reason !== REASONS.NoReports;
   const backend = received?.report.backend ?? (isRecorded ? node.status?.backend : undefined) ?? 'none';
   if (backend === 'none') return unknownCondition(TYPE, REASONS.Pending, 'The validator has not started to train yet.');
-  if (backend === 'tensorflow-gpu') return trueCondition(TYPE, REASONS.Reconciled, 'The validator trains on a GPU.');
+  if (isGpuBackend(backend)) return trueCondition(TYPE, REASONS.Reconciled, 'The validator computes on a GPU.');
+  const { name } = node.metadata;
+  if (backend === LOST_GPU_BACKEND) {
+    return falseCondition(
+      TYPE,
+      REASONS.GpuNotUsed,
+      `The GPU has stopped working, so transformers run on the CPU. Check the node and the GPU's memory, then run: kubectl delete pod ${name}`,
+    );
+  }
+  if (backend === 'onnxruntime' || backend === 'webgpu-software') {
+    return falseCondition(
+      TYPE,
+      REASONS.GpuNotUsed,
+      `A GPU was asked for (${askedBy}), but transformers run on the CPU (backend ${backend}). They need the image murmuration-gpu, ` +
+        `a GPU in spec.resources.gpu, and a driver with Vulkan. The log has the cause: kubectl logs ${name} -c validator`,
+    );
+  }
   const problem = `A GPU was asked for (${askedBy}), but the validator trains on the CPU (backend ${backend})`;
   if (backend !== 'tensorflow') {
     const image = validatorImage(pod) ?? 'the image';

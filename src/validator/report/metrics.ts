@@ -36,7 +36,7 @@ export function createValidatorMetrics(release?: string) {
     certification: new CertificationTime(certificationSeconds),
     backend: gauge(registry, {
       name: 'murmuration_backend_info',
-      help: 'Always 1. The label backend is the one that trains the model here: tensorflow-gpu, tensorflow, wasm, cpu or onnxruntime.',
+      help: 'Always 1. The label backend is the one that trains the model here: tensorflow-gpu, tensorflow, wasm, cpu, onnxruntime, webgpu or webgpu-software.',
       labels: ['model', 'backend'],
     }),
     predictionSeconds: new Histogram({

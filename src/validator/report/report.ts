@@ -1,6 +1,7 @@
 import { REASONS, SPLIT_FORMAT } from '../../api/index.ts';
 import { type Holding, type Holdings, MANIFEST_FORMAT } from '../../chunks/index.ts';
 import { BASE_OWNER } from '../../downloads/index.ts';
+import { reportedBackend } from '../../learning/index.ts';
 import { type CharterModel, hasData, type UnreadableModel } from '../../membership/index.ts';
 import {
   type HeldReport,
@@ -80,7 +81,7 @@ export async function composeReport(
     at: options.clock(),
     charterSeq,
     peers: options.peers().length,
-    backend: tasks.find(({ progress }) => progress.backend !== undefined)?.progress.backend ?? 'none',
+    backend: reportedBackend(tasks.find(({ progress }) => progress.backend !== undefined)?.progress.backend),
     disk: {
       usedBytes: options.usedBytes(),
       freeBytes,

@@ -1,6 +1,6 @@
 import path from 'node:path';
 import type { Logger } from 'pino';
-import type { BackendName } from '../../learning/index.ts';
+import { type BackendName, webGpuModeOf } from '../../learning/index.ts';
 import { createOverlay, jointAddress, type Overlay } from '../../overlay/index.ts';
 import type { ModelLimits } from '../model-limits.ts';
 import { Neighbours } from '../neighbours.ts';
@@ -50,6 +50,7 @@ export async function openContext(
   const backend = await step('use MURMURATION_BACKEND', 'set it to one of them, or leave it out', () =>
     backendOf(options.env?.MURMURATION_BACKEND),
   );
+  await step('use MURMURATION_WEBGPU', 'set it to one of them, or leave it out', () => webGpuModeOf(options.env ?? {}));
   const metrics = createValidatorMetrics(options.release);
   const state = await openState(options, world, opened);
   const overlay = await step(`use the identity key ${options.identity}`, 'restore the Secret of the identity', () =>

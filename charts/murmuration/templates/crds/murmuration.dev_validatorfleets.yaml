@@ -257,7 +257,7 @@ spec:
                               message: "resources.requests must not be more than resources.limits: raise the limit, or request less."
                               fieldPath: .requests
                         backend:
-                          description: "Where to train. auto (default): on a GPU if the pod has one. gpu: the same, and condition BackendReady is False without one. cpu: never on a GPU."
+                          description: "Where to compute. auto (default): on a GPU if the pod has one. gpu: the same, and condition BackendReady is False without one. cpu: never on a GPU."
                           type: string
                           enum:
                             - auto
