@@ -253,6 +253,8 @@ export const REASONS = {
   InsufficientMemory: 'InsufficientMemory',
   /** No running validator has loaded a stage of the pipeline, so the model cannot answer or train. The message names the stage. */
   StageUnavailable: 'StageUnavailable',
+  /** The vLLM of a validator has ended, does not answer, or holds another base. The message has the cause. */
+  EngineUnavailable: 'EngineUnavailable',
 
   /** The Secret that serving.apiKeySecretRef names, or the key in it, is missing. Validators refuse all requests for predictions. */
   ApiKeyMissing: 'ApiKeyMissing',
@@ -398,6 +400,7 @@ export const PRETRAINED_REASONS = [
   REASONS.PretrainedLoadFailed,
   REASONS.InsufficientMemory,
   REASONS.StageUnavailable,
+  REASONS.EngineUnavailable,
 ] as const;
 export type PretrainedReason = (typeof PRETRAINED_REASONS)[number];
 

@@ -75,6 +75,7 @@ export {
   SET_FILE,
   SIGNER_VARIABLES,
   STAKE_KEY_VARIABLE,
+  VLLM_FILES,
 } from './pod-layout.ts';
 export { fieldAt, withValue } from './rules.ts';
 export * from './stake-key-reservation.ts';

@@ -17,6 +17,17 @@ export const MOUNTS = {
   run: '/run/murmuration',
   /** Data of models, as `configmap/<name>`, `claim/<name>` and `own`, and tokens of hubs, as `secret/<name>/<key>`. */
   data: '/data',
+  /** Has the volumes `models` and `run`, which the validator shares with vLLM. */
+  vllm: '/srv/vllm',
+} as const;
+
+/** Paths below `MOUNTS.vllm`. The validator writes `models`, and the sidecar `run`. */
+export const VLLM_FILES = {
+  launch: 'models/launch.json',
+  bases: 'models/bases',
+  adapters: 'models/adapters',
+  status: 'run/status.json',
+  socket: 'run/api.sock',
 } as const;
 
 /** Keys of the data of the Secrets that hold a validator's keys, and so the names of the mounted files. */

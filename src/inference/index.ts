@@ -2,11 +2,12 @@
  * Inference: computes predictions, embeddings and completions in worker threads. It knows nothing of HTTP or versions.
  * `layers/` runs models that are built from layers. For pretrained ones, `engines/` implements the Engine of types.ts, `pretrained/` is
  * the worker, `runners/` computes in it, and `scheduler/` decides in which order. `stages/` has this validator's part of a pipeline.
- * `grammar/` enforces schemas and tool calls.
+ * `grammar/` enforces schemas and tool calls. `vllm/` drives a vLLM sidecar.
  */
 
 export { localEngine } from './engines/local.ts';
 export { pipelineEngine } from './engines/pipeline.ts';
+export { VllmEngine } from './engines/vllm.ts';
 export { BaseUnusableError, InferenceUnavailableError, OverloadedError } from './errors.ts';
 export { ModelCache, type ModelCacheOptions, type Predictor } from './layers/model-cache.ts';
 export { PretrainedCache } from './pretrained/cache.ts';
@@ -19,7 +20,10 @@ export type {
   CompletionRequest,
   Engine,
   PretrainedPredictor,
+  QueueState,
   RawInput,
   Repeatable,
   TrainedWeights,
 } from './types.ts';
+export { weightsOf } from './vllm/launch.ts';
+export { Sidecar, type SidecarOptions } from './vllm/sidecar.ts';

@@ -2,13 +2,15 @@ import type { Lora, Pretrained } from '../api/index.ts';
 import type { Tokenization } from '../base/index.ts';
 import type { BaseModel, ModelDescription, NamedTensor } from '../learning/index.ts';
 import type { EncoderBatch, Widths } from '../pipeline/index.ts';
-import type { ChatMessage, GenerationStep, Sampling, ToolDefinition } from '../pretrained/index.ts';
+import type { ChatMessage, ChosenToken, GenerationStep, Sampling, ToolDefinition } from '../pretrained/index.ts';
 import type { ScopedTokens } from './scheduler/prefix-cache.ts';
 
 /** A way to compute pretrained models. Serving knows nothing else of them. */
 export interface Engine {
   /** Whether it takes `BaseUse.isExact`. Only then can its answers get receipts. */
   readonly hasExactArithmetic: boolean;
+  /** Why an engine in another process cannot compute at the moment. */
+  problem?(use: BaseUse): { readonly reason: string; readonly message: string } | undefined;
   /** @throws ModelError if the head does not fit the description */
   predictor(use: BaseUse, trained?: TrainedWeights): PretrainedPredictor;
 }
@@ -56,6 +58,8 @@ export interface BaseUse {
   readonly hasPrefixCache?: boolean | undefined;
   /** The uid of a Model whose layers are in a pipeline. No weights are loaded for it. */
   readonly pipeline?: string | undefined;
+  /** Whether a sidecar chooses the tokens. No weights are loaded for it either. */
+  readonly isInSidecar?: boolean | undefined;
 }
 
 /** The head and the adapter of a version. */
@@ -139,14 +143,40 @@ export type Work = Pick<CallOptions, 'tokenization'> &
     | { readonly kind: 'generate'; readonly request: CompletionRequest }
   );
 
-/** What a job asks of the stages of a pipeline. */
+export interface SampleRequest extends Pick<ScopedTokens, 'scope'> {
+  readonly prompt: readonly number[];
+  readonly sampling: Sampling & { readonly maxTokens: number };
+  readonly endTokens: readonly number[];
+  /** In EBNF. */
+  readonly grammar: string | undefined;
+}
+
+/** More tokens of a completion. With `scoresPrompt`, those of the prompt come first. */
+export interface Sampled {
+  readonly tokens: readonly ChosenToken[];
+  /** Known at the end. */
+  readonly cachedTokens?: number | undefined;
+}
+
+/** What a job asks of a sidecar: the longest sequence that it takes, the start of a completion, and its next tokens. */
+type SidecarPass =
+  | { readonly kind: 'room' }
+  | ({ readonly kind: 'sample' } & SampleRequest)
+  | { readonly kind: 'next' };
+
+/** What a job asks of the stages of a pipeline, or of a sidecar. */
 export type Pass =
   /** Begins the job's sequence. The result is the number of tokens of the prompt that need not be read. */
   | { readonly kind: 'open'; readonly prompt: ScopedTokens; readonly maxTokens: number; readonly widths: Widths }
   | { readonly kind: 'read'; readonly tokens: Int32Array }
-  | ({ readonly kind: 'encode' } & EncoderBatch);
+  | ({ readonly kind: 'encode' } & EncoderBatch)
+  | SidecarPass;
 
-export type PassResult<P extends Pass = Pass> = P extends { readonly kind: 'open' } ? number : Float32Array;
+export type PassResult<P extends Pass = Pass> = P extends { readonly kind: 'open' | 'room' }
+  ? number
+  : P extends SidecarPass
+    ? Sampled
+    : Float32Array;
 
 /** Sends a pass through the stages. */
 export type Through = <P extends Pass>(pass: P) => Promise<PassResult<P>>;

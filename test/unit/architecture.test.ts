@@ -36,7 +36,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
   ],
   pretrained: ['checkpoint', 'hub', 'encoder', 'decoder', 'lora', 'stages'],
   learning: ['task', 'model', 'export', 'runtime', 'privacy', 'head', 'exchange', 'audit', 'worker'],
-  inference: ['layers', 'scheduler', 'grammar', 'runners', 'pretrained', 'engines', 'stages'],
+  inference: ['layers', 'scheduler', 'grammar', 'runners', 'pretrained', 'vllm', 'engines', 'stages'],
 };
 /** Modules that may import fewer modules than their layer allows, besides `base`. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {

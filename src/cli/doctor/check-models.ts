@@ -8,6 +8,7 @@ import { type Finding, findingsOf } from './finding.ts';
 
 const FIXES: Readonly<Record<(typeof PRETRAINED_REASONS)[number], string>> = {
   StageUnavailable: 'Repair the holders that kubectl get ms names, or add validators with memory for the stage.',
+  EngineUnavailable: 'Read the log of the container vllm, and correct vllm in the spec of the fleet.',
   HubUnreachable: 'Let validators reach the hub, or set architecture.pretrained.endpoint to a mirror.',
   HubAccessDenied:
     'Accept the terms of the model on the hub, and name a token in architecture.pretrained.tokenSecretRef.',

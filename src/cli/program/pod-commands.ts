@@ -69,6 +69,7 @@ export function addValidator(program: Command, io: Io): void {
       `127.0.0.1:${PORTS.blocks}`,
     )
     .option('--mounts <folder>', 'folder in which training data is mounted', MOUNTS.data)
+    .option('--vllm <folder>', 'folder that is shared with a vLLM sidecar, which then generates text')
     .option('--own-data <file>', "this validator's own data, for models with partition: own")
     .option('--own-reading <json>', 'label and dialect of that file, as in spec.data of a ValidatorNode');
   withExamples(validator, [

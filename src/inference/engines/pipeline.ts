@@ -34,7 +34,7 @@ function passesThrough(
           open = { ...prompt, tokens: prompt.tokens.slice(0, sequence.length), sequence };
           return sequence.length;
         }
-        if (open === undefined) throw new TypeError('the job has no sequence');
+        if (open === undefined || pass.kind !== 'read') throw new TypeError('the job has no sequence');
         open.tokens.push(...pass.tokens);
         return await open.sequence.read(pass.tokens);
       } catch (error) {

@@ -42,7 +42,8 @@ export class Constraints {
     this.#vocabularies.set(model, vocabulary);
     return this.#pool.using({ vocabulary: await vocabulary, spec }, signal, async (thread) => {
       using matcher = thread.match();
-      return await work({ ...matcher, shape: { toolFormat: calls?.format, isJson: json !== undefined } });
+      const shape = { toolFormat: calls?.format, isJson: json !== undefined };
+      return await work({ ...matcher, shape, grammar: () => thread.write(spec) });
     });
   }
 

@@ -38,8 +38,12 @@ export class GrammarThread extends Thread<Command> {
     return this.call({ kind: 'compile', spec }, { silenceMs: GRAMMAR_MS });
   }
 
+  write(spec: string): Promise<string> {
+    return this.call({ kind: 'write', spec }, { silenceMs: GRAMMAR_MS });
+  }
+
   /** Starts following one completion through the grammar. */
-  match(): Omit<Constraint, 'shape'> & Disposable {
+  match(): Omit<Constraint, 'shape' | 'grammar'> & Disposable {
     const matcher = this.#nextMatcher++;
     let next: Promise<Int32Array>;
     const advance = (token?: number): void => {

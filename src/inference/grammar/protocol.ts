@@ -11,6 +11,8 @@ export interface Vocabulary {
 export type Command =
   /** `spec` is an AnswerSpec as JSON. Later matchers use its grammar. */
   | { readonly kind: 'compile'; readonly spec: string }
+  /** It is answered with the EBNF of a spec, in code points. */
+  | { readonly kind: 'write'; readonly spec: string }
   /** Without a token, it starts the matcher. */
   | { readonly kind: 'mask'; readonly matcher: number; readonly token?: number | undefined }
   | { readonly kind: 'release'; readonly matcher: number };

@@ -23,7 +23,8 @@ let grammar: XGrammar.CompiledGrammar | undefined;
 const inOrder = oneAtATime();
 serve((command: Command) => inOrder(() => handle(command)));
 
-async function handle(command: Command): Promise<Int32Array | undefined> {
+async function handle(command: Command): Promise<Int32Array | string | undefined> {
+  if (command.kind === 'write') return grammarOf(JSON.parse(command.spec), 'codePoints');
   if (command.kind === 'mask') return maskOf(command.matcher, command.token);
   if (command.kind === 'compile') grammar = await compiled(command.spec);
   else {

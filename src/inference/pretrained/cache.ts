@@ -38,6 +38,7 @@ export interface Passes {
 export interface PretrainedCacheOptions extends Omit<PretrainedWorkerOptions, 'memoryLimit'>, PretrainedThreadOptions {
   /** Bytes. Default: the limit of the container. */
   readonly memoryLimit?: number | undefined;
+  readonly sidecarQueue?: (() => QueueState | undefined) | undefined;
   readonly startWorker?: (options: PretrainedWorkerOptions) => WorkerHandle;
 }
 
@@ -62,12 +63,13 @@ export class PretrainedCache {
 
   get load(): Load {
     const open = this.#open.completions;
-    const queue = open > 0 ? this.#thread?.queue : undefined;
-    const waiting = Math.min(open, queue?.waiting ?? 0);
-    return { running: open - waiting, waiting, capacity: MAX_OPEN.completions, cacheUsage: queue?.cacheUsage ?? 0 };
+    const [own, other] = open > 0 ? [this.#thread?.queue, this.#options.sidecarQueue?.()] : [];
+    const waiting = Math.min(open, (own?.waiting ?? 0) + (other?.waiting ?? 0));
+    const cacheUsage = Math.max(own?.cacheUsage ?? 0, other?.cacheUsage ?? 0);
+    return { running: open - waiting, waiting, capacity: MAX_OPEN.completions, cacheUsage };
   }
 
-  /** See Engine.predictor. @param passesOfJob needed with `use.pipeline` */
+  /** See Engine.predictor. @param passesOfJob needed with `use.pipeline` and `use.isInSidecar` */
   predictor(use: BaseUse, trained?: TrainedWeights, passesOfJob?: () => Passes): PretrainedPredictor {
     if (trained !== undefined && use.output === 'embeddings') headOf(trained.description, trained.tensors);
     const weights = this.#nextId++;

@@ -7,6 +7,7 @@ import { Constraints } from '../grammar/constraints.ts';
 import { type LocalRunnerOptions, localRunner } from '../runners/local-runner.ts';
 import { pipelineRunner } from '../runners/pipeline-runner.ts';
 import type { OpenBase, Runner, RunningBase } from '../runners/runner.ts';
+import { sidecarRunner } from '../runners/sidecar-runner.ts';
 import { oldestTokenization } from '../runners/tokens.ts';
 import type { BaseInfo, BaseUse, Encoded, Pass, PassResult, Through, Work } from '../types.ts';
 import type { Command, Notice, Result } from './protocol.ts';
@@ -23,7 +24,7 @@ interface Held {
 /** Runs the commands of the worker for pretrained models: gives each job to a runner, and applies heads to what that returns. */
 export class PretrainedJobs {
   readonly #send: (notice: Notice) => void;
-  readonly #runners: Readonly<Record<'local' | 'pipeline', Runner>>;
+  readonly #runners: Readonly<Record<'local' | 'pipeline' | 'sidecar', Runner>>;
   readonly #constraints: Constraints;
   readonly #held = new Map<number, Held>();
   readonly #jobs = new Map<number, { readonly cancelled: AbortController; readonly ended: Promise<void> }>();
@@ -40,6 +41,7 @@ export class PretrainedJobs {
         (state) => send({ kind: 'queue', state }),
       ),
       pipeline: pipelineRunner(),
+      sidecar: sidecarRunner(),
     };
   }
 
@@ -49,7 +51,7 @@ export class PretrainedJobs {
       const { use, trained } = command;
       const adapter = use.lora && trained?.tensors.filter(isAdapterTensor);
       const head = trained && use.output === 'embeddings' ? headOf(trained.description, trained.tensors) : undefined;
-      const runner = this.#runners[use.pipeline === undefined ? 'local' : 'pipeline'];
+      const runner = this.#runners[use.isInSidecar ? 'sidecar' : use.pipeline === undefined ? 'local' : 'pipeline'];
       this.#held.set(command.weights, { weights: command.weights, use, runner, adapter, head });
     } else if (command.kind === 'drop') {
       this.#held.delete(command.weights);

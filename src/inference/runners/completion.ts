@@ -1,5 +1,5 @@
 import { type DecoderModel, Decoding } from '../../pretrained/index.ts';
-import type { CompletionPiece } from '../types.ts';
+import type { CompletionPiece, CompletionRequest } from '../types.ts';
 import type { GenerationJob } from './runner.ts';
 import { promptOf } from './tokens.ts';
 
@@ -21,17 +21,19 @@ export function completionOf(model: DecoderModel, job: GenerationJob, fitting?: 
   const { prompt, maxTokens } = promptOf(job, model, fitting);
   const decoding = new Decoding(model, prompt, { ...request.sampling, maxTokens }, constraint?.shape);
   const { tokens } = decoding;
-  const promptText = (): string => ('text' in request.prompt ? request.prompt.text : model.tokenizer.decode(prompt));
   return {
     prompt,
     maxTokens,
     tokens,
     ...(request.sampling.scoresPrompt === true && { scorePrompt: (logits) => decoding.scorePrompt(logits) }),
     async accept(logits) {
-      const echo = request.echo === true && tokens.length === 0 && { promptText: promptText() };
+      const echo = request.echo === true && tokens.length === 0 && { promptText: promptTextOf(request, model, prompt) };
       const step = decoding.accept(logits, constraint && (await constraint.mask()));
       if (step.finishReason === undefined) constraint?.advance(tokens.at(-1) ?? 0);
       return { ...step, ...echo, promptTokens: prompt.length, completionTokens: tokens.length };
     },
   };
 }
+
+export const promptTextOf = ({ prompt }: CompletionRequest, model: DecoderModel, tokens: readonly number[]): string =>
+  'text' in prompt ? prompt.text : model.tokenizer.decode(tokens);

@@ -2,7 +2,7 @@ import { MAX_BATCH_TOKENS, MAX_PIECE_TOKENS } from '../../pipeline/index.ts';
 import { batchesOf, type DecoderModel, type EncoderModel } from '../../pretrained/index.ts';
 import type { CompletionPiece, Pass, RawInput, Through } from '../types.ts';
 import { completionOf } from './completion.ts';
-import { type EncoderOutput, type GenerationJob, type OpenBase, openBase, type Runner } from './runner.ts';
+import { type EncoderOutput, type GenerationJob, type Runner, weightlessRunner } from './runner.ts';
 import { type EncoderInput, encoderInputOf } from './tokens.ts';
 
 /** Inputs that are prepared at once, and batches of them that are in the pipeline at once. */
@@ -12,24 +12,12 @@ const OPEN_BATCHES = 4;
 const BATCH_TOKENS = MAX_BATCH_TOKENS / 2;
 
 /** Tokenizes and samples on this thread, and gets the outputs of the layers from the stages. It loads no weights. */
-export function pipelineRunner(): Runner {
-  const byCid = new Map<string, Promise<OpenBase>>();
-  return {
-    async using(use, work, through) {
-      const { cid } = use.base;
-      const opening = byCid.get(cid) ?? openBase(use);
-      byCid.set(cid, opening);
-      opening.catch(() => byCid.delete(cid));
-      const base = await opening;
-      return base.kind === 'encoder'
-        ? work({ ...base, encode: ({ inputs, width }) => encodeThrough(base.model, inputs, width, through) })
-        : work({ ...base, generate: (job) => generateThrough(base.model, job, through) });
-    },
-    keepOnly(uses) {
-      for (const cid of byCid.keys()) if (!uses.some(({ base }) => base.cid === cid)) byCid.delete(cid);
-    },
-  };
-}
+export const pipelineRunner = (): Runner =>
+  weightlessRunner((base, through) =>
+    base.kind === 'encoder'
+      ? { ...base, encode: ({ inputs, width }) => encodeThrough(base.model, inputs, width, through) }
+      : { ...base, generate: (job) => generateThrough(base.model, job, through) },
+  );
 
 async function generateThrough(model: DecoderModel, job: GenerationJob, through: Through): Promise<CompletionPiece> {
   const { prompt, maxTokens, tokens, scorePrompt, accept } = completionOf(model, job);

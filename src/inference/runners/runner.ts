@@ -60,3 +60,20 @@ export async function openBase({ base, output, isExact }: BaseUse): Promise<Open
     ? { kind: 'decoder', model: await openDecoder(checkpoint, { isExact }) }
     : { kind: 'encoder', model: await openEncoder(checkpoint) };
 }
+
+/** A runner whose layers are computed outside of the worker. It keeps only settings and tokenizers. */
+export function weightlessRunner(running: (base: OpenBase, through: Through) => RunningBase): Runner {
+  const byCid = new Map<string, Promise<OpenBase>>();
+  return {
+    async using(use, work, through) {
+      const { cid } = use.base;
+      const opening = byCid.get(cid) ?? openBase(use);
+      byCid.set(cid, opening);
+      opening.catch(() => byCid.delete(cid));
+      return work(running(await opening, through));
+    },
+    keepOnly(uses) {
+      for (const cid of byCid.keys()) if (!uses.some(({ base }) => base.cid === cid)) byCid.delete(cid);
+    },
+  };
+}

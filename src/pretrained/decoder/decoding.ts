@@ -4,7 +4,7 @@ import { Logprobs } from './logprobs.ts';
 import { Sampler } from './sampler.ts';
 import { ByteStream, StopTexts, TextStream } from './text-stream.ts';
 import { ToolCallParser } from './tools/call-parser.ts';
-import type { AnswerShape, DecoderModel, GenerationStep, Sampling, TokenLogprob } from './types.ts';
+import type { AnswerShape, ChosenToken, DecoderModel, GenerationStep, Sampling, TokenLogprob } from './types.ts';
 
 export type DecodingModel = Pick<DecoderModel, 'contextLength' | 'vocabulary' | 'endTokens'> & {
   readonly isExact?: boolean;
@@ -49,17 +49,20 @@ export class Decoding {
   }
 
   /** Takes the logits that predict the next token of the prompt, from the second one on. */
-  scorePrompt(logits: Float32Array): void {
+  scorePrompt(logits: Float32Array | ChosenToken): void {
     const scored = this.#promptLogprobs;
     if (this.#logprobs !== undefined) scored?.push(this.#logprobs.of(this.#prompt[scored.length] ?? 0, logits));
   }
 
-  /** Chooses the next token. See `Sampler.choose`. */
-  accept(logits: Float32Array, mask?: Int32Array): GenerationStep {
+  /** Chooses the next token, unless another engine has. See `Sampler.choose`. */
+  accept(logits: Float32Array | ChosenToken, mask?: Int32Array): GenerationStep {
     const ofPrompt = this.#promptLogprobs && { promptLogprobs: this.#promptLogprobs };
     this.#promptLogprobs = undefined;
     if (this.#maxTokens === 0) return { text: '', finishReason: 'length', ...ofPrompt };
-    const token = this.#sampler.choose(this.#logprobs === undefined ? logits : logits.slice(), mask);
+    const token =
+      'token' in logits
+        ? logits.token
+        : this.#sampler.choose(this.#logprobs === undefined ? logits : logits.slice(), mask);
     this.tokens.push(token);
     const isEnd = this.#endTokens.includes(token);
     const ofToken = this.#logprobs && { logprobs: isEnd ? [] : [this.#logprobs.of(token, logits)] };

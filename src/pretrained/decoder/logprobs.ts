@@ -1,6 +1,6 @@
 import type { Elementary } from '../../base/index.ts';
 import type { Tokenizer } from '../checkpoint/index.ts';
-import type { Logprob, TokenLogprob } from './types.ts';
+import type { ChosenToken, Logprob, TokenLogprob } from './types.ts';
 
 /** OpenAI's value for a token that is all but impossible. JSON has no infinity. */
 const MIN_LOGPROB = -9999;
@@ -22,7 +22,8 @@ export class Logprobs {
     return { ...this.#spelled(token), logprob: null, top: [] };
   }
 
-  of(token: number, logits: Float32Array): TokenLogprob {
+  of(token: number, logits: Float32Array | ChosenToken): TokenLogprob {
+    if ('token' in logits) return this.#given(logits);
     const { exp, log } = this.#math;
     const top = likeliest(logits, Math.max(1, this.#alternatives));
     const largest = logits[top[0] ?? 0] ?? 0;
@@ -33,6 +34,15 @@ export class Logprobs {
       logprob: Math.max(MIN_LOGPROB, (logits[id] ?? 0) - largest - log(sum)),
     });
     return { ...scored(token), top: top.slice(0, this.#alternatives).map(scored) };
+  }
+
+  #given({ token, logprob = MIN_LOGPROB, top = [] }: ChosenToken): TokenLogprob {
+    const first = top.toSorted((a, b) => b[1] - a[1]).slice(0, this.#alternatives);
+    return {
+      ...this.#spelled(token),
+      logprob,
+      top: first.map(([id, own]) => ({ ...this.#spelled(id), logprob: own })),
+    };
   }
 
   #spelled(id: number): Omit<Logprob, 'logprob'> {

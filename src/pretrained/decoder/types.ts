@@ -131,6 +131,16 @@ export interface Constraint {
   mask(): Promise<Int32Array>;
   /** Takes the chosen token, and starts computing the next mask. */
   advance(token: number): void;
+  /** Its EBNF, for an engine that masks tokens itself. */
+  grammar(): Promise<string>;
+}
+
+/** A token that another engine has chosen or scored. */
+export interface ChosenToken {
+  readonly token: number;
+  readonly logprob?: number | undefined;
+  /** At least the likeliest tokens at this place, in any order. */
+  readonly top?: readonly (readonly [token: number, logprob: number])[] | undefined;
 }
 
 export interface Logprob {

@@ -45,7 +45,7 @@ export class PretrainedWeights implements ModelWeights {
   }
 
   get problem(): ProblemReport | undefined {
-    return this.#check.problem;
+    return this.#engine.problem?.(this.#use) ?? this.#check.problem;
   }
 
   get isUnchecked(): boolean {

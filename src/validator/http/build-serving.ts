@@ -1,6 +1,6 @@
 import { CID } from 'multiformats/cid';
 import { systemClock as clock } from '../../base/index.ts';
-import { type Engine, PretrainedCache } from '../../inference/index.ts';
+import { type Engine, PretrainedCache, type QueueState } from '../../inference/index.ts';
 import type { BaseModel } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
@@ -49,6 +49,7 @@ export interface ServingLinks {
   readonly tasks: Tasks;
   readonly bases: BaseSource;
   readonly engineOf: (model: CharterModel, cache: PretrainedCache) => Engine;
+  readonly sidecarQueue?: (() => QueueState | undefined) | undefined;
   readonly receipts: () => SignedAnswers;
 }
 
@@ -62,6 +63,7 @@ export function buildServing(context: ValidatorContext, links: ServingLinks): Se
     backend,
     clock,
     log,
+    sidecarQueue: links.sidecarQueue,
     onBatch: (inputs) => metrics.batchInputs.observe(inputs),
   });
   const peers = () => roster.withServers.peers().filter((peer) => !state.reputation.isConvicted(peer));

@@ -34,6 +34,8 @@ export interface ValidatorOptions {
   readonly ownData?: string;
   /** How that file is written, where it differs from what the Models say. */
   readonly ownReading?: OwnReading | undefined;
+  /** Folder that is shared with a vLLM sidecar. */
+  readonly vllm?: string;
   /** Environment: `MURMURATION_BACKEND` chooses the tensor backend, `HTTP_PROXY` and related variables set the proxy for data files. */
   readonly env?: Readonly<Record<string, string | undefined>>;
   /** Release that this process runs, such as `0.1.0`, for its metrics. */

@@ -8,6 +8,7 @@ import { evaluationService } from '../evaluation/evaluation-service.ts';
 import { buildEvidence } from '../evidence/build-evidence.ts';
 import { buildGateway, buildHttp } from '../http/build-servers.ts';
 import { buildServing, type Serving } from '../http/build-serving.ts';
+import { vllmOf } from '../http/build-vllm.ts';
 import { buildJobs } from '../jobs/build-jobs.ts';
 import { jobLimitsOf } from '../jobs/job-limits.ts';
 import { buildJoint, type Joint } from '../joint/build-joint.ts';
@@ -80,10 +81,14 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
   const { accusations } = evidence;
   const audits = await buildAudits(context, { ...core, accusations, settling });
   const users = await buildUsers(context, tasks);
+  const vllm = vllmOf(context, bases);
   const serving: Serving = buildServing(context, {
     ...core,
-    engineOf: ({ uid, spec }, cache) =>
-      spec.pipeline === undefined ? localEngine(cache) : pipelineEngine(cache, () => pipelines.of(uid)),
+    engineOf: (model, cache) =>
+      model.spec.pipeline === undefined
+        ? (vllm?.engineOf(model, cache) ?? localEngine(cache))
+        : pipelineEngine(cache, () => pipelines.of(model.uid)),
+    sidecarQueue: vllm?.queue,
     receipts: () => receipts,
   });
   const seat = buildSeatReports(context, joint, { isDone: (uid) => learning?.isDone(uid) === true, evidence, onNews });
@@ -102,6 +107,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     seat,
     evidence,
     pipelines,
+    vllm,
     serving,
     evaluation: evaluationService({ ...core, models: () => context.overlay.charter?.models ?? [], clock: systemClock }),
     http: buildHttp(context, { ...core, curves: learning?.curves, reporting, serving }),

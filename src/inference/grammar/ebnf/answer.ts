@@ -1,6 +1,6 @@
 import type { ToolFormat } from '../../../pretrained/index.ts';
 import { JsonRules } from './json.ts';
-import { byteClass, EMPTY, literal, type Range, Rules } from './rules.ts';
+import { type Alphabet, byteClass, EMPTY, literal, type Range, Rules } from './rules.ts';
 import type { GivenSchema } from './schema-reader.ts';
 
 /** What an answer may be. */
@@ -18,8 +18,8 @@ interface Calls {
 }
 
 /** The grammar of an answer, in EBNF. @throws SchemaError */
-export function grammarOf({ json, calls }: AnswerSpec): string {
-  const rules = new Rules();
+export function grammarOf({ json, calls }: AnswerSpec, alphabet: Alphabet = 'bytes'): string {
+  const rules = new Rules(alphabet);
   const texts = json === undefined ? [] : [new JsonRules(rules, json).root()];
   const answers = calls?.isRequired === true ? [] : texts;
   if (calls !== undefined) {
@@ -46,6 +46,7 @@ function afterTrigger(rules: Rules, { format, tools, isParallel }: Calls): strin
 /** Any text that does not start with a space. If it comes to the trigger, `calls` follows. Rule `t3` has read three bytes of that. */
 function textUntil(rules: Rules, { trigger, isBare }: ToolFormat, calls: string): string {
   const start = trigger.charAt(0);
+  const anyBut = rules.alphabet === 'bytes' ? anyByteBut : anyCodePointBut;
   const restart = `${literal(start)} t1`;
   const mismatch = (expected: string): readonly string[] =>
     isBare ? [`${anyBut(expected)} t0`] : [`${anyBut(start + expected)} t0`, restart];
@@ -56,7 +57,13 @@ function textUntil(rules: Rules, { trigger, isBare }: ToolFormat, calls: string)
   return rules.choice([EMPTY, restart, `${anyBut(`${start} `)} t0`]);
 }
 
-function anyBut(characters: string): string {
+/** @param characters of ASCII */
+function anyCodePointBut(characters: string): string {
+  const excluded = byteClass(...[...Buffer.from(`\0${characters}`)].map((code): Range => [code, code]));
+  return `[^${excluded.slice(1)}`;
+}
+
+function anyByteBut(characters: string): string {
   const ends = [...Buffer.from(characters).sort(), 256];
   const ranges = ends.map((end, at): Range => [(ends[at - 1] ?? -1) + 1, end - 1]);
   return byteClass(...ranges.filter(([first, last]) => first <= last));

@@ -1,5 +1,5 @@
 /** Sets of characters, as they are written in the strings of JSON. */
-import { byteClass, literal, type Range, type Rules, sequenceOf, sequencesBetween } from './rules.ts';
+import { byteClass, codePointClass, literal, type Range, type Rules, sequenceOf, sequencesBetween } from './rules.ts';
 
 export const QUOTE = literal('"');
 
@@ -38,9 +38,11 @@ export function charactersOf(
     .concat(moreEscapes);
   const others = [
     ...(escapes.length > 0 ? [`${literal('\\')} ${rules.choice(escapes)}`] : []),
-    ...common(ranges, WIDE)
-      .flatMap(([first, last]) => sequencesBetween(utf8(first), utf8(last), CONTINUATION))
-      .map(sequenceOf),
+    ...common(ranges, WIDE).flatMap(([first, last]) =>
+      rules.alphabet === 'bytes'
+        ? sequencesBetween(utf8(first), utf8(last), CONTINUATION).map(sequenceOf)
+        : codePointClass([first, last]),
+    ),
   ];
   return [...(plain.length > 0 ? [byteClass(...plain)] : []), ...(others.length > 0 ? [rules.choice(others)] : [])];
 }

@@ -13,14 +13,22 @@ export class SchemaError extends Error {
 /** Both ends are included. */
 export type Range = readonly [first: number, last: number];
 
+/** What a class such as `[a-z]` matches: bytes in our version of XGrammar, and code points in that of vLLM. */
+export type Alphabet = 'bytes' | 'codePoints';
+
 /** Collects the rules of a grammar in the EBNF of XGrammar. Methods return expressions, and throw SchemaError if it gets too large. */
 export class Rules {
+  readonly alphabet: Alphabet;
   readonly #lines: string[] = [];
   readonly #byBody = new Map<string, string>();
   /** By rule: the bytes among the starts of its alternatives. */
   readonly #firstBytes = new Map<string, readonly number[]>();
   #size = 0;
   #emptyRules = 0;
+
+  constructor(alphabet: Alphabet) {
+    this.alphabet = alphabet;
+  }
 
   /** For rules that refer to each other. */
   define(name: string, alternatives: readonly string[]): string {
@@ -105,6 +113,11 @@ export const literal = (text: string): string => JSON.stringify(text);
 export function byteClass(...ranges: readonly Range[]): string {
   const escaped = (byte: number): string => `\\u${byte.toString(16).padStart(4, '0')}`;
   return `[${ranges.map(([first, last]) => escaped(first) + (first === last ? '' : '-') + escaped(last)).join('')}]`;
+}
+
+/** Matches one character, in the alphabet of code points. */
+export function codePointClass(range: Range): string {
+  return `[${range.map((code) => `\\U${code.toString(16).padStart(8, '0')}`).join('-')}]`;
 }
 
 /** The sequences of bytes from `low` to `high`, which are equally long, as products of ranges. @param all what bytes after the first can be */
