@@ -34,7 +34,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'evidence',
     'results',
   ],
-  pretrained: ['checkpoint', 'hub', 'encoder', 'decoder', 'lora', 'stages'],
+  pretrained: ['checkpoint', 'hub', 'encoder', 'decoder', 'lora', 'peft', 'stages'],
   learning: ['task', 'model', 'export', 'runtime', 'privacy', 'head', 'exchange', 'audit', 'worker'],
   inference: ['layers', 'scheduler', 'grammar', 'runners', 'pretrained', 'vllm', 'engines', 'stages'],
 };

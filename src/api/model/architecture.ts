@@ -145,7 +145,7 @@ export const architecture = withRules(
     },
     {
       cel: '!has(self.from) || !has(self.pretrained) || !has(self.pretrained.lora)',
-      says: 'architecture.from cannot be used with architecture.pretrained.lora, since adapters cannot be restored: remove one of them.',
+      says: 'architecture.from cannot be used with architecture.pretrained.lora, since adapters cannot be restored from it: set architecture.pretrained.adapter instead.',
       at: '.from',
       holds: (self) => self.from === undefined || self.pretrained?.lora === undefined,
     },

@@ -17,7 +17,7 @@ export const backupRules = refuse(
     applies: ({ architecture }) => architecture.pretrained?.lora !== undefined,
     words: 'with architecture.pretrained.lora',
   },
-  ', since adapters cannot be restored: remove it, and save them with murmur pull.',
+  ', since adapters cannot be restored from it: remove it, and save them with murmur pull.',
 );
 
 /** A version in a backup. `sha256` is the digest of its manifest. */

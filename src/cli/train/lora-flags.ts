@@ -33,11 +33,13 @@ const FIELDS: Readonly<Record<keyof LoraFlags, string>> = {
   schedule: 'learning.optimizer.schedule',
 };
 
+const flagOf = (name: string): string => `--${name.replaceAll(/[A-Z]/g, '-$&').toLowerCase()}`;
+
 /** The flags that are given. */
 export const loraFieldsOf = (flags: LoraFlags): readonly { flag: string; path: string; value: unknown }[] =>
   Object.entries(FIELDS).flatMap(([name, path]) => {
     const value = fieldAt(flags, name);
-    return value === undefined ? [] : { flag: `--${name.replaceAll(/[A-Z]/g, '-$&').toLowerCase()}`, path, value };
+    return value === undefined ? [] : { flag: flagOf(name), path, value };
   });
 
 /** A head on a frozen model can be quantized too. */
@@ -45,3 +47,7 @@ export const asksForLora = (flags: LoraFlags): boolean => loraFieldsOf(flags).so
 
 export const withLoraFlags = <Spec extends Readonly<Record<string, unknown>>>(spec: Spec, flags: LoraFlags): Spec =>
   loraFieldsOf(flags).reduce((changed, { path, value }) => withValue(changed, path, value) as Spec, spec);
+
+/** Replaces the fields in a message with the flags that set them. */
+export const inLoraFlags = (message: string): string =>
+  Object.entries(FIELDS).reduce((text, [name, path]) => text.replaceAll(path, flagOf(name)), message);

@@ -7,7 +7,7 @@ import type { PackedUpload } from '../../client/upload/pack.ts';
 import { CHAT_MODEL } from '../data/conversations.ts';
 import { TEXT_ARCHITECTURE } from '../data/read-file.ts';
 import type { FileInspection } from './inspect.ts';
-import { asksForLora, type LoraFlags, loraFieldsOf, withLoraFlags } from './lora-flags.ts';
+import { asksForLora, inLoraFlags, type LoraFlags, loraFieldsOf, withLoraFlags } from './lora-flags.ts';
 
 const PHOTO_MODEL = 'facebook/dinov2-small';
 /** Images up to this height and width, such as digits, are learned from their pixels. */
@@ -99,7 +99,7 @@ export function newModel(found: FileInspection, upload: PackedUpload['source'], 
   const [issue] = Model.safeParse(model).error?.issues ?? [];
   if (issue === undefined) return model;
   throw usageError(
-    `The Model would be invalid at ${issue.path.join('.')}: ${issue.message}`,
+    `The Model would be invalid at ${issue.path.join('.')}: ${inLoraFlags(issue.message)}`,
     'See murmur train --help',
   );
 }

@@ -71,7 +71,8 @@ export class PretrainedCache {
 
   /** See Engine.predictor. @param passesOfJob needed with `use.pipeline` and `use.isInSidecar` */
   predictor(use: BaseUse, trained?: TrainedWeights, passesOfJob?: () => Passes): PretrainedPredictor {
-    if (trained !== undefined && use.output === 'embeddings') headOf(trained.description, trained.tensors);
+    if (trained !== undefined && use.output === 'embeddings' && trained.description.task !== 'embedding')
+      headOf(trained.description, trained.tensors);
     const weights = this.#nextId++;
     let isUnloaded = false;
     const hold = (thread: PretrainedThread): void => {

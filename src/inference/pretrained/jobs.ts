@@ -50,7 +50,10 @@ export class PretrainedJobs {
     if (command.kind === 'hold') {
       const { use, trained } = command;
       const adapter = use.lora && trained?.tensors.filter(isAdapterTensor);
-      const head = trained && use.output === 'embeddings' ? headOf(trained.description, trained.tensors) : undefined;
+      const head =
+        trained && use.output === 'embeddings' && trained.description.task !== 'embedding'
+          ? headOf(trained.description, trained.tensors)
+          : undefined;
       const runner = this.#runners[use.isInSidecar ? 'sidecar' : use.pipeline === undefined ? 'local' : 'pipeline'];
       this.#held.set(command.weights, { weights: command.weights, use, runner, adapter, head });
     } else if (command.kind === 'drop') {

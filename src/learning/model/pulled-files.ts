@@ -13,7 +13,7 @@ export const MANIFEST_FILE = 'manifest.cbor';
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
 
 export const ADAPTER_REFUSED =
-  'architecture.from names a LoRA adapter, which cannot be restored. Remove architecture.from to train a new one.';
+  'architecture.from names a LoRA adapter. Name its folder in architecture.pretrained.adapter.claim instead.';
 
 /** The files with the weights of a version, and the size of each but the last. They are cut at chunk boundaries. */
 export function weightFilesOf(manifest: Manifest): { readonly names: readonly string[]; readonly bytes: number } {

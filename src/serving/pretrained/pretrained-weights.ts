@@ -4,18 +4,21 @@ import type { BaseUse, Engine, TrainedWeights } from '../../inference/index.ts';
 import { type BaseModel, describeModel } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { ProblemReport } from '../../overlay/index.ts';
+import { servedLora } from '../../pretrained/index.ts';
 import { labelOf } from '../answers.ts';
 import type { LoadedVersion, StoredWeights } from '../loaded-versions.ts';
 import type { ModelWeights } from '../model-weights.ts';
 import type { Call, LastWeights, Opened, PretrainedServable, Training, VersionName } from '../types.ts';
 import { BaseCheck } from './base-check.ts';
+import { existingAdapter } from './existing-adapter.ts';
 
 type Learner = NonNullable<Training['learner']>;
 
 /** How the spec of a model uses its base. */
-export function useOf({ uid, spec }: CharterModel, base: BaseModel): BaseUse {
+export function useOf({ uid, spec, pin }: CharterModel, base: BaseModel): BaseUse {
   const { task, data, architecture, pipeline, serving } = spec;
-  const { quantize, lora } = architecture.pretrained ?? {};
+  const { quantize, lora: trained } = architecture.pretrained ?? {};
+  const lora = pin?.adapter === undefined ? trained : servedLora(pin.adapter, trained);
   const output = task === 'generation' ? 'text' : task === 'embedding' || data !== undefined ? 'embeddings' : 'logits';
   return { base, output, quantize, lora, hasPrefixCache: serving?.prefixCache, ...(pipeline && { pipeline: uid }) };
 }
@@ -32,6 +35,7 @@ export class PretrainedWeights implements ModelWeights {
   /** The last one that was found to fit. */
   #model: CharterModel;
   #alone: Opened | undefined;
+  #openingAlone: Promise<Opened> | undefined;
   #copy: (Opened & { readonly learner: Learner }) | undefined;
   #last: (Opened & { readonly weights: LastWeights }) | undefined;
   #copying: { readonly learner: Learner; readonly done: Promise<Opened> } | undefined;
@@ -128,17 +132,35 @@ export class PretrainedWeights implements ModelWeights {
     this.#last = undefined;
   }
 
-  /** The base alone, as version 0; undefined if it cannot answer for this model. */
+  /** The base alone or with its existing adapter, as version 0; undefined if it cannot answer for this model. */
   #base(): PretrainedServable | undefined {
     if (!answersAlone(this.#model)) return undefined;
     const version = { cid: this.#use.base.cid, age: 0, updates: 0 };
     return this.#servable(version, () => {
+      if (this.#use.base.adapter !== undefined) return this.#alone ?? this.#withExistingAdapter(version);
       this.#alone ??= { version, predictor: this.#engine.predictor({ ...this.#use, lora: undefined }) };
       return this.#alone;
     });
   }
 
+  #withExistingAdapter(version: VersionName): Promise<Opened> {
+    if (this.#openingAlone !== undefined) return this.#openingAlone;
+    const done: Promise<Opened> = existingAdapter(this.#model.spec, this.#use)
+      .then((adapter) => {
+        const opened = { version, predictor: this.#engine.predictor(this.#use, adapter) };
+        if (this.#openingAlone === done) this.#alone = opened;
+        else opened.predictor.unload();
+        return opened;
+      })
+      .finally(() => {
+        if (this.#openingAlone === done) this.#openingAlone = undefined;
+      });
+    this.#openingAlone = done;
+    return done;
+  }
+
   #unloadBase(): void {
+    this.#openingAlone = undefined;
     this.#alone?.predictor.unload();
     this.#alone = undefined;
   }

@@ -78,6 +78,7 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
     isAwaited: (uid) => topology().isAwaited(uid),
     certifyAt: (uid, height) => versions.advance(uid, height),
   });
+  const describe: Service['modelReport'] = ({ uid }) => (epochs.hasEnded(uid) ? { hasEnded: true } : {});
   const gate = allGates(() => [epochs, pause, plateau, ...services().flatMap((service) => service.gate ?? [])]);
   const pace = buildPace(context, { ...links, tasks, gate, trainers, isAtPlateau: plateau.isAtPlateau });
   const curves = new LearningCurves({
@@ -96,7 +97,8 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
     pause,
     curves,
     isDone: gate.isDone,
-    modelReport: ({ uid }) => (epochs.hasEnded(uid) ? { hasEnded: true } : {}),
+    modelReport: describe,
+    modelStatus: describe,
     loops: [
       { what: 'update learning curves', everyMs: LOOK_MS, run: () => curves.look() },
       { what: 'decide whether to pause training', everyMs: LOOK_MS, run: () => pause.look() },

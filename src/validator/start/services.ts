@@ -2,6 +2,7 @@
 
 import { systemClock } from '../../base/index.ts';
 import { localEngine, pipelineEngine } from '../../inference/index.ts';
+import { buildAdapters } from '../adapters/build-adapters.ts';
 import { buildAudits } from '../audit/build-audits.ts';
 import { buildBackup } from '../backup/build-backup.ts';
 import { evaluationService } from '../evaluation/evaluation-service.ts';
@@ -71,10 +72,12 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
   const chunks = buildChunks(context, { versions: () => versions, bases: () => bases, services, onNews }, opened);
   const joint: Joint = buildJoint(context, chunks.holdings, (uid, age) => versions.advanceSeat(uid, age));
   const bases: Bases = buildBases(context, chunks, onNews, opened);
+  const adapters = buildAdapters(context, bases, onNews, opened);
   const versions: Versions = buildVersions(context, chunks, { voting, task: tasks.get, services, onCertified });
   const core = { services, tasks, chunks, bases, versions, stored: versions.stored, onNews };
   const uploads = role.trains ? await buildUploads(context, opened) : undefined;
-  const learning: Learning | undefined = uploads && buildLearning(context, { ...core, uploads: uploads.open });
+  const learning: Learning | undefined =
+    uploads && buildLearning(context, { ...core, bases: adapters.bases, uploads: uploads.open });
 
   const pipelines = buildPipelines(context, bases, tasks, onNews);
   const evidence = await buildEvidence(context, tasks, onNews);
@@ -84,6 +87,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
   const vllm = vllmOf(context, bases);
   const serving: Serving = buildServing(context, {
     ...core,
+    bases: adapters.bases,
     engineOf: (model, cache) =>
       model.spec.pipeline === undefined
         ? (vllm?.engineOf(model, cache) ?? localEngine(cache))
@@ -116,6 +120,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     curves: learning && curvesService(context, learning.curves),
     receipts,
     bases: basesService(bases),
+    adapters,
     voting,
     versions: versionsService(context, versions),
     learning,

@@ -88,7 +88,18 @@ describe.each([
   },
   {
     name: 'an adapter of a decoder',
-    files: filesOf('llama', { lora: { rank: 2 } }),
+    files: filesOf(
+      'llama',
+      { lora: { rank: 2 } },
+      {
+        learning: {
+          audit: {},
+          gradientAccumulationSteps: 2,
+          epochs: 3,
+          optimizer: { warmupSteps: 2, schedule: 'cosine' },
+        },
+      },
+    ),
     trained: LoraModel,
     isOffline: FULL,
   },
