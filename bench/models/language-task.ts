@@ -18,7 +18,7 @@ export const LORA = { rank: 8 } as const;
 const ROW_CHARACTERS = 440;
 const HELD_OUT_ROWS = 24;
 const TINY = { rows: 100, heldOut: 2 } as const;
-const TOPICS = 'from pydoc_data.topics import topics; print("\\n\\n".join(topics.values()))';
+export const TOPICS = 'from pydoc_data.topics import topics; print("\\n\\n".join(topics.values()))';
 
 /** Adapting a language model to the documentation that Python ships. */
 export interface LanguageTask extends Disposable {

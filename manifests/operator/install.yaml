@@ -2118,6 +2118,9 @@ spec:
                               minimum: 8
                               maximum: 32768
                               format: int32
+                            quantizedBase:
+                              description: "true: trains on the weights of quantize, as QLoRA does, which needs much less memory and disk. Default: false, which trains in float32."
+                              type: boolean
                           required:
                             - rank
                         adapter:
@@ -2194,7 +2197,7 @@ spec:
                       message: "architecture.pretrained cannot be used with preset, layers or keras: remove one of them."
                       fieldPath: .pretrained
                     - rule: "!has(self.from) || !has(self.pretrained) || !has(self.pretrained.lora)"
-                      message: "architecture.from cannot be used with architecture.pretrained.lora, since adapters cannot be restored: remove one of them."
+                      message: "architecture.from cannot be used with architecture.pretrained.lora, since adapters cannot be restored from it: set architecture.pretrained.adapter instead."
                       fieldPath: .from
                     - rule: has(self.vocabulary) == (has(self.preset) && self.preset == 'text')
                       message: "architecture.vocabulary is required with preset: text and must not be set otherwise: set it to the number of tokens."
@@ -3506,6 +3509,12 @@ spec:
                 - rule: "!(has(self.learning) && has(self.learning.optimizer) && has(self.learning.optimizer.schedule)) || !(has(self.learning) && has(self.learning.optimizer) && has(self.learning.optimizer.decaySteps))"
                   message: "learning.optimizer.decaySteps cannot be used with learning.optimizer.schedule: remove one of them."
                   fieldPath: .learning.optimizer.decaySteps
+                - rule: "!((has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora) && has(self.architecture.pretrained.lora.quantizedBase)) && self.architecture.pretrained.lora.quantizedBase) || !(has(self.learning) && has(self.learning.audit))"
+                  message: "learning.audit cannot be used with architecture.pretrained.lora.quantizedBase, which has no exact arithmetic: remove one of them."
+                  fieldPath: .learning.audit
+                - rule: "!((has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora) && has(self.architecture.pretrained.lora.quantizedBase)) && self.architecture.pretrained.lora.quantizedBase) || (has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.quantize))"
+                  message: "architecture.pretrained.lora.quantizedBase needs architecture.pretrained.quantize: set it to int8 or int4."
+                  fieldPath: .architecture
                 - rule: "!(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.adapter)) || (has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora)) || (has(self.task) && self.task == 'generation') || (has(self.task) && self.task == 'embedding')"
                   message: "architecture.pretrained.adapter brings no head for labels: set data and architecture.pretrained.lora to train one, or set task to generation or embedding."
                   fieldPath: .architecture
@@ -3582,7 +3591,7 @@ spec:
                   message: "serving.receipts always cannot be used with serving.version latest, since only certified versions give receipts: set serving.version to best."
                   fieldPath: .serving.receipts
                 - rule: "!(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora)) || !(has(self.backup))"
-                  message: "backup cannot be used with architecture.pretrained.lora, since adapters cannot be restored: remove it, and save them with murmur pull."
+                  message: "backup cannot be used with architecture.pretrained.lora, since adapters cannot be restored from it: remove it, and save them with murmur pull."
                   fieldPath: .backup
                 - rule: "!has(self.pipeline) || (has(self.architecture) && has(self.architecture.pretrained))"
                   message: "pipeline needs a transformer: set architecture.pretrained, or remove pipeline."

@@ -13,6 +13,13 @@ export interface Step {
   readonly attributes: Readonly<Record<string, OnnxAttribute>>;
 }
 
+/** Steps whose results the backward pass computes again, from `inputs`. */
+export interface Segment {
+  readonly inputs: readonly Value[];
+  readonly output: Value;
+  readonly parts: readonly (Step | Segment)[];
+}
+
 export interface GemmOptions {
   readonly bias?: Value | undefined;
   readonly transA?: boolean;
@@ -29,10 +36,40 @@ const inputOf = ({ name, rank }: Value): OnnxValue => ({
 
 /** Builds a graph. Methods are named after their ONNX operators. Those without an axis work on the last one. */
 export class GraphBuilder {
+  /** Whether segments take effect. That saves memory, and costs time. */
+  readonly isRecomputing: boolean;
   readonly #steps: Step[] = [];
+  readonly #parts: (Step | Segment)[] = [];
   readonly #inputs: OnnxValue[] = [];
   readonly #constants = new Map<string, OnnxTensor>();
   readonly #weights = new Map<string, StoredTensor>();
+
+  constructor({ isRecomputing = false } = {}) {
+    this.isRecomputing = isRecomputing;
+  }
+
+  /** The steps, grouped into their segments. */
+  get parts(): Segment['parts'] {
+    return this.#parts;
+  }
+
+  /** Makes a segment of the steps that `compute` adds. Only its result may be used outside. Segments can be nested. */
+  segment(inputs: readonly Value[], compute: () => Value): Value {
+    const first = this.#parts.length;
+    const output = compute();
+    if (this.isRecomputing) this.#parts.push({ inputs, output, parts: this.#parts.splice(first) });
+    return output;
+  }
+
+  /** Adds a step again, with other inputs. */
+  repeat({ op, outputs: [first, ...more], attributes }: Step, inputs: readonly Value[]): Step['outputs'] {
+    return this.#step(op, inputs, [first.rank, ...more.map(({ rank }) => rank)], attributes);
+  }
+
+  /** `x`, but not before the others are computed. It is no operator of ONNX. The first axis of `x` must have no fixed size. */
+  after(x: Value, others: readonly Value[]): Value {
+    return this.#op('After', [x, ...others], x.rank, { rank: x.rank });
+  }
 
   get steps(): readonly Step[] {
     return this.#steps;
@@ -199,7 +236,16 @@ export class GraphBuilder {
       constants: [...this.#constants.values()].filter(({ name }) => needed.has(name)),
       weights: new Map([...this.#weights].filter(([name]) => needed.has(name))),
       outputs: new Map(Object.entries(outputs).map(([output, { name }]) => [output, name])),
+      backwardProducts: this.#backwardProducts(),
     };
+  }
+
+  #backwardProducts(): ReadonlySet<string> {
+    const products = this.#steps.filter(({ op, inputs }) => op === 'Gemm' && this.#weights.has(inputs[1]?.name ?? ''));
+    const backward = [...Map.groupBy(products, ({ inputs }) => inputs[1]?.name).values()].flatMap((uses) =>
+      uses.filter(({ attributes }) => attributes.transB !== uses[0]?.attributes.transB),
+    );
+    return new Set(backward.map(({ outputs }) => outputs[0].name));
   }
 
   #broadcast(op: string, ...operands: readonly Operand[]): Value {
@@ -228,7 +274,9 @@ export class GraphBuilder {
   ): Step['outputs'] {
     const name = `${op}:${this.#steps.length}`;
     const outputs = [{ name, rank: first }, ...more.map((rank, at) => ({ name: `${name}.${at + 1}`, rank }))] as const;
-    this.#steps.push({ op, inputs, outputs, attributes });
+    const step = { op, inputs, outputs, attributes };
+    this.#steps.push(step);
+    this.#parts.push(step);
     return outputs;
   }
 }

@@ -1,41 +1,87 @@
 import { GELU_TANH, intsOf, numberOf } from './attributes.ts';
-import type { GraphBuilder, Step } from './builder.ts';
+import type { GraphBuilder, Segment, Step } from './builder.ts';
 import type { Value } from './graph.ts';
 
 /**
  * Adds reverse-mode differentiation to a graph: given `dy`, the gradient of a loss by `y`, it returns the gradients by `parameters`.
- * An operand that depends on a parameter must not be broadcast, except the bias of Gemm.
+ * An operand that depends on a parameter must not be broadcast, except the bias of Gemm. The parts of Concat must have one size.
+ * The activations inside a segment are computed again when their gradients are due (Chen et al., 2016).
  * @throws TypeError if an operator on the way has no gradient, or if `y` does not depend on a parameter
  */
 export function gradientsOf(g: GraphBuilder, y: Value, dy: Value, parameters: readonly Value[]): readonly Value[] {
   const trained = new Set(parameters.map(({ name }) => name));
-  const tape = g.steps.filter(({ op, inputs, outputs }) => {
-    if (op === 'Shape' || !inputs.some(({ name }) => trained.has(name))) return false;
+  for (const { op, inputs, outputs } of g.steps) {
+    if (op === 'Shape' || !inputs.some(({ name }) => trained.has(name))) continue;
     for (const { name } of outputs) trained.add(name);
-    return true;
-  });
-  const gradients = new Map([[y.name, dy]]);
-  for (const step of tape.reverse()) {
-    if (!step.outputs.some(({ name }) => gradients.has(name))) continue;
-    const gradientOf = (output: Value): Value => gradients.get(output.name) ?? g.mul(output, 0);
-    const d =
-      step.op === 'Split'
-        ? g.concat(step.outputs.map(gradientOf), numberOf(step, 'axis') ?? 0)
-        : gradientOf(step.outputs[0]);
-    step.inputs.forEach((x, index) => {
-      if (!trained.has(x.name)) return;
-      const input = (at: number): Value => step.inputs[at] ?? x;
-      const dx = RULES[step.op]?.[index]?.(g, { d, x, y: step.outputs[0], input, step });
-      if (dx === undefined || dx.rank !== x.rank) throw new TypeError(`${step.op} has no gradient by input ${index}`);
-      const others = gradients.get(x.name);
-      gradients.set(x.name, others === undefined ? dx : g.add(others, dx));
-    });
   }
+  const gradients = new Map([[y.name, dy]]);
+  backward({ g, trained, gradients, parameters }, g.parts, (value) => value);
   return parameters.map(({ name }) => {
     const gradient = gradients.get(name);
     if (gradient === undefined) throw new TypeError(`the loss does not depend on ${name}`);
     return gradient;
   });
+}
+
+/** Values are named as in the forward pass. */
+interface Tape {
+  readonly g: GraphBuilder;
+  readonly parameters: readonly Value[];
+  /** What depends on a parameter. */
+  readonly trained: ReadonlySet<string>;
+  readonly gradients: Map<string, Value>;
+}
+
+/** Gives the recomputed twin of a value, or else the value. */
+type Twin = (value: Value) => Value;
+
+function backward(tape: Tape, parts: Segment['parts'], twin: Twin): void {
+  for (const part of parts.toReversed()) {
+    if ('parts' in part) throughSegment(tape, part, twin);
+    else throughStep(tape, part, twin);
+  }
+}
+
+function throughStep({ g, trained, gradients }: Tape, original: Step, twin: Twin): void {
+  const { op, inputs, outputs } = original;
+  if (!inputs.some(({ name }) => trained.has(name)) || !outputs.some(({ name }) => gradients.has(name))) return;
+  const gradientOf = (output: Value): Value => gradients.get(output.name) ?? g.mul(twin(output), 0);
+  const y = twin(outputs[0]);
+  const step: Step = { ...original, inputs: inputs.map(twin), outputs: [y, ...outputs.slice(1).map(twin)] };
+  const d = op === 'Split' ? g.concat(outputs.map(gradientOf), numberOf(step, 'axis') ?? 0) : gradientOf(outputs[0]);
+  const parts = op === 'Concat' ? g.split(d, inputs.length, numberOf(step, 'axis') ?? 0) : [];
+  inputs.forEach((x, index) => {
+    if (!trained.has(x.name)) return;
+    const input = (at: number): Value => twin(inputs[at] ?? x);
+    const dx = parts[index] ?? RULES[op]?.[index]?.(g, { d, x: twin(x), y, input, step });
+    if (dx === undefined || dx.rank !== x.rank) throw new TypeError(`${op} has no gradient by input ${index}`);
+    const others = gradients.get(x.name);
+    gradients.set(x.name, others === undefined ? dx : g.add(others, dx));
+  });
+}
+
+const stepsOf = (part: Step | Segment): readonly Step[] => ('parts' in part ? part.parts.flatMap(stepsOf) : [part]);
+
+function throughSegment(tape: Tape, segment: Segment, outer: Twin): void {
+  const { g, gradients, parameters } = tape;
+  const d = gradients.get(segment.output.name);
+  if (d === undefined) return;
+  // Otherwise an executor could compute the twins early, or merge them with the forward pass.
+  const twins = new Map(segment.inputs.map((x) => [x.name, g.after(outer(x), [d])]));
+  const twin: Twin = (value) => twins.get(value.name) ?? outer(value);
+  for (const step of stepsOf(segment)) {
+    if (!step.inputs.some(({ name }) => twins.has(name))) continue;
+    const results = g.repeat(step, step.inputs.map(twin));
+    for (const [at, output] of step.outputs.entries()) twins.set(output.name, results[at] ?? output);
+  }
+  const open = parameters.filter(({ name }) => !gradients.has(name));
+  backward(tape, segment.parts, twin);
+  // A gradient that is left for later would keep the activations that it needs.
+  const found = [...segment.inputs, ...open].flatMap(({ name }) => gradients.get(name) ?? []);
+  for (const { name } of segment.inputs) {
+    const dx = gradients.get(name);
+    if (dx !== undefined) gradients.set(name, g.after(dx, found));
+  }
 }
 
 /** One input `x` of a step with the result `y`, and the gradient `d` by that result. */

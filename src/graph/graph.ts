@@ -18,6 +18,8 @@ export interface Graph {
   readonly weights: ReadonlyMap<string, StoredTensor>;
   /** Names of values, by the name of the output. */
   readonly outputs: ReadonlyMap<string, string>;
+  /** The results of Gemm that multiply by the transpose of what the forward pass has multiplied by. */
+  readonly backwardProducts?: ReadonlySet<string>;
 }
 
 /** Row-major values. Inputs are float32 or int32, and outputs float32. */
@@ -32,8 +34,10 @@ export type Quantization = 'int8' | 'int4';
 export interface LoadOptions {
   /** Folder for weights that have to be converted. Sessions that use the same folder share their memory, also across threads. */
   readonly cache: string;
-  /** Multiplies by quantized copies of the stored matrices. The graph must have no gradients. */
+  /** Multiplies by quantized copies of the stored matrices. A graph with gradients needs `isTraining`. */
   readonly quantize?: Quantization | undefined;
+  /** Quantized matrices are not packed, so that both passes and all sessions read the same memory. */
+  readonly isTraining?: boolean;
   /** Lets onnxruntime pack the matrices. That is faster for few rows, but other sessions cannot share their memory. */
   readonly isPacked?: boolean;
   /**

@@ -65,6 +65,8 @@ function encodingProblems(spec: object): readonly string[] {
 }
 
 function payProblems({ architecture: { pretrained } }: ModelSpec, pay: string | undefined): readonly string[] {
+  if (pay === 'audits' && pretrained?.lora?.quantizedBase)
+    return ['architecture.pretrained.lora.quantizedBase cannot be audited: remove it, or pay by gain.'];
   return pay === 'audits' && pretrained?.quantize !== undefined && pretrained.lora === undefined
     ? ['A head on architecture.pretrained.quantize cannot be audited: remove quantize, or pay by gain.']
     : [];

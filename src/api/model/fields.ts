@@ -93,6 +93,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'architecture.pretrained.lora.targetModules': agreed('0.3.0', {
     newValues: { '0.4.0': (targets) => Array.isArray(targets) && targets.includes(ALL_LINEAR) },
   }),
+  'architecture.pretrained.lora.quantizedBase': agreed('0.4.0'),
   'architecture.pretrained.lora.maxLength': agreed('0.4.0'),
   // features.ts refuses it in agreements and jobs.
   'architecture.pretrained.adapter': agreed('0.4.0', { views: ORIGIN, fields: ['hub', 'revision', 'ignoreBaseName'] }),

@@ -4,6 +4,7 @@ import { type Circumstance, isTask, type PretrainedFields, refuse } from './pret
 
 const LORA = 'architecture.pretrained.lora';
 const ADAPTER = 'architecture.pretrained.adapter';
+const QUANTIZED = `${LORA}.quantizedBase`;
 const EPOCHS = 'learning.epochs';
 const ACCUMULATION = 'learning.gradientAccumulationSteps';
 const SCHEDULE = 'learning.optimizer.schedule';
@@ -33,6 +34,11 @@ const WITHOUT_END: Circumstance = {
   applies: ({ learning }) => (learning.epochs ?? learning.privacy) === undefined,
   words: 'without a last step',
 };
+const WITH_QUANTIZED_BASE: Circumstance = {
+  cel: `(${has(QUANTIZED)} && self.${QUANTIZED})`,
+  applies: ({ architecture }) => architecture.pretrained?.lora?.quantizedBase === true,
+  words: `with ${QUANTIZED}`,
+};
 const WITH_SCHEDULE: Circumstance = {
   cel: has(SCHEDULE),
   applies: ({ learning }) => learning.optimizer.schedule !== undefined,
@@ -46,6 +52,13 @@ export const loraRules: readonly Rule<PretrainedFields>[] = [
   ...refuse([EPOCHS], WITHOUT_GOSSIP, ': remove one of them.'),
   ...refuse([SCHEDULE], WITHOUT_END, `: set ${EPOCHS}, or use decaySteps.`),
   ...refuse(['learning.optimizer.decaySteps'], WITH_SCHEDULE, ': remove one of them.'),
+  ...refuse(['learning.audit'], WITH_QUANTIZED_BASE, ', which has no exact arithmetic: remove one of them.'),
+  {
+    cel: `!${WITH_QUANTIZED_BASE.cel} || ${has('architecture.pretrained.quantize')}`,
+    says: `${QUANTIZED} needs architecture.pretrained.quantize: set it to int8 or int4.`,
+    at: '.architecture',
+    holds: ({ architecture: { pretrained } }) => !pretrained?.lora?.quantizedBase || pretrained.quantize !== undefined,
+  },
   {
     cel: `!${has(ADAPTER)} || ${has(LORA)} || ${isTask('generation')} || ${isTask('embedding')}`,
     says: `${ADAPTER} brings no head for labels: set data and ${LORA} to train one, or set task to generation or embedding.`,

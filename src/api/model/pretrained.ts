@@ -25,6 +25,12 @@ const lora = z.object({
     .describe(
       'For task: generation. Tokens of a row in training. Longer chats are truncated, and longer texts are split. Default: 512 for chats, and 128 for texts.',
     ),
+  quantizedBase: z
+    .boolean()
+    .optional()
+    .describe(
+      'true: trains on the weights of quantize, as QLoRA does, which needs much less memory and disk. Default: false, which trains in float32.',
+    ),
 });
 export type Lora = z.output<typeof lora>;
 

@@ -30,12 +30,13 @@ export function loadOnnxRuntime(threads = availableParallelism()): Executor {
         extra: {
           session: {
             model_external_initializers_file_folder_path: ROOT,
-            intra_op: options.isGenerating
-              ? { allow_spinning: '1', spin_duration_us: `${SPIN_US}` }
-              : { allow_spinning: '0' },
+            intra_op:
+              options.isGenerating && !options.isTraining
+                ? { allow_spinning: '1', spin_duration_us: `${SPIN_US}` }
+                : { allow_spinning: '0' },
             force_spinning_stop: '1',
             // 8-bit weights are very slow unless they are packed.
-            disable_prepacking: options.isPacked || options.quantize !== undefined ? '0' : '1',
+            disable_prepacking: options.isPacked || (options.quantize !== undefined && !options.isTraining) ? '0' : '1',
           },
         },
       };

@@ -6,8 +6,8 @@ import type { OnnxNode, OnnxTensor } from '../onnx-protobuf.ts';
 import { Fragment, MICROSOFT } from './fragment.ts';
 
 /** Both sides are unsigned. With signed weights, sums saturate on x86 processors without VNNI. */
-const ZERO = 128;
-const LARGEST = 127;
+export const ZERO = 128;
+export const LARGEST = 127;
 
 /** An entry of Sylvester's Hadamard matrix. @param bits those that its row and column have in common */
 const signOf = (bits: number): number => (bits === 0 ? 1 : -signOf(bits & (bits - 1)));
@@ -36,14 +36,19 @@ export function int8Products(constants: Map<string, OnnxTensor>): (gemm: OnnxNod
   };
 }
 
-/** Each row has its own scale, so that it does not depend on the others in its batch. */
-function quantizeInput(f: Fragment, x: string, { inputs, blockSize }: Weights) {
+/** Multiplies each block of a row by the Hadamard matrix, which is symmetric. */
+export function mixed(f: Fragment, x: string, { inputs, blockSize }: Pick<Weights, 'inputs' | 'blockSize'>): string {
   const signs = new Float32Array(blockSize ** 2).map((_, at) => signOf(Math.floor(at / blockSize) & at));
   const hadamard = f.constant(`hadamard:${blockSize}`, [blockSize, blockSize], signs);
   const blocks = f.op('Reshape', [x, f.ints(-1, blockSize)]);
-  const mixed = f.op('Reshape', [f.op('MatMul', [blocks, hadamard]), f.ints(-1, inputs)]);
-  const largest = f.op('ReduceMax', [f.op('Abs', [mixed]), f.ints(1)]);
+  return f.op('Reshape', [f.op('MatMul', [blocks, hadamard]), f.ints(-1, inputs)]);
+}
+
+/** Each row has its own scale, so that it does not depend on the others in its batch. */
+function quantizeInput(f: Fragment, x: string, weights: Weights) {
+  const rows = mixed(f, x, weights);
+  const largest = f.op('ReduceMax', [f.op('Abs', [rows]), f.ints(1)]);
   const [step, zero] = [f.float(1 / LARGEST), f.constant(`uint8:${ZERO}`, [], Uint8Array.of(ZERO))];
   // A row of zeros gets arbitrary bytes, and the scale 0.
-  return { bytes: f.op('QuantizeLinear', [f.op('Div', [mixed, largest]), step, zero]), zero, largest };
+  return { bytes: f.op('QuantizeLinear', [f.op('Div', [rows, largest]), step, zero]), zero, largest };
 }

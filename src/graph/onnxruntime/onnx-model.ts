@@ -4,6 +4,7 @@ import { numberOf } from '../attributes.ts';
 import type { Graph, LoadOptions } from '../graph.ts';
 import { type ExternalTensor, ONNX_TYPES, type OnnxModel, type OnnxNode } from '../onnx-protobuf.ts';
 import { elementsOf, FLOAT_BYTES, type StoredTensor } from '../stored-tensor.ts';
+import { after } from './after.ts';
 import { asFloat32, asHadamardInt8, asInt4, asInt8, asStored } from './converted-weights.ts';
 import { Fragment, MICROSOFT } from './fragment.ts';
 import { int8Products } from './hadamard-int8.ts';
@@ -17,6 +18,7 @@ import {
   memoryBytesOf,
 } from './matrix-format.ts';
 import { pagedAttention } from './paged-attention.ts';
+import { blockGradient, blockProduct, hadamardGradient } from './training-products.ts';
 
 /** Files of weights are named relative to this folder. onnxruntime maps them into memory. */
 export const ROOT = '/';
@@ -24,10 +26,26 @@ export const ROOT = '/';
 /** How a node reads a weight: only some rows, all of it in float32, or quantized. */
 type Form = 'rows' | 'float32' | MatrixFormat;
 
-function formOf(node: OnnxNode, index: number, tensor: StoredTensor, quantize: LoadOptions['quantize']): Form {
+const isBackward = ({ backwardProducts }: Graph, { outputs: [y = ''] }: OnnxNode): boolean =>
+  backwardProducts?.has(y) === true;
+
+/** Whether the matrix of a Gemm has one row for each input of the forward pass. */
+const isTransposed = (graph: Graph, node: OnnxNode): boolean =>
+  (numberOf(node, 'transB') === 0) !== isBackward(graph, node);
+
+/** The operators of GraphBuilder that ONNX lacks. */
+const OWN_OPERATORS: Readonly<Record<string, typeof after>> = { PagedAttention: pagedAttention, After: after };
+
+function formOf(
+  graph: Graph,
+  node: OnnxNode,
+  index: number,
+  tensor: StoredTensor,
+  quantize: LoadOptions['quantize'],
+): Form {
   if (node.op === 'Gather' && index === 0) return 'rows';
   const isProduct = node.op === 'Gemm' && index === 1 && numberOf(node, 'transA') === 0;
-  return (isProduct && formatOf(tensor, numberOf(node, 'transB') === 0, quantize)) || 'float32';
+  return (isProduct && formatOf(tensor, isTransposed(graph, node), quantize)) || 'float32';
 }
 
 /** See Executor.weightBytes. Embedding tables count only without `quantize`: just the rows in use are read, and need not stay in memory. */
@@ -40,7 +58,7 @@ export function weightBytes(
     node.inputs.forEach((name, index) => {
       const tensor = graph.weights.get(name);
       if (tensor === undefined) return;
-      const form = formOf(node, index, tensor, quantize);
+      const form = formOf(graph, node, index, tensor, quantize);
       if (form === 'rows' && quantize !== undefined) return;
       const bytes =
         typeof form === 'object'
@@ -53,7 +71,10 @@ export function weightBytes(
 }
 
 /** Translates a graph for onnxruntime. Its weights stay in files, and are converted where that is needed. @throws VolumeFullError */
-export async function onnxModelOf(graph: Graph, { cache, quantize, isGenerating }: LoadOptions): Promise<OnnxModel> {
+export async function onnxModelOf(
+  graph: Graph,
+  { cache, quantize, isGenerating, isTraining }: LoadOptions,
+): Promise<OnnxModel> {
   const externals = new Map<string, ExternalTensor>();
   const declare = (tensor: Omit<ExternalTensor, 'location'>, file: string): string => {
     externals.set(tensor.name, { ...tensor, location: relative(ROOT, realpathSync(file)) });
@@ -68,7 +89,7 @@ export async function onnxModelOf(graph: Graph, { cache, quantize, isGenerating 
     const [x = '', name = '', bias] = node.inputs;
     const { bits, blockSize, outputs: N, inputs: K } = format;
     const declared = async <Part extends string>(convert: typeof asInt8, parts: Readonly<Record<Part, MatrixPart>>) => {
-      const file = await convert(tensor, cache, numberOf(node, 'transB') === 0, blockSize);
+      const file = await convert(tensor, cache, isTransposed(graph, node), blockSize);
       return (part: Part): string => declare({ name: `${name}:${part}`, ...parts[part] }, file);
     };
     if (bits === 8 && isGenerating) {
@@ -92,6 +113,29 @@ export async function onnxModelOf(graph: Graph, { cache, quantize, isGenerating 
     return multiply([f.op('Mul', [x, part('columns')]), part('bytes'), part('scales')], part('zeros'));
   };
 
+  const trained: typeof quantized = async (node, tensor, format) => {
+    const isHadamard = format.bits === 8 && isGenerating;
+    if (isHadamard && !isBackward(graph, node)) return quantized(node, tensor, format);
+    const [x = '', name, bias] = node.inputs;
+    const inBlocks = format.bits === 8 ? asInt8 : asInt4;
+    const file = await (isHadamard ? asHadamardInt8 : inBlocks)(
+      tensor,
+      cache,
+      isTransposed(graph, node),
+      format.blockSize,
+    );
+    const matrix = {
+      ...format,
+      declare: (part: MatrixPart) => declare({ name: `${name}@${part.offset}`, ...part }, file),
+    };
+    const f = new Fragment(`${node.outputs[0]}`, constants);
+    const gradient = isHadamard ? hadamardGradient : blockGradient;
+    const y = (isBackward(graph, node) ? gradient : blockProduct)(f, x, matrix);
+    if (bias === undefined) f.op('Identity', [y], { outputs: node.outputs });
+    else f.op('Add', [y, bias], { outputs: node.outputs });
+    return f.nodes;
+  };
+
   /** Converts only the rows that are gathered. */
   const gathered = (node: OnnxNode, tensor: StoredTensor): readonly OnnxNode[] => {
     const [name = '', indexes = ''] = node.inputs;
@@ -104,12 +148,12 @@ export async function onnxModelOf(graph: Graph, { cache, quantize, isGenerating 
 
   const nodes: OnnxNode[] = [];
   for (const node of graph.nodes) {
-    let written: readonly OnnxNode[] = node.op === 'PagedAttention' ? pagedAttention(node, constants) : [node];
+    let written: readonly OnnxNode[] = OWN_OPERATORS[node.op]?.(node, constants) ?? [node];
     for (const [index, name] of node.inputs.entries()) {
       const tensor = graph.weights.get(name);
       if (tensor === undefined) continue;
-      const form = formOf(node, index, tensor, quantize);
-      if (typeof form === 'object') written = await quantized(node, tensor, form);
+      const form = formOf(graph, node, index, tensor, quantize);
+      if (typeof form === 'object') written = await (isTraining ? trained : quantized)(node, tensor, form);
       else if (form === 'rows' && tensor.dtype !== 'float32') written = gathered(node, await asStored(tensor, cache));
       else stored(name, await asFloat32(tensor, cache));
     }

@@ -70,6 +70,8 @@ export function operatorsOf(tf: typeof Core): Operators {
       return tf.reshape(tf.matMul(flat(a), flat(b)), [...a.shape.slice(0, -1), ...b.shape.slice(-1)]);
     }),
     Shape: ({ tensor }, node) => tensor(0).shape.slice(numberOf(node, 'start'), numberOf(node, 'end')),
+    // Nodes run in their order here.
+    After: ({ tensor }) => tf.reshape(tensor(0), tensor(0).shape),
     Reshape: ({ tensor, ints }) => tf.reshape(tensor(0), ints(1)),
     Transpose: ({ tensor }, node) => tf.transpose(tensor(0), [...intsOf(node, 'perm')]),
     Concat: ({ all, tensor, ints }, node) => {

@@ -74,8 +74,22 @@ export class Attention {
     const names = cacheNames(layer);
     const k = this.#withEarlier(names.keys, g.transpose(rotated(byHead(key, keys)), [0, 1, 3, 2]), 3);
     const v = this.#withEarlier(names.values, byHead(value, keys), 2);
-    const mixed = g.matMul(g.softmax(g.add(g.matMul(q, k), mask)), v);
+    const mixed = this.#mix([q, k, v], mask);
     return g.reshape(g.transpose(g.reshape(mixed, [batch, queries, -1, size]), [0, 2, 1, 3]), [-1, queries * size]);
+  }
+
+  /** Scores grow with the square of the length. A graph that saves memory has only those of one head of keys at a time. */
+  #mix(operands: readonly [q: Value, k: Value, v: Value], mask: Value): Value {
+    const g = this.#g;
+    const { keys } = this.#heads;
+    const mix = ([q, k, v]: typeof operands): Value => g.matMul(g.softmax(g.add(g.matMul(q, k), mask)), v);
+    if (!g.isRecomputing || keys === 1) return mix(operands);
+    const split = operands.map((x) => g.split(x, keys, 1));
+    const heads = Array.from({ length: keys }, (_, at) => split.map((parts) => parts[at]) as [Value, Value, Value]);
+    return g.concat(
+      heads.map((head) => g.segment(head, () => mix(head))),
+      1,
+    );
   }
 
   #withEarlier(name: string, x: Value, axis: number): Value {

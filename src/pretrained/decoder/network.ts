@@ -128,7 +128,8 @@ export class Network {
 
   #blocks(pass: Pass, hidden: Value, { from, to }: LayerRange): Value {
     let x = hidden;
-    for (let index = from; index < to; index++) x = this.architecture.block(pass, index, x);
+    for (let index = from; index < to; index++)
+      x = pass.layers.g.segment([x], () => this.architecture.block(pass, index, x));
     return x;
   }
 

@@ -106,7 +106,7 @@ export function blocks(
     layers.blockInputs.push(x);
     for (const [at, branch] of [attention, feedForward].entries()) {
       const norm = (y: Value): Value => layers.layerNorm(`${block}.${layout.norms[at]}`, y, size, epsilon);
-      const result = branch(block, layout.isPreNorm ? norm(x) : x);
+      const result = g.segment([x], () => branch(block, layout.isPreNorm ? norm(x) : x));
       const scale = layout.scales?.[at];
       const sum = g.add(x, scale === undefined ? result : g.mul(result, layers.weight(`${block}.${scale}`, [size])));
       x = layout.isPreNorm ? sum : norm(sum);

@@ -114,8 +114,14 @@ export function modernbert(checkpoint: Checkpoint): TextNetwork {
         const block = `layers.${index}`;
         layers.blockInputs.push(x);
         const normed = index === 0 ? x : norm(layers, `${block}.attn_norm`, x);
-        x = g.add(x, attention(layers, `${block}.attn`, normed, sliding.has(index) ? local : full));
-        x = g.add(x, mlp(layers, `${block}.mlp`, norm(layers, `${block}.mlp_norm`, x)));
+        x = g.add(
+          x,
+          g.segment([normed], () => attention(layers, `${block}.attn`, normed, sliding.has(index) ? local : full)),
+        );
+        x = g.add(
+          x,
+          g.segment([x], () => mlp(layers, `${block}.mlp`, norm(layers, `${block}.mlp_norm`, x))),
+        );
       }
       return norm(layers, 'final_norm', x);
     },

@@ -1,7 +1,9 @@
 import type { Lora } from '../../api/index.ts';
-import { type Graph, GraphBuilder, gradientsOf, type Tensor, type Value } from '../../graph/index.ts';
-import type { DecoderModel, DecoderValues } from '../decoder/types.ts';
+import { type Graph, GraphBuilder, gradientsOf, type LoadOptions, type Tensor, type Value } from '../../graph/index.ts';
+import type { DecoderModel } from '../decoder/types.ts';
 import type { EncoderModel, PreparedInput } from '../encoder/types.ts';
+import { type Costs, costsOf, lossPieces } from './costs.ts';
+import { labelFeeds, tokenLosses, vector } from './token-losses.ts';
 
 /** A tensor that is trained. It is an input of the graphs. */
 interface Parameter {
@@ -12,6 +14,12 @@ interface Parameter {
 
 export type Feeds = Readonly<Record<string, Tensor<Float32Array | Int32Array>>>;
 
+type BaseLoading = Pick<LoadOptions, 'quantize' | 'isTraining' | 'isGenerating' | 'isPacked'>;
+
+/** What training changes in the options of serving. A quantized base is read from the same files. */
+export const baseLoading = ({ quantizedBase }: Lora, isGenerating: boolean): BaseLoading =>
+  quantizedBase ? { isTraining: true, isGenerating, isPacked: false } : { quantize: undefined };
+
 /** A pretrained model with an adapter and a loss. */
 export interface AdapterNetwork<Example> {
   /** The adapter, and then the head if there is one. */
@@ -20,6 +28,11 @@ export interface AdapterNetwork<Example> {
   readonly training: Graph;
   /** Has the output `outputs`. */
   readonly evaluation: Graph;
+  readonly costs: Costs;
+  /** How its graphs read the base. */
+  readonly loading: BaseLoading;
+  /** The same network, but it recomputes activations. @param longest the tokens of the longest example */
+  recomputing(longest: number): AdapterNetwork<Example>;
   tokensOf(example: Example): number;
   /** All inputs but the parameters. `weights` has one number for each loss. */
   feeds(batch: readonly Example[]): Feeds & { readonly weights: Tensor };
@@ -41,8 +54,13 @@ export interface LabelledInput {
 }
 
 /** The outputs of an example are those of the head. @throws PretrainedError */
-export function encoderNetwork(model: EncoderModel, lora: Lora, head: HeadOptions): AdapterNetwork<LabelledInput> {
-  const g = new GraphBuilder();
+export function encoderNetwork(
+  model: EncoderModel,
+  lora: Lora,
+  head: HeadOptions,
+  isRecomputing = false,
+): AdapterNetwork<LabelledInput> {
+  const g = new GraphBuilder({ isRecomputing });
   const { embeddings, adapter } = model.forward(g, lora);
   const parameter = (name: string, shape: readonly number[]): Parameter => {
     return { name, shape, value: g.input(name, 'float32', shape) };
@@ -56,10 +74,14 @@ export function encoderNetwork(model: EncoderModel, lora: Lora, head: HeadOption
   const squared = (x: Value): Value => g.mul(x, x);
   const losses = isClass ? g.crossEntropy(outputs, targets) : squared(g.sub(g.reshape(outputs, [-1]), targets));
   const gradients = gradientsByName(g, losses, g.input('weights', 'float32', ['examples']), parameters);
+  const evaluation = g.build({ outputs });
   return {
     parameters,
     training: g.build({ losses, embeddings, ...gradients }),
-    evaluation: g.build({ outputs }),
+    evaluation,
+    costs: costsOf(evaluation, 'all'),
+    loading: baseLoading(lora, false),
+    recomputing: () => encoderNetwork(model, lora, head, true),
     tokensOf: ({ input }) => (model.modality === 'text' ? input.length : model.maxTokens),
     feeds(batch) {
       const numbers = batch.map(({ target }) => target);
@@ -82,17 +104,23 @@ export interface TokenSequence {
 /**
  * The only output of an example is the mean loss of its predicted tokens. Logits are computed only for these, since the vocabulary is
  * large.
+ * @param pieces of the loss. If they are given, activations are recomputed
  * @throws PretrainedError
  */
-export function decoderNetwork(model: DecoderModel, lora: Lora): AdapterNetwork<TokenSequence> {
-  const g = new GraphBuilder();
+export function decoderNetwork(model: DecoderModel, lora: Lora, pieces?: number): AdapterNetwork<TokenSequence> {
+  const g = new GraphBuilder({ isRecomputing: pieces !== undefined });
   const values = model.forward(g, lora);
   const { hidden, adapter } = values;
-  const { losses, byHidden } = tokenLosses(g, values, model.hiddenSize);
+  const { evaluated, losses, byHidden } = tokenLosses(g, values, model.hiddenSize, pieces);
+  const evaluation = g.build({ outputs: evaluated });
+  const { queries, keys } = model.network.architecture.heads;
   return {
     parameters: adapter,
     training: g.build({ losses, ...gradientsByName(g, hidden, byHidden, adapter) }),
-    evaluation: g.build({ outputs: losses }),
+    evaluation,
+    costs: costsOf(evaluation, queries / keys),
+    loading: baseLoading(lora, true),
+    recomputing: (longest) => decoderNetwork(model, lora, lossPieces(longest, model.vocabulary)),
     tokensOf: ({ tokens }) => tokens.length - 1,
     feeds(batch) {
       // Nothing is predicted from the last token.
@@ -101,7 +129,7 @@ export function decoderNetwork(model: DecoderModel, lora: Lora): AdapterNetwork<
       const rows = batch.flatMap(({ predicted }, row) => Array.from(predicted, (at) => row * longest + at - 1));
       const targets = batch.flatMap(({ tokens, predicted }) => Array.from(predicted, (at) => tokens[at] ?? 0));
       const labels = { picked: Int32Array.from(rows), targets: Int32Array.from(targets) };
-      return { ...model.feeds(inputs), ...labelFeeds(labels, batch.length * longest) };
+      return { ...model.feeds(inputs), ...labelFeeds(labels, batch.length * longest, pieces) };
     },
     outputsOf(batch, all) {
       let end = 0;
@@ -112,26 +140,6 @@ export function decoderNetwork(model: DecoderModel, lora: Lora): AdapterNetwork<
     },
   };
 }
-
-/** Adds the loss of each predicted token to a graph, and the gradient of their weighted sum by the last hidden state. */
-export function tokenLosses(g: GraphBuilder, { hidden, logits }: DecoderValues, hiddenSize: number) {
-  const picked = g.gather(hidden, g.input('picked', 'int32', ['predicted']));
-  const losses = g.crossEntropy(logits(picked), g.input('targets', 'int32', ['predicted']));
-  // No row is picked twice, so the gradient of Gather is another Gather, with a row of zeros for the others.
-  const byPicked = gradientsOf(g, losses, g.input('weights', 'float32', ['predicted']), [picked]);
-  const zeros = g.constant({ shape: [1, hiddenSize], data: new Float32Array(hiddenSize) });
-  return { losses, byHidden: g.gather(g.concat([zeros, ...byPicked], 0), g.input('places', 'int32', ['padded'])) };
-}
-
-/** The inputs of {@link tokenLosses}. @param rows of the hidden state, of which `picked` names those that predict `targets` */
-export function labelFeeds({ picked, targets }: Record<'picked' | 'targets', Int32Array>, rows: number) {
-  const places = new Int32Array(rows);
-  for (const [place, row] of picked.entries()) places[row] = place + 1;
-  const weights = vector(new Float32Array(picked.length).fill(1));
-  return { picked: vector(picked), places: vector(places), targets: vector(targets), weights };
-}
-
-const vector = <Data extends Float32Array | Int32Array>(data: Data): Tensor<Data> => ({ shape: [data.length], data });
 
 function gradientsByName(
   g: GraphBuilder,

@@ -1,8 +1,7 @@
 import type { NamedTensor } from '../../codec/index.ts';
-import { elementsOf, type Tensor } from '../../graph/index.ts';
-import { adapterFeeds, type LoadModelOptions, loadSession } from '../checkpoint/index.ts';
-import { costsOf } from './costs.ts';
-import { MICRO_BATCH_BYTES, trainingBytes } from './memory.ts';
+import { elementsOf, type Graph, type Session, type Tensor } from '../../graph/index.ts';
+import { adapterFeeds, type LoadModelOptions, loadSession, memoryFor } from '../checkpoint/index.ts';
+import { MICRO_BATCH_BYTES, parameterBytes, planActivations } from './memory.ts';
 import type { AdapterNetwork } from './networks.ts';
 
 /** A run costs about as much as this number of tokens, since it reads all weights. More padding than that is not worth it. */
@@ -27,7 +26,7 @@ export interface AdapterSession<Example> {
 }
 
 /**
- * Loads a network in float32, if it fits into the memory limit with its activations.
+ * Loads a network, if it fits into the memory limit with its activations.
  * @param longest the number of tokens in the longest example
  * @throws PretrainedError, VolumeFullError
  */
@@ -36,19 +35,36 @@ export async function loadAdapterSession<Example>(
   longest: number,
   given: LoadModelOptions,
 ): Promise<AdapterSession<Example>> {
-  const options = { ...given, quantize: undefined };
-  const { executor } = options;
-  const costs = costsOf(network.evaluation);
+  const options = { ...given, ...network.loading };
+  const { executor, memoryLimit } = options;
+  const { costs } = network;
   const size = network.parameters.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
-  const moreBytes =
-    trainingBytes(costs.activationBytes(1, longest), size) +
-    // Only onnxruntime shares the weights between the two graphs.
-    (executor.name === 'onnxruntime' ? 0 : executor.weightBytes(network.evaluation, options));
-  const training = await loadSession(network.training, options, moreBytes);
-  const evaluation = await loadSession(network.evaluation, options).catch((error: unknown) => {
-    training.dispose();
-    throw error;
+  // TensorFlow.js may keep the weights in another form for each pass.
+  const isShared = executor.name === 'onnxruntime' || executor.name.startsWith('webgpu');
+  const otherBytes = parameterBytes(size) + (isShared ? 0 : executor.weightBytes(network.evaluation, options));
+  const freeBytes = memoryLimit - memoryFor(executor.weightBytes(network.training, options)) - otherBytes;
+  const { keptTokens, bytes } = planActivations(costs, longest, { freeBytes, executor });
+  const sessions: Session[] = [];
+  const dispose = (): void => {
+    for (const session of sessions) session.dispose();
+  };
+  const load = async (graph: Graph): Promise<Session> => {
+    const session = await loadSession(graph, options, bytes + otherBytes).catch((error: unknown) => {
+      dispose();
+      throw error;
+    });
+    sessions.push(session);
+    return session;
+  };
+  const loaded = async ({ training, evaluation, feeds }: AdapterNetwork<Example>) => ({
+    training: await load(training),
+    evaluation: await load(evaluation),
+    feedsOf: feeds,
   });
+  const long = await loaded(keptTokens < longest ? network.recomputing(longest) : network);
+  const short = keptTokens > 0 && keptTokens < longest ? await loaded(network) : long;
+  const graphsFor = (batch: readonly Example[]) =>
+    batch.some((one) => network.tokensOf(one) > keptTokens) ? long : short;
   const batchesOf = (examples: readonly Example[]) =>
     microBatches(
       examples,
@@ -60,7 +76,8 @@ export async function loadAdapterSession<Example>(
       const flat = new Float32Array(size);
       let [loss, weight, norms] = [0, 0, 0];
       for (const batch of batchesOf(examples)) {
-        const feeds = network.feeds(batch);
+        const { training, feedsOf } = graphsFor(batch);
+        const feeds = feedsOf(batch);
         const results = training.run({ ...feeds, ...adapterFeeds(parameters) });
         const losses = dataOf(results, 'losses');
         for (const [at, one] of feeds.weights.data.entries()) {
@@ -80,16 +97,14 @@ export async function loadAdapterSession<Example>(
     outputs(examples, parameters) {
       const outputs = new Map<Example, Float32Array | undefined>();
       for (const batch of batchesOf(examples)) {
-        const results = evaluation.run({ ...network.feeds(batch), ...adapterFeeds(parameters) });
+        const { evaluation, feedsOf } = graphsFor(batch);
+        const results = evaluation.run({ ...feedsOf(batch), ...adapterFeeds(parameters) });
         const rows = network.outputsOf(batch, dataOf(results, 'outputs'));
         for (const [at, example] of batch.entries()) outputs.set(example, rows[at]);
       }
       return examples.flatMap((example) => outputs.get(example) ?? []);
     },
-    dispose() {
-      training.dispose();
-      evaluation.dispose();
-    },
+    dispose,
   };
 }
 

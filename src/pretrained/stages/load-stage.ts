@@ -3,6 +3,7 @@ import type { Graph, Session } from '../../graph/index.ts';
 import { type Checkpoint, type LoadModelOptions, loadSession } from '../checkpoint/index.ts';
 import { loadStepper, openDecoder } from '../decoder/index.ts';
 import { openEncoder } from '../encoder/index.ts';
+import { baseLoading } from '../lora/networks.ts';
 import { encoderStage } from './encoder-stage.ts';
 import { stageSequences } from './sequences.ts';
 import { demand, type Stage } from './stage.ts';
@@ -24,8 +25,8 @@ export async function loadStage(checkpoint: Checkpoint, options: StageOptions): 
   const dispose = (): void => {
     for (const session of sessions) session.dispose();
   };
-  const loader = (more: Partial<LoadModelOptions>) => async (graph: Graph) => {
-    const session = await loadSession(graph, { ...options, ...more });
+  const loader = (more: Partial<LoadModelOptions>) => async (graph: Graph, moreBytes?: number) => {
+    const session = await loadSession(graph, { ...options, ...more }, moreBytes);
     sessions.push(session);
     return session;
   };
@@ -36,7 +37,7 @@ export async function loadStage(checkpoint: Checkpoint, options: StageOptions): 
     const stepper = await loadStepper(network, { ...options, ...(lora && { isPacked: false }) });
     sessions.push(stepper);
     const training =
-      lora && (await trainingStage(network, layers, lora, loader({ isPacked: false, quantize: undefined })));
+      lora && (await trainingStage(network, layers, lora, loader({ isPacked: false, ...baseLoading(lora, true) })));
     return {
       sequences: stageSequences(training ?? { network, layers, adapter: [] }, stepper),
       open(first) {

@@ -133,8 +133,8 @@ const isSame = (a: BestVersion | undefined, b: BestVersion | undefined): boolean
 
 function toleranceOf({ architecture: { pretrained } }: CharterModel['spec']): number {
   if (pretrained === undefined) return LOSS_TOLERANCE;
-  // Adapters are trained in float32.
-  return PRETRAINED_TOLERANCE[pretrained.lora === undefined ? (pretrained.quantize ?? 'float32') : 'float32'];
+  const isFloat32 = pretrained.lora !== undefined && !pretrained.lora.quantizedBase;
+  return PRETRAINED_TOLERANCE[isFloat32 ? 'float32' : (pretrained.quantize ?? 'float32')];
 }
 
 /** Each comparison is written so that NaN fails it. */

@@ -94,6 +94,7 @@ const PRETRAINED: Readonly<Record<string, Sample>> = {
   'tokenSecretRef.key': { valid: ['read'], nonsense: ['a/b', '..', 'stake.key'], alongside: withToken },
   quantize: { valid: ['int8'], alongside: withHub },
   'lora.rank': { valid: [4], alongside: withHub },
+  'lora.quantizedBase': { valid: [false], alongside: withChats },
   'lora.maxLength': { valid: [4096], alongside: withChats },
   'adapter.hub': { valid: ['birds/larks'], nonsense: ['a/b/c', '../up'], alongside: withAdapter },
   'adapter.revision': { valid: ['v1.0'], nonsense: [''], alongside: withAdapter },

@@ -62,6 +62,14 @@ describe('the matrix of features', () => {
     ]);
   });
 
+  test('accepts a quantized base in training only with quantize, and without audits', () => {
+    const quantized = { ...LORA, 'architecture.pretrained.lora.quantizedBase': true };
+    expect(refusals(['quantization', 'job'], quantized)).toEqual([]);
+    expect(refusals([], quantized).join()).toMatch(/quantizedBase needs .*quantize/);
+    expect(refusals(['quantization', 'audits'], quantized).join()).toMatch(/audit cannot .*quantizedBase/);
+    expect(refusals(['quantization', 'job'], quantized, 'audits').join()).toMatch(/quantizedBase cannot be audited/);
+  });
+
   test('has an answer for each refused request for a receipt', () => {
     expect(PAIRS.filter(({ of, is, onRequest }) => is === 'refused' && of.includes('receipts') && !onRequest)).toEqual(
       [],

@@ -99,7 +99,7 @@ describe.each(EXECUTORS)('LoRA on %s', (_name, load) => {
 
   it('refuses rows whose activations do not fit into the memory limit', async () => {
     const network = decoderNetwork(await openDecoder(await open('gpt2')), LORA);
-    const loading = loadAdapterSession(network, 8192, { executor: await load(), cache, memoryLimit: 2 ** 30 });
+    const loading = loadAdapterSession(network, 16_384, { executor: await load(), cache, memoryLimit: 2 ** 30 });
     await expect(loading).rejects.toThrow(/limit of 1024Mi.*at least \d+Mi/);
   });
 });

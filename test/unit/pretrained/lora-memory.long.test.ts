@@ -1,0 +1,150 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { describe, expect, it } from 'vitest';
+import { SHAPES, tensorsOf } from '../../../bench/large/shapes.ts';
+import { elementsOf, loadOnnxRuntime } from '../../../src/graph/index.ts';
+import {
+  type AdapterNetwork,
+  DECODER_FAMILIES,
+  decoderNetwork,
+  encoderNetwork,
+  type LoadModelOptions,
+  loadAdapterSession,
+  openCheckpoint,
+  openDecoder,
+  openEncoder,
+} from '../../../src/pretrained/index.ts';
+import { planActivations, trainingMemory } from '../../../src/pretrained/lora/memory.ts';
+import { EXECUTORS, scratchFolder } from '../graph/executors.ts';
+
+const GIB = 2 ** 30;
+const LORA = { rank: 2, targetModules: ['all-linear'] };
+const HEAD = { units: 3, loss: 'crossEntropy' } as const;
+const TOKENS = [40, 9, 7, 2].map((length) => Int32Array.from({ length }, (_, at) => 5 + ((7 * at + length) % 90)));
+const TEXTS = TOKENS.map((tokens) => ({
+  tokens,
+  predicted: Int32Array.from(tokens.keys()).filter((at) => at % 3 > 0),
+}));
+const LABELLED = TOKENS.map((input, row) => ({ input, target: row % 3, weight: 1 }));
+const open = (name: string) => openCheckpoint(fileURLToPath(new URL(`models/${name}`, import.meta.url)));
+const cache = scratchFolder();
+
+async function resultsOf<Example>(
+  network: AdapterNetwork<Example>,
+  examples: Example[],
+  options: Partial<LoadModelOptions> = {},
+) {
+  const session = await loadAdapterSession(network, 40, {
+    executor: loadOnnxRuntime(1),
+    cache,
+    memoryLimit: 4 * GIB,
+    ...options,
+  });
+  const parameters = network.parameters.map(({ name, shape }) => {
+    return {
+      name,
+      shape,
+      data: new Float32Array(elementsOf(shape)).map((_, at) => 0.1 * Math.sin(at * at + name.length)),
+    };
+  });
+  const { flat, loss, weight } = session.gradients(examples, parameters);
+  const outputs = Float32Array.from(session.outputs(examples, parameters).flatMap((row) => [...row]));
+  session.dispose();
+  return [flat, outputs, Float32Array.of(loss / weight)];
+}
+
+/** The largest relative error of the results. */
+const errorOf = (actual: Float32Array[], expected: Float32Array[]): number =>
+  Math.max(
+    ...expected.map((one, part) => Math.hypot(...one.map((x, at) => x - actual[part]![at]!)) / Math.hypot(...one)),
+  );
+
+describe.each(EXECUTORS)('recomputed activations on %s', (_name, load) => {
+  it.each(DECODER_FAMILIES)('give the same losses and gradients for %s', async (name) => {
+    const [model, options] = [await openDecoder(await open(name)), { executor: await load() }];
+    const kept = await resultsOf(decoderNetwork(model, LORA), TEXTS, options);
+    expect(errorOf(await resultsOf(decoderNetwork(model, LORA, 3), TEXTS, options), kept)).toBeLessThan(1e-4);
+  });
+
+  // Release 0.3.0 keeps the activations of long rows of an encoder, and its auditors must get the same bits.
+  it.each(['bert', 'modernbert'])('give the same results for %s', async (name) => {
+    const [network, executor] = [encoderNetwork(await openEncoder(await open(name)), LORA, HEAD), await load()];
+    const kept = await resultsOf(network, LABELLED, { executor });
+    const error = errorOf(await resultsOf(network.recomputing(40), LABELLED, { executor }), kept);
+    expect(error).toBeLessThanOrEqual(executor.name === 'wasm' ? 0 : 1e-4);
+  });
+});
+
+describe('a session with long and short rows', () => {
+  it('recomputes only the long ones', async () => {
+    const model = await openDecoder(await open('llama'));
+    const [network, recomputing] = [decoderNetwork(model, LORA), decoderNetwork(model, LORA, 2)];
+    const seen: number[] = [];
+    const feeds: typeof network.feeds = (batch) => {
+      seen.push(...batch.map(network.tokensOf));
+      return recomputing.feeds(batch);
+    };
+    const costs = { ...network.costs, activationBytes: (rows: number, tokens: number) => (rows * tokens * GIB) / 64 };
+    const options = { executor: loadOnnxRuntime(1), cache, memoryLimit: 16 * GIB };
+    const session = await loadAdapterSession(
+      { ...network, costs, recomputing: () => ({ ...recomputing, feeds }) },
+      300,
+      options,
+    );
+    const zeros = network.parameters.map((one) => ({ ...one, data: new Float32Array(elementsOf(one.shape)) }));
+    session.gradients([...TEXTS, { tokens: new Int32Array(301), predicted: Int32Array.of(300) }], zeros);
+    session.dispose();
+    expect(seen).toEqual([300]);
+  });
+});
+
+describe('a quantized base', () => {
+  const quantized = { ...LORA, quantizedBase: true };
+
+  it.each(['llama', 'gpt2', 'qwen2'])('gives nearly the gradients of float32 for %s', async (name) => {
+    const model = await openDecoder(await open(name));
+    const options = { quantize: 'int8', cache: join(cache, name) } as const;
+    const exact = await resultsOf(decoderNetwork(model, LORA), TEXTS);
+    expect(errorOf(await resultsOf(decoderNetwork(model, quantized, 2), TEXTS, options), exact)).toBeLessThan(0.1);
+    expect(readdirSync(options.cache).join()).toContain('int8-hadamard');
+  });
+
+  it('gives nearly the gradients of float32 for an encoder', async () => {
+    const model = await openEncoder(await open('bert'));
+    const exact = await resultsOf(encoderNetwork(model, LORA, HEAD), LABELLED);
+    const error = errorOf(
+      await resultsOf(encoderNetwork(model, quantized, HEAD), LABELLED, { quantize: 'int8' }),
+      exact,
+    );
+    expect(error).toBeGreaterThan(0);
+    expect(error).toBeLessThan(0.1);
+  });
+
+  it('is not trained on without quantizedBase', async () => {
+    const network = decoderNetwork(await openDecoder(await open('llama')), LORA);
+    expect(await resultsOf(network, TEXTS, { quantize: 'int4' })).toEqual(await resultsOf(network, TEXTS));
+  });
+});
+
+describe('the plan for activations', () => {
+  const costs = {
+    work: 0,
+    activationBytes: (_: number, tokens: number) => (tokens * GIB) / 256,
+    recomputedBytes: () => GIB / 4,
+  };
+  const keptWith = (isExact: boolean): number[] =>
+    [8, 2, 1].map(
+      (free) => planActivations(costs, 512, { freeBytes: free * GIB, executor: { name: '', isExact } }).keptTokens,
+    );
+
+  it('keeps fewer with less memory', () => expect(keptWith(false)).toEqual([512, 128, 0]));
+
+  it('does not depend on the memory of an auditor', () => expect(keptWith(true)).toEqual([512, 512, 512]));
+
+  it('needs less than 2 GiB for 1B with 2048 tokens', () => {
+    expect(trainingMemory(tensorsOf(SHAPES['1b']), { rank: 8, maxLength: 2048 }, { freeBytes: 0 })).toBeLessThan(
+      2 * GIB,
+    );
+  });
+});
