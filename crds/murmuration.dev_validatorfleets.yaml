@@ -263,6 +263,120 @@ spec:
                             - auto
                             - gpu
                             - cpu
+                        vllm:
+                          description: "Generates text with vLLM in a sidecar. Default: with the built-in engine."
+                          type: object
+                          properties:
+                            image:
+                              description: "Image with the commands vllm and python3. Default: vllm/vllm-openai:v0.36.0."
+                              type: string
+                              maxLength: 512
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[A-Za-z0-9][A-Za-z0-9._:/@-]*$')
+                                  message: image must be an image reference such as "registry.example/murmuration:0.1.0", without spaces.
+                            args:
+                              description: More arguments of vllm serve, such as --max-model-len=8192.
+                              maxItems: 64
+                              type: array
+                              items:
+                                type: string
+                                minLength: 1
+                                maxLength: 1024
+                            resources:
+                              description: CPU, memory and GPUs of the sidecar.
+                              default: {}
+                              type: object
+                              properties:
+                                requests:
+                                  default:
+                                    cpu: "1"
+                                    memory: 6Gi
+                                  description: Resource requests of the sidecar.
+                                  type: object
+                                  additionalProperties:
+                                    anyOf:
+                                      - type: integer
+                                      - type: string
+                                    x-kubernetes-int-or-string: true
+                                    x-kubernetes-validations:
+                                      - rule: "type(self) == string ? isQuantity(self) && !quantity(self).isLessThan(quantity('0')) : int(self) >= 0"
+                                        message: must be a quantity of zero or more such as 1, "500m" or "256Mi".
+                                  maxProperties: 8
+                                limits:
+                                  default:
+                                    memory: 16Gi
+                                  description: Resource limits of the sidecar. They cap its requests.
+                                  type: object
+                                  additionalProperties:
+                                    anyOf:
+                                      - type: integer
+                                      - type: string
+                                    x-kubernetes-int-or-string: true
+                                    x-kubernetes-validations:
+                                      - rule: "type(self) == string ? isQuantity(self) && !quantity(self).isLessThan(quantity('0')) : int(self) >= 0"
+                                        message: must be a quantity of zero or more such as 1, "500m" or "256Mi".
+                                  maxProperties: 8
+                                gpu:
+                                  description: GPUs to serve on. With a count above 1, the model is divided among them.
+                                  type: object
+                                  properties:
+                                    count:
+                                      default: 1
+                                      description: Number of GPUs.
+                                      type: integer
+                                      minimum: 1
+                                      maximum: 16
+                                      format: int32
+                                    resourceName:
+                                      description: "Extended resource to request. Default: nvidia.com/gpu, unless resourceClaims is set."
+                                      type: string
+                                      maxLength: 253
+                                      x-kubernetes-validations:
+                                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                                          message: gpu.resourceName must be an extended resource such as "nvidia.com/gpu".
+                                    resourceClaims:
+                                      description: Request GPUs by dynamic resource allocation, instead of resourceName.
+                                      minItems: 1
+                                      maxItems: 8
+                                      type: array
+                                      items:
+                                        type: object
+                                        properties:
+                                          name:
+                                            type: string
+                                            maxLength: 63
+                                            x-kubernetes-validations:
+                                              - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
+                                                message: resourceClaims.name must be lower-case letters, digits and "-", beginning with a letter, such as "default".
+                                            description: Name of the claim within the pod.
+                                          resourceClaimName:
+                                            description: Name of an existing ResourceClaim.
+                                            type: string
+                                            maxLength: 253
+                                            x-kubernetes-validations:
+                                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                                message: 'resourceClaimName must be the name of an object: lower-case letters, digits, "-" and ".".'
+                                          resourceClaimTemplateName:
+                                            description: Name of a ResourceClaimTemplate. Each pod gets a ResourceClaim made from it.
+                                            type: string
+                                            maxLength: 253
+                                            x-kubernetes-validations:
+                                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                                message: 'resourceClaimTemplateName must be the name of an object: lower-case letters, digits, "-" and ".".'
+                                        required:
+                                          - name
+                                        x-kubernetes-validations:
+                                          - rule: "(has(self.resourceClaimName) ? 1 : 0) + (has(self.resourceClaimTemplateName) ? 1 : 0) == 1"
+                                            message: a resource claim must set exactly one of resourceClaimName and resourceClaimTemplateName.
+                                      x-kubernetes-validations:
+                                        - rule: self.all(one, self.exists_one(other, other.name == one.name))
+                                          message: "gpu.resourceClaims must not name a claim twice: give each a name of its own."
+                                  x-kubernetes-validations:
+                                    - rule: "(has(self.resourceName) ? 1 : 0) + (has(self.resourceClaims) ? 1 : 0) <= 1"
+                                      message: "gpu takes resourceName or resourceClaims, not both: remove one."
+                          x-kubernetes-validations:
+                            - rule: has(self.image) || ((has(self.resources) && has(self.resources.gpu)))
+                              message: "vllm must have a GPU: set vllm.resources.gpu, or set vllm.image to a build for CPUs."
                         storage:
                           description: Persistent volume of the validator.
                           default: {}

@@ -105,6 +105,7 @@ export const POD_FIELDS = [
   'resources',
   'data',
   'podTemplate',
+  'vllm',
 ] as const satisfies readonly (keyof ValidatorFleetSpec['template']['spec'])[];
 
 const count = z.int().min(0);

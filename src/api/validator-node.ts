@@ -102,6 +102,35 @@ const resources = withRules(
   ],
 );
 
+/** The release whose flags and routes validators use. */
+export const VLLM_IMAGE = 'vllm/vllm-openai:v0.36.0';
+
+const vllm = withRules(
+  z.object({
+    image: imageName.optional().describe(`Image with the commands vllm and python3. Default: ${VLLM_IMAGE}.`),
+    args: z
+      .array(z.string().min(1).max(1024))
+      .max(64)
+      .optional()
+      .describe('More arguments of vllm serve, such as --max-model-len=8192.'),
+    resources: z
+      .object({
+        requests: amounts.default({ cpu: '1', memory: '6Gi' }).describe('Resource requests of the sidecar.'),
+        limits: amounts.default({ memory: '16Gi' }).describe('Resource limits of the sidecar. They cap its requests.'),
+        gpu: gpu.optional().describe('GPUs to serve on. With a count above 1, the model is divided among them.'),
+      })
+      .prefault({})
+      .describe('CPU, memory and GPUs of the sidecar.'),
+  }),
+  [
+    {
+      cel: `has(self.image) || (${has('resources.gpu')})`,
+      says: 'vllm must have a GPU: set vllm.resources.gpu, or set vllm.image to a build for CPUs.',
+      holds: (self) => (self.image ?? self.resources.gpu) !== undefined,
+    },
+  ],
+);
+
 /**
  * A volume can be enlarged, never shrunk. But if it could not be enlarged, the spec may return to the size that it has.
  * @param below path to the validator's spec: that of a template, or the object's own
@@ -219,6 +248,7 @@ const nodeFields = z.object({
     .describe(
       'Where to compute. auto (default): on a GPU if the pod has one. gpu: the same, and condition BackendReady is False without one. cpu: never on a GPU.',
     ),
+  vllm: vllm.optional().describe('Generates text with vLLM in a sidecar. Default: with the built-in engine.'),
   storage: storage.prefault({}).describe('Persistent volume of the validator.'),
   identity: z
     .object({

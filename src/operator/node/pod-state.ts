@@ -81,6 +81,9 @@ function pullSecretsOf({ metadata, spec }: Pod): string {
   return ` If the registry needs credentials, check that namespace ${metadata.namespace} has the pull secret ${names.join(' or ')}.`;
 }
 
+/** Where the spec has the image and the resources of a container. */
+const fieldsOf = ({ name }: ContainerStatus): string => (name === 'vllm' ? 'vllm.' : '');
+
 function containerCondition(pod: Pod): DesiredCondition | undefined {
   for (const status of containersOf(pod)) {
     const { waiting } = status.state ?? {};
@@ -90,7 +93,7 @@ function containerCondition(pod: Pod): DesiredCondition | undefined {
         'PodReady',
         REASONS.ImagePullFailed,
         `Image ${status.image} cannot be pulled (${reason}${detail(waiting?.message)}). ` +
-          `Correct spec.image or spec.imagePullSecrets, or load the image onto the node.${pullSecretsOf(pod)}`,
+          `Correct spec.${fieldsOf(status)}image or spec.imagePullSecrets, or load the image onto the node.${pullSecretsOf(pod)}`,
       );
     }
     if (CONFIG_REASONS.has(reason)) {
@@ -111,7 +114,7 @@ function crashed(status: ContainerStatus, pod: string): DesiredCondition {
     return falseCondition(
       'PodReady',
       REASONS.OutOfMemory,
-      `Container ${status.name} used more memory than its limit. Raise resources.requests.memory and resources.limits.memory.`,
+      `Container ${status.name} used more memory than its limit. Raise ${fieldsOf(status)}resources.requests.memory and ${fieldsOf(status)}resources.limits.memory.`,
     );
   }
   const times = status.restartCount === 1 ? 'once' : `${status.restartCount} times`;

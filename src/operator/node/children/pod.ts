@@ -9,20 +9,20 @@ import {
   PORTS,
   STAKE_KEY_VARIABLE,
 } from '../../../api/index.ts';
-import { parseQuantity } from '../../../base/index.ts';
 import { ownerReference, type Pod } from '../../../kube/index.ts';
 import type { ValidatorNode } from '../../kinds.ts';
 import { convictedLabels, names, PEER_ID, STAKE_KEY, validatorLabels } from '../../labels.ts';
 import { isConvicted } from '../../network/weights.ts';
 import { canonical, digestOf } from '../../reconcile/digest.ts';
 import { GRACE_SECONDS } from '../grace-period.ts';
+import { containerResources, hardened } from './container.ts';
 import { type DataVolume, dataVolumes, type ModelFiles } from './data-volumes.ts';
 import { withPullSecrets } from './pull-secrets.ts';
 import { changeSigner, withSignerContext } from './signer-context.ts';
 import { strategicMerge } from './strategic-merge.ts';
 import { userIds, withoutUserIds } from './user-ids.ts';
+import { withVllm } from './vllm.ts';
 
-const GPU_RESOURCE = 'nvidia.com/gpu';
 /** Enough for a quick start. Afterwards the signer needs far less. */
 const SIGNER_CPU = '500m';
 
@@ -42,12 +42,6 @@ export interface PodSetting extends ModelFiles {
   /** Whether the cluster assigns user and group ids, as OpenShift does. */
   readonly clusterUserIds?: boolean;
 }
-
-const hardened = {
-  allowPrivilegeEscalation: false,
-  readOnlyRootFilesystem: true,
-  capabilities: { drop: ['ALL'] },
-} as const;
 
 /**
  * What a pod takes from its ValidatorNode. `cordon` and `paused` are not part of it, so the controllers of fleets and of
@@ -167,7 +161,7 @@ function podSpec(source: PodSource, setting: PodSetting): PodSpec {
   const sources = isServer(source) ? (setting.bases ?? []) : setting.sources;
   const data = dataVolumes(spec.data, { ...setting, sources, tokens });
   const stake = { name: 'stake', secret: { secretName: keySecretName(keyOwner, 'stake'), defaultMode: 0o440 } };
-  return {
+  const pod: PodSpec = {
     hostname: name,
     automountServiceAccountToken: false,
     enableServiceLinks: false,
@@ -200,6 +194,7 @@ function podSpec(source: PodSource, setting: PodSetting): PodSpec {
       ...data.map(({ volume }) => volume),
     ],
   };
+  return withVllm(pod, spec);
 }
 
 /** The only container that can read the stake key. A native sidecar, so it starts before the validator and stops after it. */
@@ -274,7 +269,7 @@ function validator(source: PodSource, setting: PodSetting, data: readonly DataVo
       timeoutSeconds: 5,
       failureThreshold: 6,
     },
-    resources: containerResources(source),
+    resources: containerResources(source.spec.resources),
     volumeMounts: [
       { name: 'identity', mountPath: MOUNTS.identityKey, readOnly: true },
       { name: 'charter', mountPath: MOUNTS.charter, readOnly: true },
@@ -296,33 +291,3 @@ function ownDataArgs(data: PodSource['spec']['data']): readonly string[] {
   const reading = literalJson({ label, dialect });
   return ['--own-data', `${MOUNTS.data}/own/${file}`, ...((label ?? dialect) ? ['--own-reading', reading] : [])];
 }
-
-function containerResources(source: PodSource): Container['resources'] {
-  const { requests, limits, gpu } = source.spec.resources;
-  const text = (amounts: Readonly<Record<string, string | number>>): Record<string, string> =>
-    Object.fromEntries(Object.entries(amounts).map(([name, amount]) => [name, String(amount)]));
-  const asked = withinLimits(text(requests), text(limits));
-  if (gpu === undefined) return { requests: asked, limits: text(limits) };
-  if (gpu.resourceClaims !== undefined) {
-    return {
-      requests: asked,
-      limits: text(limits),
-      claims: gpu.resourceClaims.map(({ name }) => ({ name })),
-    };
-  }
-  return {
-    requests: asked,
-    limits: { ...text(limits), [gpu.resourceName ?? GPU_RESOURCE]: String(gpu.count) },
-  };
-}
-
-type Amounts = Readonly<Record<string, string>>;
-
-/** A limit below the default request lowers the request. Other specs with such a limit are rejected. */
-const withinLimits = (requests: Amounts, limits: Amounts): Record<string, string> =>
-  Object.fromEntries(
-    Object.entries(requests).map(([name, amount]) => {
-      const limit = limits[name];
-      return [name, limit !== undefined && parseQuantity(limit) < parseQuantity(amount) ? limit : amount];
-    }),
-  );
