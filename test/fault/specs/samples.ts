@@ -1,6 +1,7 @@
 import { CHAIN_SAMPLES } from './chain-samples.ts';
 import { GRANT_SAMPLES } from './grant-samples.ts';
 import { PIPELINE_SAMPLES } from './pipeline-samples.ts';
+import { withVllmSamples } from './vllm-samples.ts';
 
 /** Test values for fields whose type does not determine them: texts, maps and lists. */
 export interface Sample {
@@ -152,7 +153,7 @@ const OWN_FILES: Readonly<Record<string, Sample>> = {
 };
 
 /** Samples by kind and path. */
-export const SAMPLES: Readonly<Record<string, Sample>> = {
+export const SAMPLES = withVllmSamples({
   'ValidatorNode.network': { valid: ['other'], nonsense: ['Flock', 'a.b', '9'] },
   'ValidatorNode.image': {
     valid: ['murmuration:next', 'registry.example/murmuration@sha256:abc'],
@@ -531,4 +532,4 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   'StakeKeyReservation.nodeRef.namespace': objectName,
   'StakeKeyReservation.nodeRef.name': objectName,
   'StakeKeyReservation.nodeRef.uid': { valid: ['some-uid'], nonsense: [' ', '\n'] },
-};
+});
