@@ -81,6 +81,7 @@ const rows: string[][] = [];
 let reference: readonly number[] | undefined;
 for (const form of forms) {
   const { losses, seconds, bytes } = await measure(form);
+  console.error(`${form}: mean loss ${mean(losses).toFixed(4)}`);
   reference ??= losses;
   const excess = losses.map((loss, at) => loss - (reference?.[at] ?? 0));
   const standardError = Math.sqrt(mean(excess.map((one) => (one - mean(excess)) ** 2)) / (count - 1));

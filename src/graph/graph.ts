@@ -71,7 +71,7 @@ export interface Executor {
   /** Whether it has GraphBuilder.pagedAttention for heads of this size. */
   readonly canPage?: (headSize: number) => boolean;
   /** Bytes of main memory that the weights of a graph take once it is loaded. */
-  weightBytes(graph: Graph, options: Pick<LoadOptions, 'quantize'>): number;
+  weightBytes(graph: Graph, options: Pick<LoadOptions, 'quantize' | 'isGenerating'>): number;
   /** @throws ExecutorLimitError, VolumeFullError */
   load(graph: Graph, options: LoadOptions): Promise<Session>;
 }

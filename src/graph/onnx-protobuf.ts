@@ -2,7 +2,16 @@
 import { littleEndian } from '../codec/index.ts';
 
 /** Values of TensorProto.DataType. */
-export const ONNX_TYPES = { float32: 1, uint8: 2, int32: 6, int64: 7, bool: 9, float16: 10, bfloat16: 16 } as const;
+export const ONNX_TYPES = {
+  float32: 1,
+  uint8: 2,
+  int8: 3,
+  int32: 6,
+  int64: 7,
+  bool: 9,
+  float16: 10,
+  bfloat16: 16,
+} as const;
 
 /** An attribute of a node. Plain numbers are integers. */
 export type OnnxAttribute =

@@ -49,6 +49,7 @@ export const v128 = {
   and: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x4e)],
   andnot: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x4f)],
   or: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x50)],
+  xor: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x51)],
   /** The bits of `a` where the mask has ones, and else those of `b`. */
   bitselect: (a: Code, b: Code, mask: Code): Code => [...a, ...b, ...mask, ...simd(0x52)],
 };

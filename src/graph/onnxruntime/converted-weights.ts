@@ -100,7 +100,7 @@ export function asHadamardInt8(
   blockSize: number,
 ): Promise<string> {
   const variant = variantOf(isTransposed, blockSize);
-  return writeOnce(tensor, cache, `int8-hadamard-${variant}`, async (write) => {
+  return writeOnce(tensor, cache, `int8-hadamard-signed-${variant}`, async (write) => {
     // The volume may have no room for the copy of release 0.3.0 too, which writes it again after a rollback.
     await rm(pathOf(tensor, cache, `int8-${variant}`), { force: true });
     await writeHadamardInt8({ tensor, isTransposed, blockSize }, write);

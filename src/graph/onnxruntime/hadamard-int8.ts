@@ -5,7 +5,7 @@
 import type { OnnxNode, OnnxTensor } from '../onnx-protobuf.ts';
 import { Fragment, MICROSOFT } from './fragment.ts';
 
-/** Both sides are unsigned. With signed weights, sums saturate on x86 processors without VNNI. */
+/** Of the input. Weights are signed, which is faster on x86 processors. */
 export const ZERO = 128;
 export const LARGEST = 127;
 
@@ -25,7 +25,7 @@ export function int8Products(constants: Map<string, OnnxTensor>): (gemm: OnnxNod
     const f = new Fragment(`${outputs[0]}`, constants);
     const input = quantized.get(x) ?? quantizeInput(f, x, weights);
     quantized.set(x, input);
-    const operands = [input.bytes, weights.bytes, input.largest, weights.scales, input.zero, input.zero];
+    const operands = [input.bytes, weights.bytes, input.largest, weights.scales, input.zero];
     const product = f.op('MatMulIntegerToFloat', operands, {
       domain: MICROSOFT,
       ...(bias === undefined && { outputs }),

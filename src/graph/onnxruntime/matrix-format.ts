@@ -43,7 +43,7 @@ export function formatOf(
 
 /** A tensor in the file of a quantized matrix. Positions are in bytes. */
 export interface MatrixPart {
-  readonly type: 'uint8' | 'float32';
+  readonly type: 'uint8' | 'int8' | 'float32';
   readonly shape: readonly number[];
   readonly offset: number;
   readonly length: number;
@@ -52,7 +52,7 @@ export interface MatrixPart {
 const endOf = ({ offset, length }: MatrixPart): number => offset + length;
 
 function part(type: MatrixPart['type'], shape: readonly number[], after?: MatrixPart): MatrixPart {
-  const length = shape.reduce((a, b) => a * b, type === 'uint8' ? 1 : 4);
+  const length = shape.reduce((a, b) => a * b, type === 'float32' ? 4 : 1);
   return { type, shape, offset: after === undefined ? 0 : endOf(after), length };
 }
 
@@ -66,7 +66,7 @@ export function int8Parts(outputs: number, inputs: number, blockSize: number): P
 
 /** A sum of integers is multiplied by the scale of its output, and by the largest number of its input. See hadamard-int8.ts. */
 export function hadamardParts(outputs: number, inputs: number): Parts {
-  const bytes = part('uint8', [inputs, outputs]);
+  const bytes = part('int8', [inputs, outputs]);
   return { bytes, scales: part('float32', [outputs], bytes) };
 }
 

@@ -94,15 +94,26 @@ export function hadamardKernel(blockSize: number): Uint8Array {
   );
 }
 
-/** (values, bytes, scales, blocks): rounds symmetrically to bytes, with 128 for zero. @param blockSize a multiple of 16 */
-export function int8Kernel(blockSize: number): Uint8Array {
-  const [values, bytes, scales, blocks, left, largest, steps, zero] = [0, 1, 2, 3, 4, 5, 6, 7];
+/**
+ * (values, bytes, scales, blocks): rounds symmetrically to bytes. Unsigned ones have 128 for zero. Signed ones are scaled so that each
+ * pair adds up to at most ±128: x86 processors without VNNI add its products with two unsigned bytes in 16 bits, which must not saturate.
+ * @param blockSize a multiple of 16
+ */
+export function int8Kernel(blockSize: number, type: 'uint8' | 'int8'): Uint8Array {
+  const [values, bytes, scales, blocks, left, largest, steps, zero, value] = [0, 1, 2, 3, 4, 5, 6, 7, 8];
   const overBlock = (...body: readonly Code[]): Code =>
     [set(left, i32.const(blockSize / 16)), repeat(left, ...body, advance(values, 4 * VECTOR_BYTES))].flat();
-  const larger = (at: number): Code => pmax(f32x4.abs(load(values, at)), f32x4.abs(load(values, at + 1)));
+  const sizeAt = (at: number): Code =>
+    type === 'uint8'
+      ? f32x4.abs(load(values, at))
+      : [
+          ...set(value, load(values, at)),
+          ...pmax(f32x4.abs(get(value)), f32x4.abs(add(get(value), swapped(value, 1)))),
+        ];
+  const larger = (at: number): Code => pmax(sizeAt(at), sizeAt(at + 1));
   const rounded = bytesOf((at) => add(div(mul(load(values, at), get(steps)), get(largest)), get(zero)));
   return assemble(
-    { parameters: 4, integers: 1, vectors: 3 },
+    { parameters: 4, integers: 1, vectors: 4 },
     set(steps, f32x4.const(127)),
     set(zero, f32x4.const(128.5)),
     repeat(
@@ -113,7 +124,10 @@ export function int8Kernel(blockSize: number): Uint8Array {
       v128.store32_lane(get(scales), div(get(largest), get(steps))),
       advance(scales, 4),
       advance(values, -4 * blockSize),
-      overBlock(store(bytes, rounded), advance(bytes, VECTOR_BYTES)),
+      overBlock(
+        store(bytes, type === 'uint8' ? rounded : v128.xor(rounded, v128.const(128))),
+        advance(bytes, VECTOR_BYTES),
+      ),
     ),
   );
 }

@@ -26,7 +26,7 @@ export async function writeInt8(conversion: Conversion, write: Write): Promise<v
   const { outputs, inputs, quantizer } = start(conversion);
   const parts = int8Parts(outputs, inputs, conversion.blockSize);
   for await (const [first, rows] of rowsOf(conversion)) {
-    const result = quantizer.load(rows).int8(conversion.blockSize);
+    const result = quantizer.load(rows).int8(conversion.blockSize, 'uint8');
     for (const name of ['bytes', 'scales'] as const) write(result[name], positionOf(parts[name], first));
   }
 }
@@ -37,7 +37,7 @@ export async function writeHadamardInt8(conversion: Conversion, write: Write): P
   const width = Math.min(outputs, stripRows(conversion, inputs));
   const strip = new Uint8Array(inputs * width);
   for await (const [first, rows] of rowsOf(conversion)) {
-    const { bytes, scales } = quantizer.load(rows).mix().int8(inputs);
+    const { bytes, scales } = quantizer.load(rows).mix().int8(inputs, 'int8');
     const withInputStep = scales.map((scale) => scale / 127 / conversion.blockSize);
     write(withInputStep, positionOf(parts.scales, first));
     const column = first % width;

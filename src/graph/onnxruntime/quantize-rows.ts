@@ -9,7 +9,7 @@ export class RowQuantizer {
   /** A number for each column. `addSquares` adds to them, and `int4` divides by them. */
   readonly columns: Float32Array;
   readonly #memory: WasmMemory;
-  readonly #kernels = new Map<unknown, Kernel>();
+  readonly #kernels = new Map<string, Kernel>();
   /** Addresses. The rows in float32 are at 0. */
   readonly #at: Readonly<Record<'bytes' | 'scales' | 'zeros', number>>;
   readonly #dtype: FloatType;
@@ -48,10 +48,10 @@ export class RowQuantizer {
   }
 
   /** @param length of the numbers that share a scale */
-  int8(length: number): { readonly bytes: Uint8Array; readonly scales: Float32Array } {
+  int8(length: number, type: 'uint8' | 'int8'): { readonly bytes: Uint8Array; readonly scales: Float32Array } {
     const { bytes, scales } = this.#at;
     const blocks = this.#length / length;
-    this.#kernel(int8Kernel, length)(0, bytes, scales, blocks);
+    this.#kernel(int8Kernel, length, type)(0, bytes, scales, blocks);
     return { bytes: new Uint8Array(this.#memory.buffer, bytes, this.#length), scales: this.#floats(scales, blocks) };
   }
 
@@ -78,9 +78,9 @@ export class RowQuantizer {
     return new Float32Array(this.#memory.buffer, address, length);
   }
 
-  #kernel<Setting>(program: (setting: Setting) => Uint8Array, setting: Setting): Kernel {
-    const key = `${program.name} ${setting}`;
-    const kernel = this.#kernels.get(key) ?? (instantiate(program(setting), this.#memory) as Kernel);
+  #kernel<Settings extends unknown[]>(program: (...settings: Settings) => Uint8Array, ...settings: Settings): Kernel {
+    const key = `${program.name} ${settings}`;
+    const kernel = this.#kernels.get(key) ?? (instantiate(program(...settings), this.#memory) as Kernel);
     this.#kernels.set(key, kernel);
     return kernel;
   }

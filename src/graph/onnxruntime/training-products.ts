@@ -46,9 +46,10 @@ const columns = (f: Fragment, x: string, from: number, to: number): string =>
   f.op('Slice', [x, f.ints(from), f.ints(to), f.ints(1)]);
 
 /** Gives `(bytes - zero) * scale`. That depends on `d`, or onnxruntime would compute it when it loads the model, and keep it. */
-function dequantizer(f: Fragment, d: string, scale: number, zero: number): (bytes: string) => string {
+function dequantizer(f: Fragment, d: string, scale: number, zero?: number): (bytes: string) => string {
   const minusOne = f.op('Cast', [unfoldable(f, d, -1)], { attributes: { to: ONNX_TYPES.float32 } });
-  const operands = [f.op('Mul', [minusOne, f.float(-scale)]), f.constant(`uint8:[${zero}]`, [1], Uint8Array.of(zero))];
+  const operands = [f.op('Mul', [minusOne, f.float(-scale)])];
+  if (zero !== undefined) operands.push(f.constant(`uint8:[${zero}]`, [1], Uint8Array.of(zero)));
   return (bytes) => f.op('DequantizeLinear', [bytes, ...operands]);
 }
 
@@ -56,7 +57,7 @@ function dequantizer(f: Fragment, d: string, scale: number, zero: number): (byte
 export function hadamardGradient(f: Fragment, d: string, matrix: QuantizedMatrix): string {
   const { bytes, scales } = hadamardParts(matrix.outputs, matrix.inputs);
   const scaled = f.op('Mul', [d, matrix.declare(scales)]);
-  const dequantize = dequantizer(f, d, LARGEST, ZERO);
+  const dequantize = dequantizer(f, d, LARGEST);
   const parts = stripsOf(matrix, matrix.inputs).map(({ of }) =>
     f.op('Gemm', [scaled, dequantize(of(bytes))], { attributes: { transB: 1 } }),
   );

@@ -24,7 +24,7 @@ export async function baseExecutor(
   });
   // An adapter is always trained in float32.
   if (quantize !== undefined && lora === undefined)
-    return ordinary('Embeddings with 8-bit weights are not exact. Remove architecture.pretrained.quantize.');
+    return ordinary('Embeddings with quantized weights are not exact. Remove architecture.pretrained.quantize.');
   if (backend.name !== 'wasm')
     return ordinary(`The backend ${backend.name} does not compute this model exactly. Use the default backend.`);
   const executor = exactExecutor(backend.core);

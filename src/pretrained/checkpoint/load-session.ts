@@ -7,9 +7,14 @@ const MIB = 2 ** 20;
 const PROCESS_BYTES = 250 * MIB;
 /** and this multiple of them, with the activations. */
 const WEIGHTS_FACTOR = 1.3;
+/** Activations grow more slowly than weights, so those beyond this size have a smaller factor. */
+const LARGE = { bytes: 2048 * MIB, factor: 1.1 } as const;
 
 /** The bytes that a validator needs to run models with weights of this size. */
-export const memoryFor = (weightBytes: number): number => PROCESS_BYTES + WEIGHTS_FACTOR * weightBytes;
+export const memoryFor = (weightBytes: number): number =>
+  PROCESS_BYTES +
+  WEIGHTS_FACTOR * Math.min(weightBytes, LARGE.bytes) +
+  LARGE.factor * Math.max(0, weightBytes - LARGE.bytes);
 
 export interface LoadModelOptions extends LoadOptions {
   readonly executor: Executor;

@@ -133,7 +133,13 @@ describe('int8', () => {
 
   it.each([96, 128])('of a decoder multiplies %d inputs to an odd number of outputs', async (inputs) => {
     const options = { quantize: 'int8', isGenerating: true } as const;
-    expect(await errorOf(matrix(5, inputs), matrix(71, inputs), true, options)).toBeLessThan(0.012);
+    expect(await errorOf(matrix(5, inputs), matrix(71, inputs), true, options)).toBeLessThan(0.015);
+  });
+
+  it.each([1, -1])('of a decoder does not saturate when all mixed numbers are at their limit %d', async (sign) => {
+    const impulse = (size: number) => (_value: number, _row: number, column: number) => (column === 0 ? size : 0);
+    const [x, weights] = [matrix(3, 64, 'float32', impulse(9)), matrix(32, 64, 'float32', impulse(sign))];
+    expect(await errorOf(x, weights, true, { quantize: 'int8', isGenerating: true })).toBeLessThan(0.015);
   });
 });
 

@@ -12,6 +12,7 @@ import { heldBase, modelFolder } from '../pretrained/held.ts';
 const cases = ['llama', 'gpt2', 'qwen2'].flatMap((family) => [
   { family, quantize: undefined },
   { family, quantize: 'int8' as const },
+  { family, quantize: 'int4' as const },
 ]);
 
 test.each(cases)(
