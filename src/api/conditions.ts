@@ -49,7 +49,7 @@ export const NODE_CONDITIONS = {
   Checkpointed: 'Checkpointed',
   /** The volume has the size of the spec. If it cannot get that size, the validator keeps its current volume. */
   VolumeSized: 'VolumeSized',
-  /** The validator trains on a GPU, or none was asked for. */
+  /** The validator computes on a GPU, or none was asked for. */
   BackendReady: 'BackendReady',
   /** Only with spec.data: the present file is in use, and its columns have the values that the Models expect. */
   OwnDataFit: 'OwnDataFit',
@@ -159,8 +159,10 @@ export const REASONS = {
   Unschedulable: 'Unschedulable',
   /** No node has a free GPU of the requested kind. */
   NoGpuFree: 'NoGpuFree',
-  /** A GPU was asked for, but the validator trains on the CPU. */
+  /** A GPU was asked for, but the validator computes on the CPU. */
   GpuNotUsed: 'GpuNotUsed',
+  /** The GPU has stopped working, and transformers go on with the CPU until the pod is restarted. */
+  GpuLost: 'GpuLost',
   /** The container keeps crashing. The message has its last error. */
   CrashLooping: 'CrashLooping',
   /** The container was killed for using more memory than its limit. */

@@ -91,7 +91,7 @@ const node: Readonly<Record<NodeConditionType, ConditionReasons>> = {
     reasons: [REASONS.Pending, REASONS.NoReports, REASONS.CheckpointFailed, REASONS.CheckpointUnusable],
   },
   VolumeSized: { reasons: [REASONS.Pending, REASONS.InProgress, REASONS.VolumeNotResized] },
-  BackendReady: { reasons: [REASONS.Pending, REASONS.GpuNotUsed] },
+  BackendReady: { reasons: [REASONS.Pending, REASONS.GpuNotUsed, REASONS.GpuLost] },
   OwnDataFit: {
     reasons: [REASONS.Pending, REASONS.NoReports, REASONS.Reconciled, REASONS.OwnDataMismatch, REASONS.OwnDataOutdated],
   },

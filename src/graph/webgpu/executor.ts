@@ -3,14 +3,14 @@ import { uninterrupted } from '../../threads/index.ts';
 import type { DeviceTensor } from '../device.ts';
 import type { Executor, Graph, LoadOptions, Session } from '../graph.ts';
 import { loadAddon } from '../onnxruntime/addon.ts';
-import { onnxModelOf, weightBytes } from '../onnxruntime/onnx-model.ts';
+import { weightBytes as bytesOnCpu, onnxModelOf } from '../onnxruntime/onnx-model.ts';
 import { type Context, openContext } from './context.ts';
 import { deviceModelOf } from './device-model.ts';
 import { DeviceWeights } from './device-weights.ts';
 import { findVulkanDevice, type VulkanDevice } from './vulkan.ts';
 
-/** While a matrix is uploaded, main memory has it twice: as it was read, and in the staging buffer. */
-const UPLOAD_COPIES = 2;
+/** While a matrix is uploaded, main memory has it three times: as it was read, in onnxruntime, and in the staging buffer. */
+const UPLOAD_COPIES = 3;
 
 export interface WebGpuOptions {
   /** Accepts a device that computes on the CPU. It is much slower than onnxruntime, and serves only for tests. */
@@ -48,6 +48,9 @@ export async function loadWebGpu(options: WebGpuOptions = {}): Promise<Executor>
     load: (graph, given) => loadSession(context, weights, graph, given),
   };
 }
+
+/** Without `isGenerating`, as in `loadSession`. */
+const weightBytes: Executor['weightBytes'] = (graph, { quantize }) => bytesOnCpu(graph, { quantize });
 
 const uploadBytes: Executor['weightBytes'] = (graph, options) =>
   UPLOAD_COPIES *

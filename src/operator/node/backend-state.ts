@@ -35,7 +35,7 @@ export function backendCondition({
   if (backend === LOST_GPU_BACKEND) {
     return falseCondition(
       TYPE,
-      REASONS.GpuNotUsed,
+      REASONS.GpuLost,
       `The GPU has stopped working, so transformers run on the CPU. Check the node and the GPU's memory, then run: kubectl delete pod ${name}`,
     );
   }

@@ -43,7 +43,12 @@ export async function loadAdapterSession<Example>(
   const isShared = executor.name === 'onnxruntime' || executor.name.startsWith('webgpu');
   const otherBytes = parameterBytes(size) + (isShared ? 0 : executor.weightBytes(network.evaluation, options));
   const freeBytes = memoryLimit - memoryFor(executor.weightBytes(network.training, options)) - otherBytes;
-  const { keptTokens, bytes } = planActivations(costs, longest, { freeBytes, executor });
+  const memory = executor.device?.memory;
+  const freeOnDevice = memory ? memory.freeBytes() - memory.weightBytes(network.evaluation, options) : Infinity;
+  const { keptTokens, bytes } = planActivations(costs, longest, {
+    freeBytes: Math.min(freeBytes, freeOnDevice),
+    executor,
+  });
   const sessions: Session[] = [];
   const dispose = (): void => {
     for (const session of sessions) session.dispose();

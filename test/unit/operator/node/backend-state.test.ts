@@ -29,7 +29,7 @@ describe('condition BackendReady', () => {
     ['transformers run on its GPU', gpu, 'webgpu', 'True Reconciled'],
     ['the device is software', gpu, 'webgpu-software', 'False GpuNotUsed'],
     ['transformers have fallen back to the CPU', gpu, 'onnxruntime', 'False GpuNotUsed'],
-    ['the GPU was lost', gpu, 'webgpu-lost', 'False GpuNotUsed'],
+    ['the GPU was lost', gpu, 'webgpu-lost', 'False GpuLost'],
     ['TensorFlow finds no GPU', gpu, 'tensorflow', 'False GpuNotUsed'],
     ['the spec wants a GPU and requests none', { backend: 'gpu' }, 'tensorflow', 'False GpuNotUsed'],
     ['the pod gets a GPU that the spec forbids to use', { ...gpu, backend: 'cpu' }, 'tensorflow', 'False GpuNotUsed'],
