@@ -2,7 +2,7 @@ import type { CID } from 'multiformats/cid';
 import type { Clock } from '../base/index.ts';
 import { startWorker, Thread } from '../threads/index.ts';
 import { isBlockCid, matches } from './cid.ts';
-import { MAX_CHUNK_BYTES } from './manifest.ts';
+import { MAX_BASE_CHUNK_BYTES, MAX_CHUNK_BYTES } from './manifest.ts';
 
 /** A smaller block is hashed in less time than it takes to ask a thread. */
 const MIN_BYTES = 64 * 1024;
@@ -43,7 +43,7 @@ export class Hasher {
 
   /** Whether bytes hash to the CID. They must not be changed until the answer is there. */
   matches(cid: CID, bytes: Uint8Array): boolean | Promise<boolean> {
-    const fits = bytes.byteLength >= MIN_BYTES && bytes.byteLength <= MAX_CHUNK_BYTES && isBlockCid(cid);
+    const fits = bytes.byteLength >= MIN_BYTES && bytes.byteLength <= MAX_BASE_CHUNK_BYTES && isBlockCid(cid);
     const thread = fits ? (this.#thread ?? this.#startIfBusy(bytes.byteLength)) : undefined;
     if (thread === undefined) return matches(cid, bytes);
     return new Promise((resolve) => {
@@ -80,7 +80,8 @@ export class Hasher {
   }
 
   async #hash(thread: Thread<Uint8Array>, job: Job): Promise<void> {
-    const slot = this.#slots.pop() ?? new Uint8Array(new SharedArrayBuffer(MAX_CHUNK_BYTES + WORD_BYTES));
+    const [spare, size] = [this.#slots.pop(), Math.max(MAX_CHUNK_BYTES, job.bytes.byteLength) + WORD_BYTES];
+    const slot = spare !== undefined && spare.length >= size ? spare : new Uint8Array(new SharedArrayBuffer(size));
     // V8 copies into shared memory byte by byte, four times slower, unless both arrays are aligned alike.
     const from = job.bytes.byteOffset % WORD_BYTES;
     slot.set(job.bytes, from);

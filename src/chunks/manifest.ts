@@ -12,8 +12,13 @@ export const MAX_CHUNKS = 65_536;
 export const MAX_TENSORS = 4_096;
 export const MIN_CHUNK_BYTES = 1_024;
 export const MAX_CHUNK_BYTES = 1_024 * 1_024;
+/** Only pretrained models above 31 GiB have chunks above {@link MAX_CHUNK_BYTES}. */
+export const MAX_BASE_CHUNK_BYTES = 8 * MAX_CHUNK_BYTES;
 /** 128 KiB: smaller chunks cost more CPU per byte, with larger ones peers wait longer before they can pass on the first chunk. */
 export const DEFAULT_CHUNK_BYTES = 128 * 1024;
+
+/** `model` and `network` in the manifest of a base, which belongs to no single Model. */
+export const BASE_OWNER = 'pretrained';
 
 const count = z.number().int().nonnegative();
 
@@ -49,7 +54,7 @@ const common = {
   network: z.string().min(1).max(128),
   /** The height that the version was proposed for: the age of the model at that time. */
   age: count,
-  chunkBytes: z.number().int().min(MIN_CHUNK_BYTES).max(MAX_CHUNK_BYTES).multipleOf(4),
+  chunkBytes: z.number().int().min(MIN_CHUNK_BYTES).max(MAX_BASE_CHUNK_BYTES).multipleOf(4),
   /** Length of the byte stream: all tensors, little-endian, one after another. */
   bytes: count,
   chunks: z.array(cidSchema).max(MAX_CHUNKS).readonly(),
@@ -113,6 +118,8 @@ const manifestSchema = z
     if (manifest.chunks.length !== Math.ceil(manifest.bytes / manifest.chunkBytes))
       fail('chunks', `${manifest.chunks.length} chunks do not match ${manifest.bytes} bytes`);
     if (manifest.chunks.some((cid) => cid.code !== RAW)) fail('chunks', 'a chunk is not a raw block');
+    if (manifest.chunkBytes > MAX_CHUNK_BYTES && manifest.model !== BASE_OWNER)
+      fail('chunkBytes', `is above ${MAX_CHUNK_BYTES}`);
     if (manifest.v === 1) return;
     const { age, updates, best, validationLoss, chunks } = manifest;
     if (updates > age) fail('updates', 'is above age');

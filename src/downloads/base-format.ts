@@ -5,6 +5,7 @@ import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
 import type { BaseVersion, PretrainedPin } from '../api/index.ts';
 import {
+  BASE_OWNER,
   cidOf,
   encodeManifest,
   MAX_CHUNK_BYTES,
@@ -24,11 +25,13 @@ import {
 
 // The format of a base version; see docs/pretrained/storage.md. All validators must compute the same CID, so nothing here may change.
 
-/** `model` and `network` in the manifest of a base, which belongs to no single Model. */
-export const BASE_OWNER = 'pretrained';
+export { BASE_OWNER };
+
 const MIN_CHUNK_BYTES = 4096;
 /** Chunks are the smallest that give at most this many, up to the largest size. */
 const TARGET_CHUNKS = 256;
+/** Larger models have larger chunks, so that a report has a bit for each, also with the padding of layers. */
+const MAX_FILE_CHUNKS = 31 * 1024;
 const MAX_LAYERS = 256;
 const MAX_NAME_LENGTH = 256;
 const EMPTY_SHA256 = createHash('sha256').digest('hex');
@@ -80,8 +83,9 @@ const pathOf = ({ name }: Piece): string | undefined => (name.startsWith(PADDING
 const lengthOf = (pieces: readonly Piece[]): number => pieces.reduce((sum, { bytes }) => sum + bytes, 0);
 
 function chunkBytesOf(pin: SizedFiles): number {
-  const wanted = 2 ** (32 - Math.clz32(Math.max(1, Math.ceil(filesBytes(pin) / TARGET_CHUNKS)) - 1));
-  return Math.min(MAX_CHUNK_BYTES, Math.max(MIN_CHUNK_BYTES, wanted));
+  const sizeFor = (chunks: number): number =>
+    2 ** (32 - Math.clz32(Math.max(1, Math.ceil(filesBytes(pin) / chunks)) - 1));
+  return Math.max(MIN_CHUNK_BYTES, Math.min(MAX_CHUNK_BYTES, sizeFor(TARGET_CHUNKS)), sizeFor(MAX_FILE_CHUNKS));
 }
 
 /** Small files, headers and embeddings, then the layers, each from the start of a chunk, then the rest. @throws PretrainedError */

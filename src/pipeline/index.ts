@@ -4,5 +4,6 @@
 export { Driver, type DriverOptions } from './driver.ts';
 export { type Holder, Holders } from './holders.ts';
 export * from './messages.ts';
+export * from './stage-storage.ts';
 export * from './stages.ts';
 export * from './types.ts';

@@ -1,6 +1,7 @@
 /** Into which shards a Model is divided. Pure. */
 import { type LayerRange, MAX_STAGES, REASONS } from '../../api/index.ts';
-import { divideLayers, fewestStages, sharedLayersOf } from '../../pipeline/index.ts';
+import { parseQuantity } from '../../base/index.ts';
+import { divideLayers, fewestStages, fewestStoredStages, sharedLayersOf } from '../../pipeline/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { driverMemoryOf, memoryLimitOf } from '../shard/stage-memory.ts';
@@ -31,8 +32,16 @@ export function stagesOf(world: DivisionWorld): readonly LayerRange[] | undefine
   const smallest = Math.min(...world.nodes.map(memoryLimitOf)) - driverMemoryOf(world.models);
   const fewest = fewestStages(spec, sizes, smallest) ?? fewestStages(spec, sizes, room) ?? 1;
   // Another division interrupts the answers, so stages that fit are never joined.
-  const count = Math.max(fewest, shardCountOf(world.model, world.shards));
+  const count = Math.max(fewest, fewestOnVolumes(world), shardCountOf(world.model, world.shards));
   return divideLayers(spec, sizes, Math.min(count, MAX_STAGES, sharedLayersOf(spec, sizes)));
+}
+
+/** Volumes do not shrink, so they count only until the stages are stored. More stages than validators would save no room. */
+function fewestOnVolumes({ model: { spec, status }, shards, nodes }: DivisionWorld): number {
+  const base = status?.pretrained?.base;
+  if (!base?.sizes || shards.some((shard) => shard.spec.layers && shard.status?.replicatedCid)) return 1;
+  const smallest = Math.min(...nodes.map((node) => parseQuantity(node.spec.storage.size)));
+  return Math.min(nodes.length, fewestStoredStages(spec, { ...base, sizes: base.sizes }, smallest) ?? 1);
 }
 
 /** The refusal of a pipeline with more stages than layers. */

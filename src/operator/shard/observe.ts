@@ -12,6 +12,7 @@ import { reportedChunks, type ShardVersion, sizeOf } from './parts.ts';
 import type { Demand, Place, planShards, ShardAssignment } from './plan.ts';
 import { type Retained, retainedOf } from './retained.ts';
 import { baseOf, type Room, replicaBytes, roomOf } from './sizes.ts';
+import { convertedOn, nearStage } from './stage-chunks.ts';
 import { driverMemoryOf, memoryLimitOf, stageMemoryOf } from './stage-memory.ts';
 import { reportedStage } from './stage-status.ts';
 import { placementKey, type ShardWorld, shardStatus } from './status.ts';
@@ -176,6 +177,7 @@ function contextOf<S extends ModelShard>(
     replicas,
     bytes: replicaBytes(shard, model, version, retained),
     memory: stageMemoryOf(shard, model),
+    near: nearStage(network, shard, model),
     spread: placement.spread,
     nodeSelector: placement.nodeSelector,
     live: Math.min(live, replicas),
@@ -260,12 +262,13 @@ function locate({ nodes, shards, kubeNodeNameOf, kubeNode }: NetworkShards): Rea
 const CONVICTED = 2;
 
 function placeOf(
-  { received, kubeNode, reception }: NetworkShards,
+  network: NetworkShards,
   node: ValidatorNode,
   eligibilities: ReadonlyMap<string, Eligibility>,
   locations: ReadonlyMap<string, Location>,
   { reserve, folders }: Room,
 ): readonly Place[] {
+  const { received, kubeNode, reception } = network;
   const { name } = node.metadata;
   const eligibility = eligibilities.get(name);
   if (eligibility?.is !== 'fit') return [];
@@ -275,8 +278,8 @@ function placeOf(
   const disk = received(name)?.report.disk;
   const step = size / CAPACITY_STEPS;
   const usable = Math.max(0, size - folders);
-  const capacity =
-    disk === undefined ? usable : Math.min(usable, Math.floor((disk.usedBytes + disk.freeBytes) / step) * step);
+  const reported = disk && disk.usedBytes + disk.freeBytes + convertedOn(network, name);
+  const capacity = reported === undefined ? usable : Math.min(usable, Math.floor(reported / step) * step);
   const reputation = Math.round(eligibility.reputation * REPUTATION_STEPS) / REPUTATION_STEPS;
   const isGone = on?.isLost === true && !eligibility.fresh && reception.since !== undefined;
   return [

@@ -35,6 +35,8 @@ export interface Demand {
   readonly bytes: number;
   /** Only for the stage of a pipeline: the memory that it needs. */
   readonly memory?: number | undefined;
+  /** Only for a stage: validators that have much of it already. They come first among those with equally many stages. */
+  readonly near?: readonly string[] | undefined;
   /** Topology label over which the copies are spread. */
   readonly spread: string;
   readonly nodeSelector: Readonly<Record<string, string>> | undefined;
@@ -181,8 +183,9 @@ class Ledger {
       .filter(({ node }) => withSpace.has(node) || held.has(node))
       .map(({ node, weight, machine, zone, labels, grade }): Candidate => {
         const holds = held.has(node);
+        const moving = holds ? 0 : demand.near?.includes(node) ? 0.25 : 0.5;
         // A validator whose volume is too small keeps its copy only if nobody else can take it.
-        const load = demand.memory === undefined ? 0 : BUSY * (this.#memory.othersOn(demand, node) + (holds ? 0 : 0.5));
+        const load = demand.memory === undefined ? 0 : BUSY * (this.#memory.othersOn(demand, node) + moving);
         const asItIs = grade + load + (withSpace.has(node) ? 0 : LAST);
         return {
           ...{ node, weight, machine, zone, holds },

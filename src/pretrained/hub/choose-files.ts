@@ -15,8 +15,8 @@ import {
 import { malformed, PretrainedError } from '../errors.ts';
 
 const MIB = 2 ** 20;
-/** With the padding of its layers, such a model has as many chunks as the bitmap in a report can describe. */
-const MAX_MODEL_BYTES = 31 * 1024 * MIB;
+/** With the padding of its layers, such a model has as many chunks of 8 MiB as the bitmap in a report can describe. */
+const MAX_MODEL_BYTES = 248 * 1024 * MIB;
 /** Of the files that are parsed to check the model and to choose the others. */
 const MAX_JSON_BYTES = 8 * MIB;
 

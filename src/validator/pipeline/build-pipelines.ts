@@ -5,8 +5,8 @@ import type { CharterModel } from '../../membership/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import { Driver, type Holder, Holders, layersText, type Pipeline, sameLayers } from '../../pipeline/index.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
+import type { Bases } from '../pretrained/bases.ts';
 import { steadyBases } from '../pretrained/steady-bases.ts';
-import type { BaseSource } from '../pretrained/types.ts';
 import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import { pipelineMetrics } from './pipeline-metrics.ts';
@@ -25,7 +25,7 @@ export interface Pipelines extends Service {
 
 export function buildPipelines(
   context: ValidatorContext,
-  bases: BaseSource,
+  bases: Pick<Bases, 'state' | 'holds'>,
   tasks: Tasks,
   onChange: () => void,
 ): Pipelines {
@@ -98,7 +98,8 @@ export function buildPipelines(
       const found = baseState(model);
       return found?.kind === 'ready' ? found.base : undefined;
     };
-    return host.sync(planStages({ charter: overlay.charter, self, baseOf, memoryLimit: world.memoryLimit }));
+    const holds = (model: CharterModel, layers: LayerRange) => bases.holds(model, [layers]);
+    return host.sync(planStages({ charter: overlay.charter, self, baseOf, holds, memoryLimit: world.memoryLimit }));
   };
   /** It cannot wait for `stop`: other loops wait for learners, and these for stages, whose holders may have stopped already. */
   const stopTasks = async (until: AbortSignal): Promise<void> => {

@@ -26,12 +26,14 @@ export interface StageWorld {
   readonly self: string;
   /** Undefined until the files of a model are here. */
   readonly baseOf: (model: CharterModel) => BaseModel | undefined;
+  /** Whether the weights of a stage are on the volume. */
+  readonly holds: (model: CharterModel, layers: LayerRange) => boolean;
   readonly memoryLimit: number;
 }
 
 const sizesOf = ({ spec, base }: CharterModel): LayerSizes | undefined => spec.pipeline && base?.sizes;
 
-export function planStages({ charter, self, baseOf, memoryLimit }: StageWorld): StagePlan {
+export function planStages({ charter, self, baseOf, holds, memoryLimit }: StageWorld): StagePlan {
   const models = (charter?.models ?? []).flatMap((model) => {
     const sizes = sizesOf(model);
     return sizes === undefined ? [] : [{ ...model, sizes }];
@@ -52,7 +54,7 @@ export function planStages({ charter, self, baseOf, memoryLimit }: StageWorld): 
       const total = needed + (isCounted ? 0 : bytes);
       if (total <= memoryLimit) needed = total;
       const problem = total <= memoryLimit ? undefined : noRoom(layers, total, memoryLimit);
-      return { model: uid, bytes, use: { ...use, layers }, ...(problem && { problem }) };
+      return { model: uid, bytes, isHeld: holds(model, layers), use: { ...use, layers }, ...(problem && { problem }) };
     };
     return [
       ...ownStagesOf(spec, sizes).map((one) => stageOf(one, true)),
@@ -64,7 +66,9 @@ export function planStages({ charter, self, baseOf, memoryLimit }: StageWorld): 
   const left = Math.max(0, memoryLimit - needed - (isPacked ? weights : 0));
   const isTrained = models.some(({ spec }) => spec.data !== undefined);
   return {
-    stages: placed.map(({ bytes: _, ...stage }) => ({ ...stage, use: { ...stage.use, isPacked } })),
+    stages: placed.flatMap(({ bytes: _, isHeld, ...stage }) =>
+      isHeld ? { ...stage, use: { ...stage.use, isPacked } } : [],
+    ),
     sessionBytes: minSessionBytes(isTrained) + left / 2,
   };
 }

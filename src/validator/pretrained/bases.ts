@@ -2,24 +2,31 @@ import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { type PretrainedPin, REASONS } from '../../api/index.ts';
 import { namesIn } from '../../disk/index.ts';
-import { versionOf } from '../../downloads/index.ts';
+import { versionOf, type WantedLayers } from '../../downloads/index.ts';
 import type { BaseModel } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
-import type { ModelReport, PretrainedReport, ProblemReport } from '../../overlay/index.ts';
+import type { ModelReport, PretrainedReport } from '../../overlay/index.ts';
 import { keepersOf, keptModels } from '../duties.ts';
 import type { ValidatorContext } from '../start/context.ts';
-import { BaseFolder } from './base-folder.ts';
+import type { Volume } from '../volume/volume.ts';
+import type { BaseContext } from './base-context.ts';
+import { otherBase, progressOf } from './base-messages.ts';
+import { leastOf, needsOf, unionOf } from './base-needs.ts';
+import { BaseRoom } from './base-room.ts';
 import { GrantedUses } from './granted-uses.ts';
+import { HeldBase } from './held-base.ts';
+import { OwnShare } from './own-share.ts';
 import { keyOf, PretrainedModel, type PretrainedModelOptions } from './pretrained-model.ts';
-import { StoredBase, type StoredBaseOptions } from './stored-base.ts';
+import { StoredBase } from './stored-base.ts';
 import type { BaseSource, BaseState } from './types.ts';
 
 const READY_POLL_MS = 100;
 
 export interface BasesOptions
   extends Pick<ValidatorContext, 'overlay' | 'roster' | 'neighbours' | 'world' | 'log'>,
-    Pick<StoredBaseOptions, 'store' | 'fetcher' | 'onReceived' | 'onChange' | 'volume'>,
+    Pick<BaseContext, 'store' | 'fetcher' | 'ask' | 'onReceived' | 'onChange'>,
     Pick<PretrainedModelOptions, 'source'> {
+  readonly volume: Pick<Volume, 'measure' | 'budget' | 'limitChunks'>;
   /** Has a folder for the files of each pin. */
   readonly folders: string;
   /** Has a folder for the converted weights of each pin. */
@@ -34,10 +41,8 @@ export interface SharedBase {
   readonly models: readonly CharterModel[];
 }
 
-interface Running {
-  readonly pin: PretrainedPin;
-  readonly stored: StoredBase;
-  readonly uses: GrantedUses;
+interface Running extends Omit<SharedBase, 'models'> {
+  readonly held: HeldBase;
   readonly paths: Omit<BaseModel, 'cid'>;
   readonly stop: () => Promise<void>;
 }
@@ -82,9 +87,9 @@ export class Bases implements BaseSource {
     const model = this.#options.overlay.charter?.models.find((one) => one.uid === uid);
     if (model?.spec.architecture.pretrained === undefined) return undefined;
     const { entry, running } = this.#find(model);
-    const base = running?.stored.verified;
-    const cid = base?.cid.toString();
-    const problem = running?.stored.problem ?? entry?.problem ?? otherBase(model, cid);
+    const cid = running?.stored.holds(leastOf(model)) ? running.stored.saved?.cid.toString() : undefined;
+    const problem =
+      (cid === undefined ? running?.stored.problem : undefined) ?? entry?.problem ?? otherBase(model, cid);
     if (problem !== undefined) return { kind: 'failed', problem };
     if (running === undefined) return { kind: 'pending', progress: 'waiting for the validators to agree on its files' };
     if (cid === undefined || entry?.isInspected(running.paths.folder) !== true)
@@ -100,6 +105,11 @@ export class Bases implements BaseSource {
       const state = this.state(model);
       if (state?.kind === 'ready') return state.base;
     }
+  }
+
+  /** Whether these layers of a Model's base can be read here. */
+  holds({ pin }: CharterModel, layers: WantedLayers): boolean {
+    return pin !== undefined && this.#running.get(keyOf(pin))?.stored.holds(layers) === true;
   }
 
   /** The fields of a ModelReport that are about the base. */
@@ -121,7 +131,10 @@ export class Bases implements BaseSource {
             ...(verified && sizes && { base: { ...versionOf(verified), ...sizes } }),
             ...(entry?.canChat && { chat: true }),
           };
-    return { pretrained, ...(state.kind === 'failed' && { problem: state.problem }) };
+    // A stage that cannot be stored stops neither the driver nor the other stages.
+    const ofStage = running?.stored.holds(unionOf(this.#needsOf(model))) ? undefined : running?.stored.problem;
+    const problem = state.kind === 'failed' ? state.problem : ofStage;
+    return { pretrained, ...(problem && { problem }) };
   }
 
   /** What a peer last reported of these Models, in their present generation; undefined if it is not reporting. */
@@ -150,7 +163,7 @@ export class Bases implements BaseSource {
       const uses = await GrantedUses.open(path.join(folders, key, 'uses.bin'), world.disk);
       this.#running.set(key, this.#start(key, pin, uses));
     }
-    for (const { stored, uses, models } of this.list()) if (stored.isGranted) uses.review(models, volume);
+    for (const { stored, uses, models } of this.list()) if (stored.room.isGranted) uses.review(models, volume);
     // A Model that is not pinned yet, or that only a newer release can read, may turn out to need what is here.
     const unpinned = [...this.#models.values()].filter(({ pin }) => pin === undefined);
     const isKnown =
@@ -200,15 +213,16 @@ export class Bases implements BaseSource {
   }
 
   #start(key: string, pin: PretrainedPin, uses: GrantedUses): Running {
-    const { overlay, roster, folders, caches, source, world, log } = this.#options;
-    const folder = new BaseFolder(path.join(folders, key), pin, world.disk);
-    const cache = path.join(caches, key);
+    const { overlay, roster, folders, caches, store, volume, source, world, log } = this.#options;
+    const [root, cache] = [path.join(folders, key), path.join(caches, key)];
+    const held = new HeldBase({ root, cache, pin, store, disk: world.disk });
     const models = () => this.#naming(key).map(({ model }) => model);
+    const needs = () => models().flatMap((model) => this.#needsOf(model));
     const stored = new StoredBase({
       ...this.#options,
-      key,
-      folder,
-      cache,
+      ...{ key, held, cache, needs },
+      share: new OwnShare(path.join(root, 'share.bin'), world),
+      room: new BaseRoom(key, volume, unionOf(needs())),
       peers: roster.withServers.peers,
       origins: () =>
         this.#naming(key).map(({ model, pretrained, pin: own = pin }) => ({
@@ -220,7 +234,7 @@ export class Bases implements BaseSource {
           },
         })),
       named: () => models().find(({ base }) => base !== undefined)?.base?.cid,
-      fleet: () => ({
+      keepers: () => ({
         self: overlay.peerId,
         validators: keepersOf(roster, models()),
         reportsOf: (peer) => this.reportsOf(peer, models()),
@@ -235,7 +249,7 @@ export class Bases implements BaseSource {
       abort.abort();
       return ended;
     };
-    return { pin, stored, uses, paths: { folder: folder.files, cache, files: pin.files }, stop };
+    return { pin, stored, uses, held, paths: { folder: held.files, cache, files: pin.files }, stop };
   }
 
   async #keepOnly(keys: readonly string[]): Promise<void> {
@@ -244,6 +258,7 @@ export class Bases implements BaseSource {
       if (keys.includes(key)) continue;
       this.#running.delete(key);
       await running.stop();
+      await running.held.remove();
       volume.limitChunks();
     }
     if (this.#tidiedFor === keys.join()) return;
@@ -257,6 +272,11 @@ export class Bases implements BaseSource {
     this.#tidiedFor = keys.join();
   }
 
+  #needsOf(model: CharterModel): readonly WantedLayers[] {
+    const { charter, peerId } = this.#options.overlay;
+    return needsOf(model, charter?.placements ?? [], peerId);
+  }
+
   #naming(key: string): readonly PretrainedModel[] {
     return [...this.#models.values()].filter(({ pin }) => pin !== undefined && keyOf(pin) === key);
   }
@@ -268,18 +288,4 @@ export class Bases implements BaseSource {
     const pin = model.pin ?? entry.agreed;
     return { entry, running: pin && this.#running.get(keyOf(pin)) };
   }
-}
-
-function otherBase({ base }: CharterModel, cid: string | undefined): ProblemReport | undefined {
-  if (base === undefined || cid === undefined || base.cid === cid) return undefined;
-  return {
-    reason: REASONS.PretrainedDigestMismatch,
-    message: `The charter names the base ${base.cid}, but the pinned files are version ${cid}. Create the Model again.`,
-  };
-}
-
-function progressOf(download: PretrainedReport['download']): string {
-  if (download === undefined) return 'checking its files';
-  const from = { hub: 'the hub', claim: 'the claim', peers: 'other validators' }[download.from];
-  return `${Math.floor((100 * download.bytes) / download.of)} % of ${Math.ceil(download.of / 1e6)} MB from ${from}`;
 }

@@ -6,13 +6,14 @@ import type { Chunks } from '../replicas/build-chunks.ts';
 import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { Demand } from '../volume/budget.ts';
+import { answerBasePeers, basePeers } from './base-peers.ts';
 import { Bases, type SharedBase } from './bases.ts';
 import { keyOf } from './pretrained-model.ts';
 import { limitedSourceOf, sourceOf } from './sources.ts';
 
 /** @param onChange others wait for the next report */
 export function buildBases(
-  { options, state, overlay, roster, neighbours, limitsOf, metrics, world, log }: ValidatorContext,
+  { options, state, overlay, roster, topology, neighbours, limitsOf, metrics, world, log }: ValidatorContext,
   { fetcher }: Pick<Chunks, 'fetcher'>,
   onChange: () => void,
   opened: AsyncDisposableStack,
@@ -23,14 +24,15 @@ export function buildBases(
   const caches = path.resolve(options.stateDir, 'converted', options.name);
   const demandsOf = ({ pin, stored, uses, models }: SharedBase): readonly Demand[] => {
     const key = keyOf(pin);
-    const blocks = stored.saved?.manifest.chunks.map(String) ?? [...stored.protectedBlocks];
+    const blocks = stored.saved?.manifest.chunks.map(String) ?? stored.neededBlocks() ?? [];
     const present = {
       files: volume.bytesIn(path.join(folders, key)),
       converted: volume.bytesIn(path.join(caches, key)),
       chunks: blocks.reduce((sum, block) => sum + chunks.sizeOf(block), 0),
       adapters: models.reduce((sum, { uid }) => sum + volume.bytesIn(state.checkpoints(uid)), 0),
     };
-    return uses.demands({ key, pin, layout: stored.layout, models, present, isGranted: stored.isGranted });
+    const { layout, layers, shareBytes, isGranted } = stored.room;
+    return uses.demands({ key, pin, layout, layers, shareBytes, models, present, isGranted });
   };
   const bases: Bases = new Bases({
     overlay,
@@ -40,6 +42,7 @@ export function buildBases(
     log,
     store: state.chunks,
     fetcher,
+    ask: basePeers(overlay),
     volume,
     folders,
     caches,
@@ -53,6 +56,12 @@ export function buildBases(
     },
     onReceived: (source, bytes) => metrics.pretrainedDownloadBytes.inc({ source }, bytes),
     onChange,
+  });
+  answerBasePeers(overlay, {
+    store: chunks,
+    shareOf: (key) => bases.list().find(({ pin }) => keyOf(pin) === key)?.stored.share,
+    isValidator: roster.withServers.isValidator,
+    mayGet: (peer, cid) => topology().mayRead(peer, { kind: 'block', cid }),
   });
   volume.addDemands(() => bases.list().flatMap(demandsOf));
   overlay.onCharter(() => {

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { decodeChecked, encode, unlessMalformed } from '../../codec/index.ts';
 import { type Disk, isVolumeFull, readIfThere, replaceFile } from '../../disk/index.ts';
-import type { BaseLayout } from '../../downloads/index.ts';
+import type { BaseLayout, WantedLayers } from '../../downloads/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { SizedFiles } from '../../pretrained/index.ts';
 import { type Demand, type Footprint, NO_FOOTPRINT, refusalOf } from '../volume/budget.ts';
@@ -19,6 +19,10 @@ type Model = Pick<CharterModel, 'uid' | 'spec'>;
 export interface UsedBase extends Pick<Demand, 'key' | 'present' | 'isGranted'> {
   readonly pin: SizedFiles;
   readonly layout: BaseLayout | undefined;
+  /** Default: all. */
+  readonly layers?: WantedLayers;
+  /** The chunks that it downloads for all validators, which may be more than those of its layers. */
+  readonly shareBytes?: number;
   readonly models: readonly Model[];
 }
 
@@ -69,10 +73,11 @@ export class GrantedUses {
   }
 
   /** The demand of the base with the Models that have room, and what each other Model would add. */
-  demands({ key, pin, layout, models, present, isGranted }: UsedBase): readonly Demand[] {
+  demands({ key, pin, layout, layers, shareBytes = 0, models, present, isGranted }: UsedBase): readonly Demand[] {
     const peakOf = (some: readonly Model[]): Footprint => {
       const specs = some.map(({ spec }) => spec);
-      return footprintOf(pin, layout, specs, usesOf(some, this.#uses?.forms).forms);
+      const footprint = footprintOf(pin, layout, specs, usesOf(some, this.#uses?.forms).forms, layers);
+      return { ...footprint, chunks: Math.max(footprint.chunks, shareBytes) };
     };
     const granted = models.filter((model) => this.has(model));
     const peak = peakOf(granted);

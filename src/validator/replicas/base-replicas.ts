@@ -2,7 +2,6 @@ import type { CID } from 'multiformats/cid';
 import {
   type ChunkFetcher,
   type ChunkStore,
-  chunkLength,
   FetchStalledError,
   type Holdings,
   parseBlockCid,
@@ -10,20 +9,24 @@ import {
 import { encodeBase, type KnownBase, layoutOfManifest } from '../../downloads/index.ts';
 import type { Charter } from '../../membership/index.ts';
 import type { Neighbours } from '../neighbours.ts';
+import type { BasePeers } from '../pretrained/base-peers.ts';
 import type { Bases, SharedBase } from '../pretrained/bases.ts';
 import type { Problems } from '../problems.ts';
 import { assignedChunks, notYetElsewhere, type PlacedVersion } from './placement.ts';
 
+/** How long a client of the gateway waits for a chunk that is elsewhere. */
+const RELAY_MS = 10_000;
+
 export interface BaseReplicasOptions {
   readonly self: string;
-  readonly bases: () => Pick<Bases, 'list' | 'reportsOf' | 'isSettled'>;
+  readonly bases: () => Pick<Bases, 'list' | 'isSettled'>;
   readonly store: ChunkStore;
   readonly holdings: Holdings;
   readonly fetcher: Pick<ChunkFetcher, 'fetch' | 'manifest'>;
   readonly neighbours: Neighbours;
   readonly charter: () => Charter | undefined;
-  /** All other validators, and the connected ones. */
-  readonly others: () => readonly string[];
+  readonly ask: Pick<BasePeers, 'chunk'>;
+  /** Connected validators. */
   readonly peers: () => readonly string[];
   readonly problems: Problems;
 }
@@ -36,8 +39,8 @@ interface Kept {
 }
 
 /**
- * Holds the chunks of base versions that the charter places here, and tells Replicas which others must stay. Missing chunks are cut from
- * the folder; they are fetched only if there is none. Fetches have no time limit, since a base is not replaced by a newer one.
+ * Holds the chunks of base versions that the charter places here, and tells Replicas which others must stay. StoredBase gets those that
+ * this validator computes with. Fetches have no time limit, since a base is not replaced by a newer one.
  */
 export class BaseReplicas {
   readonly #options: BaseReplicasOptions;
@@ -53,10 +56,9 @@ export class BaseReplicas {
     const blocks: (readonly string[])[] = [];
     for (const { stored } of bases.list()) {
       const kept = this.#kept.get(stored);
-      // The folder has just been opened or completed.
-      if (kept === undefined && (stored.saved !== undefined || (stored.download ?? stored.problem) === undefined))
-        return undefined;
-      blocks.push([...stored.protectedBlocks], kept?.blocks ?? []);
+      const needed = stored.neededBlocks();
+      if (needed === undefined || (stored.saved !== undefined && kept?.base !== stored.saved)) return undefined;
+      blocks.push(needed, kept?.blocks ?? []);
     }
     return bases.isSettled ? blocks.flat() : undefined;
   }
@@ -74,11 +76,18 @@ export class BaseReplicas {
     return { assigned: isHeld.length, held: isHeld.filter(Boolean).length };
   }
 
-  /** A chunk of a base from its folder, whether or not it is placed here. */
+  /** A chunk of a base from a peer that holds it, since a client may reach only this validator. */
   async block(cid: CID): Promise<Uint8Array | undefined> {
-    for (const { stored } of this.#options.bases().list()) {
-      const index = stored.verified?.manifest.chunks.findIndex((chunk) => chunk.equals(cid)) ?? -1;
-      if (index >= 0) return stored.chunk(index);
+    const { bases, neighbours, peers, ask } = this.#options;
+    for (const { cid: version, manifest } of bases()
+      .list()
+      .flatMap(({ stored }) => stored.saved ?? [])) {
+      const index = manifest.chunks.findIndex((chunk) => chunk.equals(cid));
+      for (const peer of index < 0 ? [] : peers()) {
+        if (neighbours.map(peer, version.toString(), manifest.chunks.length)?.has(index) !== true) continue;
+        const bytes = await ask.chunk(peer, cid, AbortSignal.timeout(RELAY_MS));
+        if (bytes !== undefined) return bytes;
+      }
     }
     return undefined;
   }
@@ -98,34 +107,20 @@ export class BaseReplicas {
     const base = stored.saved ?? this.#kept.get(stored)?.base ?? (await this.#named(shared, signal));
     if (base === undefined) return;
     const { cid, manifest, layout } = base;
-    const { assigned, wanted, kept } = this.#plan(shared, base);
+    const { assigned, kept } = this.#plan(shared, base);
     const blocks = [cid, ...manifest.chunks.filter((_, index) => kept.has(index))].map(String);
     this.#kept.set(stored, { base, assigned, blocks });
     if (stored.saved !== undefined && !store.has(cid))
       await store.putVerified(cid, encodeBase(layout, manifest.chunks));
     holdings.follow(cid, manifest);
-    const missing = new Map<number, CID>();
-    for (const index of wanted) {
-      const chunk = manifest.chunks[index];
-      if (chunk !== undefined && !(await store.check(chunk))) missing.set(index, chunk);
-    }
-    if (missing.size === 0) return;
-    if (stored.verified === undefined) {
-      // Without a problem, the folder is being filled, which brings all chunks.
-      if (stored.problem !== undefined) await fetcher.fetch(cid, { chunks: [...assigned], sources, signal });
-      return;
-    }
-    await store.checkSpace([...missing.keys()].reduce((sum, index) => sum + chunkLength(manifest, index), 0));
-    const memory = new Uint8Array(manifest.chunkBytes);
-    for (const [index, chunk] of missing) {
-      signal.throwIfAborted();
-      const bytes = await stored.chunk(index, memory);
-      if (bytes !== undefined) await store.putVerified(chunk, bytes, { durable: false, cache: false });
-    }
-    await store.flush();
+    const missing = [...assigned].filter((index) => !store.has(manifest.chunks[index] ?? cid));
+    if (missing.length === 0 || (stored.saved ?? stored.problem) === undefined) return;
+    const coming = new Set(stored.saved && stored.neededBlocks());
+    const chunks = missing.filter((index) => !coming.has(String(manifest.chunks[index])));
+    if (chunks.length > 0) await fetcher.fetch(cid, { chunks, sources, signal });
   }
 
-  /** The base that the charter names. Its manifest is fetched only if the folder cannot be filled, which would bring it. */
+  /** The base that the charter names. Its manifest is fetched only if the base cannot be stored, which would bring it. */
   async #named({ pin, stored, models }: SharedBase, signal: AbortSignal): Promise<KnownBase | undefined> {
     const { store, fetcher, peers: sources } = this.#options;
     const cid = parseBlockCid(models.find(({ base }) => base !== undefined)?.base?.cid ?? '');
@@ -135,31 +130,19 @@ export class BaseReplicas {
     return layout && { cid, manifest, layout };
   }
 
-  /** The chunks that are placed here, those that should be here, and those that stay if they are. */
+  /** The chunks that are placed here, and those that stay if they are here. */
   #plan({ stored, models }: SharedBase, { cid, manifest, layout }: KnownBase) {
-    const { self, bases, charter, neighbours, others } = this.#options;
-    const all = [...manifest.chunks.keys()];
+    const { self, charter, neighbours } = this.#options;
     const version: PlacedVersion = {
       model: models.map(({ uid }) => uid),
       cid: cid.toString(),
-      chunks: all.length,
+      chunks: manifest.chunks.length,
       isCertified: true,
       layerStarts: layout.layerStarts,
     };
-    const held = (peer: string) => neighbours.map(peer, version.cid, all.length);
-    const lacking = others()
-      .flatMap((peer) => bases().reportsOf(peer, models) ?? [])
-      .filter(({ pretrained }) => pretrained?.base === undefined);
-    // A validator without the files needs all chunks, also those whose holders are gone.
-    const maps = others().flatMap((peer) => held(peer) ?? []);
-    const lost = lacking.length === 0 ? [] : all.filter((index) => !maps.some((map) => map.has(index)));
+    const held = (peer: string) => neighbours.map(peer, version.cid, version.chunks);
     const assigned = assignedChunks(charter(), version, self);
-    const wanted = new Set([...assigned, ...(stored.verified === undefined ? [] : lost)]);
-    const isAllNeeded =
-      stored.verified === undefined
-        ? stored.problem === undefined
-        : lacking.some(({ problem }) => problem === undefined);
-    const kept = new Set(isAllNeeded ? all : [...wanted, ...notYetElsewhere(charter(), version, self, held)]);
-    return { assigned, wanted, kept };
+    const forOthers = stored.isCramped ? [] : notYetElsewhere(charter(), version, self, held);
+    return { assigned, kept: new Set([...assigned, ...forOthers]) };
   }
 }

@@ -1,6 +1,7 @@
 import { systemClock } from '../../base/index.ts';
 import { CHUNKS_PROTOCOL, ChunkFetcher, Holdings, MAX_CHUNKS_FRAME_BYTES, Swarm } from '../../chunks/index.ts';
 import { keptModels } from '../duties.ts';
+import { basePeers } from '../pretrained/base-peers.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import { reportChunks } from '../report/reporter.ts';
 import type { Service } from '../service.ts';
@@ -15,8 +16,8 @@ import { challengeRandomPeer } from './storage-challenges.ts';
 const second = 1000;
 const mib = 1024 * 1024;
 
-/** Limits for the channel of chunks with one peer: what it may send, and what may wait here to be sent to it. */
-const CHANNEL = { frameTimeoutMs: 60 * second, maxFramesPerSecond: 20_000, maxBufferedBytes: 2 * mib };
+/** Limits for the channel of chunks with one peer: what it may send, and what may wait here to be sent to it. Three times that must exceed a chunk. */
+const CHANNEL = { frameTimeoutMs: 60 * second, maxFramesPerSecond: 20_000, maxBufferedBytes: 3 * mib };
 /** A transfer without progress for this long is aborted. */
 const STALL_MS = 10 * second;
 
@@ -84,7 +85,7 @@ export function buildChunks(
   const baseReplicas = new BaseReplicas({
     ...shared,
     bases,
-    others: () => roster.withServers.others().map(({ peerId }) => peerId),
+    ask: basePeers(overlay),
   });
   const replicas = new Replicas({
     ...shared,

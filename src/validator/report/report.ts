@@ -161,7 +161,7 @@ function heldReports(options: ReportOptions): readonly HeldReport[] {
     const { cid } = holding;
     const owner = shared
       .flatMap(({ stored, models }) =>
-        models.filter(({ base }) => cid.equals(stored.saved?.cid) || base?.cid === cid.toString()),
+        models.filter(({ base }) => cid.equals(stored.cid) || base?.cid === cid.toString()),
       )
       .at(0);
     return owner === undefined ? [] : report(owner.uid, holding);

@@ -126,17 +126,15 @@ export class MockHub implements AsyncDisposable {
 
   #sendWeights(content: Buffer, request: IncomingMessage, response: ServerResponse): void {
     const { ignoresRange, corrupts, appends, cutsAfter, stallsAfter } = this.faults;
-    const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(request.headers.range ?? '') ?? [];
-    if (last !== undefined && !ignoresRange) {
-      response.writeHead(206, { 'content-range': `bytes ${first}-${last}/${content.length}` });
-      response.end(content.subarray(Number(first), Number(last) + 1));
-      return;
-    }
+    const [, first, last] = /^bytes=(\d+)-(\d*)$/.exec(ignoresRange ? '' : (request.headers.range ?? '')) ?? [];
+    const [from, to] = [Number(first ?? 0), last ? Number(last) + 1 : content.length];
     if (corrupts) content[content.length - 1]! ^= 1;
-    const from = ignoresRange ? 0 : Number(/^bytes=(\d+)-$/.exec(request.headers.range ?? '')?.[1] ?? 0);
-    const body = appends ? Buffer.concat([content.subarray(from), Buffer.alloc(100)]) : content.subarray(from);
-    const range = from === 0 ? {} : { 'content-range': `bytes ${from}-${content.length - 1}/${content.length}` };
-    response.writeHead(from === 0 ? 200 : 206, { 'content-length': body.length, ...range });
+    const body =
+      appends && !last ? Buffer.concat([content.subarray(from), Buffer.alloc(100)]) : content.subarray(from, to);
+    const range = first === undefined ? {} : { 'content-range': `bytes ${from}-${to - 1}/${content.length}` };
+    response.writeHead(first === undefined ? 200 : 206, { 'content-length': body.length, ...range });
+    // The length of the header, or the header.
+    if (last && (to <= 8 || (from === 8 && to === 8 + content.readUInt32LE()))) return void response.end(body);
     const sent = body.subarray(0, cutsAfter ?? stallsAfter);
     this.weightBytes += sent.length;
     if (sent.length === body.length) response.end(sent);

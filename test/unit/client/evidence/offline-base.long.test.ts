@@ -1,30 +1,19 @@
 import { cp, open, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { ChunkStore } from '../../../../src/chunks/index.ts';
 import { type OfflineBaseOptions, offlineBase } from '../../../../src/client/evidence/offline-base.ts';
-import { realDisk } from '../../../../src/disk/index.ts';
-import { claimSource } from '../../../../src/pretrained/index.ts';
-import { BaseFolder } from '../../../../src/validator/pretrained/base-folder.ts';
-import { fillFromSource } from '../../../../src/validator/pretrained/fill-folder.ts';
 import { MockHub } from '../../pretrained/mock-hub.ts';
 import { tinyFolder } from '../../pretrained/recorded-encoders.ts';
 import { folder } from '../../validator/fixtures.ts';
+import { BaseFleet } from '../../validator/pretrained/base-fleet.ts';
 
 const BERT = tinyFolder('bert');
 const signal = new AbortController().signal;
-const ignore = () => undefined;
 
 /** The CID that a validator gives the tiny BERT. */
 async function storedCid(): Promise<string> {
-  const source = claimSource(BERT, { claimName: 'models' });
-  const pin = await source.pin({ signal });
-  const { cid } = await fillFromSource(source, {
-    folder: new BaseFolder(await folder(), pin, realDisk),
-    store: await ChunkStore.open(await folder()),
-    ...{ saved: undefined, signal, protect: ignore, reserve: ignore, onProgress: ignore },
-  });
-  return cid.toString();
+  const fleet = await BaseFleet.of(BERT, 1);
+  return (await fleet.baseOf(await fleet.start(0))).cid.toString();
 }
 
 let stored: Promise<string> | undefined;

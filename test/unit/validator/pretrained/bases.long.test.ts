@@ -3,7 +3,6 @@ import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { shardRange } from '../../../../src/chunks/index.ts';
-import { downloadOrder } from '../../../../src/validator/pretrained/download-turn.ts';
 import { keyOf } from '../../../../src/validator/pretrained/pretrained-model.ts';
 import { patient } from '../../../time-limits.ts';
 import { MockHub } from '../../pretrained/mock-hub.ts';
@@ -34,44 +33,32 @@ test('one download reaches all, and survives the hub, a volume and damage', asyn
   for (const { name } of birds) expect(await pinOf(flock, name)).toEqual(pin);
   expect(hub.weightBytes).toBe(0);
 
-  // The first in the order is stopped while it downloads, and the second takes over.
-  const [first, second, third] = downloadOrder(
-    keyOf(pin),
-    members.map(({ peerId }) => peerId),
-  ).map((peer) => birds.find(({ member }) => member.peerId === peer)!) as [
-    (typeof birds)[0],
-    (typeof birds)[0],
-    (typeof birds)[0],
-  ];
+  const [first, second, third] = [birds[0]!, birds[1]!, birds[2]!];
   const weightsOf = ({ folder }: typeof first) => path.join(folder, 'state/bases', keyOf(pin), 'files', WEIGHTS);
-  hub.faults = { stallsAfter: 1000 };
+  // Connections to the hub break, and are resumed.
+  hub.faults = { cutsAfter: 10_000 };
   await flock.charter(members, [{ ...model, pin }]);
-  await eventually('the download to begin', 60, async () => (hub.weightBytes > 0 ? true : undefined));
-  await flock.stop(first.name);
-  hub.faults = {};
   const base = await baseOf(flock, second.name);
   expect(await baseOf(flock, third.name)).toEqual(base);
   expect(await get(flock, third.name, '/metrics')).toMatch(/pretrained_download_bytes_total{source="peers"} [1-9]/);
 
-  // Each holds one shard, and drops the other chunks.
+  // Each keeps all chunks, whichever shard it has.
   const placements = [first, second, third].map(({ member }, index) => ({
     model: model.uid,
     index,
     of: 3,
     holders: [member.peerId],
   }));
-  const sizes = placements
-    .map(({ index }) => shardRange(base.chunks, index, 3, base.layerStarts))
-    .map(([a, b]) => b - a);
   await flock.charter(members, [{ ...model, pin, base }], placements);
-  await flock.start(first);
   expect(await baseOf(flock, first.name)).toEqual(base);
-  expect(hub.weightBytes).toBe(1000 + weights.length);
-  for (const [i, { name }] of [first, second, third].entries()) await holds(flock, name, sizes[i]!);
-  const [found] = JSON.parse(await get(flock, first.name, '/v1/models?q=test/bert')).models;
-  expect(found).toMatchObject({ name: model.name, base: { cid: base.cid }, holders: { validators: 3 } });
+  expect(hub.weightBytes).toBe(weights.length);
+  for (const { name } of birds) await holds(flock, name, base.chunks);
+  const found = async () => JSON.parse(await get(flock, first.name, '/v1/models?q=test/bert')).models[0];
+  await expect
+    .poll(found, { timeout })
+    .toMatchObject({ name: model.name, base: { cid: base.cid }, holders: { validators: 3 } });
 
-  // The only copy of a shard is lost: the others cut it from their folders.
+  // The only holder of a shard loses its volume.
   hub.faults = { status: 503 };
   await flock.stop(second.name);
   await rm(path.join(second.folder, 'state'), { recursive: true });

@@ -1,160 +1,219 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
-import { ChunkStore, cidOf, DAG_CBOR, decodeManifest } from '../../../../src/chunks/index.ts';
-import { realDisk } from '../../../../src/disk/index.ts';
+import { describe, expect, it } from 'vitest';
+import { cidOf, DAG_CBOR, decodeManifest } from '../../../../src/chunks/index.ts';
 import {
   type BaseLayout,
+  checkBase,
   encodeBase,
   extentsOf,
   type KnownBase,
+  layoutOfFiles,
   layoutOfManifest,
+  readBaseChunk,
   versionOf,
-} from '../../../../src/downloads/base-format.ts';
-import { claimSource, encodeSafetensors } from '../../../../src/pretrained/index.ts';
-import { BaseFolder } from '../../../../src/validator/pretrained/base-folder.ts';
-import { fillFromPeers, fillFromSource } from '../../../../src/validator/pretrained/fill-folder.ts';
-import { StoredBase } from '../../../../src/validator/pretrained/stored-base.ts';
-import { Volume } from '../../../../src/validator/volume/volume.ts';
-import { realWorld } from '../../../../src/validator/world.ts';
-import { Hub } from '../../chunks/swarm/hub.ts';
-import { folder, silent } from '../fixtures.ts';
-import { eventually } from '../flock.ts';
+  type WantedLayers,
+} from '../../../../src/downloads/index.ts';
+import { encodeSafetensors, filesBytes } from '../../../../src/pretrained/index.ts';
+import { folder } from '../fixtures.ts';
+import { BaseFleet, type Keeper, type Peer, until } from './base-fleet.ts';
 
-const signal = new AbortController().signal;
 const NAMES = ['pooler.weight', 'layer.10.w', 'layer.2.w', 'layer.2.b', 'embeddings.weight'];
 const WEIGHTS = encodeSafetensors(
   NAMES.map((name, n) => ({ name, shape: [700], data: Float32Array.from({ length: 700 }, (_, i) => n * 1000 + i) })),
 );
+const BASE = 'bafyreigipiu2mf26wzita2ac2hznnuihrggawsxfkjvntnysdbf4f24vpi';
+/** Chunks 1 and 2. Every validator needs the others. */
+const STAGE = [{ from: 2, to: 3 }];
 
-/** A seeder that has built the base from a claim, and a validator without anything. */
-async function stage(weights = WEIGHTS) {
-  const claim = await folder();
-  await writeFile(path.join(claim, 'config.json'), '{"model_type":"bert"}');
-  await writeFile(path.join(claim, 'tokenizer_config.json'), '');
-  await writeFile(path.join(claim, 'model.safetensors'), weights);
-  const source = claimSource(claim, { claimName: 'models' });
-  const pin = await source.pin({ signal });
-  const hub = new Hub();
-  const join = async (name: string) => {
-    const store = await ChunkStore.open(await folder());
-    const ignore = () => undefined;
-    return {
-      ...hub.join(name, store),
-      ...{ store, folder: new BaseFolder(await folder(), pin, realDisk), sources: () => ['seeder'] },
-      ...{ saved: undefined, signal, protect: ignore, reserve: ignore, onProgress: ignore },
-    };
-  };
-  const [seeder, empty] = [await join('seeder'), await join('empty')];
-  const base = await fillFromSource(source, seeder);
-  seeder.holdings.follow(base.cid, base.manifest);
-  /** Another version on the seeder. */
-  const forge = async (layout: BaseLayout, change: (chunk: Uint8Array, index: number) => void = () => undefined) => {
+type Change = (chunk: Uint8Array, index: number) => unknown;
+const otherWeights: Change = (chunk, index) => index === 1 && chunk.fill(9, 0, 4);
+
+async function stage(size: number, weights = WEIGHTS) {
+  const files = await folder();
+  await writeFile(path.join(files, 'config.json'), '{"model_type":"bert"}');
+  await writeFile(path.join(files, 'tokenizer_config.json'), '');
+  await writeFile(path.join(files, 'model.safetensors'), weights);
+  const fleet = await BaseFleet.of(files, size);
+  /** Puts the base, or a forged one, on a peer. */
+  const seed = async (peer: Peer, change?: Change, other: Partial<BaseLayout> = {}): Promise<KnownBase> => {
+    const layout = { ...(await layoutOfFiles(files, fleet.pin)), ...other };
     const chunks = [];
     for (const [index, extents] of extentsOf(layout).entries()) {
-      const bytes = await seeder.folder.read(extents);
-      change(bytes, index);
-      chunks.push(await seeder.store.put(bytes));
+      const bytes = await readBaseChunk(files, extents, new Uint8Array(8192).fill(7));
+      change?.(bytes, index);
+      chunks.push(await peer.store.put(bytes));
     }
     const block = encodeBase(layout, chunks);
-    seeder.holdings.follow(await seeder.store.put(block, DAG_CBOR), decodeManifest(block));
-    return cidOf(block, DAG_CBOR);
+    const base = { cid: await peer.store.put(block, DAG_CBOR), manifest: decodeManifest(block), layout };
+    peer.holdings.follow(base.cid, base.manifest);
+    return base;
   };
-  const file = path.join(empty.folder.files, 'model.safetensors');
-  const isRebuilt = async () => (await readFile(file)).equals(WEIGHTS);
-  return { pin, base, seeder, empty, forge, file, isRebuilt };
+  const cidOn = async (keeper: Keeper) => (await fleet.baseOf(keeper)).cid.toString();
+  /** Runs the clock until a validator has the base. */
+  const cidLater = (keeper: Keeper) =>
+    until(() => {
+      fleet.now += 5_000;
+      return keeper.stored.verified?.cid.toString();
+    });
+  const corruptHub = () => writeFile(path.join(files, 'model.safetensors'), Buffer.from(WEIGHTS).fill(1, 7000, 7004));
+  return { fleet, seed, cidOn, cidLater, corruptHub };
 }
+
+const weightsOn = ({ held }: Keeper) => path.join(held.files, 'model.safetensors');
+const isRebuilt = async (keeper: Keeper) => (await readFile(weightsOn(keeper)).catch(() => undefined))?.equals(WEIGHTS);
+const chunksOn = ({ store, stored }: Keeper) =>
+  stored.saved?.manifest.chunks.flatMap((cid, at) => (store.has(cid) ? at : []));
 
 describe('a base version', () => {
   it('has the layers in order, each from the start of a chunk, and a CID that never changes', async () => {
-    const { base } = await stage();
+    const { fleet } = await stage(1);
+    const base = await fleet.baseOf(await fleet.start(0));
     expect(base.manifest.tensors.map(({ name }) => name.replace('model.safetensors:', ''))).toEqual([
       ...['config.json', 'model.safetensors', 'embeddings.weight', 'tokenizer_config.json'],
       ...[':padding:2', 'layer.2.w', 'layer.2.b', ':padding:10', 'layer.10.w', 'pooler.weight'],
     ]);
-    expect(versionOf(base)).toEqual({
-      cid: 'bafyreigipiu2mf26wzita2ac2hznnuihrggawsxfkjvntnysdbf4f24vpi',
-      bytes: 3 * 4096 + 5600,
-      chunks: 5,
-      layerStarts: [1, 3],
-    });
-  });
-
-  it('has zeros as padding, also in memory that was used before', async () => {
-    const { base, seeder } = await stage();
-    const [extents] = extentsOf(base.layout);
-    const chunk = await seeder.folder.read(extents!, new Uint8Array(8192).fill(7));
-    expect(cidOf(chunk)).toEqual(base.manifest.chunks[0]);
+    expect(versionOf(base)).toEqual({ cid: BASE, bytes: 3 * 4096 + 5600, chunks: 5, layerStarts: [1, 3] });
   });
 
   it('is not built from a file with a lying header', async () => {
-    await expect(stage(WEIGHTS.subarray(0, -4))).rejects.toMatchObject({ reason: 'PretrainedMalformed' });
+    const { stored } = await (await stage(1, WEIGHTS.subarray(0, -4))).fleet.start(0);
+    expect((await until(() => stored.problem)).reason).toBe('PretrainedMalformed');
   });
 
-  it('gives a peer the same files', async () => {
-    const { base, empty, isRebuilt } = await stage();
-    expect(versionOf((await fillFromPeers(base.cid, empty))!)).toEqual(versionOf(base));
-    expect(await isRebuilt()).toBe(true);
-  });
-
-  it('repairs a folder by fetching only the damaged chunk', async () => {
-    const { base, seeder, empty, file, isRebuilt } = await stage();
-    await fillFromPeers(base.cid, empty);
-    for (const chunk of base.manifest.chunks) await empty.store.delete(chunk);
-    await writeFile(file, Buffer.from(WEIGHTS).fill(1, 20, 30));
-    const before = seeder.swarm.traffic.sentBytes;
-    await fillFromPeers(base.cid, { ...empty, saved: base });
-    expect([await isRebuilt(), seeder.swarm.traffic.sentBytes - before]).toEqual([true, 4096]);
-  });
-
-  it.each([
-    ['other weights', {}, (chunk: Uint8Array, index: number) => index === 1 && chunk.fill(9, 0, 4)],
-    ['bytes in its padding', {}, (chunk: Uint8Array, index: number) => index === 0 && chunk.fill(9, -1)],
-    ['other starts of layers', { layerStarts: [1, 2] }, undefined],
+  it.each<[string, Partial<BaseLayout>, Change?]>([
+    ['other weights', {}, otherWeights],
+    ['bytes in its padding', {}, (chunk, index) => index === 0 && chunk.fill(9, -1)],
+    ['other starts of layers', { layerStarts: [1, 2] }],
   ])('is refused with %s', async (_what, layout, change) => {
-    const { base, empty, forge } = await stage();
-    expect(await fillFromPeers(await forge({ ...base.layout, ...layout }, change), empty)).toBeUndefined();
+    const { fleet, seed } = await stage(1);
+    const peer = await fleet.join(0);
+    const base = await seed(peer, change, layout);
+    const chunkAt = async (index: number) => (await peer.store.get(base.manifest.chunks[index]!))!;
+    expect(await checkBase(base, fleet.pin, { chunkAt, start: 0.5, onProgress: () => undefined })).toBeDefined();
   });
 
   it('is refused by its manifest if that names another file', async () => {
-    const { base, pin } = await stage();
-    const tensors = base.manifest.tensors.map((one, i) => (i === 0 ? { ...one, name: '../key' } : one));
-    expect(layoutOfManifest({ ...base.manifest, tensors } as KnownBase['manifest'], pin)).toBeUndefined();
+    const { fleet, seed } = await stage(1);
+    const { manifest } = await seed(await fleet.join(0));
+    const tensors = manifest.tensors.map((one, i) => (i === 0 ? { ...one, name: '../key' } : one));
+    expect(layoutOfManifest({ ...manifest, tensors } as KnownBase['manifest'], fleet.pin)).toBeUndefined();
   });
 });
 
-it('passes over a peer that offers a wrong base, and repairs files that are deleted', async () => {
-  const { base, empty, forge, file, isRebuilt } = await stage();
-  const wrong = await forge(base.layout, (chunk) => chunk.fill(9, 0, 4));
-  const offers = { liar: wrong.toString(), seeder: base.cid.toString() } as Record<string, string>;
-  const seen: (string | undefined)[] = [];
-  const stored: StoredBase = new StoredBase({
-    ...empty,
-    key: 'key',
-    cache: await folder(),
-    peers: empty.sources,
-    origins: () => [],
-    named: () => undefined,
-    fleet: () => ({
-      self: 'empty',
-      validators: ['liar', 'seeder'],
-      reportsOf: (peer) => [{ pretrained: { base: { ...versionOf(base), cid: offers[peer]! } } }],
-      uptime: 0,
-    }),
-    onReceived: () => undefined,
-    volume: await Volume.open(await folder(), realDisk, empty.store),
-    onChange: () => seen.push(stored.verified?.cid.toString()),
-    world: { ...realWorld, sleep: (_ms, until) => realWorld.sleep(10, until) },
-    log: silent,
+describe('a shared download', () => {
+  it('gets each byte from the hub once, and gives all the files', async () => {
+    const { fleet, cidOn } = await stage(3);
+    const all = await Promise.all([0, 1, 2].map((at) => fleet.start(at)));
+    for (const one of all) expect([await cidOn(one), await isRebuilt(one)]).toEqual([BASE, true]);
+    expect(all.map(({ share }) => share.chunks.size)).toEqual([1, 2, 2]);
+    expect(all.reduce((sum, { received }) => sum + received.hub, 0)).toBe(filesBytes(fleet.pin));
   });
-  const stop = new AbortController();
-  const running = stored.run(stop.signal);
-  onTestFinished(() => {
-    stop.abort();
-    return running;
+
+  it('leaves a driver without the layers that it has checked', async () => {
+    const { fleet, cidOn } = await stage(3);
+    const [first] = await Promise.all([0, 1, 2].map((at) => fleet.start(at, [[]])));
+    expect([await cidOn(first!), chunksOn(first!)]).toEqual([BASE, [0, 3, 4]]);
   });
-  await eventually('the files', 10, async () => seen[0]);
-  await rm(file);
-  await eventually('their repair', 10, async () => seen[2]);
-  expect([seen, await isRebuilt()]).toEqual([[offers.seeder, undefined, offers.seeder], true]);
+
+  it.each<[string, WantedLayers]>([
+    ['the whole model', 'all'],
+    ['no layers', []],
+  ])('replaces the share of a lying downloader, for validators that keep %s', async (_what, need) => {
+    const { fleet, seed, cidOn } = await stage(3);
+    const liar = await fleet.join(1);
+    const forged = await seed(liar, otherWeights);
+    for (const index of [1, 2]) liar.share.chunks.set(index, forged.manifest.chunks[index]!);
+    const honest = await Promise.all([0, 2].map((at) => fleet.start(at, [need])));
+    expect(await Promise.all(honest.map(cidOn))).toEqual([BASE, BASE]);
+    expect(honest.map(({ share }) => [...share.chunks.keys()].sort())).toEqual([
+      [0, 1],
+      [2, 3, 4],
+    ]);
+  });
+
+  it.each([
+    ['never begins', []],
+    ['lists chunks and does not send them', [2, 3, 4]],
+  ])('takes over from a validator that %s', async (_what, listed) => {
+    const { fleet, cidLater } = await stage(2);
+    const { share } = await fleet.join(1);
+    for (const index of listed) share.chunks.set(index, cidOf(Uint8Array.of(index)));
+    expect(await cidLater(await fleet.start(0, [[]]))).toBe(BASE);
+  });
+
+  it('goes on after a restart', async () => {
+    const { fleet, cidOn } = await stage(2);
+    await fleet.join(1);
+    const before = await fleet.start(0);
+    await until(() => before.share.chunks.size === 2);
+    await before.stop();
+    const after = await fleet.start(0, ['all'], before.root);
+    await fleet.start(1);
+    expect([await cidOn(after), after.received.hub]).toEqual([BASE, 0]);
+  });
+
+  it('blames a hub that sends other bytes than it has listed', async () => {
+    const { fleet, corruptHub } = await stage(1);
+    await corruptHub();
+    const { stored } = await fleet.start(0);
+    expect([(await until(() => stored.problem)).reason, stored.saved]).toEqual(['PretrainedDigestMismatch', undefined]);
+  });
+});
+
+describe('a stage', () => {
+  it('fetches only its layers of the base in the charter', async () => {
+    const { fleet, seed } = await stage(2);
+    fleet.named = (await seed(await fleet.join(1))).cid.toString();
+    fleet.source = undefined;
+    const needs: WantedLayers[] = [[]];
+    const keeper = await fleet.start(0, needs);
+    const { manifest } = await fleet.baseOf(keeper);
+    expect([keeper.received.peers, keeper.stored.holds(STAGE)]).toEqual([manifest.bytes - 2 * 4096, false]);
+    needs.push(STAGE);
+    await until(() => keeper.stored.holds(STAGE));
+    expect(keeper.received.peers).toBe(manifest.bytes);
+  });
+
+  it('does not trust a base that only a peer reports', async () => {
+    const { fleet, seed, cidOn } = await stage(2);
+    const liar = await fleet.join(1);
+    const forged = await seed(liar, otherWeights);
+    liar.reports = () => forged;
+    expect(await cidOn(await fleet.start(0, [[]]))).toBe(BASE);
+  });
+
+  it.each([
+    ['gets lost layers from the hub', false, [true, undefined]],
+    ['refuses wrong layers from the hub, and stays a driver', true, [false, 'PretrainedDigestMismatch']],
+  ])('%s', async (_what, isCorrupt, expected) => {
+    const { fleet, cidOn, corruptHub } = await stage(1);
+    const needs: WantedLayers[] = [[]];
+    const keeper = await fleet.start(0, needs);
+    const { stored, store, received } = keeper;
+    await store.delete((await fleet.baseOf(keeper)).manifest.chunks[1]!);
+    if (isCorrupt) await corruptHub();
+    needs.push(STAGE);
+    await until(() => stored.holds(STAGE) || stored.problem);
+    expect([stored.holds(STAGE), stored.problem?.reason]).toEqual(expected);
+    expect([await cidOn(keeper), received.hub]).toEqual([BASE, filesBytes(fleet.pin) + 4096]);
+  });
+});
+
+it('passes over a peer that offers a wrong base, and repairs files with only the damaged chunks', async () => {
+  const { fleet, seed, cidOn } = await stage(3);
+  fleet.source = undefined;
+  for (const [at, change] of [otherWeights, undefined].entries()) {
+    const peer = await fleet.join(at);
+    const base = await seed(peer, change);
+    peer.reports = () => base;
+  }
+  const keeper = await fleet.start(2);
+  expect(await cidOn(keeper)).toBe(BASE);
+  const before = keeper.received.peers;
+  await writeFile(weightsOn(keeper), Buffer.from(WEIGHTS).fill(1, 7000, 7004), { flag: 'r+' });
+  await until(() => isRebuilt(keeper));
+  expect(keeper.received.peers - before).toBe(4096);
+  await rm(weightsOn(keeper));
+  await until(() => isRebuilt(keeper));
 });

@@ -1,0 +1,215 @@
+import type { CID } from 'multiformats/cid';
+import { DAG_CBOR, decodeManifest, FetchStalledError, manifestCid, parseBlockCid } from '../../chunks/index.ts';
+import { MalformedError } from '../../codec/index.ts';
+import {
+  checkBase,
+  encodeBase,
+  type KnownBase,
+  layoutOfHeaders,
+  layoutOfManifest,
+  type Mismatch,
+} from '../../downloads/index.ts';
+import { filesBytes, readSourceHeader } from '../../pretrained/index.ts';
+import { type Attempts, type BaseContext, type Origin, POLL_MS } from './base-context.ts';
+import { awaitsReports } from './download-shares.ts';
+import { fetchChunks } from './get-chunks.ts';
+import { copiesAlone, type Listed, SharedDownload } from './shared-download.ts';
+
+/** The hub is asked after this many attempts to get an offered version. */
+const MAX_STALLS = 3;
+/** How long a check waits for a chunk. Its holder may be restarting. */
+const PATIENCE_MS = 20_000;
+/** Stands for the peer of an offer. */
+const CHARTER = 'charter';
+
+/** When thrown, a check has ended without this chunk. */
+class ChunkMissingError extends Error {
+  override readonly name = 'ChunkMissingError';
+  readonly index: number;
+
+  constructor(index: number) {
+    super(`no validator sends chunk ${index} of the pretrained model`);
+    this.index = index;
+  }
+}
+
+/**
+ * Finds the version with the pinned files: one that is offered, or else that of a shared download.
+ *
+ * Guarantee: this validator has streamed the files of the result against the pin. If it needs only some layers, it is enough that the
+ * charter names the version, since validators with more than half of the stake have then done so.
+ */
+export class BaseSearch {
+  readonly #context: BaseContext;
+  readonly #attempts: Attempts;
+  /** Versions with other files than the pinned ones, and the peers that have offered them. */
+  readonly #wrong = new Set<string>();
+  /** By the peer of an offer. */
+  readonly #stalls = new Map<string, number>();
+  #candidate: readonly CID[] = [];
+
+  constructor(context: BaseContext, attempts: Attempts) {
+    this.#context = context;
+    this.#attempts = attempts;
+  }
+
+  /** The version that is being checked. */
+  get cid(): CID | undefined {
+    return this.#candidate.find(({ code }) => code === DAG_CBOR);
+  }
+
+  /** The own share, and the version that is being checked. */
+  get blocks(): readonly string[] {
+    return [...new Set([...this.#candidate, ...this.#context.share.chunks.values()].map(String))];
+  }
+
+  /** Rejects only when it is aborted. */
+  async find(signal: AbortSignal): Promise<KnownBase> {
+    const { room, keepers, needs, world } = this.#context;
+    const attempts = this.#attempts;
+    for (; ; await world.sleep(POLL_MS, signal)) {
+      if (needs().length === 0) continue;
+      if (room.review()) attempts.reset();
+      if (attempts.problem !== undefined) attempts.download = undefined;
+      else if (attempts.download?.from !== 'peers') attempts.progress('peers', 0);
+      const [origin, offer] = [attempts.dueOrigin(), this.#offer()];
+      let base: KnownBase | undefined;
+      if (origin && (copiesAlone(origin, this.#context) || !(this.#hasGoodOffer() || awaitsReports(keepers()))))
+        base = await attempts.run(attempts.origin, signal, () => this.#download(origin, signal));
+      else if (offer !== undefined && attempts.peers.isDue)
+        base = await attempts.run(attempts.peers, signal, () => this.#take(offer.cid, signal));
+      if (base !== undefined) return base;
+    }
+  }
+
+  /** The version that the charter names, or else those that peers report. */
+  #offers(): readonly { readonly peer: string; readonly cid: CID; readonly stalls: number }[] {
+    const { validators, reportsOf } = this.#context.keepers();
+    const named = this.#context.named();
+    return (named === undefined ? validators : [CHARTER]).flatMap((peer) => {
+      const name = named ?? reportsOf(peer)?.find(({ pretrained }) => pretrained?.base)?.pretrained?.base?.cid ?? '';
+      const cid = this.#wrong.has(peer) || this.#wrong.has(name) ? undefined : parseBlockCid(name);
+      return cid === undefined ? [] : { peer, cid, stalls: this.#stalls.get(peer) ?? 0 };
+    });
+  }
+
+  #offer(): { readonly cid: CID } | undefined {
+    return this.#offers().toSorted((a, b) => a.stalls - b.stalls)[0];
+  }
+
+  #hasGoodOffer(): boolean {
+    const most = this.#context.keepers().validators.length > 1 ? MAX_STALLS : 1;
+    return this.#offers().some(({ stalls }) => stalls < most);
+  }
+
+  #isVouchedFor({ cid }: KnownBase): boolean {
+    return this.#context.named() === cid.toString() && !this.#context.needs().includes('all');
+  }
+
+  async #take(cid: CID, signal: AbortSignal): Promise<KnownBase | undefined> {
+    const { held, fetcher, peers: sources, log } = this.#context;
+    const version = cid.toString();
+    const peers = this.#offers().flatMap((offer) => (offer.cid.equals(cid) ? offer.peer : []));
+    if (!cid.equals(this.cid)) this.#candidate = [cid];
+    try {
+      const manifest = await fetcher.manifest(cid, { sources, signal });
+      const layout = layoutOfManifest(manifest, held.pin);
+      if (layout !== undefined) {
+        const base = { cid, manifest, layout };
+        this.#candidate = [cid, ...manifest.chunks];
+        await this.#fetch(base, signal);
+        if ((await this.#check(base, [], signal)) === undefined) return base;
+      }
+    } catch (error) {
+      if (error instanceof FetchStalledError || error instanceof ChunkMissingError) {
+        this.#attempts.peers.reset();
+        for (const peer of peers) this.#stalls.set(peer, (this.#stalls.get(peer) ?? 0) + 1);
+        log.warn({ version }, 'no connected validator sends the chunks of the pretrained model; trying again');
+        return undefined;
+      }
+      if (!(error instanceof MalformedError)) throw error;
+    }
+    for (const name of [version, ...peers]) this.#wrong.add(name);
+    this.#candidate = [];
+    log.warn({ version, peers }, 'a version does not have the pinned files, and is passed over');
+    return undefined;
+  }
+
+  /** @returns undefined if a version is offered meanwhile */
+  async #download(origin: Origin, signal: AbortSignal): Promise<KnownBase | undefined> {
+    const { held, store, log } = this.#context;
+    const source = origin.open();
+    this.#attempts.progress(origin.from, 0);
+    const layout = await layoutOfHeaders(held.pin, (file) => readSourceHeader(source, held.pin, file, signal));
+    const download = new SharedDownload(this.#context, this.#attempts, origin, layout);
+    for (const peer of this.#wrong) download.exclude(peer);
+    const isNeedless = (): boolean => !copiesAlone(origin, this.#context) && this.#hasGoodOffer();
+    for (;;) {
+      const listed = await download.gather(isNeedless, signal);
+      if (listed === undefined) return undefined;
+      const chunks = listed.map(({ cid }) => cid);
+      const block = encodeBase(layout, chunks);
+      const base = { cid: manifestCid(block), manifest: decodeManifest(block), layout };
+      this.#candidate = [base.cid, ...chunks];
+      await store.put(block, DAG_CBOR);
+      try {
+        await this.#fetch(base, signal).catch((error: unknown) => {
+          // Peers that were told other CIDs are in another swarm. The check asks them for single chunks.
+          if (!(error instanceof FetchStalledError)) throw error;
+        });
+        const mismatch = await this.#check(base, listed, signal);
+        if (mismatch === undefined) return base;
+        const peer = await download.liarOf(mismatch, listed, signal);
+        download.exclude(peer);
+        this.#candidate = listed.flatMap((one) => (one.peer === peer ? [] : one.cid));
+        log.warn({ peer, file: mismatch.path }, 'a validator has passed on wrong bytes; its share is downloaded again');
+      } catch (error) {
+        if (!(error instanceof ChunkMissingError)) throw error;
+        const peer = listed[error.index]?.peer ?? '';
+        download.exclude(peer);
+        log.warn({ peer }, 'a validator does not send its share, which is downloaded again');
+      }
+    }
+  }
+
+  /** Gets room, and joins the swarm. Who needs all chunks fetches them before the check, so that they travel once. */
+  async #fetch(base: KnownBase, signal: AbortSignal): Promise<void> {
+    const { held, room, needs } = this.#context;
+    const isWhole = needs().includes('all');
+    const missing = isWhole ? await held.missing(base, 'all', signal) : [];
+    await room.reserve(base.layout, isWhole ? 'all' : []);
+    await fetchChunks(base, missing, this.#context, this.#attempts, signal);
+  }
+
+  /** @param listed says whom to ask first @throws ChunkMissingError */
+  async #check(base: KnownBase, listed: readonly Listed[], signal: AbortSignal): Promise<Mismatch | undefined> {
+    const { held, store, ask, peers, keepers, world } = this.#context;
+    const { self } = keepers();
+    let lastSender: string | undefined;
+    const chunkAt = async (index: number, memory: Uint8Array): Promise<Uint8Array> => {
+      const [cid, deadline] = [base.manifest.chunks[index], world.monotonic() + PATIENCE_MS];
+      for (; cid && !this.#isVouchedFor(base) && world.monotonic() < deadline; await world.sleep(POLL_MS, signal)) {
+        signal.throwIfAborted();
+        const own = await store.getInto(cid, memory);
+        if (own !== undefined) return own;
+        for (const peer of new Set([listed[index]?.peer, lastSender, ...peers()])) {
+          const bytes = peer === undefined || peer === self ? undefined : await ask.chunk(peer, cid, signal);
+          if (bytes === undefined) continue;
+          lastSender = peer;
+          this.#attempts.received('peers', bytes.length);
+          return bytes;
+        }
+      }
+      throw new ChunkMissingError(index);
+    };
+    const onProgress = (done: number): void => {
+      if (lastSender !== undefined) this.#attempts.progress('peers', done / filesBytes(held.pin));
+    };
+    try {
+      return await checkBase(base, held.pin, { chunkAt, start: world.random(), onProgress });
+    } catch (error) {
+      if (error instanceof ChunkMissingError && this.#isVouchedFor(base)) return undefined;
+      throw error;
+    }
+  }
+}
