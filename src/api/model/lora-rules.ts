@@ -1,5 +1,5 @@
 /** Rules for the settings of fine-tuning: lengths, epochs, schedules and existing adapters. */
-import { has, type Rule } from '../rules.ts';
+import { fieldAt, has, type Rule } from '../rules.ts';
 import { type Circumstance, isTask, type PretrainedFields, refuse } from './pretrained-rules.ts';
 
 const LORA = 'architecture.pretrained.lora';
@@ -29,6 +29,11 @@ const WITHOUT_GOSSIP: Circumstance = {
   applies: ({ learning }) => learning.strategy !== 'gossip',
   words: 'with another strategy than gossip',
 };
+const WITH_OWN_ROWS: Circumstance = {
+  cel: `(${has('data.partition')} && self.data.partition == 'own')`,
+  applies: ({ data }) => data?.partition === 'own',
+  words: 'with data.partition: own',
+};
 const WITHOUT_END: Circumstance = {
   cel: `(!${has(EPOCHS)} && !${WITH_PRIVACY.cel})`,
   applies: ({ learning }) => (learning.epochs ?? learning.privacy) === undefined,
@@ -48,7 +53,8 @@ const WITH_SCHEDULE: Circumstance = {
 export const loraRules: readonly Rule<PretrainedFields>[] = [
   ...refuse([EPOCHS, ACCUMULATION, SCHEDULE, 'learning.optimizer.warmupSteps'], WITHOUT_LORA, ': remove it.'),
   ...refuse([`${LORA}.maxLength`], WITHOUT_GENERATION, ', since an encoder has a length of its own: remove it.'),
-  ...refuse([EPOCHS, ACCUMULATION], WITH_PRIVACY, ', whose steps and samplingRate replace it: remove it.'),
+  ...refuse([ACCUMULATION], WITH_PRIVACY, ', whose samplingRate replaces it: remove it.'),
+  ...refuse([EPOCHS], WITH_OWN_ROWS, ', where no validator knows all rows: set learning.earlyStopping instead.'),
   ...refuse([EPOCHS], WITHOUT_GOSSIP, ': remove one of them.'),
   ...refuse([SCHEDULE], WITHOUT_END, `: set ${EPOCHS}, or use decaySteps.`),
   ...refuse(['learning.optimizer.decaySteps'], WITH_SCHEDULE, ': remove one of them.'),
@@ -58,6 +64,13 @@ export const loraRules: readonly Rule<PretrainedFields>[] = [
     says: `${QUANTIZED} needs architecture.pretrained.quantize: set it to int8 or int4.`,
     at: '.architecture',
     holds: ({ architecture: { pretrained } }) => !pretrained?.lora?.quantizedBase || pretrained.quantize !== undefined,
+  },
+  {
+    cel: `!${has(ADAPTER)} || !has(self.pipeline) || ${isTask('generation')}`,
+    says: `pipeline runs ${ADAPTER} only with task: generation: remove one of them.`,
+    at: '.pipeline',
+    holds: (spec) =>
+      spec.task === 'generation' || [ADAPTER, 'pipeline'].some((path) => fieldAt(spec, path) === undefined),
   },
   {
     cel: `!${has(ADAPTER)} || ${has(LORA)} || ${isTask('generation')} || ${isTask('embedding')}`,

@@ -19,7 +19,8 @@ export const targetsOf = (modules: readonly Pick<AdaptedModule, 'module' | 'rank
 
 /** The settings with which an adapter is served. @param trained those of the spec, so that its versions share the loaded base */
 export const servedLora = ({ rank, targetModules }: Targets, trained: Lora | undefined): Lora =>
-  trained ?? { rank, alpha: rank, targetModules };
+  // Stages load a training graph with any adapter. That must not add a copy in float32 to a quantized base.
+  trained ?? { rank, alpha: rank, targetModules, quantizedBase: true };
 
 async function inputsOf(checkpoint: Checkpoint, lora: Lora): Promise<readonly AdapterInput[]> {
   const model = DECODER_FAMILIES.includes(checkpoint.family)

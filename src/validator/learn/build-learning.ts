@@ -75,7 +75,6 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
     task: (uid) => tasks.get(uid),
     ages: (uid) => topology().ages(uid, overlay.peerId),
     manifest: (uid) => versions.stored.newest(uid)?.manifest,
-    isAwaited: (uid) => topology().isAwaited(uid),
     certifyAt: (uid, height) => versions.advance(uid, height),
   });
   const describe: Service['modelReport'] = ({ uid }) => (epochs.hasEnded(uid) ? { hasEnded: true } : {});

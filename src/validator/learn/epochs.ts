@@ -12,8 +12,6 @@ export interface EpochsOptions {
   readonly ages: (uid: string) => readonly number[];
   /** That of the newest certified version. */
   readonly manifest: (uid: string) => Manifest | undefined;
-  /** See Topology. */
-  readonly isAwaited: (uid: string) => boolean;
   /** Has the last weights certified at this height, which no update will reach. */
   readonly certifyAt: (uid: string, height: number) => void;
 }
@@ -23,7 +21,7 @@ export interface EpochsGate extends TrainingGate {
   hasEnded(uid: string): boolean;
 }
 
-export function epochsGate({ task: taskOf, ages, manifest, isAwaited, certifyAt }: EpochsOptions): EpochsGate {
+export function epochsGate({ task: taskOf, ages, manifest, certifyAt }: EpochsOptions): EpochsGate {
   /** By the model of a task, which is another object after a change of the spec. */
   const endedAt = new WeakMap<object, number>();
   const doneTask = (uid: string) => {
@@ -56,9 +54,8 @@ export function epochsGate({ task: taskOf, ages, manifest, isAwaited, certifyAt 
       const height = missingHeight(task);
       if (height !== undefined) certifyAt(uid, height);
       // Validators that are behind still need these weights.
-      return ages(uid).every((age) => age >= task.progress.age) && !isAwaited(uid) ? 'paused' : 'train';
+      return ages(uid).every((age) => age >= task.progress.age) ? 'paused' : 'train';
     },
-    isDone: (uid) => doneTask(uid) !== undefined,
     hasEnded(uid) {
       const task = doneTask(uid);
       return task !== undefined && missingHeight(task) === undefined;
