@@ -129,7 +129,7 @@ function proxiesOf(env: Environment): Proxies {
 function agentOf(proxies: Proxies, connect: buildConnector.connector): Dispatcher {
   try {
     // Node's HTTP/2 can allocate memory without end when it resets a stream (nodejs/node#52952).
-    return new EnvHttpProxyAgent({ ...proxies, connect, allowH2: false });
+    return new EnvHttpProxyAgent({ ...proxies, connect, allowH2: false, proxyTls: { allowH2: false } });
   } catch {
     // The error would show the address, which may hold a password.
     throw new Error('HTTP_PROXY or HTTPS_PROXY is not the address of a proxy, such as http://host:port');

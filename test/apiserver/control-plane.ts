@@ -271,7 +271,7 @@ async function untilReady(
 }
 
 async function answers(url: string, ca: string, token: string): Promise<boolean> {
-  const dispatcher = new Agent({ connect: { ca } });
+  const dispatcher = new Agent({ allowH2: false, connect: { ca } });
   try {
     const { statusCode, body } = await request(url, { dispatcher, headers: { authorization: `Bearer ${token}` } });
     await body.dump();

@@ -61,7 +61,7 @@ export async function installKinds(access: Access): Promise<void> {
 
 /** Connects to any API server. */
 export function connect(access: Access): TestApi {
-  const dispatcher = new Agent({ connect: { ca: access.ca }, connections: 16 });
+  const dispatcher = new Agent({ allowH2: false, connect: { ca: access.ca }, connections: 16 });
   const call: TestApi['call'] = async (
     method,
     path,

@@ -36,7 +36,7 @@ export class ForwardFallback implements Transport {
   readonly host: string;
   readonly #options: ForwardFallbackOptions;
   /** Not the global dispatcher, which may use an HTTP proxy. Callers set all deadlines. */
-  readonly #agent = new Agent({ headersTimeout: 0, bodyTimeout: 0 });
+  readonly #agent = new Agent({ allowH2: false, headersTimeout: 0, bodyTimeout: 0 });
   #preferred: Route = 'proxy';
 
   constructor(options: ForwardFallbackOptions) {

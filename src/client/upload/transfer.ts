@@ -37,7 +37,12 @@ export async function transfer(
   { origin, parallel, onSent, signal }: TransferOptions,
 ): Promise<void> {
   // Not the global dispatcher, which may use an HTTP proxy.
-  const pool = new Pool(origin, { connections: parallel, headersTimeout: TIMEOUT_MS, bodyTimeout: TIMEOUT_MS });
+  const pool = new Pool(origin, {
+    allowH2: false,
+    connections: parallel,
+    headersTimeout: TIMEOUT_MS,
+    bodyTimeout: TIMEOUT_MS,
+  });
   const put = async (block: CID, body: Uint8Array): Promise<unknown> => {
     const headers = { 'content-type': 'application/octet-stream' };
     const answer = await pool.request({

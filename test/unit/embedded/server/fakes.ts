@@ -195,7 +195,7 @@ export async function standInServer() {
     random: () => 0,
     log: { debug: note, info: note, warn: note, error: note },
   });
-  const dispatcher = new Agent({ connect: { ca: server.ca } });
+  const dispatcher = new Agent({ allowH2: false, connect: { ca: server.ca } });
   const call = async (method: string, path: string, body?: string | object, headers: Record<string, string> = {}) => {
     const answer = await request(`${server.url}${path}`, {
       method: method as 'GET',
