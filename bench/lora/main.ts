@@ -8,7 +8,7 @@ import { seeded, shuffle } from '../../src/base/index.ts';
 import { loadOnnxRuntime } from '../../src/graph/index.ts';
 import { openCheckpoint, openDecoder } from '../../src/pretrained/index.ts';
 import { download } from '../../test/models/download.ts';
-import { measured, row, table, writeFigures } from '../figures.ts';
+import { measured, type Row, row, table, writeFigures } from '../figures.ts';
 import { randomModel, writeModel } from '../large/random-model.ts';
 import { SHAPES, type ShapeName } from '../large/shapes.ts';
 import { rowsOf, TOPICS } from '../models/language-task.ts';
@@ -99,7 +99,7 @@ const [began, usage] = [performance.now(), process.cpuUsage()];
 for (const one of training) trainer.step(one);
 const [seconds, { user, system }] = [(performance.now() - began) / 1000, process.cpuUsage(usage)];
 const cpuSeconds = (user + system) / 1e6;
-const figures = [
+const figures: Row<string>[] = [
   row('memory_gb', (process.resourceUsage().maxRSS * 1024) / 1e9, 'GB', 'peak resident memory, with mapped files'),
   row('step_seconds', seconds / steps, 's', `${tokens} tokens, ${base}`),
   row('step_cpu_seconds', cpuSeconds / steps, 's', `threads: ${threads}`),

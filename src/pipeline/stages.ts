@@ -55,10 +55,20 @@ export function divideLayers(spec: Spec, sizes: LayerSizes, count: number): read
   return stages;
 }
 
-/** The memory that one stage adds to a validator. Training is in float32, also where answers use 8-bit weights. */
+/** The memory that one stage adds to a validator. Training shares no weights with quantized serving, which packs them. */
 export function stageBytes({ architecture: { pretrained } }: Spec, sizes: LayerSizes, layers: LayerRange): number {
-  const copies = (pretrained?.quantize === undefined ? 1 : 1 / 3) + (pretrained?.quantize && pretrained.lora ? 1 : 0);
-  return WEIGHTS_FACTOR * copies * float32Bytes(sizes, layers);
+  const served = pretrained?.quantize === undefined ? 1 : 1 / 3;
+  const trained = pretrained?.lora?.quantizedBase ? served : 1;
+  const copies = served + (pretrained?.quantize && pretrained.lora ? trained : 0);
+  return (
+    WEIGHTS_FACTOR * copies * float32Bytes(sizes, layers) + rowBytes(pretrained?.lora?.maxLength ?? 0, sizes, layers)
+  );
+}
+
+/** The activations of a long row, with the proportions of Llama: the input of each layer, all of one layer, and some scores. */
+function rowBytes(tokens: number, { layerBytes }: LayerSizes, { from, to }: LayerRange): number {
+  const width = Math.sqrt(layerBytes / 4 / 12);
+  return 4 * tokens * (width * (to - from + 64) + 24 * tokens);
 }
 
 /** The memory that a validator needs for these models besides the stages of their shards. */

@@ -26,6 +26,8 @@ const DEFAULT_DEADLINE_MS = 60_000;
 const START_STALL_MS = 180_000;
 /** Both times are longer by this factor with a transformer: loading it, an update or an evaluation can take minutes on a busy core. */
 const PRETRAINED_PATIENCE = 15;
+/** LoRA gives a sign of life after each row. Rows with more tokens than this get more time. */
+const PATIENCE_TOKENS = 256;
 
 /** Calls whose messages and snapshots are moved to the worker, because copies of a large model need much memory. */
 const MOVED: ReadonlySet<Operation> = new Set(['merge', 'load', 'score', 'validate', 'evaluate', 'analyze']);
@@ -84,8 +86,9 @@ class WorkerClient implements Omit<Learner, Operation>, Tenant {
     this.#threads = threads;
     this.#isBusyAfter = loadMeter(threads.clock);
     const patience = model.spec.architecture.pretrained === undefined ? 1 : PRETRAINED_PATIENCE;
+    const tokens = model.spec.architecture.pretrained?.lora?.maxLength ?? 0;
     this.#limits = {
-      callMs: deadlineMilliseconds ?? DEFAULT_DEADLINE_MS * patience,
+      callMs: deadlineMilliseconds ?? DEFAULT_DEADLINE_MS * patience * Math.max(1, tokens / PATIENCE_TOKENS),
       startMs: startStallMilliseconds ?? START_STALL_MS * patience,
     };
     const { signal } = this.#stopped;

@@ -28,12 +28,14 @@ export interface AdapterSession<Example> {
 /**
  * Loads a network, if it fits into the memory limit with its activations.
  * @param longest the number of tokens in the longest example
+ * @param onBatch is called after each micro-batch
  * @throws PretrainedError, VolumeFullError
  */
 export async function loadAdapterSession<Example>(
   network: AdapterNetwork<Example>,
   longest: number,
   given: LoadModelOptions,
+  onBatch: () => void = () => {},
 ): Promise<AdapterSession<Example>> {
   const options = { ...given, ...network.loading };
   const { executor, memoryLimit } = options;
@@ -84,6 +86,7 @@ export async function loadAdapterSession<Example>(
         const { training, feedsOf } = graphsFor(batch);
         const feeds = feedsOf(batch);
         const results = training.run({ ...feeds, ...adapterFeeds(parameters) });
+        onBatch();
         const losses = dataOf(results, 'losses');
         for (const [at, one] of feeds.weights.data.entries()) {
           loss += one * (losses[at] as number);
@@ -104,6 +107,7 @@ export async function loadAdapterSession<Example>(
       for (const batch of batchesOf(examples)) {
         const { evaluation, feedsOf } = graphsFor(batch);
         const results = evaluation.run({ ...feedsOf(batch), ...adapterFeeds(parameters) });
+        onBatch();
         const rows = network.outputsOf(batch, dataOf(results, 'outputs'));
         for (const [at, example] of batch.entries()) outputs.set(example, rows[at]);
       }

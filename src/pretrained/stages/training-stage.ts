@@ -68,7 +68,7 @@ export async function trainingStage(
   const costs = costsOf(g.build({ output: isLast ? logits(hidden) : hidden }), heads.queries / heads.keys);
   const longest = Math.min(contextLength, longestRowOf(lora));
   const mayKeep = (sequences: number, length: number): boolean =>
-    costs.activationBytes(sequences, length) <= MAX_KEPT_BYTES;
+    length <= MAX_BATCH_TOKENS && costs.activationBytes(sequences, length) <= MAX_KEPT_BYTES;
   const keeping = await loadPasses(part, lora, load);
   // Without maxLength, rows are often much shorter than they may be.
   const moreBytes = lora.maxLength === undefined ? 0 : costs.recomputedBytes(longest);

@@ -45,7 +45,7 @@ export async function callStage(
   if (bytes.length > MAX_STAGE_MESSAGE_BYTES)
     throw new StageError(
       'too-large',
-      'Its activations and its adapter exceed a message. Use a lower rank, or more stages.',
+      'Its activations and its adapter exceed a message. Use a lower lora.maxLength or rank, or more stages.',
     );
   const options = { timeoutMs: TIMEOUT_MS, maxReplyBytes: MAX_STAGE_MESSAGE_BYTES, signal };
   try {

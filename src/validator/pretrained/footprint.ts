@@ -78,7 +78,9 @@ export function footprintOf(
 /** The forms in which a Model reads the weights. */
 export function formsOf({ architecture: { pretrained } }: Spec): readonly string[] {
   if (pretrained?.quantize === undefined) return ['float32'];
-  return pretrained.lora === undefined ? [pretrained.quantize] : [pretrained.quantize, 'float32'];
+  return pretrained.lora === undefined || pretrained.lora.quantizedBase
+    ? [pretrained.quantize]
+    : [pretrained.quantize, 'float32'];
 }
 
 function conversionsOf(weights: readonly Weight[], specs: readonly Spec[], forms: readonly string[]): number {

@@ -14,9 +14,13 @@ import {
   openCheckpoint,
   openDecoder,
   openEncoder,
+  pipelineSession,
 } from '../../../src/pretrained/index.ts';
 import { planActivations, trainingMemory } from '../../../src/pretrained/lora/memory.ts';
+import { FULL } from '../../full-form.ts';
 import { EXECUTORS, scratchFolder } from '../graph/executors.ts';
+import { Staged } from '../pipeline/holders.ts';
+import { editedCheckpoint } from './edited-checkpoint.ts';
 
 const GIB = 2 ** 30;
 const LORA = { rank: 2, targetModules: ['all-linear'] };
@@ -30,6 +34,12 @@ const LABELLED = TOKENS.map((input, row) => ({ input, target: row % 3, weight: 1
 const open = (name: string) => openCheckpoint(fileURLToPath(new URL(`models/${name}`, import.meta.url)));
 const cache = scratchFolder();
 
+const parametersOf = ({ parameters }: Pick<AdapterNetwork<unknown>, 'parameters'>) =>
+  parameters.map((one) => ({
+    ...one,
+    data: new Float32Array(elementsOf(one.shape)).map((_, at) => 0.1 * Math.sin(at * at + one.name.length)),
+  }));
+
 async function resultsOf<Example>(
   network: AdapterNetwork<Example>,
   examples: Example[],
@@ -41,13 +51,7 @@ async function resultsOf<Example>(
     memoryLimit: 4 * GIB,
     ...options,
   });
-  const parameters = network.parameters.map(({ name, shape }) => {
-    return {
-      name,
-      shape,
-      data: new Float32Array(elementsOf(shape)).map((_, at) => 0.1 * Math.sin(at * at + name.length)),
-    };
-  });
+  const parameters = parametersOf(network);
   const { flat, loss, weight } = session.gradients(examples, parameters);
   const outputs = Float32Array.from(session.outputs(examples, parameters).flatMap((row) => [...row]));
   session.dispose();
@@ -96,6 +100,30 @@ describe('a session with long and short rows', () => {
     session.gradients([...TEXTS, { tokens: new Int32Array(301), predicted: Int32Array.of(300) }], zeros);
     session.dispose();
     expect(seen).toEqual([300]);
+  });
+});
+
+describe('a pipeline', () => {
+  it('trains on a quantized base with a long row, as one validator does', async () => {
+    const folder = await editedCheckpoint(cache, 'llama', { 'config.json': { max_position_embeddings: 4096 } });
+    const lora = { ...LORA, maxLength: 4096, quantizedBase: true };
+    const model = await openDecoder(await openCheckpoint(folder));
+    const network = decoderNetwork(model, lora);
+    const tokens = Int32Array.from({ length: FULL ? 4096 : 2050 }, (_, at) => 5 + ((at * at) % 90));
+    const predicted = Int32Array.of(5, 2000, tokens.length - 1);
+    const use = { base: { cid: folder, folder, cache }, output: 'text', lora, quantize: 'int8' } as const;
+    const staged = await Staged.load({ use, cuts: [0, 1, 2], executor: async () => loadOnnxRuntime(1) });
+    const labels = { picked: predicted.map((at) => at - 1), targets: predicted.map((at) => tokens[at]!) };
+    const batches = [{ sequences: 1, tokens: tokens.slice(0, -1), ...labels }];
+    const pass = { batches, adapter: parametersOf(network), hiddenSize: model.hiddenSize, isTraining: true };
+    const { gradient } = await staged.driver().train(pass, new AbortController().signal);
+    const [expected] = await resultsOf(network.recomputing(4096), [{ tokens, predicted }], { quantize: 'int8' });
+    expect(errorOf([gradient], [expected!])).toBeLessThan(1e-3);
+  });
+
+  it('refuses rows that exceed a message', async () => {
+    const network = decoderNetwork(await openDecoder(await open('llama')), LORA);
+    expect(() => pipelineSession(network, 4096, () => expect.unreachable(), 2048)).toThrow(/maxLength to 1791 or less/);
   });
 });
 
