@@ -226,9 +226,9 @@ function describeShortage(
   const { bytes, candidates, fitting } = shortage;
   const base = model?.status?.pretrained?.base;
   const folder =
-    base === undefined
+    base === undefined || model?.spec.pipeline !== undefined
       ? ''
-      : ` Each validator also keeps the ${sizeText(base.bytes)} of the pretrained model as files.`;
+      : ` Each validator also keeps the ${sizeText(base.bytes)} of the pretrained model.`;
   const replica = `Each replica takes ${sizeText(bytes)}, for all versions that are kept.${folder}`;
   const toDo = 'Enlarge storage.size, add validators, or lower shards.replicas or versions.keep of the Model.';
   return {

@@ -12,7 +12,7 @@ export interface MockRepository {
   readonly license?: string;
   /** Makes the repository gated: its files need this token. */
   readonly token?: string;
-  /** Its files do not change, so they are hashed only once. */
+  /** Its files do not change, so they are read and hashed only once. */
   readonly isFixed?: boolean;
 }
 
@@ -44,6 +44,7 @@ export class MockHub implements AsyncDisposable {
   readonly #hub = createServer((request, response) => this.#answer('hub', request, response));
   readonly #cdn = createServer((request, response) => this.#answer('cdn', request, response));
   readonly #fixed = new Map<string, ReturnType<typeof entriesOf>>();
+  readonly #fixedWeights = new Map<string, Buffer>();
   /** For `architecture.pretrained.endpoint`. */
   url = '';
 
@@ -121,7 +122,9 @@ export class MockHub implements AsyncDisposable {
     const source = path.join(folder, file);
     if (!file.endsWith('.safetensors')) return response.end(readFileSync(source));
     if (origin === 'hub') return response.writeHead(302, { location: `${urlOf(this.#cdn)}${url.pathname}` }).end();
-    return this.#sendWeights(readFileSync(source), request, response);
+    const content = this.#fixedWeights.get(source) ?? readFileSync(source);
+    if (repository.isFixed) this.#fixedWeights.set(source, content);
+    return this.#sendWeights(this.faults.corrupts ? Buffer.from(content) : content, request, response);
   }
 
   #sendWeights(content: Buffer, request: IncomingMessage, response: ServerResponse): void {

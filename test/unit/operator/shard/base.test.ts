@@ -59,19 +59,17 @@ describe('the shards of a pretrained model', () => {
     expect(flock.stateOf('songs-0', leaving)).toBeUndefined();
   });
 
-  it.each([
-    [STORED, 400, 'InProgress'],
-    [STORED, 500, 'CapacityExceeded'],
-    [HEAD, 400, 'InProgress'],
-  ])('need room for it twice, as files and as chunks, whatever versions.keep is', (spec, mib, reason) => {
-    const flock = flockWith(spec, mib * MIB);
+  it.each([STORED, HEAD])('need room for it once, whatever versions.keep is', (spec) => {
+    const flock = flockWith(spec, 800 * MIB);
     flock.look();
-    expect(findCondition(flock.shard('songs-0'), 'Ready')?.reason).toBe(reason);
+    expect(findCondition(flock.shard('songs-0'), 'Ready')?.reason).toBe('InProgress');
   });
 
   it('need that room beside the trained versions too', () => {
-    const flock = flockWith(HEAD, 600 * MIB, true);
+    const flock = flockWith(HEAD, 1024 * MIB, true);
     flock.look();
-    expect(findCondition(flock.shard('songs-0'), 'Ready')?.message).toMatch(/also keeps the 600 MiB.*storage\.size/);
+    expect(findCondition(flock.shard('songs-0'), 'Ready')?.message).toMatch(
+      /also keeps the 1(\.0)? GiB.*storage\.size/,
+    );
   });
 });

@@ -27,6 +27,7 @@ export interface Bird {
   /** It takes no further chunk. */
   isFull: boolean;
   size: string;
+  memory?: string;
   /** Chunks on its disk by version. */
   readonly held: Map<string, Set<number>>;
   heardAt: number | undefined;
@@ -212,12 +213,12 @@ export class ShardFlock {
   }
 
   #around(): NetworkShards {
-    const nodes = [...this.birds].map(([name, { cordon, recorded, size, isConvicted }]) =>
+    const nodes = [...this.birds].map(([name, { cordon, recorded, size, memory, isConvicted }]) =>
       ValidatorNode.parse({
         apiVersion: API,
         kind: 'ValidatorNode',
         metadata: { name, namespace: 'garden', uid: `uid-${name}`, creationTimestamp: CREATED },
-        spec: { cordon, storage: { size } },
+        spec: { cordon, storage: { size }, ...(memory && { resources: { limits: { memory } } }) },
         status: {
           peerId: `peer-${name}`,
           ...(isConvicted && {

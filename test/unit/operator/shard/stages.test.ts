@@ -11,6 +11,12 @@ import { driverBytes, fewestStages } from '../../../../src/pipeline/index.ts';
 
 /** Of SmolLM2-135M. */
 const sizes = { layers: 30, layerBytes: 14_155_776, headBytes: 113_246_208 };
+const base = {
+  sizes,
+  bytes: 267 * 2 ** 20,
+  chunks: 267,
+  layerStarts: Array.from({ length: 30 }, (_, at) => 57 + 7 * at),
+};
 const given = (pipeline: object, more: object = {}) => ({
   task: 'generation',
   architecture: { pretrained: { hub: 'a/b' } },
@@ -18,11 +24,13 @@ const given = (pipeline: object, more: object = {}) => ({
   ...more,
 });
 const modelOf = (pipeline: object) =>
-  ({ spec: ModelSpec.parse(given(pipeline)), status: { pretrained: { base: { sizes } } } }) as Model;
+  ({ spec: ModelSpec.parse(given(pipeline)), status: { pretrained: { base } } }) as Model;
 
 function cutsOf(pipeline: object, memory = '8Gi', shards: readonly object[] = []) {
   const model = modelOf(pipeline);
-  const nodes = [{ spec: { resources: { limits: { memory } } } }] as unknown as ValidatorNode[];
+  const nodes = [
+    { spec: { resources: { limits: { memory } }, storage: { size: '8Gi' } } },
+  ] as unknown as ValidatorNode[];
   return stagesOf({ model, models: [model], nodes, shards: shards as ModelShard[] })?.map(
     ({ from, to }) => `${from}-${to}`,
   );
@@ -122,6 +130,12 @@ describe('stages', () => {
         .flat()
         .toSorted(),
     ).toEqual(['v0', 'v1', 'v2']);
+  });
+
+  it('go to the validators that have downloaded them', () => {
+    const near = [['v2'], ['v0'], ['v3'], ['v1']];
+    const demands = demandsOf(4, 1).map((one, at) => ({ ...one, near: near[at] }));
+    expect(holdersOf(settled(demands, placesOf([100, 100, 100, 100])).demands)).toEqual(near);
   });
 
   it('give up a replica for one that has lost all holders, and say that memory is short', () => {
