@@ -57,12 +57,21 @@ export function divideLayers(spec: Spec, sizes: LayerSizes, count: number): read
 
 /** The memory that one stage adds to a validator. Training shares no weights with quantized serving, which packs them. */
 export function stageBytes({ architecture: { pretrained } }: Spec, sizes: LayerSizes, layers: LayerRange): number {
-  const served = pretrained?.quantize === undefined ? 1 : 1 / 3;
-  const trained = pretrained?.lora?.quantizedBase ? served : 1;
-  const copies = served + (pretrained?.quantize && pretrained.lora ? trained : 0);
-  return (
-    WEIGHTS_FACTOR * copies * float32Bytes(sizes, layers) + rowBytes(pretrained?.lora?.maxLength ?? 0, sizes, layers)
-  );
+  const { quantize, lora } = pretrained ?? {};
+  const served = quantize === undefined ? float32Bytes(sizes, layers) : quantizedBytes(quantize, sizes, layers);
+  const trained = lora?.quantizedBase ? served : float32Bytes(sizes, layers);
+  return WEIGHTS_FACTOR * (served + (quantize && lora ? trained : 0)) + rowBytes(lora?.maxLength ?? 0, sizes, layers);
+}
+
+/** Follows `formatOf` of the module graph, with the proportions of Llama. */
+function quantizedBytes(quantize: 'int8' | 'int4', sizes: LayerSizes, layers: LayerRange): number {
+  const { layerBytes, headBytes } = sizes;
+  // Encoders, which have no head, also have scales for the blocks of 8-bit matrices.
+  const int8 = float32Bytes(sizes, layers) / (headBytes === 0 ? 3 : 4);
+  if (quantize === 'int8') return int8;
+  // In small layers and in the first three, more matrices keep 8 bits.
+  const largeLayers = layerBytes <= 320 * MIB ? 0 : Math.max(0, layers.to - Math.max(3, layers.from));
+  return int8 - layerBytes * (0.06 * (layers.to - layers.from) + 0.035 * largeLayers);
 }
 
 /** The activations of a long row, with the proportions of Llama: the input of each layer, all of one layer, and some scores. */

@@ -55,15 +55,22 @@ export async function writeHadamardInt8(conversion: Conversion, write: Write): P
 export async function writeInt4(conversion: Conversion, write: Write): Promise<void> {
   const { outputs, inputs, quantizer } = start(conversion);
   const parts = int4Parts(outputs, inputs, conversion.blockSize);
-  for await (const [, rows] of rowsOf(conversion)) quantizer.load(rows).addSquares();
+  // Reading from chunks hashes them, so a matrix of up to two strips is read only once.
+  const rowBytes = inputs * FLOAT_BYTES[conversion.tensor.dtype];
+  const kept = outputs <= 2 * stripRows(conversion, rowBytes) ? new Uint8Array(outputs * rowBytes) : undefined;
+  for await (const [first, rows] of rowsOf(conversion)) {
+    quantizer.load(rows).addSquares();
+    kept?.set(rows, first * rowBytes);
+  }
   const norms = quantizer.columns.map(Math.sqrt);
   const mean = norms.reduce((a, b) => a + b) / inputs || 1;
   quantizer.columns.set(norms.map((norm) => Math.min(1, Math.max(MIN_COLUMN, norm / mean))));
   write(quantizer.columns, parts.columns.offset);
-  for await (const [first, rows] of rowsOf(conversion)) {
+  for await (const [first, rows] of kept ? piecesOf(kept, rowBytes) : rowsOf(conversion)) {
     const result = quantizer.load(rows).int4();
     for (const name of ['bytes', 'scales', 'zeros'] as const) write(result[name], positionOf(parts[name], first));
   }
+  kept?.buffer.transfer(0);
 }
 
 function start({ tensor: { shape, dtype }, isTransposed, blockSize }: Conversion) {
@@ -83,6 +90,13 @@ type Pieces = AsyncIterable<readonly [first: number, rows: Uint8Array]>;
 /** A row for each output. */
 const rowsOf = (conversion: Conversion): Pieces =>
   conversion.isTransposed ? storedColumns(conversion) : storedRows(conversion.tensor);
+
+async function* piecesOf(rows: Uint8Array, rowBytes: number, first = 0): Pieces {
+  for (let at = 0; at * rowBytes < rows.length; at += ROWS) {
+    yield [first + at, rows.subarray(at * rowBytes, (at + ROWS) * rowBytes)];
+    await nextTurn();
+  }
+}
 
 async function* storedRows(tensor: StoredTensor): Pieces {
   const [rows = 0, columns = 0] = tensor.shape;
@@ -112,8 +126,7 @@ async function* storedColumns(conversion: Conversion): Pieces {
         for (let row = 0; row < height; row++)
           strip[column * rows + first + row] = piece[row * columns + left + column] ?? 0;
     }
-    for (let at = 0; at < count; at += ROWS)
-      yield [left + at, new Uint8Array(strip.buffer, at * columnBytes, Math.min(ROWS, count - at) * columnBytes)];
+    yield* piecesOf(new Uint8Array(strip.buffer, 0, count * columnBytes), columnBytes, left);
   }
   strip.buffer.transfer(0);
 }

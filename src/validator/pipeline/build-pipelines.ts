@@ -14,8 +14,11 @@ import { StageHost } from './stage-host.ts';
 import { planStages, stagesOf } from './stage-plan.ts';
 import { answerStageCalls, callStage } from './stage-protocol.ts';
 
-/** Executors and processors differ by about a thousandth of this. With 8-bit weights, results also depend on the size of a batch. */
-const TOLERANCE = { float32: 0.005, int8: 0.1, int4: 0.1 } as const;
+/**
+ * In float32, executors and processors differ by about a thousandth of this. Quantized results also depend on the size of a batch, and on
+ * the kernel: honest logits of SmolLM2 differ by up to 0.16 from those of the product in blocks, which release 0.3.0 and GPUs use.
+ */
+const TOLERANCE = { float32: 0.005, int8: 0.25, int4: 0.25 } as const;
 
 /** The stages that a validator runs, and its drivers. */
 export interface Pipelines extends Service {

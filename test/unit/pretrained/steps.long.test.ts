@@ -23,7 +23,7 @@ function expectClose(actual: Float32Array, expected: Float32Array): void {
 
 async function open(family: string, executor: Executor) {
   const model = await openDecoder(await openCheckpoint(join(import.meta.dirname, 'models', family)));
-  const load = async (more: { layers?: LayerRange; quantize?: 'int8' } = {}) => {
+  const load = async (more: { layers?: LayerRange; quantize?: 'int8' | 'int4' } = {}) => {
     const options = { executor, cache, memoryLimit: 2 ** 32, layers: { from: 0, to: model.layers }, ...more };
     const stepper = await loadStepper(model.network, options);
     onTestFinished(stepper.dispose);
@@ -88,9 +88,12 @@ describe.each([
   });
 });
 
-it('quantizes a sequence without regard to the others in its step', async () => {
-  const stepper = await (await open('llama', paged)).load({ quantize: 'int8' });
-  const piece = (seed: number, logits = 9) => ({ cache: stepper.newCache(), tokens: tokensOf(seed, 9), logits });
-  expectClose(stepper.step([piece(2), piece(1)])[1]!, stepper.step([piece(1)])[0]!);
-  expect(stepper.step([piece(1, 0)])[0]).toHaveLength(0);
-});
+it.each(['int8', 'int4'] as const)(
+  'quantizes a sequence to %s without regard to the others in its step',
+  async (quantize) => {
+    const stepper = await (await open('llama', paged)).load({ quantize });
+    const piece = (seed: number, logits = 9) => ({ cache: stepper.newCache(), tokens: tokensOf(seed, 9), logits });
+    expectClose(stepper.step([piece(2), piece(1)])[1]!, stepper.step([piece(1)])[0]!);
+    expect(stepper.step([piece(1, 0)])[0]).toHaveLength(0);
+  },
+);
