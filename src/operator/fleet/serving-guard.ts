@@ -1,5 +1,5 @@
 /** Keeps a rollout from stopping the last validator that serves a Model. Pure. See ADR 75. */
-import { findCondition, modelUid, NODE_CONDITIONS, selectable, serves } from '../../api/index.ts';
+import { findCondition, modelUid, NODE_CONDITIONS, REASONS, selectable, serves } from '../../api/index.ts';
 import type { Model } from '../kinds.ts';
 import { CORDONED_BY_FLEET } from '../labels.ts';
 import { effectiveSpec } from '../model/default-version.ts';
@@ -35,6 +35,9 @@ export function servingBlocker(
     if (others.some((member) => isServing(world, member, model))) continue;
     const only = `only ${name} serves Model ${model.metadata.name}`;
     if (others.some(({ pod, isReplaced }) => isReplaced && isPodReady(pod))) return only;
+    // Wrong settings of vLLM crash no pod, so nothing else would stop their rollout.
+    if (others.some(({ node }) => lacksEngine(world, node.metadata.name, model)))
+      return `${only}; others report EngineUnavailable`;
     const deadline = Math.max(...others.map(startedAt)) + LOADING_MS;
     if (now < deadline) return `${only}; others have until ${timeText(deadline)} to load it`;
   }
@@ -50,6 +53,11 @@ const stays = ({ node }: NetworkMember): boolean =>
 function servedAt({ received, now }: ServingWorld, name: string, model: Model): number {
   const last = received(name);
   return isFresh(last, now) && modelReport(last, modelUid(model))?.serves !== undefined ? last.report.at : 0;
+}
+
+function lacksEngine({ received, now }: ServingWorld, name: string, model: Model): boolean {
+  const last = received(name);
+  return isFresh(last, now) && modelReport(last, modelUid(model))?.problem?.reason === REASONS.EngineUnavailable;
 }
 
 /** The last report may be that of the pod before. Times of pods are rounded down to seconds. */

@@ -284,7 +284,8 @@ function learningCondition(world: NodeWorld, paused: PausedModels): DesiredCondi
       REASONS.Reconciled,
       'No Model in this network has data for this validator to train on.',
     );
-  const problem = models.map((model) => model.problem).find((one) => one !== undefined);
+  // Training does not need vLLM.
+  const problem = models.map((model) => model.problem).find((one) => one && one.reason !== REASONS.EngineUnavailable);
   if (problem !== undefined)
     return falseCondition('Learning', knownReason(problem.reason, REASONS.Stuck), problem.message);
   if (models.length === 0) return falseCondition('Learning', REASONS.Pending, 'There is no Model in this network yet.');

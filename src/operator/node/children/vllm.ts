@@ -28,6 +28,8 @@ export function withVllm(pod: PodSpec, spec: Pick<ValidatorNodeSpec, 'vllm' | 'i
   if (spec.vllm === undefined) return pod;
   const { image = VLLM_IMAGE, args = [], resources } = spec.vllm;
   const { count = 1, resourceClaims = [] } = resources.gpu ?? {};
+  // NVIDIA's images would otherwise see all GPUs of the node.
+  const env = { ...ENV, ...(resources.gpu === undefined && { NVIDIA_VISIBLE_DEVICES: 'void' }) };
   const sidecar: Container = {
     name: 'vllm',
     image,
@@ -35,7 +37,7 @@ export function withVllm(pod: PodSpec, spec: Pick<ValidatorNodeSpec, 'vllm' | 'i
     restartPolicy: 'Always',
     command: ['python3', '-c', VLLM_SUPERVISOR],
     args: [MOUNTS.vllm, ...(count > 1 ? [`--tensor-parallel-size=${count}`] : []), ...args],
-    env: Object.entries(ENV).map(([name, value]) => ({ name, value })),
+    env: Object.entries(env).map(([name, value]) => ({ name, value })),
     securityContext: hardened,
     resources: containerResources(resources),
     volumeMounts: [

@@ -62,6 +62,25 @@ it('goes on after the deadline', () => {
   expect(outdated()).toEqual([]);
 });
 
+it('waits beyond the deadline while the vLLM of the others fails', () => {
+  const { cluster, change, outdated } = serving(2, 'flock-0');
+  change('new');
+  const { received } = cluster;
+  const models = [
+    {
+      uid: cluster.get('Model', 'chat')?.metadata.uid,
+      problem: { reason: 'EngineUnavailable', message: '' },
+    } as ModelReport,
+  ];
+  cluster.received = (name) => {
+    const last = received(name)!;
+    return name === 'flock-1' ? { ...last, report: { ...last.report, models } } : last;
+  };
+  cluster.now += LOADING_MS;
+  settle(cluster);
+  expect(outdated()).toEqual(['flock-0']);
+});
+
 it('does not wait if there is no other validator', () => {
   const { change, outdated } = serving(1, 'flock-0');
   change('new');
