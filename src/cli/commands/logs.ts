@@ -14,7 +14,7 @@ import { readLines } from '../logs/read-lines.ts';
 export interface LogsFlags extends ClusterFlags {
   /** Names of validators or fleets; empty for all of the namespace. */
   readonly names: readonly string[];
-  readonly container: 'validator' | 'signer';
+  readonly container: 'validator' | 'signer' | 'vllm';
   readonly follow?: boolean;
   /** Read the logs of the containers from before their last restart. */
   readonly previous?: boolean;

@@ -5,7 +5,7 @@ import type { Lease } from '../../kube/index.ts';
 import { isPodReady } from '../pod/ready.ts';
 import type { Facts } from './facts.ts';
 import { type Finding, findingsOf, whyUnknown } from './finding.ts';
-import { specsOf } from './validator-specs.ts';
+import { gpusOf, specsOf } from './validator-specs.ts';
 
 /** The default resource name of a GPU. */
 const DEFAULT_GPU_RESOURCE = 'nvidia.com/gpu';
@@ -14,13 +14,12 @@ const DEFAULT_GPU_RESOURCE = 'nvidia.com/gpu';
 export function checkGpus({ listed, nodes, devices }: Facts): readonly Finding[] {
   const { ok, error, warning, unknown } = findingsOf('gpus');
   if ('unknown' in listed) return [];
-  const asking = specsOf(listed.value).filter(({ spec }) => spec.resources.gpu !== undefined);
+  const asking = specsOf(listed.value).flatMap(({ spec, wanted }) => gpusOf(spec).map((gpu) => ({ gpu, wanted })));
   const findings: Finding[] = [];
-  if (asking.some(({ spec }) => spec.resources.gpu?.resourceClaims !== undefined))
-    findings.push(checkDeviceClaims(devices));
+  if (asking.some(({ gpu }) => gpu.resourceClaims !== undefined)) findings.push(checkDeviceClaims(devices));
   const wanted = new Map<string, number>();
-  for (const { spec, wanted: replicas } of asking) {
-    const { resourceClaims, resourceName = DEFAULT_GPU_RESOURCE, count = 1 } = spec.resources.gpu ?? {};
+  for (const { gpu, wanted: replicas } of asking) {
+    const { resourceClaims, resourceName = DEFAULT_GPU_RESOURCE, count = 1 } = gpu;
     if (resourceClaims === undefined) wanted.set(resourceName, (wanted.get(resourceName) ?? 0) + replicas * count);
   }
   for (const [resource, count] of wanted) {

@@ -11,6 +11,11 @@ export interface Finding {
   readonly message: string;
   /** What to do about it. */
   readonly fix?: string;
+  /** The figures of the check `gpu`. */
+  readonly measured?: Readonly<
+    Record<'backend' | 'device' | 'workload', string> &
+      Record<'tokensPerSecond' | 'cpuTokensPerSecond' | 'relativeError', number>
+  >;
 }
 
 /** Why something is not known. @param what in the plural, as kubectl names it */

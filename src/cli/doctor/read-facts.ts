@@ -20,7 +20,7 @@ import {
 import type { Io } from '../io.ts';
 import { neededPermissions } from './check-permissions.ts';
 import type { Definition, Facts, NetworkPolicy, Permission, Read, ResourceQuota, StorageClass } from './facts.ts';
-import { specsOf } from './validator-specs.ts';
+import { gpusOf, specsOf } from './validator-specs.ts';
 
 const kind = <T extends KubeObject>(group: string, name: string, plural: string, namespaced: boolean): Kind<T> =>
   defineKind<T>({ group, version: 'v1', kind: name, plural, namespaced });
@@ -51,15 +51,12 @@ export async function readFacts(connection: Connection, io: Io): Promise<Facts> 
   const { signal } = io;
   // This runs first and alone: it shows whether there is a cluster, and other requests would distort the clock comparison.
   const { version, ...clock } = await readVersion(connection, io);
-  const list = <T extends KubeObject>(of: Kind<T>, options: ListOptions = {}) =>
-    attempt(async () => (await client.list(of, { ...options, signal })).items);
-  const [listed, operators] = await Promise.all([
-    attempt(() => listFleets(client, namespace, signal)),
-    findOperators(list),
-  ]);
+  const list = listOf(connection, signal);
+  const { listed, operators } = await readInstalled(connection, signal);
   const operatorNamespaces = new Set('value' in operators ? operators.value.map((pod) => pod.metadata.namespace) : []);
   const claims =
-    'value' in listed && specsOf(listed.value).some(({ spec }) => spec.resources.gpu?.resourceClaims !== undefined);
+    'value' in listed &&
+    specsOf(listed.value).some(({ spec }) => gpusOf(spec).some((gpu) => gpu.resourceClaims !== undefined));
   const [leases, others] = await Promise.all([
     attempt(async () =>
       Promise.all(
@@ -96,6 +93,19 @@ export async function readFacts(connection: Connection, io: Io): Promise<Facts> 
     leases,
     ...others,
   };
+}
+
+export const readInstalled = (
+  connection: Connection,
+  signal: AbortSignal,
+): Promise<Pick<Facts, 'listed' | 'operators'>> =>
+  awaitAll({
+    listed: attempt(() => listFleets(connection.client, connection.namespace, signal)),
+    operators: findOperators(listOf(connection, signal)),
+  });
+
+function listOf({ client }: Connection, signal: AbortSignal): List {
+  return (of, options) => attempt(async () => (await client.list(of, { ...options, signal })).items);
 }
 
 /** Notes that something may not be read, or does not exist. Other errors are thrown. */

@@ -13,6 +13,10 @@ export interface SpecUse {
   readonly missing: number;
 }
 
+/** What the validator and its vLLM request. */
+export const gpusOf = ({ resources, vllm }: SpecUse['spec']) =>
+  [resources.gpu, vllm?.resources.gpu].filter((gpu) => gpu !== undefined);
+
 /** One for each fleet, and one for each ValidatorNode without a fleet. */
 export function specsOf({ fleets, nodes }: Pick<Listed, 'fleets' | 'nodes'>): readonly SpecUse[] {
   const fleetOf = (node: Listed['nodes'][number]): string | undefined => node.metadata.labels?.[LABELS.fleet];

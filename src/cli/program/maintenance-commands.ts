@@ -11,9 +11,15 @@ export function addDoctor(program: Command, io: Io): void {
     .description(
       'Check what fleets need from the cluster, and say how to fix it. Exit code 1: something must be fixed.',
     )
+    .option(
+      '--gpu [fleet]',
+      'instead, run a Job that compares each GPU backend with the CPU (default: as the first fleet with GPUs)',
+    )
+    .option('--image <image>', "image of that Job (default: the fleet's, else murmuration-gpu beside the operator's)")
     .option('--rpc <url>', 'endpoint for checking the contracts (default: MURMURATION_RPC, else that of the Network)');
   withExamples(withOutput(withCluster(doctor)), [
     ['murmur doctor -n vision', 'whether fleets can run in a namespace'],
+    ['murmur doctor --gpu', 'whether a GPU computes correctly, and how fast'],
     ['murmur doctor -o json', 'as JSON (docs/reference/cli.md describes the fields)'],
   ]).action(async (flags) => (await import('../commands/doctor.ts')).doctor(flags, io));
 }
@@ -32,7 +38,9 @@ export function addLogs(program: Command, io: Io): void {
       ),
     )
     .addOption(
-      new Option('-c, --container <name>', 'container to read').choices(['validator', 'signer']).default('validator'),
+      new Option('-c, --container <name>', 'container to read')
+        .choices(['validator', 'signer', 'vllm'])
+        .default('validator'),
     )
     .option('--raw', 'the original JSON lines, without names');
   withExamples(withCluster(logs), [

@@ -1,7 +1,7 @@
 /** The commands that run in pods, and the embedded cluster that runs such pods. */
 import { type Command, Option } from 'commander';
 import { FILES, MOUNTS, PORTS } from '../../api/pod-layout.ts';
-import { readAddress, readCount, readNames, readNetwork, withExamples } from '../flags.ts';
+import { readAddress, readCount, readNames, readNetwork, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
 
 export function addOperator(program: Command, io: Io): void {
@@ -111,6 +111,18 @@ export function addSigner(program: Command, io: Io): void {
   withExamples(imported, [
     ['kubectl exec -i flock-0 -c signer -- murmur signer import < votes.json', 'before a key votes in another place'],
   ]).action(async (flags) => (await import('../commands/signer-history.ts')).importVotes(flags, io));
+}
+
+export function addCheckGpu(program: Command, io: Io): void {
+  const check = program
+    .command('check-gpu')
+    .description('Compare the GPU backends of this machine with its CPU. `murmur doctor --gpu` runs it in a Job.')
+    .option('--model <folder>', 'a decoder in safetensors (default: a small Llama with random weights)')
+    .option('--vllm <folder>', 'check the vLLM sidecar that shares this folder instead');
+  withExamples(withOutput(check), [
+    ['murmur check-gpu', 'without a cluster'],
+    ['murmur check-gpu --model ./SmolLM2-135M', 'with your own model'],
+  ]).action(async (flags) => (await import('../commands/check-gpu.ts')).checkGpu(flags, io));
 }
 
 export function addCluster(program: Command, io: Io): void {

@@ -4,8 +4,8 @@
 const outputVersion = 'murmuration.dev/output/v1';
 
 /** `{apiVersion, kind, ...fields}` with a final newline. */
-export const jsonText = (kind: string, fields: object): string =>
-  `${JSON.stringify({ apiVersion: outputVersion, kind, ...fields }, null, 2)}\n`;
+export const jsonText = (kind: string, fields: object, indent = 2): string =>
+  `${JSON.stringify({ apiVersion: outputVersion, kind, ...fields }, null, indent)}\n`;
 
 /** Writes {@link jsonText} to a stream. */
 export function printJson(out: { write(text: string): unknown }, kind: string, fields: object): void {

@@ -97,9 +97,10 @@ export async function collect(connection: Connection, lines: number, io: Io): Pr
   }
   return { pieces: pieces.toSorted((a, b) => a.name.localeCompare(b.name, 'en')), missing };
 
-  async function validator({ metadata: { name }, status }: ValidatorNode): Promise<void> {
+  async function validator({ metadata: { name }, spec, status }: ValidatorNode): Promise<void> {
     const pod = status?.podName ?? name;
     await Promise.all([logOf(namespace, pod, 'validator'), logOf(namespace, pod, 'signer')]);
+    if (spec.vllm !== undefined) await logOf(namespace, pod, 'vllm');
     await add(`validators/${name}.status.json`, async () => json(JSON.parse(await ask(pod, '/status'))));
     await add(`validators/${name}.metrics.txt`, async () => redactText(await ask(pod, '/metrics')));
   }

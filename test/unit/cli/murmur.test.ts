@@ -15,7 +15,7 @@ import { fakeIo } from './fake-io.ts';
 const main = fileURLToPath(new URL('../../../src/cli/main.ts', import.meta.url));
 const commands = [
   ...['up', 'down', 'status', 'top', 'predict', 'search', 'pull', 'user join', 'user leave', 'key export'],
-  ...['train', 'own-data', 'user invite', 'operator', 'validator', 'signer'],
+  ...['train', 'own-data', 'user invite', 'operator', 'validator', 'signer', 'check-gpu'],
   ...['upgrade status', 'upgrade pause', 'upgrade resume', 'upgrade undo'],
   ...['init', 'propose', 'sign', 'join', 'approve', 'status', 'block', 'leave', 'verify'].map(
     (one) => `network ${one}`,
