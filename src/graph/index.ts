@@ -3,12 +3,14 @@
 
 export { cutBeforeBackward } from './backward-pass.ts';
 export { GraphBuilder } from './builder.ts';
-export { type Device, type DeviceTensor, isOnDevice } from './device.ts';
 export { gradientsOf } from './gradients.ts';
 export {
+  type Device,
+  type DeviceTensor,
   type Executor,
   ExecutorLimitError,
   type Graph,
+  isOnDevice,
   type LoadOptions,
   type Session,
   type Tensor,

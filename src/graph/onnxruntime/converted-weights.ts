@@ -82,8 +82,12 @@ const variantOf = (isTransposed: boolean, blockSize: number): string =>
  * @throws VolumeFullError
  */
 export function asInt8(tensor: StoredTensor, cache: string, isTransposed: boolean, blockSize: number): Promise<string> {
-  const form = `int8-${variantOf(isTransposed, blockSize)}`;
-  return writeOnce(tensor, cache, form, (write) => writeInt8({ tensor, isTransposed, blockSize }, write));
+  const variant = variantOf(isTransposed, blockSize);
+  return writeOnce(tensor, cache, `int8-${variant}`, async (write) => {
+    // A decoder that moves from the CPU to a GPU changes its form, and the volume may have no room for both.
+    await rm(pathOf(tensor, cache, `int8-hadamard-${variant}`), { force: true });
+    await writeInt8({ tensor, isTransposed, blockSize }, write);
+  });
 }
 
 /** Like `asInt8`, with `int4Parts`. */

@@ -1,5 +1,5 @@
 import type * as Core from '@tensorflow/tfjs-core';
-import type { DeviceTensor } from '../device.ts';
+import type { DeviceTensor } from '../graph.ts';
 
 /** A tensor that stays in native TensorFlow between runs, and so on its GPU. */
 export class KeptTensor implements DeviceTensor {

@@ -1,14 +1,15 @@
 import { errorMessage } from '../../base/index.ts';
 import { atThreadEnd, uninterrupted } from '../../threads/index.ts';
-import type { DeviceTensor } from '../device.ts';
+import type { DeviceTensor } from '../graph.ts';
 import { ExecutorLimitError, type Tensor } from '../graph.ts';
 import { encodeOnnx, type OnnxModel, type OnnxValue } from '../onnx-protobuf.ts';
 import { type Addon, hostTensor, type NativeSession, type NativeTensor } from '../onnxruntime/addon.ts';
 import { ROOT } from '../onnxruntime/onnx-model.ts';
 
-/** How Vulkan and WebGPU say that memory is full, or that a buffer is too large. */
-const OUT_OF_MEMORY =
-  /out.?of.?(device.|host.)?memory|exceeds the max|too many storage buffers|failed to (create|allocate)/i;
+/** How WebGPU refuses a tensor that exceeds the limits of a buffer. */
+const TOO_LARGE = /exceeds the max|larger than the max|too many storage buffers/i;
+/** A buffer that has got no memory is "invalid". onnxruntime keeps it for later runs, which then fail too. */
+const OUT_OF_MEMORY = /out.?of.?(device.|host.)?memory|invalid (command)?buffer/i;
 
 type Operator = (...inputs: readonly NativeTensor[]) => NativeTensor;
 
@@ -35,11 +36,13 @@ export interface Context {
 /** @param name that of the device, for messages @throws the addon's error if the device cannot compute */
 export async function openContext(addon: Addon, name: string, onLost: (error: Error) => void): Promise<Context> {
   // The addon cannot copy to or from the device, except by running a model.
-  const uploadFloats = await operatorOf(addon, 'Identity', ['float32'], true);
-  const uploadBytes = await operatorOf(addon, 'Identity', ['uint8'], true);
-  const download = await operatorOf(addon, 'Identity', ['float32'], false);
-  const slice = await operatorOf(addon, 'Slice', ['float32', 'int32', 'int32', 'int32'], true);
-  const negate = await operatorOf(addon, 'Neg', ['float32'], false);
+  // It would only log a failed copy of an input. So the node runs on the CPU, and its output is copied.
+  const uploading = { kept: ['y'], cpuNodes: ['y'] };
+  const uploadFloats = await operatorOf(addon, 'Identity', ['float32'], uploading);
+  const uploadBytes = await operatorOf(addon, 'Identity', ['uint8'], uploading);
+  const download = await operatorOf(addon, 'Identity', ['float32']);
+  const slice = await operatorOf(addon, 'Slice', ['float32', 'int32', 'int32', 'int32'], { kept: ['y'] });
+  const negate = await operatorOf(addon, 'Neg', ['float32']);
   const probe = (): void => {
     const { data } = uninterrupted(() => negate(hostTensor([1], Float32Array.of(1))));
     if (data[0] !== -1) throw new Error('its results are wrong');
@@ -47,25 +50,32 @@ export async function openContext(addon: Addon, name: string, onLost: (error: Er
   probe();
 
   let lost: ExecutorLimitError | undefined;
-  /** Drivers describe a loss in many ways, so a trial decides. */
+  function lose(cause: unknown, what: string, fix: string): Error {
+    lost = new ExecutorLimitError(
+      'device',
+      `The GPU (${name}) ${what}, so transformers go on with the CPU. ${fix}, then delete the pod.`,
+    );
+    lost.cause = cause;
+    onLost(lost);
+    return lost;
+  }
+
   function explained(error: unknown): unknown {
     const why = errorMessage(error);
-    try {
-      probe();
-    } catch {
-      lost = new ExecutorLimitError(
-        'device',
-        `The GPU (${name}) was lost, so transformers go on with the CPU. Check the node and the GPU's memory, then delete the pod.`,
+    if (TOO_LARGE.test(why))
+      return new ExecutorLimitError(
+        'memory',
+        `A tensor exceeds the buffers of the GPU (${name}). Use quantize, or shorter texts.`,
       );
-      lost.cause = error;
-      onLost(lost);
-      return lost;
+    if (OUT_OF_MEMORY.test(why))
+      return lose(error, 'has run out of memory', 'Use quantize, shorter texts or a larger GPU');
+    try {
+      // Drivers describe a loss in many ways, so a trial decides.
+      probe();
+      return error;
+    } catch {
+      return lose(error, 'was lost', 'Check the node');
     }
-    if (!OUT_OF_MEMORY.test(why)) return error;
-    return new ExecutorLimitError(
-      'memory',
-      `The GPU (${name}) has no room for the model and its input. Use quantize, shorter texts or a larger GPU.`,
-    );
   }
 
   function call<T>(native: () => T): T {
@@ -137,6 +147,7 @@ async function open(addon: Addon, model: OnnxModel, { kept, cpuNodes = [] }: Pla
     intraOpNumThreads: 1,
     logSeverityLevel: 4,
     enableMemPattern: false,
+    enableCpuMemArena: false,
     extra: { session: { model_external_initializers_file_folder_path: ROOT } },
   };
   const native = uninterrupted(() => new addon.binding.InferenceSession());
@@ -144,18 +155,18 @@ async function open(addon: Addon, model: OnnxModel, { kept, cpuNodes = [] }: Pla
   return native;
 }
 
-/** A session with one node, whose result has the type of its first input. */
+/** A session with one node, whose result `y` has the type of its first input. */
 async function operatorOf(
   addon: Addon,
   op: string,
   types: readonly [OnnxValue['type'], ...OnnxValue['type'][]],
-  isKept: boolean,
+  placement: Placement = { kept: [] },
 ): Promise<Operator> {
   const inputs = types.map((type, at) => ({ name: `x${at}`, type }));
   const nodes = [{ op, inputs: inputs.map(({ name }) => name), outputs: ['y'], attributes: {} }];
   const graph = { name: op, nodes, initializers: [], inputs, outputs: [{ name: 'y', type: types[0] }] };
   const model = { irVersion: 10, opset: 23, producer: { name: 'murmuration', version: '' }, metadata: {}, graph };
-  const session = await open(addon, model, { kept: isKept ? ['y'] : [] });
+  const session = await open(addon, model, placement);
   return (...tensors) =>
     session.run(Object.fromEntries(tensors.map((x, at) => [`x${at}`, x])), { y: null }, {}).y as NativeTensor;
 }

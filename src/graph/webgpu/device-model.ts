@@ -1,4 +1,5 @@
 import type { ExternalTensor, OnnxModel, OnnxNode } from '../onnx-protobuf.ts';
+import { withShaders } from './loss-operators.ts';
 
 export interface DeviceModel {
   readonly model: OnnxModel;
@@ -20,9 +21,12 @@ export function deviceModelOf(model: OnnxModel): DeviceModel {
     matrices.set(name, { ...tensor, name: `${name}:device` });
     return `${name}:device`;
   };
-  const nodes = graph.nodes.map((node) => (isLookup(node) ? node : { ...node, inputs: node.inputs.map(fed) }));
+  const constants = new Map(graph.initializers.flatMap((one) => ('data' in one ? [[one.name, one]] : [])));
+  const nodes = graph.nodes
+    .flatMap((node) => withShaders(node, constants))
+    .map((node) => (isLookup(node) ? node : { ...node, inputs: node.inputs.map(fed) }));
   const used = new Set(nodes.flatMap(({ inputs }) => inputs));
-  const initializers = graph.initializers.filter(({ name }) => used.has(name) || !matrices.has(name));
+  const initializers = [...constants.values(), ...[...stored.values()].filter(({ name }) => used.has(name))];
   return {
     model: { ...model, graph: { ...graph, nodes, initializers, inputs: [...graph.inputs, ...matrices.values()] } },
     matrices: [...matrices.values()],

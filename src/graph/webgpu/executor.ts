@@ -1,7 +1,6 @@
 import { errorMessage } from '../../base/index.ts';
 import { uninterrupted } from '../../threads/index.ts';
-import type { DeviceTensor } from '../device.ts';
-import type { Executor, Graph, LoadOptions, Session } from '../graph.ts';
+import type { DeviceTensor, Executor, Graph, LoadOptions, Session } from '../graph.ts';
 import { loadAddon } from '../onnxruntime/addon.ts';
 import { weightBytes as bytesOnCpu, onnxModelOf } from '../onnxruntime/onnx-model.ts';
 import { type Context, openContext } from './context.ts';

@@ -63,7 +63,7 @@ async function tryWebGpu(
       allowsSoftware,
       onLost(error) {
         recordGpuOutcome(LOST_GPU_BACKEND);
-        log('warn', 'the GPU was lost', { why: errorMessage(error.cause) });
+        log('warn', error.message, { why: errorMessage(error.cause) });
         onLost?.(error);
       },
     });

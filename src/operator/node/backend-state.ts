@@ -36,7 +36,7 @@ export function backendCondition({
     return falseCondition(
       TYPE,
       REASONS.GpuLost,
-      `The GPU has stopped working, so transformers run on the CPU. Check the node and the GPU's memory, then run: kubectl delete pod ${name}`,
+      `The GPU has failed or run out of memory, so transformers run on the CPU. Follow the log of the validator, then run: kubectl delete pod ${name}`,
     );
   }
   if (backend === 'onnxruntime' || backend === 'webgpu-software') {
