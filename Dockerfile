@@ -1,7 +1,7 @@
 # The images of Murmuration:
 #   murmuration             operator and validator; WebAssembly, and onnxruntime for pretrained models
 #   murmuration-tensorflow  native TensorFlow on the CPU instead
-#   murmuration-gpu         native TensorFlow on NVIDIA GPUs instead
+#   murmuration-gpu         onnxruntime on GPUs through Vulkan, and native TensorFlow on NVIDIA GPUs
 # docker build --target murmuration --tag murmuration .
 # Only what every builder knows is used, so that BuildKit is not needed.
 ARG NODE_IMAGE=node:24-bookworm-slim
@@ -100,16 +100,26 @@ RUN python3 -m pip download --no-deps --only-binary=:all: --python-version 311 -
  && find /tmp/files/nvidia -name '*.so*' -exec mv {} /cuda/lib/ \; \
  && rm -rf /tmp/wheels /tmp/files
 
-FROM program AS murmuration-gpu
+FROM runtime AS vulkan
+RUN apt-get update \
+ && apt-get install -y --no-install-recommends libvulkan1 vulkan-tools mesa-vulkan-drivers libegl1 libxext6 \
+ && rm -rf /var/lib/apt/lists/*
+COPY tools/image/vulkan.sh /usr/local/bin/
+RUN vulkan.sh /runtime /vulkan
+
+FROM murmuration AS murmuration-gpu
+COPY --from=vulkan /vulkan /
 COPY --from=cuda /cuda /usr/local/cuda
 COPY --from=gpu-addon /app/node_modules node_modules
 # libcupti needs it, and Node does not.
 COPY --from=cuda /usr/lib/x86_64-linux-gnu/libutil.so.1 /usr/local/cuda/lib/
 # The driver's libcuda.so.1 is mounted in /usr/local/nvidia/lib64 on GKE, and elsewhere where the node's system has it.
 # NVIDIA_VISIBLE_DEVICES=void: without a request for a GPU, a container sees none. The device plugin overrides it.
+# NVIDIA's driver for Vulkan is mounted only with the capability `graphics`.
 # TensorFlow says at log level 0 why it does not use a GPU, so the level is not raised. It takes memory as it needs it.
 ENV LD_LIBRARY_PATH=/usr/local/cuda/lib:/usr/local/nvidia/lib64:/usr/lib64:/usr/lib/x86_64-linux-gnu \
-    NVIDIA_VISIBLE_DEVICES=void NVIDIA_DRIVER_CAPABILITIES=compute,utility TF_FORCE_GPU_ALLOW_GROWTH=true
+    NVIDIA_VISIBLE_DEVICES=void NVIDIA_DRIVER_CAPABILITIES=compute,utility,graphics TF_FORCE_GPU_ALLOW_GROWTH=true \
+    MURMURATION_WEBGPU=gpu
 
 # What `docker build .` makes when no target is named.
 FROM murmuration

@@ -1,7 +1,7 @@
-// Checks that the GPU image has what TensorFlow needs to train, and says what is missing and why. It needs no GPU.
+// Checks that the GPU image has what TensorFlow and WebGPU need, and says what is missing and why. It needs no GPU.
 //   docker run --rm -i --network none --entrypoint node IMAGE --input-type=module - < tools/check-gpu-image.mjs
 // Arguments, if any, are the libraries to load instead. CUDA_DIR replaces /usr/local/cuda.
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,6 +22,15 @@ const CUDA = [
   'libnccl.so.2',
   'libnvrtc.so.12',
   'libnvJitLink.so.12',
+];
+/** onnxruntime, the Vulkan loader, what NVIDIA's driver loads, and Mesa's drivers. */
+const WEBGPU = [
+  '/app/node_modules/onnxruntime-node/bin/napi-v6/linux/x64/libonnxruntime.so.1',
+  'libvulkan.so.1',
+  'libEGL.so.1',
+  'libXext.so.6',
+  'libvulkan_radeon.so',
+  'libvulkan_intel.so',
 ];
 
 const EMPTY_KERNEL = '.version 8.0\n.target sm_75\n.address_size 64\n.visible .entry empty() { ret; }\n';
@@ -52,11 +61,18 @@ function assemble(ptxas) {
   }
 }
 
+/** Its exit code differs between releases. */
+function showUsage(program) {
+  const { error, stdout, stderr } = spawnSync(program, ['--help'], { encoding: 'utf8' });
+  if (!/USAGE/.test(stdout)) throw error ?? new Error(stderr.trim());
+}
+
 const given = process.argv.slice(2);
 const checks = [
-  ...(given.length > 0 ? given : [...CUDA, ADDON]).map((library) => [library, load]),
+  ...(given.length > 0 ? given : [...CUDA, ADDON, ...WEBGPU]).map((library) => [library, load]),
   [join(CUDA_DIR, 'nvvm/libdevice/libdevice.10.bc'), readBitcode],
   [join(CUDA_DIR, 'bin/ptxas'), assemble],
+  ['vulkaninfo', showUsage],
 ];
 const failed = checks.filter(([file, check]) => {
   try {
