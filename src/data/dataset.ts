@@ -34,6 +34,8 @@ export interface Dataset {
   readonly identities?: Int32Array | undefined;
   /** The key of each row, if it cannot be computed from the features. See row-keys.ts. */
   readonly keys?: Float64Array | undefined;
+  /** If rows of the file were split into pieces, which follow each other: for each piece, a number for its row. */
+  readonly pieceOf?: Int32Array | undefined;
   /** Copies the features of these rows, unscaled, one row after another. */
   read(rows: Int32Array): Float32Array;
   /** Deletes the scratch file. */

@@ -18,6 +18,7 @@ export function withoutRepeats(table: Dataset, shared: Dataset, heldOut: Rows): 
     labels: table.labels.slice(0, kept.length).map((_, at) => table.labels[kept[at] as number] as number),
     keys: undefined,
     identities: undefined,
+    pieceOf: table.pieceOf && kept.map((row) => table.pieceOf?.[row] as number),
     read: (rows) => table.read(rows.map((row) => kept[row] as number)),
   };
 }

@@ -42,11 +42,6 @@ const LOCAL = 'Each owner sets serving.receipts in its own Model.';
 /** All other pairs are supported. A condition on a third field is a rule beside that field. */
 export const PAIRS: readonly Pair[] = [
   {
-    of: ['lora', 'privacy'],
-    is: 'refused',
-    says: 'architecture.pretrained.lora cannot be used with learning.privacy: remove it, to train a head on the frozen model.',
-  },
-  {
     of: ['privacy', 'pipeline'],
     is: 'refused',
     says: 'learning.privacy cannot be used with pipeline, whose stages see the activations of single rows: remove one of them.',

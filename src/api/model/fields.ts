@@ -158,7 +158,10 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'learning.compression': agreed('0.1.0', { fields: ['bits', 'partitions', 'topK', 'rank'] }),
   'learning.outer': agreed('0.1.0', { fields: ['learningRate', 'momentum', 'consensus'] }),
   'learning.aggregator': agreed('0.1.0', { fields: ['groups', 'waitSeconds', 'silentSeconds'] }),
-  'learning.privacy': agreed('0.3.0', { fields: ['epsilon', 'delta', 'clip', 'steps', 'samplingRate'] }),
+  'learning.privacy': agreed('0.3.0', {
+    fields: ['epsilon', 'delta', 'clip', 'steps', 'samplingRate'],
+    newValues: { '0.4.0': (_, spec) => fieldAt(spec, 'architecture.pretrained.lora') !== undefined },
+  }),
   'learning.audit': agreed('0.3.0', { fields: [] }),
   'learning.target': agreed('0.1.0', { fields: ['value'] }),
   'learning.target.metric': agreed('0.1.0', {

@@ -46,7 +46,8 @@ export interface LoraSettings {
 
 /** The settings in effect for a Model with `architecture.pretrained.lora`. */
 export function loraSettingsOf({ task, learning, data, versions }: LoraSpec): LoraSettings {
-  const defaults = task === 'generation' ? DECODER : ENCODER;
+  // A private step has many rows, as that of an encoder.
+  const defaults = task === 'generation' && learning.privacy === undefined ? DECODER : ENCODER;
   const { momentum = '0.9', maxVelocity = '1', weightDecay = '0' } = learning.optimizer;
   const rate = chosenLoraRate(learning.optimizer);
   return {

@@ -34,6 +34,8 @@ export interface Trainer {
 
 /** The two halves of a step of DP-SGD. Gradients have the layout of the weights. */
 export interface ClippingTrainer {
+  /** `addClipped` takes one row at a time, in any number of pieces. */
+  readonly isRowByRow?: true;
   /**
    * Adds the gradient of each row to `sum`, scaled down to a norm of at most `clip`. No row influences the gradient of another one, and
    * a gradient that is not finite is left out. Weights and optimizer do not change.

@@ -1,5 +1,6 @@
-import { DataError, Sample, type Scaling, type Tables } from '../../data/index.ts';
+import { DataError, type Scaling, type Tables } from '../../data/index.ts';
 import { DpSgd } from '../privacy/dp-sgd.ts';
+import { wholeRows } from '../privacy/whole-rows.ts';
 import { type StepContext, type StepPolicy, takeSteps } from './step-policy.ts';
 
 /**
@@ -7,7 +8,7 @@ import { type StepContext, type StepPolicy, takeSteps } from './step-policy.ts';
  * @throws DataError if one private row could change how others are encoded; RangeError if the spec was not validated
  */
 export function privateSteps(context: StepContext, { shared, own }: Tables, scaling: Scaling): StepPolicy | undefined {
-  const { privacy, batchSize } = context.model.spec.learning;
+  const { privacy, batchSize: mostRows } = context.model.spec.learning;
   const { clipping: trainer, layout } = context.compiled;
   if (privacy === undefined) return undefined;
   if (trainer === undefined || own === undefined) throw new RangeError('This model cannot use learning.privacy.');
@@ -21,8 +22,8 @@ export function privateSteps(context: StepContext, { shared, own }: Tables, scal
         'Make data.source a table with the same columns, or set data.schema.',
     );
   }
-  const all = Int32Array.from({ length: own.rows }, (_, row) => row);
-  const dpSgd = new DpSgd({ privacy, trainer, size: layout.size, batchSize, rows: new Sample(own, all, scaling) });
+  const batchSize = trainer.isRowByRow ? 1 : mostRows;
+  const dpSgd = new DpSgd({ privacy, trainer, size: layout.size, batchSize, rows: wholeRows(own, scaling) });
   const step = (age: number): number => {
     dpSgd.step(age);
     return 0;

@@ -1,4 +1,4 @@
-import { everyAgeOf } from '../../api/index.ts';
+import { everyAgeOf, loraSettingsOf } from '../../api/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
 import type { LeaseReport, ModelReport } from '../../overlay/index.ts';
 import type { Exchanging, TrainingGate, TrainingState } from '../learn/training-gate.ts';
@@ -35,8 +35,9 @@ export function privacyGate({
   const spent = new WeakSet<TrainingModel>();
   return {
     meter(model, learner): Exchanging {
-      const { privacy, localSteps } = model.spec.learning;
-      if (privacy === undefined) return learner;
+      const { learning, architecture } = model.spec;
+      if (learning.privacy === undefined) return learner;
+      const { localSteps } = architecture.pretrained?.lora === undefined ? learning : loraSettingsOf(model.spec);
       const run = { age: 0, quietRounds: 0 };
       runs.set(model, run);
       const observed = <T extends { readonly age: number }>(result: T): T => {

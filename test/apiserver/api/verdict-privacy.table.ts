@@ -29,10 +29,7 @@ export const PRIVACY_CASES: readonly Case[] = [
   budget({ delta: '1e-5' }, 'delta must be a decimal number'),
   budget({ samplingRate: '1.5' }, 'samplingRate must be from'),
   beside({ architecture: { pretrained: { hub: 'birds/songs' } }, data: TEXTS }),
-  beside(
-    { architecture: { pretrained: { hub: 'birds/songs', lora: { rank: 8 } } }, data: TEXTS },
-    'lora cannot be used with learning.privacy',
-  ),
+  beside({ architecture: { pretrained: { hub: 'birds/songs', lora: { rank: 8 } } }, data: TEXTS }),
   beside({ architecture: { layers: [{ class_name: 'BatchNormalization' }] } }, 'use LayerNormalization'),
   beside({ architecture: { keras: '{"class_name": "BatchNormalization"}' } }, 'use LayerNormalization'),
   beside({ data: { ...DATA, partition: 'iid' } }, 'needs data.partition: own'),

@@ -52,12 +52,12 @@ describe('the matrix of features', () => {
     else expect(refusals(cell)).toEqual([]);
   });
 
-  test('refuses the pairs that release 0.3.0 refuses', () => {
+  test('refuses the pairs that release 0.3.0 refuses, except for LoRA with privacy', () => {
     const released = cells.filter(
       (cell) => !cell.includes('pace') && !cell.includes('trainers') && !cell.includes('adapter'),
     );
     expect(released.filter((cell) => refusals(cell).length > 0).map(String)).toEqual([
-      ...['privacy,lora', 'privacy,pipeline', 'privacy,job', 'audits,pipeline'],
+      ...['privacy,pipeline', 'privacy,job', 'audits,pipeline'],
       ...['pipeline,receipts', 'pipeline,agreement', 'pipeline,job', 'quantization,receipts'],
     ]);
   });

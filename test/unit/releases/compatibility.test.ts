@@ -23,7 +23,9 @@ describe.each(readdirSync(RECORDED))('as in release %s', (release) => {
   const accepted = specs.filter(({ stored }) => stored !== undefined);
 
   test('the same specs are accepted and refused', () => {
-    expect(specs.filter((one) => (storedSpec(one) === undefined) !== (one.stored === undefined))).toEqual([]);
+    const changed = specs.filter((one) => (storedSpec(one) === undefined) !== (one.stored === undefined));
+    // LoRA with privacy is accepted since 0.4.0.
+    expect(changed.filter(({ title, stored }) => stored || !/^with privacy and .*"lora"/.test(title))).toEqual([]);
   });
 
   test('manifests get the same defaults', () => {

@@ -1842,9 +1842,6 @@ spec:
                 - rule: "!has(self.pipeline) || !has(self.data) || (has(self.task) && self.task == 'generation')"
                   message: "pipeline trains only task: generation. Remove data to serve an encoder as it is, or remove pipeline."
                   fieldPath: .pipeline
-                - rule: "!((has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora)) && (has(self.learning) && has(self.learning.privacy)))"
-                  message: "architecture.pretrained.lora cannot be used with learning.privacy: remove it, to train a head on the frozen model."
-                  fieldPath: .architecture.pretrained.lora
                 - rule: "!((has(self.learning) && has(self.learning.privacy)) && (has(self.pipeline)))"
                   message: "learning.privacy cannot be used with pipeline, whose stages see the activations of single rows: remove one of them."
                   fieldPath: .learning.privacy

@@ -6,9 +6,12 @@ import { type AdapterNetwork, type AdapterSession, isAdapterTensor } from '../..
 import { type Layout, layoutOf, mergeInto } from '../../model/weight-layout.ts';
 import type { Compiled } from '../../runtime/compiled-model.ts';
 import { rateAt } from '../../runtime/learning-rate.ts';
+import type { ClippingTrainer } from '../../runtime/trainer.ts';
 import type { Task } from '../../task/task.ts';
 import type { NamedTensor } from '../../types.ts';
 import { AdamW } from './adamw.ts';
+import type { PrivateLora } from './private-lora.ts';
+import { rowClipping } from './row-clipping.ts';
 
 /**
  * A step of Adam moves an output of the head by up to its rate times the L1 norm of the embedding, which is 15 for one model and 600 for
@@ -32,6 +35,7 @@ export interface LoraModelOptions<Example> {
   readonly decaySteps: number | undefined;
   /** See Schedule.factor. Default: 1. */
   readonly rateFactor?: (age: number, validators: number) => number;
+  readonly privacy?: PrivateLora | undefined;
   /** Gives the first weights, and must be seeded equally on all validators. */
   readonly random: Random;
   /** Writes an existing adapter into the first weights. */
@@ -45,6 +49,7 @@ export class LoraModel<Example> implements Compiled {
   readonly runtime: string;
   readonly isConvolutional = false;
   readonly notes = [];
+  readonly clipping: ClippingTrainer | undefined;
   /** The numbers of tokens that were computed so far. */
   readonly tokens = { trained: 0, evaluated: 0 };
   /** The size of the fleet. */
@@ -65,6 +70,13 @@ export class LoraModel<Example> implements Compiled {
       return { name, shape, data: this.#weights.subarray(offset, offset + length) };
     });
     this.#optimizer = new AdamW(this.layout.size, options.settings, options.isExact);
+    this.clipping =
+      options.privacy &&
+      rowClipping({
+        ...options.privacy,
+        gradients: (features, labels) => this.#gradients(features, labels),
+        descend: (gradient, age, embeddingNorm) => this.#descend(gradient, 1, age, embeddingNorm),
+      });
     // As in peft: A is uniform and B is zero, so the model starts as its base.
     for (const { name, shape, data } of this.#tensors) {
       if (name.endsWith('.lora_A.weight'))
@@ -102,21 +114,10 @@ export class LoraModel<Example> implements Compiled {
   reseed(): void {}
 
   step(features: Float32Array, labels: Labels, age: number): number {
-    const { session, settings, decaySteps } = this.#options;
-    const examples = this.#examples(features, labels, 'trained');
-    const { loss, weight, flat, embeddingNorm } = session.gradients(examples, this.#tensors);
+    const { loss, weight, flat, embeddingNorm } = this.#gradients(features, labels);
     // Classes may have the weight 0.
     if (weight === 0) return 0;
-    const rate =
-      rateAt(settings.learningRate(this.validators), decaySteps, age - 1) *
-      (this.#options.rateFactor?.(age - 1, this.validators) ?? 1);
-    const gain = this.task.lossName === 'crossEntropy' ? HEAD_GAIN.crossEntropy : HEAD_GAIN.other;
-    const groups = this.layout.slots.map((slot) => ({
-      ...slot,
-      rate: isAdapterTensor(slot) ? rate : (rate * gain) / Math.max(1, embeddingNorm),
-      isDecayed: isAdapterTensor(slot),
-    }));
-    return this.#optimizer.step(this.#weights, flat, weight, groups) ? loss / weight : Number.NaN;
+    return this.#descend(flat, weight, age, embeddingNorm) ? loss / weight : Number.NaN;
   }
 
   logits(features: Float32Array): Float32Array {
@@ -126,6 +127,25 @@ export class LoraModel<Example> implements Compiled {
 
   dispose(): void {
     this.#options.session.dispose();
+  }
+
+  #gradients(features: Float32Array, labels: Labels) {
+    return this.#options.session.gradients(this.#examples(features, labels, 'trained'), this.#tensors);
+  }
+
+  /** See AdamW.step. */
+  #descend(sums: Float32Array, divisor: number, age: number, embeddingNorm: number): boolean {
+    const { settings, decaySteps } = this.#options;
+    const rate =
+      rateAt(settings.learningRate(this.validators), decaySteps, age - 1) *
+      (this.#options.rateFactor?.(age - 1, this.validators) ?? 1);
+    const gain = this.task.lossName === 'crossEntropy' ? HEAD_GAIN.crossEntropy : HEAD_GAIN.other;
+    const groups = this.layout.slots.map((slot) => ({
+      ...slot,
+      rate: isAdapterTensor(slot) ? rate : (rate * gain) / Math.max(1, embeddingNorm),
+      isDecayed: isAdapterTensor(slot),
+    }));
+    return this.#optimizer.step(this.#weights, sums, divisor, groups);
   }
 
   #examples(features: Float32Array, labels: ArrayLike<number>, use: 'trained' | 'evaluated'): readonly Example[] {

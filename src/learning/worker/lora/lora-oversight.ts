@@ -37,7 +37,9 @@ export function loraOversight<Example>(model: LoraModel<Example>, plan: Evaluati
       const guard = new BudgetGuard({
         ends: [layout.slots.find((slot) => !isAdapterTensor(slot))?.offset ?? layout.size, layout.size],
         tolerance: task.lossName === 'tokenCrossEntropy' ? TOKEN_TOLERANCE : task.lossMargin,
-        work: () => ({ training: TRAINING_COST * tokens.trained, judging }),
+        // With privacy, every adapter is evaluated. A budget would reveal the number of tokens in the sampled rows.
+        work: () =>
+          model.clipping ? { training: 0, judging: 0 } : { training: TRAINING_COST * tokens.trained, judging },
         compare(own, merged) {
           const sample = sampleOf(shuffle(reference.slice(), random).subarray(0, plan.judgedRows));
           const before = tokens.evaluated;

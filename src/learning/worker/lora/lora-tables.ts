@@ -36,7 +36,7 @@ interface InputTable {
 export interface LoraTables extends Tables {
   /** Of the shared rows. */
   readonly meanTokens: number;
-  /** Of all rows. */
+  /** Of all rows. With `learning.privacy` it is the limit, since a lack of memory would reveal the longest private row. */
   readonly longest: number;
 }
 
@@ -57,7 +57,9 @@ export async function decoderTables(
   };
   const shared = await read(options.data, options.dataName ?? fileNameOf(data.source), hasOwnProbe(data));
   const hasBoth = data.partition === 'own' && !hasOwnProbe(data);
-  return withOwn(shared, async () => (hasBoth ? read(options.ownData, OWN_DATA, true) : undefined));
+  return withOwn(shared, privateLength(options, maxTokensOf(model)), async () =>
+    hasBoth ? read(options.ownData, OWN_DATA, true) : undefined,
+  );
 }
 
 async function sequenceTable(
@@ -68,14 +70,16 @@ async function sequenceTable(
 ): Promise<InputTable> {
   const builder = new TableBuilder({ file, shape: [maxTokensOf(model)], classes: 0, kind: 'float32' }, context);
   const keys: number[] = [];
+  const pieceOf: number[] = [];
   const { tokens, longest, notes } = await tokenizeRows(
     model,
     conversations,
     { file, tokenization },
     (sequences, row) => {
-      const key = keyOf(row);
+      const [key, firstPiece] = [keyOf(row), keys.length];
       for (const sequence of sequences) {
         keys.push(key);
+        pieceOf.push(firstPiece);
         writeTokens(builder.next, sequence);
         builder.add(sequence.predicted.length);
       }
@@ -84,7 +88,8 @@ async function sequenceTable(
     builder.discard();
     throw error;
   });
-  return { table: { ...builder.finish({ notes }), keys: Float64Array.from(keys) }, tokens, longest };
+  const table = { ...builder.finish({ notes }), keys: Float64Array.from(keys), pieceOf: Int32Array.from(pieceOf) };
+  return { table, tokens, longest };
 }
 
 /** All pieces of a text have its key. Answers are labels, so an example is known by what its user says, if there is one. */
@@ -128,14 +133,21 @@ export async function encoderTables(
   };
   try {
     const table = await read(shared, options.dataName ?? fileNameOf(data.source));
-    return await withOwn(table, async () => own && read(own, OWN_DATA));
+    return await withOwn(table, privateLength(options, model.maxTokens), async () => own && read(own, OWN_DATA));
   } finally {
     shared.close();
     own?.close();
   }
 }
 
-async function withOwn(shared: InputTable, readOwn: () => Promise<InputTable | undefined>): Promise<LoraTables> {
+const privateLength = ({ model }: EngineOptions, limit: number): number | undefined =>
+  model.spec.learning.privacy && limit;
+
+async function withOwn(
+  shared: InputTable,
+  longest: number | undefined,
+  readOwn: () => Promise<InputTable | undefined>,
+): Promise<LoraTables> {
   const own = await readOwn().catch((error: unknown) => {
     shared.table.close();
     throw error;
@@ -145,6 +157,6 @@ async function withOwn(shared: InputTable, readOwn: () => Promise<InputTable | u
     ...(own && { own: own.table }),
     scale: 1,
     meanTokens: shared.tokens / shared.table.rows,
-    longest: Math.max(shared.longest, own?.longest ?? 0),
+    longest: longest ?? Math.max(shared.longest, own?.longest ?? 0),
   };
 }

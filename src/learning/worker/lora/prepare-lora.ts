@@ -34,6 +34,7 @@ import { type EvaluationPlan, evaluationPlanOf } from './evaluation-plan.ts';
 import { LoraModel } from './lora-model.ts';
 import { loraOversight } from './lora-oversight.ts';
 import { decoderTables, encoderTables, type LoraTables } from './lora-tables.ts';
+import { privateLoraOf } from './private-lora.ts';
 import { trainThrough } from './remote-pipeline.ts';
 import { scheduleOf } from './schedule.ts';
 import { readTokens } from './token-rows.ts';
@@ -160,6 +161,7 @@ async function assemble<Example>(
       decaySteps: spec.learning.optimizer.decaySteps,
       rateFactor: schedule.factor,
       start: existing && lora && ((tensors) => copyAdapter(existing, tensors, lora)),
+      privacy: privateLoraOf(options, tables.shared, split.fitted),
       random: seeded(seedOf(uid)),
     });
     const ownNotes = tables.own?.notes;
@@ -167,7 +169,7 @@ async function assemble<Example>(
       columns: kind.dimensions,
       classes,
       scaling: { factor: 1 },
-      notes: [noteOf(settings, plan), ...notes],
+      notes: [noteOf(settings, plan, spec.learning.privacy !== undefined), ...notes],
       ...(schema && { schema }),
       ...(ownNotes && { ownNotes }),
       ...(task.output.scaling && { targetScaling: task.output.scaling }),
@@ -198,10 +200,14 @@ function withSettings(options: EngineOptions, settings: LoraSettings, plan: Eval
   return { ...options, scaling: { factor: 1 }, model: { ...options.model, spec: { ...spec, data, learning } } };
 }
 
-function noteOf({ learningRate, batchSize, localSteps, everyAge }: LoraSettings, { testRows }: EvaluationPlan): string {
+function noteOf(
+  { learningRate, batchSize, localSteps, everyAge }: LoraSettings,
+  { testRows }: EvaluationPlan,
+  isPrivate: boolean,
+): string {
   const rate = learningRate(2) === learningRate(1) ? learningRate(1) : `${learningRate(1)} (more in a fleet)`;
   return (
-    `LoRA has its own defaults. In effect: AdamW, learningRate ${rate}, batchSize ${batchSize}, ` +
+    `LoRA has its own defaults. In effect: AdamW, learningRate ${rate}, ${isPrivate ? '' : `batchSize ${batchSize}, `}` +
     `localSteps ${localSteps}, everyAge ${everyAge}, testRows ${testRows}.`
   );
 }
