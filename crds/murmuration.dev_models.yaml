@@ -1737,12 +1737,12 @@ spec:
                 - rule: "!(!(has(self.task) && self.task == 'generation')) || !(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora) && has(self.architecture.pretrained.lora.maxLength))"
                   message: "architecture.pretrained.lora.maxLength cannot be used without task: generation, since an encoder has a length of its own: remove it."
                   fieldPath: .architecture.pretrained.lora.maxLength
-                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.learning) && has(self.learning.epochs))"
-                  message: "learning.epochs cannot be used with learning.privacy, whose steps and samplingRate replace it: remove it."
-                  fieldPath: .learning.epochs
                 - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.learning) && has(self.learning.gradientAccumulationSteps))"
-                  message: "learning.gradientAccumulationSteps cannot be used with learning.privacy, whose steps and samplingRate replace it: remove it."
+                  message: "learning.gradientAccumulationSteps cannot be used with learning.privacy, whose samplingRate replaces it: remove it."
                   fieldPath: .learning.gradientAccumulationSteps
+                - rule: "!((has(self.data) && has(self.data.partition)) && self.data.partition == 'own') || !(has(self.learning) && has(self.learning.epochs))"
+                  message: "learning.epochs cannot be used with data.partition: own, where no validator knows all rows: set learning.earlyStopping instead."
+                  fieldPath: .learning.epochs
                 - rule: "!((has(self.learning) && has(self.learning.strategy)) && self.learning.strategy != 'gossip') || !(has(self.learning) && has(self.learning.epochs))"
                   message: "learning.epochs cannot be used with another strategy than gossip: remove one of them."
                   fieldPath: .learning.epochs
@@ -1758,6 +1758,9 @@ spec:
                 - rule: "!((has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora) && has(self.architecture.pretrained.lora.quantizedBase)) && self.architecture.pretrained.lora.quantizedBase) || (has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.quantize))"
                   message: "architecture.pretrained.lora.quantizedBase needs architecture.pretrained.quantize: set it to int8 or int4."
                   fieldPath: .architecture
+                - rule: "!(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.adapter)) || !has(self.pipeline) || (has(self.task) && self.task == 'generation')"
+                  message: "pipeline runs architecture.pretrained.adapter only with task: generation: remove one of them."
+                  fieldPath: .pipeline
                 - rule: "!(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.adapter)) || (has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora)) || (has(self.task) && self.task == 'generation') || (has(self.task) && self.task == 'embedding')"
                   message: "architecture.pretrained.adapter brings no head for labels: set data and architecture.pretrained.lora to train one, or set task to generation or embedding."
                   fieldPath: .architecture

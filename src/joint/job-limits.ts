@@ -70,8 +70,6 @@ export function jobProblems(spec: ModelSpec, policy: SpecPolicy | undefined): re
       'data.partition: own cannot be used in a job, since the result would reveal private rows: use shared data.',
     architecture.pretrained?.endpoint !== undefined &&
       'architecture.pretrained.endpoint cannot be used in a job: remove it.',
-    learning.epochs !== undefined &&
-      'learning.epochs cannot be used in a job, whose budget sets its length: remove it.',
     learning.earlyStopping !== undefined &&
       'learning.earlyStopping cannot be used in a job: set learning.target, or cancel the job.',
     everyAgeOf(spec) < leastAge &&

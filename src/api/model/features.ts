@@ -68,18 +68,17 @@ export const PAIRS: readonly Pair[] = [
     of: ['receipts', 'adapter'],
     is: 'refused',
     says: 'serving.receipts always cannot be used with architecture.pretrained.adapter, which no receipt names: remove one of them.',
-    onRequest:
-      'has an existing adapter, which no receipt names. Merge it with murmur pull --merge, and serve the result.',
+    onRequest: 'has an existing adapter, which no receipt names. Merge it into the base, and serve the result.',
   },
   {
     of: ['adapter', 'agreement'],
     is: 'refused',
-    says: 'architecture.pretrained.adapter cannot be used in a joint network: merge it into the base with murmur pull --merge.',
+    says: 'architecture.pretrained.adapter cannot be used in a joint network: merge it into the base, and name the result.',
   },
   {
     of: ['adapter', 'job'],
     is: 'refused',
-    says: 'architecture.pretrained.adapter cannot be used in a job: merge it into the base with murmur pull --merge.',
+    says: 'architecture.pretrained.adapter cannot be used in a job: merge it into the base, and name the result.',
   },
   {
     of: ['pipeline', 'agreement'],
@@ -139,6 +138,7 @@ export const PAIRS: readonly Pair[] = [
     says: 'A head and lora.quantizedBase are not audited, so such a job must pay by gain.',
   },
   { of: ['lora', 'quantization'], is: 'limited', says: 'Training uses float32, unless lora.quantizedBase is set.' },
+  { of: ['adapter', 'pipeline'], is: 'limited', says: 'The task must be generation.' },
   { of: ['lora', 'pipeline'], is: 'limited', says: 'The task must be generation.' },
   { of: ['compression', 'privacy'], is: 'limited', says: GOSSIP_ONLY },
   { of: ['compression', 'agreement'], is: 'limited', says: GOSSIP_ONLY },

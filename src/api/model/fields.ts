@@ -142,7 +142,8 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'learning.explicit': agreed('0.4.0'),
   // It decides only when steps are taken.
   'learning.pace': agreed('0.4.0', { views: [], olderReaders: 'ignore' }),
-  'learning.epochs': agreed('0.4.0'),
+  // The last step follows from the size of one fleet.
+  'learning.epochs': { since: '0.4.0', instead: 'use learning.target' },
   'learning.gradientAccumulationSteps': agreed('0.4.0'),
   'learning.weighByRows': agreed('0.4.0'),
   'learning.optimizer': agreed('0.1.0', { fields: ['name', 'learningRate', 'decaySteps'] }),

@@ -144,9 +144,7 @@ async function assemble<Example>(
     const split = heldOutRows(withProgress(tables.shared, options), effective);
     if (isInheritedSplit(options.split) && !isInheritedSplit(split.summary.record)) throw new RowsChangedError();
     const task = kind.task(split.fitted);
-    const schedule = scheduleOf(spec.learning, settings, (validators) =>
-      spec.data.partition === 'own' ? (tables.own?.rows ?? split.train.length) : split.train.length / validators,
-    );
+    const schedule = scheduleOf(spec.learning, settings, split.train.length);
     const existing = base.adapter && (await readAdapter(base.adapter));
     const lora = spec.architecture.pretrained?.lora;
     const compiled = new LoraModel({

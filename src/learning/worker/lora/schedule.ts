@@ -9,16 +9,16 @@ export interface Schedule {
   factor(age: number, validators: number): number;
 }
 
-/** @param rowsOf the rows that one validator trains on, in a fleet of this size */
+/** @param rows the training rows, which the validators divide among them */
 export function scheduleOf(
   { epochs, privacy, optimizer: { warmupSteps = 0, schedule } }: Learning,
   { batchSize, localSteps }: Pick<LoraSettings, 'batchSize' | 'localSteps'>,
-  rowsOf: (validators: number) => number,
+  rows: number,
 ): Schedule {
   const lastAge = (validators: number): number =>
     epochs === undefined
       ? (privacy?.steps ?? Number.POSITIVE_INFINITY)
-      : localSteps * Math.ceil((epochs * Math.max(batchSize, rowsOf(validators))) / (batchSize * localSteps));
+      : localSteps * Math.ceil((epochs * Math.max(batchSize, rows / validators)) / (batchSize * localSteps));
   return {
     lastAge,
     factor(age, validators) {
