@@ -1,4 +1,4 @@
-// Node's HTTP/2 client can enter an endless loop that allocates memory, when requests are aborted. See ADR 0079.
+// Node's HTTP/2 client can enter an endless loop that allocates memory, when requests are aborted. See ADR 0084.
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { describe, expect, it } from 'vitest';
