@@ -26,7 +26,7 @@ const DEFAULT_DEADLINE_MS = 60_000;
 const START_STALL_MS = 180_000;
 /** Both times are longer by this factor with a transformer: loading it, an update or an evaluation can take minutes on a busy core. */
 const PRETRAINED_PATIENCE = 15;
-/** LoRA gives a sign of life after each row. Rows with more tokens than this get more time. */
+/** LoRA gives a sign of life between rows. Rows with more tokens than this get more time. */
 const PATIENCE_TOKENS = 256;
 
 /** Calls whose messages and snapshots are moved to the worker, because copies of a large model need much memory. */

@@ -12,7 +12,6 @@ import {
   type AdapterSession,
   type Checkpoint,
   copyAdapter,
-  costsOf,
   decoderNetwork,
   encoderNetwork,
   loadAdapterSession,
@@ -39,6 +38,8 @@ import { trainThrough } from './remote-pipeline.ts';
 import { scheduleOf } from './schedule.ts';
 import { readTokens } from './token-rows.ts';
 
+const SIGN_OF_LIFE_MS = 30_000;
+
 type PreparedLora = Omit<Prepared, 'backend'>;
 
 /** The rows are no longer those that release 0.3.0 has split. */
@@ -50,7 +51,7 @@ interface Kind<Example> {
   readonly dimensions: number;
   network(): AdapterNetwork<Example>;
   /** Absent: the whole base is loaded here. */
-  session?(network: AdapterNetwork<Example>): AdapterSession<Example>;
+  session?(network: AdapterNetwork<Example>, longest: number): AdapterSession<Example>;
   task(trainingRows: Int32Array): Task;
   exampleOf(row: Float32Array, label: number, task: Task): Example;
 }
@@ -89,7 +90,8 @@ async function prepareDecoder(
   const { pipelinePort: port } = options;
   return assemble<TokenSequence>(options, context, {
     ...(port && {
-      session: (network) => pipelineSession(network, model.hiddenSize, (pass) => trainThrough(port, pass)),
+      session: (network, longest) =>
+        pipelineSession(network, model.hiddenSize, (pass) => trainThrough(port, pass), longest),
     }),
     tables: await decoderTables({ ...model, maxLength: lora.maxLength }, options, context),
     dimensions: model.hiddenSize,
@@ -137,7 +139,7 @@ async function assemble<Example>(
   try {
     const network = kind.network();
     const settings = loraSettingsOf(spec);
-    const { work } = costsOf(network.evaluation);
+    const { work } = network.costs;
     const workload = { isGeneration: spec.task === 'generation', rows, meanTokens: tables.meanTokens, work };
     const plan = evaluationPlanOf(workload, settings, spec.data.split.validationRows);
     const effective = withSettings(options, settings, plan);
@@ -149,7 +151,9 @@ async function assemble<Example>(
     const lora = spec.architecture.pretrained?.lora;
     const compiled = new LoraModel({
       network,
-      session: kind.session?.(network) ?? (await loadAdapterSession(network, tables.longest, load)),
+      session:
+        kind.session?.(network, tables.longest) ??
+        (await loadAdapterSession(network, tables.longest, load, signOfLife(options))),
       runtime: load.executor.name,
       isExact: load.executor.isExact === true,
       task,
@@ -185,6 +189,16 @@ async function assemble<Example>(
     closeTables(tables);
     throw error;
   }
+}
+
+/** A worker that is silent for long counts as hung, and a step of a large model can take an hour. */
+function signOfLife({ log, model }: EngineOptions): () => void {
+  let last = performance.now();
+  return () => {
+    if (performance.now() - last < SIGN_OF_LIFE_MS) return;
+    last = performance.now();
+    log?.('debug', 'still computing', { model: model.name });
+  };
 }
 
 function withSettings(options: EngineOptions, settings: LoraSettings, plan: EvaluationPlan): EngineOptions {
