@@ -1517,7 +1517,7 @@ spec:
                   properties:
                     stages:
                       default: auto
-                      description: "Number of stages, each a ModelShard. It replaces shards.count. auto: as few as fit the memory limits."
+                      description: "Number of stages, each a ModelShard. It replaces shards.count. auto: as few as fit memory and volumes."
                       anyOf:
                         - type: integer
                         - type: string

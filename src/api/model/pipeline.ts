@@ -15,7 +15,7 @@ const stages = withRules(z.union([z.int(), z.string().max(4)]).meta({ 'x-kuberne
 export const pipeline = z.object({
   stages: stages
     .default('auto')
-    .describe('Number of stages, each a ModelShard. It replaces shards.count. auto: as few as fit the memory limits.'),
+    .describe('Number of stages, each a ModelShard. It replaces shards.count. auto: as few as fit memory and volumes.'),
   split: z
     .boolean()
     .optional()

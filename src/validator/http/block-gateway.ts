@@ -10,7 +10,7 @@ const MAX_IN_FLIGHT = 16;
 const MAX_CID_LENGTH = 128;
 
 /**
- * Serves `GET /ipfs/<cid>?format=raw`: one block of this validator's store, as an IPFS trustless gateway. Blocks that are not here
+ * Serves `GET /ipfs/<cid>?format=raw`: one block of this validator's store or of a base, as an IPFS trustless gateway. Other blocks
  * are not fetched: the answer is 404, and the client asks another validator. The client checks the bytes.
  *
  * Chunks are model weights and HTTP does not encrypt. So this is a separate server that only the pod itself can reach, and users

@@ -19,6 +19,7 @@ import { type OwnShare, SHARE_LIMIT, type ShareCursor, type SharePage, shareEntr
 const SHARE_PROTOCOL = '/murmuration/base-share/1.0.0';
 /** The protocol of blocks on a direct channel. The reply is the chunk, or empty. */
 const CHUNK_PROTOCOL = '/murmuration/base-chunk/1.0.0';
+const EMPTY = new Uint8Array();
 const TIMEOUT_MS = 20_000;
 const REQUEST_LIMIT = { what: 'a request for downloaded chunks', maxBytes: 256 };
 
@@ -38,7 +39,7 @@ export interface BasePeers {
 }
 
 export interface AnswerBasePeersOptions {
-  readonly store: Pick<ChunkStore, 'get'>;
+  readonly store: Pick<ChunkStore, 'getInto'>;
   readonly shareOf: (key: string) => OwnShare | undefined;
   readonly isValidator: (peer: string) => boolean;
   readonly mayGet: (peer: string, cid: CID) => boolean;
@@ -63,7 +64,10 @@ export function answerBasePeers(overlay: Pick<Overlay, 'handle'>, options: Answe
     refusingMalformed(async () => {
       admit(from);
       const cid = decodeBlockRequest(bytes);
-      return (mayGet(from, cid) ? await store.get(cid) : undefined) ?? new Uint8Array();
+      // A stream would only push other blocks out of the store's cache.
+      const chunk = (mayGet(from, cid) ? await store.getInto(cid, EMPTY) : undefined) ?? EMPTY;
+      noteGarbage(chunk.length);
+      return chunk;
     }),
   );
 }

@@ -197,7 +197,10 @@ export class BaseSearch {
           if (bytes === undefined) continue;
           lastSender = peer;
           this.#attempts.received('peers', bytes.length);
-          return bytes;
+          if (bytes.length > memory.length) return bytes;
+          // A buffer that waits for its turn would get old, and be freed only with the whole heap.
+          memory.set(bytes);
+          return memory.subarray(0, bytes.length);
         }
       }
       throw new ChunkMissingError(index);
