@@ -34,3 +34,7 @@ export function whyElsewhere(roster: Roster, { name, spec }: CharterModel, needs
   if (serves(self, spec)) return undefined;
   return `None of the validators that serve model "${name}" answers. See condition Serving of the Model.`;
 }
+
+/** Whether a vLLM sidecar, if there is one, answers for a model. A stranger's job must not take the GPU. */
+export const isForVllm = ({ task, pipeline, serving }: CharterModel['spec'], isJob: boolean): boolean =>
+  task === 'generation' && pipeline === undefined && serving?.receipts !== 'always' && !isJob;

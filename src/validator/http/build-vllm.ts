@@ -12,8 +12,8 @@ import {
   weightsOf,
 } from '../../inference/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
-import { signsAlways, useOf } from '../../serving/index.ts';
-import { whyElsewhere } from '../duties.ts';
+import { useOf } from '../../serving/index.ts';
+import { isForVllm, whyElsewhere } from '../duties.ts';
 import { steadyBases } from '../pretrained/steady-bases.ts';
 import type { BaseSource } from '../pretrained/types.ts';
 import type { Service } from '../service.ts';
@@ -34,7 +34,6 @@ export interface VllmOptions extends SidecarOptions {
   /** Undefined without a charter. */
   readonly models: () => readonly CharterModel[] | undefined;
   readonly isServedHere: (model: CharterModel) => boolean;
-  /** A stranger's job must not take the GPU. */
   readonly isJob: (uid: string) => boolean;
 }
 
@@ -63,10 +62,9 @@ export function buildVllm(options: VllmOptions): Vllm {
   const baseState = steadyBases(options.bases, () => models() ?? []);
   const file = join(options.stateDir, HOLDER_FILE);
   let holderUid = '';
-  const isForVllm = ({ uid, spec }: CharterModel): boolean =>
-    spec.task === 'generation' && spec.pipeline === undefined && !options.isJob(uid);
+  const isEligible = ({ uid, spec }: CharterModel): boolean => isForVllm(spec, options.isJob(uid));
   const candidates = (): readonly CharterModel[] =>
-    (models() ?? []).filter((one) => isForVllm(one) && !signsAlways(one) && options.isServedHere(one));
+    (models() ?? []).filter((one) => isEligible(one) && options.isServedHere(one));
   const candidate = (uid: string) => candidates().find((one) => one.uid === uid);
   const usedBy = (model: CharterModel | undefined): BaseUse | undefined => {
     const state = model && baseState(model);
@@ -98,7 +96,7 @@ export function buildVllm(options: VllmOptions): Vllm {
   };
   return {
     engineOf: (model, cache) =>
-      isForVllm(model)
+      isEligible(model)
         ? new VllmEngine({ cache, sidecar, clock, whyRefused, isWanted: (use) => shares(candidate(model.uid), use) })
         : undefined,
     queue: () => sidecar.queue,

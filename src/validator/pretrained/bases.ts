@@ -13,7 +13,7 @@ import type { BaseContext } from './base-context.ts';
 import { otherBase, progressOf } from './base-messages.ts';
 import { leastOf, needsOf, unionOf } from './base-needs.ts';
 import { BaseRoom } from './base-room.ts';
-import { GrantedUses } from './granted-uses.ts';
+import { GrantedUses, type IsComputed } from './granted-uses.ts';
 import { HeldBase } from './held-base.ts';
 import { OwnShare } from './own-share.ts';
 import { keyOf, PretrainedModel, type PretrainedModelOptions } from './pretrained-model.ts';
@@ -31,6 +31,7 @@ export interface BasesOptions
   readonly folders: string;
   /** Has a folder for the converted weights of each pin. */
   readonly caches: string;
+  readonly isComputed?: IsComputed;
 }
 
 /** The files of one pin, and the Models that name them. */
@@ -160,7 +161,7 @@ export class Bases implements BaseSource {
     }
     for (const [key, pin] of pins) {
       if (this.#running.has(key)) continue;
-      const uses = await GrantedUses.open(path.join(folders, key, 'uses.bin'), world.disk);
+      const uses = await GrantedUses.open(path.join(folders, key, 'uses.bin'), world.disk, this.#options.isComputed);
       this.#running.set(key, this.#start(key, pin, uses));
     }
     for (const { stored, uses, models } of this.list()) if (stored.room.isGranted) uses.review(models, volume);

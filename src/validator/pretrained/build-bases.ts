@@ -1,6 +1,7 @@
 import path from 'node:path';
 import { grantsOf, hubFetcher } from '../../downloads/index.ts';
 import type { HubFetch } from '../../pretrained/index.ts';
+import { isForVllm } from '../duties.ts';
 import { reachOf } from '../model-limits.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { Service } from '../service.ts';
@@ -46,6 +47,10 @@ export function buildBases(
     volume,
     folders,
     caches,
+    isComputed: ({ uid, spec }) =>
+      options.vllm === undefined ||
+      !isForVllm(spec, limitsOf(uid) !== undefined) ||
+      (spec.data !== undefined && options.role !== 'server'),
     source(pretrained, uid) {
       const limits = limitsOf(uid);
       const reach = reachOf(overlay.charter, uid, limits);

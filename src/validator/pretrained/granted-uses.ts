@@ -26,10 +26,8 @@ export interface UsedBase extends Pick<Demand, 'key' | 'present' | 'isGranted'> 
   readonly models: readonly Model[];
 }
 
-const usesOf = (models: readonly Model[], earlierForms: readonly string[] = []): Uses => ({
-  forms: [...new Set([...earlierForms, ...models.flatMap(({ spec }) => formsOf(spec))])],
-  adapters: models.flatMap(({ uid, spec }) => (spec.architecture.pretrained?.lora === undefined ? [] : uid)),
-});
+/** False for a Model whose weights only a sidecar reads. */
+export type IsComputed = (model: Model) => boolean;
 
 /**
  * The conversions and adapters of one base that have room on the volume. A Model that comes later and needs others waits for room.
@@ -39,19 +37,21 @@ const usesOf = (models: readonly Model[], earlierForms: readonly string[] = []):
 export class GrantedUses {
   readonly #file: string;
   readonly #disk: Disk;
+  readonly #isComputed: IsComputed;
   /** Undefined until the base has room. It asks for that on behalf of all its Models. */
   #uses: Uses | undefined;
   #saved: Uses | undefined;
   #refusals: ReadonlyMap<string, string> = new Map();
 
-  private constructor(file: string, disk: Disk) {
+  private constructor(file: string, disk: Disk, isComputed: IsComputed) {
+    this.#isComputed = isComputed;
     this.#file = file;
     this.#disk = disk;
   }
 
   /** A damaged record counts as none. @throws the disk's error */
-  static async open(file: string, disk: Disk): Promise<GrantedUses> {
-    const opened = new GrantedUses(file, disk);
+  static async open(file: string, disk: Disk, isComputed: IsComputed = () => true): Promise<GrantedUses> {
+    const opened = new GrantedUses(file, disk, isComputed);
     const bytes = await readIfThere(disk, file);
     opened.#saved = bytes && unlessMalformed(() => decodeChecked(bytes, usesSchema, LIMIT));
     opened.#uses = opened.#saved;
@@ -59,7 +59,7 @@ export class GrantedUses {
   }
 
   has(model: Model): boolean {
-    const [wanted, uses] = [usesOf([model]), this.#uses];
+    const [wanted, uses] = [this.#usesOf([model]), this.#uses];
     if (uses === undefined) return true;
     return (
       wanted.forms.every((form) => uses.forms.includes(form)) &&
@@ -76,8 +76,10 @@ export class GrantedUses {
   demands({ key, pin, layout, layers, shareBytes = 0, models, present, isGranted }: UsedBase): readonly Demand[] {
     const peakOf = (some: readonly Model[]): Footprint => {
       const specs = some.map(({ spec }) => spec);
-      const footprint = footprintOf(pin, layout, specs, usesOf(some, this.#uses?.forms).forms, layers);
-      return { ...footprint, chunks: Math.max(footprint.chunks, shareBytes) };
+      const { forms } = this.#usesOf(some, this.#uses?.forms);
+      const footprint = footprintOf(pin, layout, specs, forms, layers);
+      const converted = forms.length === 0 ? 0 : footprint.converted;
+      return { ...footprint, converted, chunks: Math.max(footprint.chunks, shareBytes) };
     };
     const granted = models.filter((model) => this.has(model));
     const peak = peakOf(granted);
@@ -101,7 +103,7 @@ export class GrantedUses {
   /** Gives room to the Models that fit, in their order. Call it once the base has room. @param volume must count {@link GrantedUses.demands} */
   review(models: readonly Model[], volume: Pick<Volume, 'budget' | 'limitChunks'>): void {
     const refusals = new Map<string, string>();
-    this.#uses ??= usesOf(models);
+    this.#uses ??= this.#usesOf(models);
     for (const model of models) {
       if (this.has(model)) continue;
       const refusal = refusalOf(volume.budget(), `use/${model.uid}`);
@@ -110,7 +112,7 @@ export class GrantedUses {
         continue;
       }
       const granted = models.filter((one) => one === model || this.has(one));
-      this.#uses = usesOf(granted, this.#uses.forms);
+      this.#uses = this.#usesOf(granted, this.#uses.forms);
       volume.limitChunks();
     }
     this.#refusals = refusals;
@@ -126,5 +128,12 @@ export class GrantedUses {
     } catch (error) {
       if (!isVolumeFull(error)) throw error;
     }
+  }
+
+  #usesOf(models: readonly Model[], earlierForms: readonly string[] = []): Uses {
+    return {
+      forms: [...new Set([...earlierForms, ...models.filter(this.#isComputed).flatMap(({ spec }) => formsOf(spec))])],
+      adapters: models.flatMap(({ uid, spec }) => (spec.architecture.pretrained?.lora === undefined ? [] : uid)),
+    };
   }
 }

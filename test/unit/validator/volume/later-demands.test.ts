@@ -74,6 +74,12 @@ describe('a Model that names a stored base', () => {
     expect(follow([int8])).toEqual([false]);
   });
 
+  it('needs no room for a conversion if only a sidecar computes it', async () => {
+    const uses = await GrantedUses.open(path.join(await folder(), 'uses.bin'), disk, () => false);
+    const base = { key: 'base', pin, layout, models: [float32], present: NO_FOOTPRINT, isGranted: true };
+    expect(uses.demands(base)).toMatchObject([{ peak: { converted: 0 } }]);
+  });
+
   it('keeps its answer after a restart on a full volume', async () => {
     const root = await folder();
     await started(root, 384, [int8]);
