@@ -34,4 +34,4 @@ spec:
         limits:
           memory: 640Mi # the whole model needs 960Mi
       storage:
-        size: 2Gi # the files, their chunks, and the weights in float32: see docs/operations/volumes.md
+        size: 2Gi # the chunks of its stages, and their weights in float32: see docs/operations/volumes.md
