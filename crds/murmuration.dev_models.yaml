@@ -2136,6 +2136,34 @@ spec:
                         - bytes
                         - chunks
                         - layerStarts
+                    estimate:
+                      description: What one validator needs, or with a pipeline the largest stage. It is known before the weights are downloaded.
+                      type: object
+                      properties:
+                        memoryBytes:
+                          type: integer
+                          minimum: 0
+                          description: Memory, for resources.limits.memory.
+                          format: int64
+                        diskBytes:
+                          type: integer
+                          minimum: 0
+                          description: What is kept on the volume, without data.
+                          format: int64
+                        storageBytes:
+                          type: integer
+                          minimum: 0
+                          description: The same with reserves, for storage.size.
+                          format: int64
+                        stages:
+                          description: Stages of the pipeline, or those that one would need. Absent if no division fits on the validators.
+                          type: integer
+                          minimum: 1
+                          format: int64
+                      required:
+                        - memoryBytes
+                        - diskBytes
+                        - storageBytes
                     chat:
                       description: True if the files have a chat template, so that the model can chat.
                       type: boolean

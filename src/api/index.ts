@@ -48,6 +48,7 @@ export {
   PretrainedPin,
   type PretrainedStatus,
   pinOf,
+  SizeEstimate,
 } from './model/pretrained.ts';
 export { BATCH_NORMALIZATION_REFUSED, BUDGET_FIELDS, type Privacy } from './model/privacy.ts';
 export { weighsByRows } from './model/row-weights.ts';

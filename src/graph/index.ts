@@ -12,6 +12,7 @@ export {
   type Graph,
   isOnDevice,
   type LoadOptions,
+  type Quantization,
   type Session,
   type Tensor,
   type Value,
@@ -19,6 +20,7 @@ export {
 export { encodeOnnx, ONNX_TYPES, type OnnxNode, type OnnxTensor, type OnnxValue } from './onnx-protobuf.ts';
 export { convertedBytes, removeConverted, removeUnfinished } from './onnxruntime/converted-weights.ts';
 export { loadOnnxRuntime } from './onnxruntime/executor.ts';
+export { formatOf, memoryBytesOf } from './onnxruntime/matrix-format.ts';
 export { elementsOf, FLOAT_BYTES, type FloatType, readFloats, type StoredTensor } from './stored-tensor.ts';
 export { exactExecutor, tensorFlowExecutor } from './tensorflow/executor.ts';
 export { loadWebGpu } from './webgpu/executor.ts';

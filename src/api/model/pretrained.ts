@@ -193,6 +193,19 @@ export const LayerSizes = z.object({
 });
 export type LayerSizes = z.output<typeof LayerSizes>;
 
+/** What one validator needs for a pretrained model, or with a pipeline for its largest stage. */
+export const SizeEstimate = z.object({
+  memoryBytes: z.int().min(0).describe('Memory, for resources.limits.memory.'),
+  diskBytes: z.int().min(0).describe('What is kept on the volume, without data.'),
+  storageBytes: z.int().min(0).describe('The same with reserves, for storage.size.'),
+  stages: z
+    .int()
+    .min(1)
+    .exactOptional()
+    .describe('Stages of the pipeline, or those that one would need. Absent if no division fits on the validators.'),
+});
+export type SizeEstimate = z.output<typeof SizeEstimate>;
+
 /** The version that holds the files of a pretrained model. Trained versions name it as their base. */
 export const BaseVersion = z.object({
   cid: z.string().max(128).describe('CID of the version.'),
@@ -211,6 +224,9 @@ export const pretrainedStatus = z.object({
   ...PretrainedPin.shape,
   files: PretrainedPin.shape.files.exactOptional().describe('The files that are used, sorted by path.'),
   base: BaseVersion.exactOptional().describe('The version with these files. Absent until most validators have it.'),
+  estimate: SizeEstimate.exactOptional().describe(
+    'What one validator needs, or with a pipeline the largest stage. It is known before the weights are downloaded.',
+  ),
   chat: z.boolean().exactOptional().describe('True if the files have a chat template, so that the model can chat.'),
   download: z
     .object({

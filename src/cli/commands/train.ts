@@ -61,8 +61,10 @@ export async function train(flags: TrainFlags, io: Io): Promise<void> {
 }
 
 async function printModel(settings: Settings, io: Io): Promise<void> {
-  const { found, packed } = await prepare(settings, undefined, io);
+  const { found, packed, isPretrained } = await prepare(settings, undefined, io);
   const model = newModel(found, packed.source, settings);
+  const isOffline = /^(1|true|yes|on)$/i.test(io.env.HF_HUB_OFFLINE ?? '');
+  if (isPretrained && !isOffline) await (await import('../train/needs.ts')).showNeeds(model.spec, io);
   const send = [
     'murmur train',
     quoted(packed.source.file),

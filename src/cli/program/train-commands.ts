@@ -13,7 +13,7 @@ export function addTrain(program: Command, io: Io): void {
     .argument('<file>', 'a table, labelled texts, conversations, or images with a folder for each class; at most 4 GiB')
     .option('--name <name>', 'name of the Model; one that exists goes on with this file (default: after the file)')
     .option('--base <model>', 'model of Hugging Face to start from, for texts, images and conversations')
-    .option('--dry-run', 'only print the Model; needs no cluster')
+    .option('--dry-run', 'only print the Model and its size; needs no cluster')
     .option('--yes', 'send the file to a cluster that murmur has not created, without asking')
     .addOption(
       new Option('--task <task>', 'what is learned (default: guessed from the file)').choices([

@@ -9,6 +9,7 @@ import type { ManifestObject } from '../up/manifest.ts';
 const OWN_NETWORK = 'trainers';
 /** On one machine, more would only share its processors. */
 const REPLICAS = 2;
+export const NEW_VALIDATOR = { memory: '6Gi', storage: '12Gi' } as const;
 const mebibyte = 1024 * 1024;
 
 export interface FleetOptions {
@@ -45,7 +46,13 @@ export const newFleet = ({
   metadata: { name },
   spec: {
     replicas,
-    template: { spec: { network, resources: { limits: { memory: '6Gi' } }, storage: { size: '12Gi' } } },
+    template: {
+      spec: {
+        network,
+        resources: { limits: { memory: NEW_VALIDATOR.memory } },
+        storage: { size: NEW_VALIDATOR.storage },
+      },
+    },
   },
 });
 

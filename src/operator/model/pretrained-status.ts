@@ -26,8 +26,16 @@ export function pretrainedStatus(world: Reported): PretrainedStatus | undefined 
   if (pin === undefined) return undefined;
   const chat = status?.pretrained?.chat ?? majority(({ pretrained }) => pretrained?.chat)?.claim;
   const download = downloadOf(reports);
-  return { ...pin, ...defined({ base, chat, download }) };
+  const estimate = estimateOf(reports) ?? status?.pretrained?.estimate;
+  return { ...pin, ...defined({ base, chat, estimate, download }) };
 }
+
+/** That of the smallest validator on which a stage fits, since pipelines are planned for that one. */
+const estimateOf = (reports: readonly RecentReport[]): PretrainedStatus['estimate'] =>
+  reports
+    .flatMap(({ report }) => report.pretrained?.estimate ?? [])
+    .toSorted((a, b) => (a.stages ?? 0) - (b.stages ?? 0) || a.memoryBytes - b.memoryBytes)
+    .at(-1);
 
 /** A hub keeps its commits, but files that were replaced in a claim before any validator had stored them are gone. */
 const isFolderChanged = (reports: readonly RecentReport[], majority: FindMajority): boolean =>

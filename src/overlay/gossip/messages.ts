@@ -7,6 +7,7 @@ import {
   MAX_STAGES,
   METRIC_NAMES,
   PretrainedPin,
+  SizeEstimate,
   SplitRecord,
   Unaudited,
 } from '../../api/index.ts';
@@ -56,6 +57,7 @@ const pretrained = z.object({
   pin: PretrainedPin.exactOptional(),
   download: z.object({ from: z.enum(['hub', 'claim', 'peers']), bytes: count, of: count }).exactOptional(),
   base: BaseVersion.exactOptional(),
+  estimate: SizeEstimate.exactOptional(),
   chat: z.literal(true).exactOptional(),
 });
 

@@ -5,6 +5,7 @@ import type {
   LayerRange,
   Metrics,
   PretrainedPin,
+  SizeEstimate,
   SplitRecord,
   Unaudited,
 } from '../../api/index.ts';
@@ -50,6 +51,8 @@ export interface PretrainedReport {
   readonly base?: BaseVersion;
   /** Present if those files have a chat template. */
   readonly chat?: true;
+  /** Present once it has read the headers of the weights. The stages are those for validators of its own size. */
+  readonly estimate?: SizeEstimate;
 }
 
 /** A stage of a pipeline that the sender has loaded. */

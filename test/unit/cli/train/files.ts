@@ -24,7 +24,7 @@ export async function homeWith(files: Readonly<Record<string, string | Uint8Arra
     await mkdir(dirname(join(folder, name)), { recursive: true });
     await writeFile(join(folder, name), content);
   }
-  return fakeIo({ folder, env: { HOME: folder, MURMURATION_CACHE: join(folder, 'cache') } });
+  return fakeIo({ folder, env: { HOME: folder, HF_HUB_OFFLINE: '1', MURMURATION_CACHE: join(folder, 'cache') } });
 }
 
 export async function train(io: FakeIo, ...words: readonly string[]) {

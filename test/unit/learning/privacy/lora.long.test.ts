@@ -96,7 +96,7 @@ describe('LoRA with learning.privacy', () => {
     const ofEncoder = {
       task: 'classification',
       data: { partition: 'own', text: ['text'], label: 'label' },
-      learning: { privacy },
+      learning: { privacy: { ...privacy, clip: '1' } },
     };
     const file = (some: typeof TEXTS) => jsonLines(name === 'bert' ? labelled(some) : some);
     return {

@@ -228,3 +228,11 @@ it('is pinned by servers and ready without shards, but only in a network without
   expect(ready(among([server], model(STORED), HOLDING))).toMatch(/^True/);
   expect(among([server, nodeOf('b')], model(), lists(PIN)).pretrained).toBeUndefined();
 });
+
+it('gives the estimate of the smallest validator that a stage fits on, and keeps it while all are silent', () => {
+  const sizes = { memoryBytes: 3, diskBytes: 4, storageBytes: 5 };
+  const said = [{ stages: 1 }, { stages: 3 }, {}].map((more) => ({ pretrained: { estimate: { ...sizes, ...more } } }));
+  const status = judge(model({ pretrained: PIN }), said);
+  expect(status.pretrained?.estimate).toEqual({ ...sizes, stages: 3 });
+  expect(judge(model(status), [undefined]).pretrained).toEqual(status.pretrained);
+});

@@ -1,0 +1,106 @@
+/** What a pretrained model will need, from the headers of its files. It uses the sizes by which validators later admit it. Pure. */
+import { type LayerRange, type LayerSizes, MAX_STAGES, type ModelSpec, type SizeEstimate } from '../../api/index.ts';
+import { type BaseLayout, OUTPUT_HEAD, TOKEN_TABLE, type WantedLayers } from '../../downloads/index.ts';
+import { elementsOf, FLOAT_BYTES, formatOf, memoryBytesOf, type Quantization } from '../../graph/index.ts';
+import {
+  divideLayers,
+  driverBytes,
+  fewestStages,
+  fewestStoredStages,
+  ownStagesOf,
+  sharedLayersOf,
+  stageBytes,
+} from '../../pipeline/index.ts';
+import { EMBEDDING_TABLE, memoryFor, type SizedFiles, trainingMemory } from '../../pretrained/index.ts';
+import { neededSize } from '../volume/budget.ts';
+import { footprintOf } from './footprint.ts';
+
+const IN_LAYER = /[:.](?:layers?|blocks?|h)\.\d{1,3}\./;
+/** GPT-2 stores its matrices with one row for each input. */
+const TRANSPOSED = /\.c_(?:attn|proj|fc)\./;
+
+export interface EstimateOptions {
+  readonly spec: ModelSpec;
+  readonly pin: SizedFiles;
+  readonly layout: BaseLayout;
+  /** The memory limit and the `storage.size` of a validator. They decide the number of stages. */
+  readonly validator: { readonly memoryBytes: number; readonly storageBytes: number };
+  /** The number of stages, once the operator has chosen it. */
+  readonly stages?: number | undefined;
+}
+
+type Weight = BaseLayout['pieces'][number];
+type Need = Omit<SizeEstimate, 'stages'>;
+
+const sumOf = <T>(items: readonly T[], of: (item: T) => number): number => items.reduce((sum, one) => sum + of(one), 0);
+const float32Bytes = ({ shape }: Weight): number => FLOAT_BYTES.float32 * elementsOf(shape);
+const matricesOf = ({ pieces }: BaseLayout): readonly Weight[] => pieces.filter(({ shape }) => shape.length === 2);
+
+/** For a validator with the whole model, or with the largest stage if the spec has a pipeline. Data and other Models do not count. */
+export function estimateOf(options: EstimateOptions): SizeEstimate {
+  const { spec, layout, validator } = options;
+  const sizes = layerSizesOf(spec, layout);
+  const most = sizes === undefined ? 0 : Math.min(MAX_STAGES, sharedLayersOf(spec, sizes));
+  const fewest = sizes && fittingStages(options, sizes);
+  if (spec.pipeline === undefined || sizes === undefined || most === 0) {
+    const whole = needOf(wholeMemory(spec, layout), diskBytesOf(options, 'all'));
+    const fits = whole.memoryBytes <= validator.memoryBytes && whole.storageBytes <= validator.storageBytes;
+    const stages = fits ? 1 : fewest && Math.max(2, fewest);
+    return { ...whole, ...(stages && { stages }) };
+  }
+  const wanted = options.stages ?? (typeof spec.pipeline.stages === 'number' ? spec.pipeline.stages : fewest);
+  const stages = divideLayers(spec, sizes, Math.min(most, wanted ?? most));
+  const largest = (of: (layers: LayerRange) => number): number => Math.max(...stages.map(of));
+  const need = needOf(
+    driverBytes([{ spec, sizes }]) + largest((layers) => stageBytes(spec, sizes, layers)),
+    largest((layers) => diskBytesOf(options, [layers, ...ownStagesOf(spec, sizes)])),
+  );
+  return { ...need, ...(wanted && { stages: stages.length }) };
+}
+
+/** What `inspectCheckpoint` finds after the download; undefined if the names of the tensors show no layers. */
+export function layerSizesOf(spec: Pick<ModelSpec, 'task'>, layout: BaseLayout): LayerSizes | undefined {
+  const layers = layout.layerStarts.length;
+  const bytes = sumOf(matricesOf(layout), (one) => (IN_LAYER.test(one.name) ? float32Bytes(one) : 0));
+  if (layers === 0 || bytes === 0) return undefined;
+  const head = headOf(spec, layout);
+  return { layers, layerBytes: Math.ceil(bytes / layers), headBytes: head === undefined ? 0 : float32Bytes(head) };
+}
+
+function headOf({ task }: Pick<ModelSpec, 'task'>, { pieces }: BaseLayout): Weight | undefined {
+  if (task !== 'generation') return undefined;
+  return pieces.find(({ name }) => OUTPUT_HEAD.test(name)) ?? pieces.find(({ name }) => TOKEN_TABLE.test(name));
+}
+
+function fittingStages({ spec, layout, validator }: EstimateOptions, sizes: LayerSizes): number | undefined {
+  const { bytes, chunkBytes, layerStarts } = layout;
+  const base = { bytes, chunks: Math.ceil(bytes / chunkBytes), layerStarts: [...layerStarts], sizes };
+  const inMemory = fewestStages(spec, sizes, validator.memoryBytes - driverBytes([{ spec, sizes }]));
+  const onDisk = fewestStoredStages(spec, base, validator.storageBytes);
+  const count = inMemory && onDisk && Math.max(inMemory, onDisk);
+  return count !== undefined && count <= MAX_STAGES ? count : undefined;
+}
+
+function wholeMemory(spec: ModelSpec, layout: BaseLayout): number {
+  const { quantize, lora } = spec.architecture.pretrained ?? {};
+  const [matrices, head] = [matricesOf(layout), headOf(spec, layout)];
+  const loaded = (as: Quantization | undefined): number =>
+    sumOf(matrices, (matrix) => {
+      if (matrix !== head && EMBEDDING_TABLE.test(matrix.name)) return as === undefined ? matrix.bytes : 0;
+      const format = formatOf(matrix, TRANSPOSED.test(matrix.name), as);
+      return format === undefined ? float32Bytes(matrix) : memoryBytesOf(format, head !== undefined);
+    });
+  if (lora === undefined) return memoryFor(loaded(quantize));
+  // Training and serving map the same files in float32. Quantized weights are served from a packed copy.
+  const trained = quantize === undefined ? 0 : loaded(lora.quantizedBase === true ? quantize : undefined);
+  return memoryFor(loaded(quantize) + trained) + trainingMemory(matrices, lora, { freeBytes: 0 });
+}
+
+const diskBytesOf = ({ spec, pin, layout }: EstimateOptions, layers: WantedLayers): number =>
+  sumOf(Object.values(footprintOf(pin, layout, [spec], undefined, layers)), Number);
+
+const needOf = (memoryBytes: number, diskBytes: number): Need => ({
+  memoryBytes: Math.ceil(memoryBytes),
+  diskBytes: Math.ceil(diskBytes),
+  storageBytes: neededSize({ used: diskBytes, demands: [] }),
+});
