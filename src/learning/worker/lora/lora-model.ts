@@ -49,7 +49,7 @@ export class LoraModel<Example> implements Compiled {
   readonly runtime: string;
   readonly isConvolutional = false;
   readonly notes = [];
-  readonly clipping: ClippingTrainer | undefined;
+  readonly clipping?: ClippingTrainer;
   /** The numbers of tokens that were computed so far. */
   readonly tokens = { trained: 0, evaluated: 0 };
   /** The size of the fleet. */
@@ -70,9 +70,8 @@ export class LoraModel<Example> implements Compiled {
       return { name, shape, data: this.#weights.subarray(offset, offset + length) };
     });
     this.#optimizer = new AdamW(this.layout.size, options.settings, options.isExact);
-    this.clipping =
-      options.privacy &&
-      rowClipping({
+    if (options.privacy !== undefined)
+      this.clipping = rowClipping({
         ...options.privacy,
         gradients: (features, labels) => this.#gradients(features, labels),
         descend: (gradient, age, embeddingNorm) => this.#descend(gradient, 1, age, embeddingNorm),

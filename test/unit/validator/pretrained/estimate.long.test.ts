@@ -4,7 +4,7 @@ import { SHAPES, type ShapeName, tensorsOf } from '../../../../bench/large/shape
 import { findCondition, ModelSpec } from '../../../../src/api/index.ts';
 import { layoutOfHeaders } from '../../../../src/downloads/index.ts';
 import { elementsOf } from '../../../../src/graph/index.ts';
-import type { Model, ValidatorNode } from '../../../../src/operator/kinds.ts';
+import type { Model } from '../../../../src/operator/kinds.ts';
 import { stagesOf } from '../../../../src/operator/model/division.ts';
 import { inspectCheckpoint } from '../../../../src/pretrained/index.ts';
 import { estimateOf, layerSizesOf } from '../../../../src/validator/pretrained/estimate.ts';
@@ -57,7 +57,7 @@ describe('a model of 70 billion weights', async () => {
     const base = { cid: 'base', bytes, chunks: Math.ceil(bytes / chunkBytes), layerStarts, sizes };
     const model = { ...flock.models[0], status: { pretrained: { base } } } as unknown as Model;
     [flock.models, flock.shards] = [[model], []];
-    const node = { spec: { resources: { limits: { memory } }, storage: { size } } } as ValidatorNode;
+    const node = { spec: { resources: { limits: { memory } }, storage: { size } } };
     const stages = stagesOf({ model, models: [model], nodes: Array(validators).fill(node), shards: [] })!;
     for (const [index, layers] of stages.entries())
       flock.addShard(`llama-${index}`, 'llama', { index, of: stages.length, replicas: 1, layers });
