@@ -93,7 +93,7 @@ const PRETRAINED: Readonly<Record<string, Sample>> = {
   },
   'tokenSecretRef.name': { ...objectName, alongside: withHub },
   'tokenSecretRef.key': { valid: ['read'], nonsense: ['a/b', '..', 'stake.key'], alongside: withToken },
-  quantize: { valid: ['int8'], alongside: withHub },
+  quantize: { valid: ['int8', 'int4'], alongside: withHub },
   'lora.rank': { valid: [4], alongside: withHub },
   'lora.quantizedBase': { valid: [false], alongside: withChats },
   'lora.maxLength': { valid: [4096], alongside: withChats },
