@@ -10,8 +10,7 @@ import type { ClippingTrainer } from '../../runtime/trainer.ts';
 import type { Task } from '../../task/task.ts';
 import type { NamedTensor } from '../../types.ts';
 import { AdamW } from './adamw.ts';
-import type { PrivateLora } from './private-lora.ts';
-import { rowClipping } from './row-clipping.ts';
+import { type RowClippingOptions, rowClipping } from './row-clipping.ts';
 
 /**
  * A step of Adam moves an output of the head by up to its rate times the L1 norm of the embedding, which is 15 for one model and 600 for
@@ -35,7 +34,8 @@ export interface LoraModelOptions<Example> {
   readonly decaySteps: number | undefined;
   /** See Schedule.factor. Default: 1. */
   readonly rateFactor?: (age: number, validators: number) => number;
-  readonly privacy?: PrivateLora | undefined;
+  /** Present with `learning.privacy`. */
+  readonly privacy?: Pick<RowClippingOptions, 'headRows'> | undefined;
   /** Gives the first weights, and must be seeded equally on all validators. */
   readonly random: Random;
   /** Writes an existing adapter into the first weights. */

@@ -33,8 +33,8 @@ import { type EvaluationPlan, evaluationPlanOf } from './evaluation-plan.ts';
 import { LoraModel } from './lora-model.ts';
 import { loraOversight } from './lora-oversight.ts';
 import { decoderTables, encoderTables, type LoraTables } from './lora-tables.ts';
-import { privateLoraOf } from './private-lora.ts';
 import { trainThrough } from './remote-pipeline.ts';
+import { headRowsOf } from './row-clipping.ts';
 import { scheduleOf } from './schedule.ts';
 import { readTokens } from './token-rows.ts';
 
@@ -163,7 +163,9 @@ async function assemble<Example>(
       decaySteps: spec.learning.optimizer.decaySteps,
       rateFactor: schedule.factor,
       start: existing && lora && ((tensors) => copyAdapter(existing, tensors, lora)),
-      privacy: privateLoraOf(options, tables.shared, split.fitted),
+      privacy: spec.learning.privacy && {
+        headRows: workload.isGeneration ? undefined : headRowsOf(tables.shared, split.fitted),
+      },
       random: seeded(seedOf(uid)),
     });
     const ownNotes = tables.own?.notes;
@@ -192,11 +194,11 @@ async function assemble<Example>(
 }
 
 /** A worker that is silent for long counts as hung, and a step of a large model can take an hour. */
-function signOfLife({ log, model }: EngineOptions): () => void {
-  let last = performance.now();
+function signOfLife({ log, model, now = () => performance.now() }: EngineOptions): () => void {
+  let last = now();
   return () => {
-    if (performance.now() - last < SIGN_OF_LIFE_MS) return;
-    last = performance.now();
+    if (now() - last < SIGN_OF_LIFE_MS) return;
+    last = now();
     log?.('debug', 'still computing', { model: model.name });
   };
 }

@@ -48,7 +48,6 @@ describe('the sum of clipped gradients', () => {
         ),
       headRows: name === 'bert' ? { features: Float32Array.of(3), labels: Int32Array.of(0) } : undefined,
       descend: nothing,
-      onProgress: nothing,
     });
     let sum = new Float64Array(parameters.reduce((all, { data }) => all + data.length, 0));
     for (const [at, row] of rows.entries())
@@ -76,7 +75,7 @@ describe('the sum of clipped gradients', () => {
   it.each([Number.NaN, Number.POSITIVE_INFINITY])('leaves out a row whose gradient has %d', (value) => {
     const gradients = () => ({ flat: Float32Array.of(1, value), weight: 1, embeddingNorm: 0 });
     const sum = Float64Array.of(3, 4);
-    const trainer = rowClipping({ gradients, headRows: undefined, descend: nothing, onProgress: nothing });
+    const trainer = rowClipping({ gradients, headRows: undefined, descend: nothing });
     trainer.addClipped(Float32Array.of(1), Int32Array.of(1), 1, sum);
     expect([...sum]).toEqual([3, 4]);
   });
@@ -179,10 +178,10 @@ describe('LoRA with learning.privacy', () => {
     }
   });
 
-  it('shows that it is alive within a long row', async () => {
+  it('shows that it is alive within a long step', async () => {
     const log = vi.fn();
-    let minutes = 0;
-    const engine = await start('llama', [LONG], { log, now: () => 60_000 * minutes++ });
+    let hours = 0;
+    const engine = await start('llama', OWN.slice(0, 3), { log, now: () => 3_600_000 * hours++ });
     log.mockClear();
     engine.update(1);
     expect(log.mock.calls.length).toBeGreaterThan(1);
