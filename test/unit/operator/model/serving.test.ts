@@ -230,6 +230,13 @@ describe('condition Improving', () => {
   });
 });
 
+it('the epochs are completed when all validators have ended them', () => {
+  expect(is(judge(model(), four({ hasEnded: true }, {})), 'Learning')).toBe('False Stuck');
+  const status = judge(model(), four({ ...servingBest, hasEnded: true }));
+  expect(whyPaused(model({}, status))).toBe('EpochsCompleted');
+  expect(modelEvents(undefined, status).filter(({ type }) => type === 'Warning')).toEqual([]);
+});
+
 it('Prometheus gets the test metrics, the served version and the plateau, until the Model is deleted', async () => {
   const metrics = operatorMetrics(new Registry());
   const series = async () =>
