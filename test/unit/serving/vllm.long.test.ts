@@ -11,7 +11,7 @@ import type { BaseState } from '../../../src/validator/pretrained/types.ts';
 import { patient } from '../../time-limits.ts';
 import { startSidecar } from '../../vllm/sidecar.ts';
 import { tinyFolder } from '../pretrained/recorded-encoders.ts';
-import { tinyModel } from '../serving/pretrained-stand.ts';
+import { tinyModel } from './pretrained-stand.ts';
 
 const cache = new PretrainedCache({ clock: systemClock, log: silent });
 afterAll(() => cache.close());
@@ -189,6 +189,7 @@ it('keeps the first base through a restart of the validator, until its Model is 
   expect(problem(QWEN)).toMatch(/that of Model llama.*validatorSelector/);
   world.models = [QWEN];
   await until(() => expect([problem(QWEN), list('bases')]).toEqual([undefined, ['qwen2']]));
+  await until(() => expect(seen('start')).toHaveLength(2));
   world.models = [];
   await tick();
   await until(() => expect(() => process.kill(seen('start')[1].pid, 0)).toThrow('ESRCH'));
