@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempDisposableSync } from 'node:fs';
+import { mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { availableParallelism, tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -84,6 +84,13 @@ function tokenRows(length: number): readonly (readonly number[])[] {
   return [...shuffle(starts, random)].slice(0, length).map((start) => all.slice(start, start + tokens + 1));
 }
 
+/** Several graphs map the same weights. The resident size counts them each time, but the kernel and a pod's limit do not. */
+function peakBytes(): number {
+  const sizes = readFileSync('/proc/self/smaps_rollup', 'utf8');
+  const kibibytes = (name: string): number => Number(new RegExp(`^${name}: +(\\d+)`, 'm').exec(sizes)?.[1]);
+  return 1024 * (process.resourceUsage().maxRSS - kibibytes('Rss') + kibibytes('Pss'));
+}
+
 const rows = tokenRows(count('held-out') + steps);
 const [heldOut, training] = [rows.slice(0, -steps), rows.slice(-steps)];
 const lora = { rank: 8, targetModules: values.targets?.split(','), quantizedBase: base !== 'float32' };
@@ -100,7 +107,7 @@ for (const one of training) trainer.step(one);
 const [seconds, { user, system }] = [(performance.now() - began) / 1000, process.cpuUsage(usage)];
 const cpuSeconds = (user + system) / 1e6;
 const figures: Row<string>[] = [
-  row('memory_gb', (process.resourceUsage().maxRSS * 1024) / 1e9, 'GB', 'peak resident memory, with mapped files'),
+  row('memory_gb', peakBytes() / 1e9, 'GB', 'peak resident memory, with each mapped file once'),
   row('step_seconds', seconds / steps, 's', `${tokens} tokens, ${base}`),
   row('step_cpu_seconds', cpuSeconds / steps, 's', `threads: ${threads}`),
 ];

@@ -6,6 +6,7 @@ import { type ExternalTensor, ONNX_TYPES, type OnnxModel, type OnnxNode } from '
 import { elementsOf, FLOAT_BYTES, type StoredTensor } from '../stored-tensor.ts';
 import { after } from './after.ts';
 import { asFloat32, asHadamardInt8, asInt4, asInt8, asStored } from './converted-weights.ts';
+import { crossEntropy } from './cross-entropy.ts';
 import { Fragment, MICROSOFT } from './fragment.ts';
 import { int8Products } from './hadamard-int8.ts';
 import {
@@ -33,8 +34,12 @@ const isBackward = ({ backwardProducts }: Graph, { outputs: [y = ''] }: OnnxNode
 const isTransposed = (graph: Graph, node: OnnxNode): boolean =>
   (numberOf(node, 'transB') === 0) !== isBackward(graph, node);
 
-/** The operators of GraphBuilder that ONNX lacks. */
-const OWN_OPERATORS: Readonly<Record<string, typeof after>> = { PagedAttention: pagedAttention, After: after };
+/** The operators of GraphBuilder that are made of others here. */
+const OWN_OPERATORS: Readonly<Record<string, typeof after>> = {
+  PagedAttention: pagedAttention,
+  After: after,
+  SoftmaxCrossEntropyLoss: crossEntropy,
+};
 
 function formOf(
   graph: Graph,

@@ -4,19 +4,16 @@ import { Fragment } from '../onnxruntime/fragment.ts';
 /** Replaces the operators of the loss, which have no shaders. All logits would otherwise go to the CPU and back. */
 export function withShaders(node: OnnxNode, constants: Map<string, OnnxTensor>): readonly OnnxNode[] {
   const f = new Fragment(`${node.outputs[0]}`, constants);
-  if (node.op === 'SoftmaxCrossEntropyLoss') crossEntropy(f, node);
+  if (node.op === 'LogSoftmax') logSoftmax(f, node);
   else if (node.op === 'OneHot') oneHot(f, node);
   else return [node];
   return f.nodes;
 }
 
-function crossEntropy(f: Fragment, { inputs: [logits = '', labels = ''], outputs }: OnnxNode): void {
+function logSoftmax(f: Fragment, { inputs: [logits = ''], outputs }: OnnxNode): void {
   const shifted = f.op('Sub', [logits, f.op('ReduceMax', [logits, f.ints(1)])]);
   const total = f.op('ReduceSum', [f.op('Exp', [shifted]), f.ints(1)]);
-  const logProbabilities = f.op('Sub', [shifted, f.op('Log', [total])], { outputs: outputs.slice(1) });
-  const column = f.op('Reshape', [labels, f.ints(-1, 1)]);
-  const picked = f.op('GatherElements', [logProbabilities, column], { attributes: { axis: 1 } });
-  f.op('Neg', [f.op('Reshape', [picked, f.ints(-1)])], { outputs: outputs.slice(0, 1) });
+  f.op('Sub', [shifted, f.op('Log', [total])], { outputs });
 }
 
 function oneHot(f: Fragment, { inputs: [labels = '', classes = ''], outputs }: OnnxNode): void {

@@ -26,7 +26,9 @@ export function tokenLosses(
     const picked = g.gather(hidden, rows);
     const evaluated = g.crossEntropy(logits(picked), targets[at] as Value);
     const byPicked = gradientsOf(g, evaluated, weights[at] as Value, [picked]);
-    return { evaluated, losses: pieces === 1 ? evaluated : g.after(evaluated, byPicked), byPicked };
+    if (pieces === 1) return { evaluated, losses: evaluated, byPicked };
+    // Whichever of the two were left for later would keep the logits.
+    return { evaluated, losses: g.after(evaluated, byPicked), byPicked: byPicked.map((d) => g.after(d, [evaluated])) };
   });
   const joined = (key: 'evaluated' | 'losses'): Value => {
     const all = parts.map((part) => part[key]);

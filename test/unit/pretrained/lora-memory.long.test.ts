@@ -1,14 +1,17 @@
+import { execFile } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
-import { SHAPES, tensorsOf } from '../../../bench/large/shapes.ts';
+import { configOf, SHAPES, tensorsOf } from '../../../bench/large/shapes.ts';
 import { elementsOf, loadOnnxRuntime } from '../../../src/graph/index.ts';
 import {
   type AdapterNetwork,
   DECODER_FAMILIES,
   decoderNetwork,
   encoderNetwork,
+  encodeSafetensors,
   type LoadModelOptions,
   loadAdapterSession,
   openCheckpoint,
@@ -100,6 +103,24 @@ describe('a session with long and short rows', () => {
     session.gradients([...TEXTS, { tokens: new Int32Array(301), predicted: Int32Array.of(300) }], zeros);
     session.dispose();
     expect(seen).toEqual([300]);
+  });
+});
+
+describe('the memory of a step', () => {
+  it('is less than its scores or its logits, each of which has 192 MiB', async () => {
+    const shape = { hidden: 64, inner: 64, layers: 6, heads: 8, vocabulary: 49_152, isTied: true };
+    const tensors = tensorsOf(shape).map((one) => ({ ...one, data: new Float32Array(elementsOf(one.shape)) }));
+    const edits = {
+      'config.json': { ...configOf(shape), head_dim: 8 },
+      'model.safetensors': encodeSafetensors(tensors),
+    };
+    const script = fileURLToPath(new URL('lora-peak-worker.ts', import.meta.url));
+    const { stdout } = await promisify(execFile)(process.execPath, [
+      script,
+      await editedCheckpoint(cache, 'llama', edits),
+      cache,
+    ]);
+    expect(Number.parseFloat(stdout)).toBeLessThan(192);
   });
 });
 
