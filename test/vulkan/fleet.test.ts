@@ -1,4 +1,4 @@
-import { writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { parse, stringify } from 'yaml';
@@ -18,7 +18,10 @@ it.runIf(FULL)(
     const home = await Home.make();
     onTestFinished(() => home.remove());
     await using hub = await MockHub.start({ 'test/llama': tinyFolder('llama') });
-    const driver = faultyDriver(home.folder);
+    // A pod has a /tmp of its own.
+    const folder = await mkdtemp('/var/tmp/vulkan-');
+    onTestFinished(() => rm(folder, { recursive: true }));
+    const driver = faultyDriver(folder);
     const env = Object.entries({ ...(await vulkanEnv()), VK_DRIVER_FILES: driver.manifest }).map(([name, value]) => ({
       name,
       value,
