@@ -33,7 +33,7 @@ export function pretrainedStatus(world: Reported): PretrainedStatus | undefined 
 /** That of the smallest validator on which a stage fits, since pipelines are planned for that one. */
 const estimateOf = (reports: readonly RecentReport[]): PretrainedStatus['estimate'] =>
   reports
-    .flatMap(({ report }) => report.pretrained?.estimate ?? [])
+    .flatMap(({ report }) => report.estimate ?? [])
     .toSorted((a, b) => (a.stages ?? 0) - (b.stages ?? 0) || a.memoryBytes - b.memoryBytes)
     .at(-1);
 

@@ -57,7 +57,6 @@ const pretrained = z.object({
   pin: PretrainedPin.exactOptional(),
   download: z.object({ from: z.enum(['hub', 'claim', 'peers']), bytes: count, of: count }).exactOptional(),
   base: BaseVersion.exactOptional(),
-  estimate: SizeEstimate.exactOptional(),
   chat: z.literal(true).exactOptional(),
 });
 
@@ -111,6 +110,7 @@ const report = z.object({
         pinned: version.exactOptional(),
         serves: z.union([cidText, z.literal('training')]).exactOptional(),
         load: z.object({ isLoaded: z.boolean(), open: count, isFull: z.boolean() }).exactOptional(),
+        estimate: SizeEstimate.exactOptional(),
         pretrained: pretrained.exactOptional(),
         stages: z
           .array(LayerRange.extend({ sessions: count, milliseconds: z.number().min(0).exactOptional() }))

@@ -51,8 +51,6 @@ export interface PretrainedReport {
   readonly base?: BaseVersion;
   /** Present if those files have a chat template. */
   readonly chat?: true;
-  /** Present once it has read the headers of the weights. The stages are those for validators of its own size. */
-  readonly estimate?: SizeEstimate;
 }
 
 /** A stage of a pipeline that the sender has loaded. */
@@ -114,6 +112,8 @@ export interface ModelReport {
     readonly isFull: boolean;
   };
   readonly pretrained?: PretrainedReport;
+  /** Present once it has read the headers of a pretrained model. The stages are those for validators of its own size. */
+  readonly estimate?: SizeEstimate;
   /** Present for a model with a pipeline. */
   readonly stages?: readonly StageReport[];
   /** Present while it can train a model with `learning.privacy`. */

@@ -17,7 +17,6 @@ import { GrantedUses, type IsComputed } from './granted-uses.ts';
 import { HeldBase } from './held-base.ts';
 import { OwnShare } from './own-share.ts';
 import { keyOf, PretrainedModel, type PretrainedModelOptions } from './pretrained-model.ts';
-import { reportedEstimate } from './reported-estimate.ts';
 import { StoredBase } from './stored-base.ts';
 import type { BaseSource, BaseState } from './types.ts';
 
@@ -27,7 +26,7 @@ export interface BasesOptions
   extends Pick<ValidatorContext, 'overlay' | 'roster' | 'neighbours' | 'world' | 'log'>,
     Pick<BaseContext, 'store' | 'fetcher' | 'ask' | 'onReceived' | 'onChange'>,
     Pick<PretrainedModelOptions, 'source'> {
-  readonly volume: Pick<Volume, 'size' | 'measure' | 'budget' | 'limitChunks'>;
+  readonly volume: Pick<Volume, 'measure' | 'budget' | 'limitChunks'>;
   /** Has a folder for the files of each pin. */
   readonly folders: string;
   /** Has a folder for the converted weights of each pin. */
@@ -125,12 +124,10 @@ export class Bases implements BaseSource {
     const { verified, download } = running?.stored ?? {};
     // The stages of a pipeline are planned from the base, so it is reported only with the sizes of its layers.
     const sizes = model.spec.pipeline === undefined ? {} : entry?.sizes && { sizes: entry.sizes };
-    const estimate = reportedEstimate(model, running?.stored.room.layout, this.#options);
     const pretrained: PretrainedReport =
       model.pin === undefined
         ? { ...(entry?.found && { pin: entry.found }) }
         : {
-            ...(estimate && { estimate }),
             ...(download && { download }),
             ...(verified && sizes && { base: { ...versionOf(verified), ...sizes } }),
             ...(entry?.canChat && { chat: true }),

@@ -48,8 +48,8 @@ function smallerThan(report: Report): Report | undefined {
       ),
     };
   }
-  if (models.some(({ pretrained }) => pretrained?.estimate !== undefined))
-    return { ...report, models: models.map(withoutEstimate) };
+  if (models.some(({ estimate }) => estimate !== undefined))
+    return { ...report, models: models.map(({ estimate, ...model }) => model) };
   if (held.length > models.length) return { ...report, held: held.slice(0, -1) };
   if (audits.length > MIN_AUDITS)
     return { ...report, audits: audits.slice(0, Math.max(MIN_AUDITS, audits.length >> 1)) };
@@ -92,11 +92,6 @@ function smallerThan(report: Report): Report | undefined {
   if (last === undefined) return undefined;
   const { pretrained, ...plain } = last;
   return { ...report, models: models.map((model) => (model === last ? plain : model)) };
-}
-
-function withoutEstimate(model: ModelReport): ModelReport {
-  const { estimate, ...pretrained } = model.pretrained ?? {};
-  return estimate === undefined ? model : { ...model, pretrained };
 }
 
 function withoutCommitment(report: Report, model: ModelReport | undefined): Report {

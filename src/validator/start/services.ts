@@ -5,6 +5,7 @@ import { localEngine, pipelineEngine } from '../../inference/index.ts';
 import { buildAdapters } from '../adapters/build-adapters.ts';
 import { buildAudits } from '../audit/build-audits.ts';
 import { buildBackup } from '../backup/build-backup.ts';
+import { buildEstimates } from '../estimate/build-estimates.ts';
 import { evaluationService } from '../evaluation/evaluation-service.ts';
 import { buildEvidence } from '../evidence/build-evidence.ts';
 import { buildGateway, buildHttp } from '../http/build-servers.ts';
@@ -120,6 +121,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     curves: learning && curvesService(context, learning.curves),
     receipts,
     bases: basesService(bases),
+    estimates: buildEstimates(context, bases),
     adapters,
     voting,
     versions: versionsService(context, versions),

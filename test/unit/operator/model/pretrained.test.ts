@@ -231,7 +231,7 @@ it('is pinned by servers and ready without shards, but only in a network without
 
 it('gives the estimate of the smallest validator that a stage fits on, and keeps it while all are silent', () => {
   const sizes = { memoryBytes: 3, diskBytes: 4, storageBytes: 5 };
-  const said = [{ stages: 1 }, { stages: 3 }, {}].map((more) => ({ pretrained: { estimate: { ...sizes, ...more } } }));
+  const said = [{ stages: 1 }, { stages: 3 }, {}].map((more) => ({ estimate: { ...sizes, ...more } }));
   const status = judge(model({ pretrained: PIN }), said);
   expect(status.pretrained?.estimate).toEqual({ ...sizes, stages: 3 });
   expect(judge(model(status), [undefined]).pretrained).toEqual(status.pretrained);

@@ -12,8 +12,8 @@ import {
   stageBytes,
 } from '../../pipeline/index.ts';
 import { EMBEDDING_TABLE, memoryFor, type SizedFiles, trainingMemory } from '../../pretrained/index.ts';
+import { footprintOf } from '../pretrained/footprint.ts';
 import { neededSize } from '../volume/budget.ts';
-import { footprintOf } from './footprint.ts';
 
 const IN_LAYER = /[:.](?:layers?|blocks?|h)\.\d{1,3}\./;
 /** GPT-2 stores its matrices with one row for each input. */

@@ -7,10 +7,10 @@ import { elementsOf } from '../../../../src/graph/index.ts';
 import type { Model } from '../../../../src/operator/kinds.ts';
 import { stagesOf } from '../../../../src/operator/model/division.ts';
 import { inspectCheckpoint } from '../../../../src/pretrained/index.ts';
-import { estimateOf, layerSizesOf } from '../../../../src/validator/pretrained/estimate.ts';
+import { estimateOf, layerSizesOf } from '../../../../src/validator/estimate/estimate.ts';
 import { NOW } from '../../operator/cluster.ts';
 import { ShardFlock } from '../../operator/shard/flock.ts';
-import { heldBase, modelFolder } from './held.ts';
+import { heldBase, modelFolder } from '../pretrained/held.ts';
 
 const GIB = 2 ** 30;
 const validatorOf = (memory: number, storage: number) => ({ memoryBytes: memory * GIB, storageBytes: storage * GIB });

@@ -1,0 +1,29 @@
+import type { SizeEstimate } from '../../api/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
+import type { Bases } from '../pretrained/bases.ts';
+import type { Service } from '../service.ts';
+import type { ValidatorContext } from '../start/context.ts';
+import { estimateOf } from './estimate.ts';
+
+/** Reports what each pretrained model needs on this validator, as soon as the headers of its weights are read. */
+export function buildEstimates({ overlay, world, state }: ValidatorContext, bases: Pick<Bases, 'list'>): Service {
+  // Reports are frequent, and an estimate goes through all tensors for each stage.
+  const known = new WeakMap<CharterModel, { readonly key: string; readonly estimate: SizeEstimate }>();
+  return {
+    modelReport(model) {
+      const { spec, uid } = model;
+      const base =
+        spec.architecture.pretrained && bases.list().find(({ models }) => models.some((one) => one.uid === uid));
+      const layout = base?.stored.room.layout;
+      if (base === undefined || layout === undefined) return {};
+      const stages = overlay.charter?.placements.find((one) => one.model === uid && one.layers !== undefined)?.of;
+      const validator = { memoryBytes: world.memoryLimit, storageBytes: state.volume.size };
+      const [key, last] = [`${layout.bytes} ${validator.storageBytes} ${stages}`, known.get(model)];
+      const estimate =
+        last?.key === key ? last.estimate : estimateOf({ spec, pin: base.pin, layout, validator, stages });
+      known.set(model, { key, estimate });
+      // Headers can have any shapes, and peers would drop a whole report with such a number.
+      return Object.values(estimate).every(Number.isSafeInteger) ? { estimate } : {};
+    },
+  };
+}
