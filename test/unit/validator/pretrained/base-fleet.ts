@@ -32,6 +32,7 @@ export interface Peer {
 export interface Keeper extends Peer {
   readonly stored: StoredBase;
   readonly held: HeldBase;
+  readonly budget: Volume;
   readonly received: Record<'hub' | 'claim' | 'peers', number>;
   readonly stop: () => Promise<void>;
 }
@@ -84,9 +85,10 @@ export class BaseFleet {
     const cache = path.join(root, 'converted');
     const held = new HeldBase({ root, cache, pin: this.pin, store, disk: realDisk });
     const received = { hub: 0, claim: 0, peers: 0 };
+    const budget = await Volume.open(root, realDisk, store);
     const stored = new StoredBase({
       ...{ ...peer, key: KEY, held, cache },
-      room: new BaseRoom(KEY, await Volume.open(root, realDisk, store), []),
+      room: new BaseRoom(KEY, budget, []),
       ask: {
         share: async (name, _key, cursor) => this.#peers.get(name)?.share.after(cursor),
         chunk: async (name, cid) => this.#peers.get(name)?.store.get(cid),
@@ -112,7 +114,7 @@ export class BaseFleet {
       await store.close();
     };
     onTestFinished(stop);
-    return { ...peer, stored, held, received, stop };
+    return { ...peer, stored, held, budget, received, stop };
   }
 
   baseOf({ stored }: Keeper): Promise<KnownBase> {

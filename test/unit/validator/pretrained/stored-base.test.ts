@@ -1,6 +1,6 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { cidOf, DAG_CBOR, decodeManifest } from '../../../../src/chunks/index.ts';
 import {
   type BaseLayout,
@@ -15,6 +15,7 @@ import {
   type WantedLayers,
 } from '../../../../src/downloads/index.ts';
 import { encodeSafetensors, filesBytes } from '../../../../src/pretrained/index.ts';
+import { NO_FOOTPRINT } from '../../../../src/validator/volume/budget.ts';
 import { folder } from '../fixtures.ts';
 import { BaseFleet, type Keeper, type Peer, until } from './base-fleet.ts';
 
@@ -173,6 +174,30 @@ describe('a stage', () => {
     needs.push(STAGE);
     await until(() => keeper.stored.holds(STAGE));
     expect(keeper.received.peers).toBe(manifest.bytes);
+  });
+
+  it('waits for room while its validator stays a driver, and then takes what fits', async () => {
+    const { fleet, seed } = await stage(2);
+    fleet.named = (await seed(await fleet.join(1))).cid.toString();
+    const needs: WantedLayers[] = [[]];
+    const keeper = await fleet.start(0, needs);
+    const { stored, store, budget } = keeper;
+    await fleet.baseOf(keeper);
+    const demand = { kind: 'base', key: 'key', present: NO_FOOTPRINT, models: 1, isGranted: true } as const;
+    budget.addDemands(() => [{ ...demand, peak: { ...NO_FOOTPRINT, converted: stored.room.layers.length * 2 ** 20 } }]);
+    budget.size = 2 ** 20;
+    needs.push(STAGE);
+    expect([(await until(() => stored.problem)).reason, stored.holds([])]).toEqual(['VolumeFull', true]);
+
+    // Chunks that wait for other validators leave room for one.
+    const free = vi.spyOn(store, 'freeBytes').mockResolvedValueOnce(4096).mockResolvedValue(0);
+    budget.size = 2 ** 30;
+    await until(() => free.mock.calls.length > 2);
+    expect([chunksOn(keeper), stored.isCramped]).toEqual([[0, 1, 3, 4], false]);
+    fleet.now += 31_000;
+    expect(stored.isCramped).toBe(true);
+    await until(() => stored.holds(STAGE));
+    expect([stored.isCramped, stored.problem]).toEqual([false, undefined]);
   });
 
   it('does not trust a base that only a peer reports', async () => {
