@@ -33,6 +33,17 @@ export interface StageWorld {
 
 const sizesOf = ({ spec, base }: CharterModel): LayerSizes | undefined => spec.pipeline && base?.sizes;
 
+const placedOn = (charter: StageWorld['charter'], uid: string, self: string): readonly LayerRange[] =>
+  (charter?.placements ?? []).flatMap(({ model, holders, layers }) =>
+    model === uid && layers !== undefined && holders.includes(self) ? [layers] : [],
+  );
+
+/** The stages of a model that a validator runs. */
+export function stagesOn(charter: StageWorld['charter'], model: CharterModel, self: string): readonly LayerRange[] {
+  const sizes = sizesOf(model);
+  return sizes === undefined ? [] : [...ownStagesOf(model.spec, sizes), ...placedOn(charter, model.uid, self)];
+}
+
 export function planStages({ charter, self, baseOf, holds, memoryLimit }: StageWorld): StagePlan {
   const models = (charter?.models ?? []).flatMap((model) => {
     const sizes = sizesOf(model);
@@ -44,9 +55,7 @@ export function planStages({ charter, self, baseOf, holds, memoryLimit }: StageW
     const { uid, spec, sizes } = model;
     const base = baseOf(model);
     if (base === undefined) return [];
-    const ofShards = (charter?.placements ?? []).flatMap(({ model: of, holders, layers }) =>
-      of === uid && layers !== undefined && holders.includes(self) ? [layers] : [],
-    );
+    const ofShards = placedOn(charter, uid, self);
     // It concerns only drivers, so a change loads no stage again.
     const { hasPrefixCache: _, ...use } = useOf(model, base);
     const stageOf = (layers: LayerRange, isCounted: boolean) => {

@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
-import { type PretrainedPin, REASONS } from '../../api/index.ts';
+import { type LayerRange, type PretrainedPin, REASONS } from '../../api/index.ts';
 import { namesIn } from '../../disk/index.ts';
 import { versionOf, type WantedLayers } from '../../downloads/index.ts';
 import type { BaseModel } from '../../learning/index.ts';
@@ -11,7 +11,7 @@ import type { ValidatorContext } from '../start/context.ts';
 import type { Volume } from '../volume/volume.ts';
 import type { BaseContext } from './base-context.ts';
 import { otherBase, progressOf } from './base-messages.ts';
-import { leastOf, needsOf, unionOf } from './base-needs.ts';
+import { leastOf, unionOf } from './base-needs.ts';
 import { BaseRoom } from './base-room.ts';
 import { GrantedUses, type IsComputed } from './granted-uses.ts';
 import { HeldBase } from './held-base.ts';
@@ -27,6 +27,8 @@ export interface BasesOptions
     Pick<BaseContext, 'store' | 'fetcher' | 'ask' | 'onReceived' | 'onChange'>,
     Pick<PretrainedModelOptions, 'source'> {
   readonly volume: Pick<Volume, 'measure' | 'budget' | 'limitChunks'>;
+  /** The stages of a Model that run here. */
+  readonly stagesOf: (model: CharterModel) => readonly LayerRange[];
   /** Has a folder for the files of each pin. */
   readonly folders: string;
   /** Has a folder for the converted weights of each pin. */
@@ -274,8 +276,7 @@ export class Bases implements BaseSource {
   }
 
   #needsOf(model: CharterModel): readonly WantedLayers[] {
-    const { charter, peerId } = this.#options.overlay;
-    return needsOf(model, charter?.placements ?? [], peerId);
+    return [leastOf(model), ...this.#options.stagesOf(model).map((layers) => [layers])];
   }
 
   #naming(key: string): readonly PretrainedModel[] {

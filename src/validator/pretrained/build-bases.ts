@@ -3,19 +3,18 @@ import { grantsOf, hubFetcher } from '../../downloads/index.ts';
 import type { HubFetch } from '../../pretrained/index.ts';
 import { isForVllm } from '../duties.ts';
 import { reachOf } from '../model-limits.ts';
-import type { Chunks } from '../replicas/build-chunks.ts';
 import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { Demand } from '../volume/budget.ts';
 import { answerBasePeers, basePeers } from './base-peers.ts';
-import { Bases, type SharedBase } from './bases.ts';
+import { Bases, type BasesOptions, type SharedBase } from './bases.ts';
 import { keyOf } from './pretrained-model.ts';
 import { limitedSourceOf, sourceOf } from './sources.ts';
 
 /** @param onChange others wait for the next report */
 export function buildBases(
   { options, state, overlay, roster, topology, neighbours, limitsOf, metrics, world, log }: ValidatorContext,
-  { fetcher }: Pick<Chunks, 'fetcher'>,
+  { fetcher, stagesOf }: Pick<BasesOptions, 'fetcher' | 'stagesOf'>,
   onChange: () => void,
   opened: AsyncDisposableStack,
 ): Bases {
@@ -43,6 +42,7 @@ export function buildBases(
     log,
     store: state.chunks,
     fetcher,
+    stagesOf,
     ask: basePeers(overlay),
     volume,
     folders,

@@ -18,7 +18,8 @@ import { buildSeatReports } from '../joint/seat-reports.ts';
 import { buildLearning, curvesService, type Learning } from '../learn/build-learning.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import { buildPipelines } from '../pipeline/build-pipelines.ts';
-import type { Bases } from '../pretrained/bases.ts';
+import { stagesOn } from '../pipeline/stage-plan.ts';
+import type { Bases, BasesOptions } from '../pretrained/bases.ts';
 import { basesService, buildBases } from '../pretrained/build-bases.ts';
 import { buildPrivacy } from '../privacy/build-privacy.ts';
 import { buildReceipts, type Receipts } from '../receipts/build-receipts.ts';
@@ -71,8 +72,10 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
   const alone = oneOwner(roster, neighbours);
   const voting = role.votes ? buildVoting(context, () => versions, opened) : undefined;
   const chunks = buildChunks(context, { versions: () => versions, bases: () => bases, services, onNews }, opened);
+  const stagesOf: BasesOptions['stagesOf'] = (model) =>
+    stagesOn(context.overlay.charter, model, context.overlay.peerId);
   const joint: Joint = buildJoint(context, chunks.holdings, (uid, age) => versions.advanceSeat(uid, age));
-  const bases: Bases = buildBases(context, chunks, onNews, opened);
+  const bases: Bases = buildBases(context, { ...chunks, stagesOf }, onNews, opened);
   const adapters = buildAdapters(context, bases, onNews, opened);
   const versions: Versions = buildVersions(context, chunks, { voting, task: tasks.get, services, onCertified });
   const core = { services, tasks, chunks, bases, versions, stored: versions.stored, onNews };
