@@ -5,9 +5,11 @@ import { describe, expect, it } from 'vitest';
 import { DamagedChunkError, indexPathOf } from '../../../../src/disk/index.ts';
 import { baseFile, wantedChunks } from '../../../../src/downloads/index.ts';
 import { loadOnnxRuntime, readFloats } from '../../../../src/graph/index.ts';
+import { loadOptionsOf } from '../../../../src/learning/runtime/executor.ts';
 import { loadDecoder, loadStage, openCheckpoint, openDecoder } from '../../../../src/pretrained/index.ts';
 import { HeldBase } from '../../../../src/validator/pretrained/held-base.ts';
 import { FULL } from '../../../full-form.ts';
+import { onExact } from '../../graph/executors.ts';
 import { folder } from '../fixtures.ts';
 import { bytesUnder, flipByte, heldBase, modelFolder, WEIGHTS } from './held.ts';
 
@@ -36,6 +38,19 @@ describe('a base with all layers', () => {
         expect(await logitsOf(held.files, cache, quantize)).toEqual(await logitsOf(source, await folder(), quantize));
     },
   );
+
+  it('gives the logits of the files in exact arithmetic, which checks what it has loaded', async () => {
+    const { hold, held, cache, pin } = await heldBase(LLAMA);
+    await hold();
+    const logits = [];
+    for (const files of [held.files, LLAMA]) {
+      const options = loadOptionsOf(await onExact(), { cid: '', folder: files, cache, files: pin.files });
+      const decoder = await loadDecoder(await openDecoder(await openCheckpoint(files)), options);
+      logits.push(decoder.step([{ cache: decoder.newCache(), tokens: [9, 200, 5], logits: 1 }]));
+      decoder.dispose();
+    }
+    expect(logits[0]).toEqual(logits[1]);
+  });
 
   it('needs no converted copy in float32, and still has every chunk for its peers', async () => {
     const { hold, held, cache, store, base, chunks } = await heldBase(GPT2);
