@@ -26,17 +26,23 @@ export interface ReadChunksOptions {
 
 /**
  * Downloads chunks of a base, unchecked. They come in the order of the files, which needs the fewest requests.
+ * @param spare where the caller puts chunks that it no longer uses. Their memory is used again
  * @throws PretrainedError, or the signal's reason
  */
 export async function* readChunks(
   indexes: readonly number[],
   options: ReadChunksOptions,
+  spare: Uint8Array[] = [],
 ): AsyncIterable<readonly [index: number, bytes: Uint8Array]> {
   const extents = extentsOf(options.layout);
   const chunks = indexes.map((index): Chunk => [index, extents[index] ?? []]);
   const waiting = new Map<number, { readonly bytes: Uint8Array; missing: number }>();
+  const zeros = (length: number): Uint8Array => {
+    const used = spare.pop();
+    return used?.length === length ? used.fill(0) : new Uint8Array(length);
+  };
   const begin = (all: readonly Extent[] = []) => ({
-    bytes: new Uint8Array(lengthOf(all)),
+    bytes: zeros(lengthOf(all)),
     missing: lengthOf(all.filter(({ path }) => path !== undefined)),
   });
   for (const range of batchesOf(chunks, options.layout.chunkBytes).flatMap(rangesOf)) {

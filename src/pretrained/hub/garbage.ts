@@ -2,9 +2,12 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 const COLLECT_BYTES = 2 * 1024 * 1024;
+/** A transfer has ended after this long without garbage. */
+const QUIET_MS = 5_000;
 
 let collect: ((options: { readonly type: 'minor' }) => void) | undefined;
 let waitingBytes = 0;
+let quiet: NodeJS.Timeout | undefined;
 
 /**
  * Notes that a buffer from a stream is no longer used, and collects young garbage after a few of them. Buffers are outside the heap,
@@ -20,4 +23,15 @@ export function noteGarbage(bytes: number): void {
     collect = runInNewContext('gc') as typeof collect;
   }
   collect?.({ type: 'minor' });
+  widenHeap();
+}
+
+/** Chunks that are under way survive, and count against the limit of the heap. So that is raised for as long as a transfer lasts. */
+function widenHeap(): void {
+  if (quiet === undefined) setFlagsFromString('--heap-growing-percent=100');
+  clearTimeout(quiet);
+  quiet = setTimeout(() => {
+    quiet = undefined;
+    setFlagsFromString('--heap-growing-percent=0');
+  }, QUIET_MS).unref();
 }

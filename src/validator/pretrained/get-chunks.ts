@@ -6,16 +6,21 @@ import type { Attempts, BaseContext } from './base-context.ts';
 /** Chunks that are being written while the next one arrives. */
 const WRITERS = 3;
 
-/** Downloads chunks from the hub or the claim. When it ends, no `put` is running. @throws PretrainedError, or what `put` throws */
+/**
+ * Downloads chunks from the hub or the claim. When it ends, no `put` is running.
+ * @param put must not keep the bytes
+ * @throws PretrainedError, or what `put` throws
+ */
 export async function downloadChunks(
   indexes: readonly number[],
   options: ReadChunksOptions,
   put: (index: number, bytes: Uint8Array) => Promise<void>,
 ): Promise<void> {
   const writing: Promise<void>[] = [];
+  const spare: Uint8Array[] = [];
   try {
-    for await (const [index, bytes] of readChunks(indexes, options)) {
-      const written = put(index, bytes);
+    for await (const [index, bytes] of readChunks(indexes, options, spare)) {
+      const written = put(index, bytes).then(() => void spare.push(bytes));
       written.catch(() => undefined); // thrown in its turn
       if (writing.push(written) > WRITERS) await writing.shift();
     }
