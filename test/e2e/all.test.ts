@@ -38,7 +38,7 @@ sideBySide(function theFleet() {
 }, badInput);
 operatorAway();
 removal();
-if (FULL) streams();
+streams();
 byzantine();
 if (FULL) sideBySide(pipeline, trialChain);
 byHand();
