@@ -45,7 +45,7 @@ export async function holder(given?: string) {
   let now = 0;
   const blocks = await ChunkStore.open(folder, { cacheBytes: 0, inlineHashBytesPerSecond: 2 ** 40 });
   await blocks.verified;
-  const volume = await Volume.open(folder, realDisk, { usedBytes: 0, allocatedBytes: 0, maxBytes: 0 });
+  const volume = await Volume.open(folder, realDisk, { usedBytes: 0, linkedBytes: 0, allocatedBytes: 0, maxBytes: 0 });
   const retention = await Retention.open(path.join(folder, 'whole'), { disk: realDisk, monotonic: () => now }, silent);
   const store = new UploadStore({ blocks, volume, retention });
   const peers: Pick<UploadStore, 'readShared'>[] = [];
