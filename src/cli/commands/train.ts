@@ -1,3 +1,4 @@
+import { totalmem } from 'node:os';
 import { heldOutWarnings, type Model, type ModelEvaluation } from '../../api/index.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
 import { listedKinds, listFleets, listNetworks } from '../../client/cluster/list.ts';
@@ -63,8 +64,7 @@ export async function train(flags: TrainFlags, io: Io): Promise<void> {
 async function printModel(settings: Settings, io: Io): Promise<void> {
   const { found, packed, isPretrained } = await prepare(settings, undefined, io);
   const model = newModel(found, packed.source, settings);
-  const isOffline = /^(1|true|yes|on)$/i.test(io.env.HF_HUB_OFFLINE ?? '');
-  if (isPretrained && !isOffline) await (await import('../train/needs.ts')).showNeeds(model.spec, io);
+  if (isPretrained) await (await import('../train/needs.ts')).showNeeds(model.spec, io);
   const send = [
     'murmur train',
     quoted(packed.source.file),
@@ -128,12 +128,18 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
     ...(await listFleets(client, namespace, io.signal)),
     networks: await listNetworks(client, namespace, io.signal),
   };
+  const needs =
+    cluster.isOwn && earlier === undefined && settings.base !== undefined
+      ? await (await import('../train/needs.ts')).needsOf(newModel(found, packed.source, settings).spec, io)
+      : undefined;
   const { network, validators, fleet } = chooseFleet(listed, {
     network: earlier?.spec.network ?? settings.network,
     replicas: earlier?.spec.shards.replicas,
     bytes: packed.bytes,
     isOwnCluster: cluster.isOwn,
     isPretrained,
+    needs,
+    machineBytes: totalmem(),
   });
   if (earlier !== undefined) checkEpochs(earlier, packed.source.cid, settings);
   const how = earlier && continuation(earlier, found, await servedInputs(connection, earlier, io));

@@ -1,5 +1,5 @@
 /** Chooses the validators that train a Model. Pure. */
-import { API_VERSION, DEFAULT_NETWORK, isServer, type ValidatorNode } from '../../api/index.ts';
+import { API_VERSION, DEFAULT_NETWORK, isServer, type SizeEstimate, type ValidatorNode } from '../../api/index.ts';
 import { parseQuantity } from '../../base/index.ts';
 import type { Listed } from '../../client/cluster/list.ts';
 import { failed, usageError } from '../../client/errors.ts';
@@ -22,7 +22,16 @@ export interface FleetOptions {
   readonly isOwnCluster: boolean;
   /** For a new fleet. */
   readonly replicas?: number | undefined;
+  readonly needs?: Needs | undefined;
+  /** The memory that the validators of a new fleet share. */
+  readonly machineBytes?: number;
 }
+
+/** Those of a base that the user has chosen. */
+type Needs = Pick<SizeEstimate, 'memoryBytes' | 'storageBytes'>;
+const NO_NEEDS: Needs = { memoryBytes: 0, storageBytes: 0 };
+
+const inGibibytes = (bytes: number): string => `${Math.ceil(bytes / mebibyte / 1024)}Gi`;
 
 export interface FleetChoice {
   readonly network: string;
@@ -36,10 +45,12 @@ export const newFleet = ({
   name,
   network,
   replicas,
+  needs = NO_NEEDS,
 }: {
   readonly name: string;
   readonly network: string;
   readonly replicas: number;
+  readonly needs?: Needs;
 }): ManifestObject => ({
   apiVersion: API_VERSION,
   kind: 'ValidatorFleet',
@@ -49,8 +60,10 @@ export const newFleet = ({
     template: {
       spec: {
         network,
-        resources: { limits: { memory: NEW_VALIDATOR.memory } },
-        storage: { size: NEW_VALIDATOR.storage },
+        resources: {
+          limits: { memory: inGibibytes(Math.max(parseQuantity(NEW_VALIDATOR.memory), needs.memoryBytes)) },
+        },
+        storage: { size: inGibibytes(parseQuantity(NEW_VALIDATOR.storage) + needs.storageBytes) },
       },
     },
   },
@@ -58,7 +71,8 @@ export const newFleet = ({
 
 /** @throws CommandError if the user has to choose a network, or to provide validators */
 export function chooseFleet({ fleets, nodes, networks = [] }: Listed, options: FleetOptions): FleetChoice {
-  const { isOwnCluster, replicas = REPLICAS } = options;
+  const { isOwnCluster, needs = NO_NEEDS, machineBytes = Number.POSITIVE_INFINITY } = options;
+  const { replicas = REPLICAS * needs.memoryBytes > machineBytes ? 1 : REPLICAS } = options;
   // The validators of a new fleet may not exist yet.
   const specs = [
     ...fleets.flatMap(({ spec }) => Array.from({ length: spec.replicas }, () => spec.template.spec)),
@@ -88,19 +102,25 @@ export function chooseFleet({ fleets, nodes, networks = [] }: Listed, options: F
       `Start it: kubectl scale vf ${stopped} --replicas ${replicas}`,
     );
   if (isOwnCluster && !fleets.some(({ metadata }) => metadata.name === name))
-    return { network, validators: replicas, fleet: newFleet({ name, network, replicas }) };
+    return { network, validators: replicas, fleet: newFleet({ name, network, replicas, needs }) };
   throw failed(
     `This namespace has no validators${options.network === undefined ? '' : ` in network ${network}`}.`,
     'Apply a ValidatorFleet, choose another --namespace or --network, or train on this machine with --embedded.',
   );
 }
 
-/** An estimate for the default models. Half of a small volume is its reserve, and a new export arrives beside the old one. */
+/** Without `needs`, an estimate for the default models. Half of a small volume is its reserve, and a new export arrives beside the old one. */
 function hasRoom(
   { storage, resources }: Pick<ValidatorNode['spec'], 'storage' | 'resources'>,
-  { bytes, isPretrained }: FleetOptions,
+  { bytes, isPretrained, needs = NO_NEEDS }: FleetOptions,
 ): boolean {
   const { memory } = resources.limits;
-  const hasMemory = !isPretrained || memory === undefined || parseQuantity(String(memory)) >= 3072 * mebibyte;
-  return hasMemory && parseQuantity(storage.size) >= 2.5 * bytes + (isPretrained ? 2048 : 96) * mebibyte;
+  const hasMemory =
+    !isPretrained ||
+    memory === undefined ||
+    parseQuantity(String(memory)) >= Math.max(3072 * mebibyte, needs.memoryBytes);
+  return (
+    hasMemory &&
+    parseQuantity(storage.size) >= 2.5 * bytes + Math.max((isPretrained ? 2048 : 96) * mebibyte, needs.storageBytes)
+  );
 }

@@ -1,4 +1,4 @@
-/** What `train --dry-run` says about the size of a pretrained model. Only the list of its files and their headers are read. */
+/** The size of a pretrained model, for `train --dry-run` and for a new fleet. Only the list of its files and their headers are read. */
 import { conflictsOf, ModelSpec, type SizeEstimate } from '../../api/index.ts';
 import { parseQuantity, systemClock } from '../../base/index.ts';
 import { reasonOf } from '../../client/errors.ts';
@@ -15,13 +15,24 @@ import { detail } from './steps.ts';
 /** For the list of files, and for each header. */
 const HUB_TIMEOUT_MS = 20_000;
 
+const { memory, storage } = NEW_VALIDATOR;
+const validator = { memoryBytes: parseQuantity(memory), storageBytes: parseQuantity(storage) };
+const isOffline = ({ env }: Io): boolean => /^(1|true|yes|on)$/i.test(env.HF_HUB_OFFLINE ?? '');
+
+/** Undefined if the hub does not say. The validators then report why. */
+export async function needsOf(written: unknown, io: Io): Promise<SizeEstimate | undefined> {
+  if (isOffline(io)) return undefined;
+  const spec = ModelSpec.parse(written);
+  const base = await readHeaders(spec, io);
+  return typeof base === 'string' ? undefined : estimateOf({ ...base, spec, validator });
+}
+
 /** A hub that does not answer is only noted, since the Model is valid without it. */
 export async function showNeeds(written: unknown, io: Io): Promise<void> {
+  if (isOffline(io)) return;
   const spec = ModelSpec.parse(written);
   const base = await readHeaders(spec, io);
   if (typeof base === 'string') return detail('size', `not known: ${printable(base)}`, io);
-  const { memory, storage } = NEW_VALIDATOR;
-  const validator = { memoryBytes: parseQuantity(memory), storageBytes: parseQuantity(storage) };
   const estimate = estimateOf({ ...base, spec, validator });
   const { memoryBytes, diskBytes, storageBytes } = estimate;
   detail('download', bytes(filesBytes(base.pin)), io);

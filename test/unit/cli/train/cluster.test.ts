@@ -171,3 +171,14 @@ describe('the fleet', () => {
     expect(() => chooseFleet({ ...listed, fleets: [] }, { ...options, isOwnCluster: false })).toThrow('no validators');
   });
 });
+
+it.each([
+  [32, 2],
+  [16, 1],
+])('sizes a new fleet for a large base, which with %i GiB of memory has %i validators', (gibibytes, replicas) => {
+  const needs = { memoryBytes: 11.7 * 2 ** 30, storageBytes: 22 * 2 ** 30 };
+  const options = { bytes: 1, isPretrained: true, isOwnCluster: true, needs, machineBytes: gibibytes * 2 ** 30 };
+  expect(chooseFleet({ fleets: [fleet(3, 3)], nodes: [], models: [], shards: [] }, options).fleet).toMatchObject({
+    spec: { replicas, template: { spec: { resources: { limits: { memory: '12Gi' } }, storage: { size: '34Gi' } } } },
+  });
+});
