@@ -79,7 +79,7 @@ export class StoredBase {
 
   /** The blocks that must not be deleted; undefined while that is not known. */
   neededBlocks(): readonly string[] | undefined {
-    if (!this.#isLoaded && this.problem === undefined) return undefined;
+    if (!this.#isLoaded) return undefined;
     if (this.saved === undefined) return this.#search.blocks;
     const { cid, manifest, layout } = this.saved;
     const needs = this.#context.needs();
@@ -117,12 +117,12 @@ export class StoredBase {
 
   async #find(signal: AbortSignal): Promise<KnownBase> {
     const { held, cache, needs } = this.#context;
-    checkPin(held.pin);
     const saved = await held.saved();
     await removeUnfinished(cache);
     if (saved === undefined) {
       await this.share.load();
       this.#isLoaded = true;
+      checkPin(held.pin);
       const base = await this.#search.find(signal);
       this.room.keep(base.layout, this.room.layers);
       this.#attempts.reset();

@@ -132,7 +132,7 @@ export class BaseReplicas {
 
   /** The chunks that are placed here, and those that stay if they are here. */
   #plan({ stored, models }: SharedBase, { cid, manifest, layout }: KnownBase) {
-    const { self, charter, neighbours } = this.#options;
+    const { self, charter, neighbours, peers } = this.#options;
     const version: PlacedVersion = {
       model: models.map(({ uid }) => uid),
       cid: cid.toString(),
@@ -142,7 +142,9 @@ export class BaseReplicas {
     };
     const held = (peer: string) => neighbours.map(peer, version.cid, version.chunks);
     const assigned = assignedChunks(charter(), version, self);
-    const forOthers = stored.isCramped ? [] : notYetElsewhere(charter(), version, self, held);
+    // Even a full volume keeps the only copy, since the hub may be gone.
+    const mayGo = (index: number): boolean => stored.isCramped && peers().some((peer) => held(peer)?.has(index));
+    const forOthers = [...notYetElsewhere(charter(), version, self, held)].filter((index) => !mayGo(index));
     return { assigned, kept: new Set([...assigned, ...forOthers]) };
   }
 }
