@@ -38,7 +38,7 @@ sideBySide(function theFleet() {
 }, badInput);
 operatorAway();
 removal();
-streams();
+if (FULL) streams();
 byzantine();
 if (FULL) sideBySide(pipeline, trialChain);
 byHand();

@@ -45,6 +45,7 @@ describe('the image with native TensorFlow', () => {
     const mounts = {
       src: '/app/src',
       test: '/app/test',
+      bench: '/app/bench',
       'vitest.config.ts': '/app/vitest.config.ts',
       node_modules: '/node_modules',
     };

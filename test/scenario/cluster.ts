@@ -167,7 +167,7 @@ export async function eventually<T>(
 /** A free node port. They are below the ports that the system hands out. */
 export async function freePort(from: number): Promise<number> {
   for (;;) {
-    const port = from + Math.floor(Math.random() * 1000);
+    const port = from + Math.floor(Math.random() * Math.min(1000, 32_768 - from));
     if (await isFree(port)) return port;
   }
 }

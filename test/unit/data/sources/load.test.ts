@@ -5,7 +5,7 @@ import { mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promise
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { ModelData } from '../../../../src/api/index.ts';
 import { DataError } from '../../../../src/data/errors.ts';
 import { diskSource } from '../../../../src/data/files/byte-source.ts';
@@ -248,13 +248,15 @@ describe('loadData', () => {
   });
 
   it('loads a file that arrives slowly', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    using _ = { [Symbol.dispose]: () => vi.useRealTimers() };
     const part = Buffer.alloc(64 * 1024);
     const slow: FetchLike = async () => ({
       ok: true,
       status: 200,
       body: (async function* () {
         for (let i = 0; i < 8; i++) {
-          await new Promise((resolve) => setTimeout(resolve, 10));
+          await vi.advanceTimersByTimeAsync(10);
           yield part;
         }
       })(),

@@ -21,6 +21,7 @@ const revisionOf = (fleet: ValidatorFleet, image = SETTING.image): Revision => (
 
 /** Another value than the default for every field of a template. */
 const CHANGES: Readonly<Record<string, unknown>> = {
+  vllm: { resources: { gpu: { count: 1 } } },
   image: 'murmuration:other',
   imagePullPolicy: 'Always',
   imagePullSecrets: [{ name: 'registry' }],
