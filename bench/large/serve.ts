@@ -1,4 +1,4 @@
-import { ModelShard } from '../../src/operator/kinds.ts';
+import { Model, ModelShard } from '../../src/operator/kinds.ts';
 import { median, type Row, row } from '../figures.ts';
 import { measure } from '../generation/workloads.ts';
 import { NAME, post } from '../models/stage.ts';
@@ -31,8 +31,11 @@ export async function firstAnswer(
     ...(copies === undefined ? {} : { pipeline: { stages: stages ?? 'auto' } }),
   });
   await complete(await fleet.urlOf(0), signal);
+  const estimate = (await fleet.home.find(Model, NAME))?.status?.pretrained?.estimate;
   return [
     row('first answer', secondsSince(start), 's', ''),
+    row('estimated memory', (estimate?.memoryBytes ?? Number.NaN) / 1e9, 'GB', ''),
+    row('estimated disk', (estimate?.diskBytes ?? Number.NaN) / 1e9, 'GB', ''),
     row('sent by the hub', (hub.sentBytes() - sent) / 1e9, 'GB', ''),
     ...(copies === undefined ? [] : [row('stages', (await shardsOf(fleet)).length, '', '')]),
   ];
