@@ -1346,6 +1346,59 @@ spec:
                       description: "{}: validators train with exact arithmetic, and repeat a random sample of the updates that others claim. Default: no audits."
                       type: object
                       properties: {}
+                    workers:
+                      description: "Lets computers outside the fleet train. They see the weights and the training rows. Default: none."
+                      type: object
+                      properties:
+                        admit:
+                          type: string
+                          enum:
+                            - Invited
+                          description: "Who may work. Invited: those with a file of murmur worker invite."
+                        max:
+                          default: 16
+                          description: Number of workers that compute at the same time. Others wait.
+                          type: integer
+                          minimum: 1
+                          maximum: 256
+                          format: int32
+                        service:
+                          description: "Exposes the Service for workers. Default: only the cluster can reach it."
+                          type: object
+                          properties:
+                            type:
+                              type: string
+                              enum:
+                                - NodePort
+                                - LoadBalancer
+                              description: Type of the Service.
+                            nodePort:
+                              description: "Port on the nodes. Default: the cluster chooses one."
+                              type: integer
+                              minimum: 1
+                              maximum: 65535
+                              format: int32
+                            annotations:
+                              description: Annotations of the Service, such as settings of a load balancer.
+                              type: object
+                              additionalProperties:
+                                type: string
+                                maxLength: 16384
+                              maxProperties: 64
+                              x-kubernetes-validations:
+                                - rule: self.all(name, !name.startsWith('murmuration.dev/'))
+                                  message: "names must not begin with murmuration.dev/, which the operator alone sets: choose another name."
+                          required:
+                            - type
+                        address:
+                          description: "Where workers reach that Service. Default: the address of its load balancer."
+                          type: string
+                          maxLength: 260
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^([a-z0-9]([-a-z0-9.]*[a-z0-9])?|\[[0-9a-f:]+\]):([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$')
+                              message: learning.workers.address must be a host and a port in lower case, such as "fleet.example.org:30404".
+                      required:
+                        - admit
                     target:
                       description: Metric that every validator is to reach. Condition Converged is True once all have.
                       type: object
@@ -1833,6 +1886,24 @@ spec:
                 - rule: "!has(self.learning) || !has(self.learning.audit) || has(self.data)"
                   message: "learning.audit needs data, since it audits training: set data, or remove learning.audit."
                   fieldPath: .learning.audit
+                - rule: "!(has(self.learning) && has(self.learning.workers)) || (has(self.data))"
+                  message: "learning.workers needs data, since workers only train: set data, or remove it."
+                  fieldPath: .learning.workers
+                - rule: "!(has(self.learning) && has(self.learning.workers)) || !has(self.learning.strategy) || self.learning.strategy == 'gossip'"
+                  message: "learning.workers cannot be used with this strategy: set learning.strategy to gossip."
+                  fieldPath: .learning.workers
+                - rule: "!(has(self.learning) && has(self.learning.workers)) || !(has(self.data) && has(self.data.partition)) || self.data.partition != 'own'"
+                  message: "learning.workers cannot be used with data.partition: own, whose rows never leave their validator: remove one of them."
+                  fieldPath: .learning.workers
+                - rule: "!(has(self.learning) && has(self.learning.workers)) || !(has(self.data) && has(self.data.users))"
+                  message: "learning.workers cannot be used with data.users, since workers would see the rows of users: remove one of them."
+                  fieldPath: .learning.workers
+                - rule: "!(has(self.learning) && has(self.learning.workers)) || !(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.tokenSecretRef))"
+                  message: "learning.workers cannot be used with architecture.pretrained.tokenSecretRef, since workers would get a base that is not public: remove one of them."
+                  fieldPath: .learning.workers
+                - rule: "!(has(self.learning) && has(self.learning.workers)) || !(has(self.serving) && has(self.serving.version)) || self.serving.version != 'latest' || has(self.learning.earlyStopping) || (has(self.data) && has(self.data.split) && has(self.data.split.validationRows))"
+                  message: "learning.workers needs validation rows to check results: set serving.version to best, or set data.split.validationRows."
+                  fieldPath: .learning.workers
                 - rule: "!(has(self.serving) && has(self.serving.receipts) && self.serving.receipts == 'always') || !has(self.serving.version) || self.serving.version != 'latest'"
                   message: "serving.receipts always cannot be used with serving.version latest, since only certified versions give receipts: set serving.version to best."
                   fieldPath: .serving.receipts
@@ -1869,6 +1940,15 @@ spec:
                 - rule: "!((has(self.learning) && has(self.learning.validatorSelector)) && (has(self.pipeline)))"
                   message: "learning.validatorSelector cannot be used with pipeline, whose stages train on the holders of its shards: remove one of them."
                   fieldPath: .learning.validatorSelector
+                - rule: "!((has(self.learning) && has(self.learning.workers)) && (has(self.learning) && has(self.learning.privacy)))"
+                  message: "learning.workers cannot be used with learning.privacy, since workers see the rows: remove one of them."
+                  fieldPath: .learning.workers
+                - rule: "!((has(self.learning) && has(self.learning.workers)) && (has(self.learning) && has(self.learning.audit)))"
+                  message: "learning.workers cannot be used with learning.audit, since workers do not compute exactly: remove one of them."
+                  fieldPath: .learning.workers
+                - rule: "!((has(self.learning) && has(self.learning.workers)) && (has(self.pipeline)))"
+                  message: "learning.workers cannot be used with pipeline, since a worker needs the whole model: remove one of them."
+                  fieldPath: .learning.workers
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network

@@ -62,6 +62,7 @@ export { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type TargetState } fr
 export type { ModelUsers } from './model/users.ts';
 export { hasValidationRows, isPlateau, patienceOf } from './model/validation.ts';
 export { specWarnings } from './model/warnings.ts';
+export * from './model/workers.ts';
 export * from './model-shard.ts';
 export * from './names.ts';
 export * from './network.ts';

@@ -1,9 +1,10 @@
 import { z } from 'zod';
 import { ChainSpec, ChainStatus } from './chain.ts';
 import { ready, statusBase } from './conditions.ts';
-import { annotations, label, object, objectName, plainName } from './metadata.ts';
+import { address, service } from './exposure.ts';
+import { label, object, objectName, plainName } from './metadata.ts';
 import { statusMetrics } from './model/model.ts';
-import { immutable, integer, setCount, type Transition, text, withRules } from './rules.ts';
+import { immutable, setCount, type Transition, text, withRules } from './rules.ts';
 
 const MAX_OWNERS = 16;
 const MAX_SEATS = 3;
@@ -12,20 +13,8 @@ const MAX_AGREEMENTS_LENGTH = 512 * 1024;
 /** Number of pending agreements that a status lists. */
 export const MAX_PENDING = 16;
 
-const PORT = '([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])';
-const HOST_PORT = new RegExp(`^([a-z0-9]([-a-z0-9.]*[a-z0-9])?|\\[[0-9a-f:]+\\]):${PORT}$`);
-
-const address = (field: string) =>
-  text(HOST_PORT, 260, `${field} must be a host and a port in lower case, such as "seat.example.org:4003".`);
-
 const digest = (field: string) =>
   text(/^[0-9a-f]{64}$/, 64, `${field} must be digests of agreements: 64 lower-case hex digits.`);
-
-const service = z.object({
-  type: z.enum(['NodePort', 'LoadBalancer']).describe('Type of the Service.'),
-  nodePort: integer(1, 65_535).optional().describe('Port on the nodes. Default: the cluster chooses one.'),
-  annotations: annotations.optional().describe('Annotations of the Service, such as settings of a load balancer.'),
-});
 
 const seat = z.object({
   node: objectName('seats.node').describe('Name of a ValidatorNode of this network.'),

@@ -2,7 +2,7 @@
 // Imports nothing, so that `murmur --help` can use it without loading the kinds.
 
 /** Ports of a validator's pod. `blocks` listens on the pod's loopback address only; use port-forward to reach it. */
-export const PORTS = { p2p: 4001, lines: 4002, joint: 4003, http: 8080, blocks: 8081 } as const;
+export const PORTS = { p2p: 4001, lines: 4002, joint: 4003, workers: 4004, http: 8080, blocks: 8081 } as const;
 
 /** Folders that are mounted into the containers of a validator's pod. */
 export const MOUNTS = {

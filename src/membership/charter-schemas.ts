@@ -1,6 +1,15 @@
 import { CID } from 'multiformats/cid';
 import { z } from 'zod';
-import { BaseVersion, isAfter, LayerRange, PretrainedPin, readSpec, requiredAfter, setFieldsOf } from '../api/index.ts';
+import {
+  BaseVersion,
+  isAfter,
+  LayerRange,
+  MAX_WORKERS,
+  PretrainedPin,
+  readSpec,
+  requiredAfter,
+  setFieldsOf,
+} from '../api/index.ts';
 import { SETTLEMENT_MODEL } from './chain-charter.ts';
 import {
   type CharterModel,
@@ -95,6 +104,13 @@ const votingEntries = z
   .refine((entries) => entries.slice(0, -1).every(({ set }) => set !== ''), 'closes heights below open ones')
   .readonly();
 
+const worker = z.object({
+  peerId: peerIdText,
+  name: nameText.max(63),
+  notAfter: count,
+  dropped: z.literal(true).exactOptional(),
+});
+
 const keyDigest = z.string().regex(/^[0-9a-f]{64}$/);
 
 export const modelsSchema = z
@@ -120,6 +136,7 @@ export const modelsSchema = z
       voting: votingEntries.exactOptional(),
       lostAt: count.exactOptional(),
       factorsFrom: count.exactOptional(),
+      workers: z.array(worker).max(MAX_WORKERS).readonly().exactOptional(),
       privacy: z
         .object({
           terms: z.string().max(128),

@@ -95,6 +95,18 @@ export interface CharterModel {
   readonly factorsFrom?: number;
   /** Present if the spec has `learning.privacy`. */
   readonly privacy?: PrivacyLedger;
+  /** With `learning.workers`: those that this owner has invited. Absent if there are none. */
+  readonly workers?: readonly CharterWorker[];
+}
+
+/** A peer that may compute tasks of one model. It is no member. */
+export interface CharterWorker {
+  readonly peerId: string;
+  readonly name: string;
+  /** Unix seconds when the invitation ends. */
+  readonly notAfter: number;
+  /** Set once a host has reported that it dropped the worker. No host admits it again. */
+  readonly dropped?: true;
 }
 
 /** The spent steps of DP-SGD of this owner's validators. Steps are numbered from 0. */

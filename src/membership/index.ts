@@ -14,3 +14,4 @@ export * from './renewal.ts';
 export * from './schemas.ts';
 export * from './signed-charter.ts';
 export * from './voting.ts';
+export * from './worker-invitation.ts';

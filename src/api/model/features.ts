@@ -20,6 +20,7 @@ const features = {
   receipts: { title: 'receipts', path: 'serving.receipts', value: 'always' },
   pace: { title: 'adaptive pace', path: 'learning.pace', value: 'adaptive' },
   trainers: { title: 'selected trainers', path: 'learning.validatorSelector' },
+  workers: { title: 'workers', path: 'learning.workers' },
   agreement: { title: 'joint network' },
   job: { title: 'job' },
 };
@@ -125,6 +126,26 @@ export const PAIRS: readonly Pair[] = [
     is: 'refused',
     says: 'learning.validatorSelector cannot be used in a job, whose validators the chain names: remove it.',
   },
+  {
+    of: ['workers', 'privacy'],
+    is: 'refused',
+    says: 'learning.workers cannot be used with learning.privacy, since workers see the rows: remove one of them.',
+  },
+  {
+    of: ['workers', 'audits'],
+    is: 'refused',
+    says: 'learning.workers cannot be used with learning.audit, since workers do not compute exactly: remove one of them.',
+  },
+  {
+    of: ['workers', 'pipeline'],
+    is: 'refused',
+    says: 'learning.workers cannot be used with pipeline, since a worker needs the whole model: remove one of them.',
+  },
+  {
+    of: ['workers', 'job'],
+    is: 'refused',
+    says: 'learning.workers cannot be used in a job, whose validators are paid for their own work: remove it.',
+  },
   { of: ['audits', 'privacy'], is: 'limited', says: 'Nothing is audited, since no other validator has the rows.' },
   { of: ['pace', 'audits'], is: 'limited', says: 'The pace stays fixed, since auditors need a known rate of updates.' },
   {
@@ -141,6 +162,7 @@ export const PAIRS: readonly Pair[] = [
   { of: ['adapter', 'pipeline'], is: 'limited', says: 'The task must be generation.' },
   { of: ['lora', 'pipeline'], is: 'limited', says: 'The task must be generation.' },
   { of: ['compression', 'privacy'], is: 'limited', says: GOSSIP_ONLY },
+  { of: ['compression', 'workers'], is: 'limited', says: GOSSIP_ONLY },
   { of: ['compression', 'agreement'], is: 'limited', says: GOSSIP_ONLY },
   { of: ['compression', 'job'], is: 'limited', says: GOSSIP_ONLY },
   { of: ['receipts', 'agreement'], is: 'limited', says: LOCAL },

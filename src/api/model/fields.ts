@@ -164,6 +164,10 @@ const TABLE: Readonly<Record<string, SpecField>> = {
     newValues: { '0.4.0': (_, spec) => fieldAt(spec, 'architecture.pretrained.lora') !== undefined },
   }),
   'learning.audit': agreed('0.3.0', { fields: [] }),
+  // It decides only who computes steps. features.ts refuses it in jobs.
+  'learning.workers': agreed('0.4.0', { views: [], fields: ['admit', 'max'] }),
+  'learning.workers.service': local('0.4.0', { fields: ['type', 'nodePort', 'annotations'] }),
+  'learning.workers.address': local('0.4.0'),
   'learning.target': agreed('0.1.0', { fields: ['value'] }),
   'learning.target.metric': agreed('0.1.0', {
     newValues: { '0.3.0': oneOf(['balancedAccuracy', 'f1', 'auc', 'rmse', 'mae', 'r2', 'perplexity']) },

@@ -9,6 +9,7 @@ import { explicit, GENERAL_DEFAULTS } from './explicit.ts';
 import { isHigherBetter, METRIC_NAMES } from './metrics.ts';
 import { DEFAULT_OPTIMIZER, optimizer } from './optimizer.ts';
 import { privacy } from './privacy.ts';
+import { workers } from './workers.ts';
 
 /** Metrics besides accuracy that are at most 1. */
 const SCORES = METRIC_NAMES.filter((name) => name !== 'accuracy' && isHigherBetter(name));
@@ -254,6 +255,9 @@ export const learning = withRules(
       .describe(
         '{}: validators train with exact arithmetic, and repeat a random sample of the updates that others claim. Default: no audits.',
       ),
+    workers: workers
+      .optional()
+      .describe('Lets computers outside the fleet train. They see the weights and the training rows. Default: none.'),
     target: target
       .optional()
       .describe('Metric that every validator is to reach. Condition Converged is True once all have.'),

@@ -21,6 +21,7 @@ import { rowWeightsRule } from './row-weights.ts';
 import { schemaRules } from './schema-rules.ts';
 import { receiptRules, serving } from './serving.ts';
 import { taskRules } from './task-rules.ts';
+import { workerRules } from './workers.ts';
 
 const QUORUM = /^[1-9][0-9]{0,2}\/[1-9][0-9]{0,2}$/;
 const fraction = (value: string): readonly [number, number] => {
@@ -118,6 +119,7 @@ export const ModelSpec = withRules(
     ...privacyRules,
     rowWeightsRule,
     ...auditRules,
+    ...workerRules,
     ...receiptRules,
     ...backupRules,
     ...pipelineRules,

@@ -2,6 +2,7 @@ import { CHAIN_SAMPLES } from './chain-samples.ts';
 import { GRANT_SAMPLES } from './grant-samples.ts';
 import { PIPELINE_SAMPLES } from './pipeline-samples.ts';
 import { withVllmSamples } from './vllm-samples.ts';
+import { WORKER_SAMPLES } from './worker-samples.ts';
 
 /** Test values for fields whose type does not determine them: texts, maps and lists. */
 export interface Sample {
@@ -528,6 +529,7 @@ export const SAMPLES = withVllmSamples({
   ...CHAIN_SAMPLES,
   ...GRANT_SAMPLES,
   ...PIPELINE_SAMPLES,
+  ...WORKER_SAMPLES,
   'StakeKeyReservation.publicKey': { valid: [KEY], nonsense: ['abc', 'A'.repeat(64)] },
   'StakeKeyReservation.nodeRef.namespace': objectName,
   'StakeKeyReservation.nodeRef.name': objectName,

@@ -21,6 +21,7 @@ const USES: Readonly<Record<FeatureName, Values>> = {
   receipts: { 'serving.receipts': 'always' },
   pace: { 'learning.pace': 'adaptive' },
   trainers: { 'learning.validatorSelector': { pool: 'gpu' } },
+  workers: { 'learning.workers.admit': 'Invited' },
   agreement: {},
   job: {},
 };
@@ -54,7 +55,7 @@ describe('the matrix of features', () => {
 
   test('refuses the pairs that release 0.3.0 refuses, except for LoRA with privacy', () => {
     const released = cells.filter(
-      (cell) => !cell.includes('pace') && !cell.includes('trainers') && !cell.includes('adapter'),
+      (cell) => !cell.some((name) => ['pace', 'trainers', 'adapter', 'workers'].includes(name)),
     );
     expect(released.filter((cell) => refusals(cell).length > 0).map(String)).toEqual([
       ...['privacy,pipeline', 'privacy,job', 'audits,pipeline'],
