@@ -1,7 +1,7 @@
 // The peer-to-peer layer of validators and the operator: connections, gossip, requests, DHT. Everything that a peer
 // sends is checked, every read has a limit and a deadline, and only members of the charter can use any protocol.
-// The buyers of jobs are the exception: they get their results from the joint node.
-// It imports api, base, codec and membership. Other modules import this file only.
+// There are two exceptions: buyers get their results from the joint node, and workers have a node of their own.
+// It imports api, audit, base, chunks, codec and membership. Other modules import this file only.
 export * from './dht/provider-keys.ts';
 export type { AuditReport } from './gossip/audit-reports.ts';
 export * from './gossip/convictions.ts';
@@ -13,3 +13,16 @@ export * from './overlay.ts';
 export * from './peers/raters.ts';
 export * from './requests/request-error.ts';
 export * from './types.ts';
+export * from './workers/host-link.ts';
+export * from './workers/listener.ts';
+export {
+  type Assignment,
+  type JoinRequest,
+  MAX_WORK_BYTES,
+  type ResultOutcome,
+  type SignedResult,
+  verifyWork,
+  type WorkerRefusal,
+  workDigest,
+} from './workers/protocol.ts';
+export { MAX_REPORTED_WORKERS, type WorkersReport, workerKey } from './workers/report.ts';

@@ -15,6 +15,7 @@ import { MAX_COMMITMENT_BYTES } from '../../audit/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../../codec/index.ts';
 import { cidText, count, holderText, MAX_OWNERS, nameText, peerIdText, uidText } from '../../membership/index.ts';
 import { MAX_GOSSIP_BYTES } from '../limits.ts';
+import { workersReport } from '../workers/report.ts';
 import { auditReportSchema } from './audit-reports.ts';
 import { convictionsSchema } from './convictions.ts';
 import type { Report } from './report-types.ts';
@@ -120,6 +121,7 @@ const report = z.object({
         commitment: bytesUpTo(MAX_COMMITMENT_BYTES).exactOptional(),
         credit: z.object({ claimed: count, audited: count, failed: count, credited: count }).exactOptional(),
         backup: BackupReport.exactOptional(),
+        workers: workersReport.exactOptional(),
         unaudited: Unaudited.exactOptional(),
         problem: problem.exactOptional(),
         loading: z.string().max(reportLimits.loading).exactOptional(),

@@ -10,6 +10,7 @@ import type {
   Unaudited,
 } from '../../api/index.ts';
 import type { Credit } from '../../audit/index.ts';
+import type { WorkersReport } from '../workers/report.ts';
 import type { AuditReport } from './audit-reports.ts';
 import type { ConvictionReport } from './convictions.ts';
 
@@ -126,6 +127,8 @@ export interface ModelReport {
   readonly unaudited?: Unaudited;
   /** With `backup`, unless the sender leaves it to another validator. */
   readonly backup?: BackupReport;
+  /** With `learning.workers`. */
+  readonly workers?: WorkersReport;
   readonly problem?: ProblemReport;
   /** How far its data are read, while it is being loaded: `reading train.csv, 40 %`. */
   readonly loading?: string;

@@ -25,6 +25,7 @@ const LOG_EVERY_MS = 60 * second;
  */
 export class HandshakeGate {
   readonly #log: Logger;
+  readonly #expected: string;
   /** The source of each pending connection, the oldest first. */
   readonly #pending = new Map<MultiaddrConnection, string>();
   readonly #known = new Map<string, true>();
@@ -34,8 +35,9 @@ export class HandshakeGate {
   /** Connections that ended without a seat's handshake since the last log line. */
   #strangers = 0;
 
-  /** @param now monotonic time in milliseconds */
-  constructor(log: Logger, now: () => number) {
+  /** @param now monotonic time in milliseconds @param expected who uses the port, for the log */
+  constructor(log: Logger, now: () => number, expected = 'a seat') {
+    this.#expected = expected;
     this.#log = log;
     this.#total = new RateLimit(HANDSHAKES_PER_SECOND.total, second, now);
     this.#bySource = new RateLimit(HANDSHAKES_PER_SECOND.source, second, now);
@@ -101,7 +103,10 @@ export class HandshakeGate {
   #count(source: string): void {
     this.#strangers += 1;
     if (!this.#lines.take('')) return;
-    this.#log.info({ connections: this.#strangers, last: source }, 'closed connections that did not come from a seat');
+    this.#log.info(
+      { connections: this.#strangers, last: source },
+      `closed connections that did not come from ${this.#expected}`,
+    );
     this.#strangers = 0;
   }
 }

@@ -18,6 +18,8 @@ export class RequestError extends Error {
   readonly protocol: string;
   /** For `refused`: the code of the peer, such as `busy`. */
   readonly code: string;
+  /** The message without protocol and peer. For `refused`, the peer has written it. */
+  readonly detail: string;
 
   constructor(
     kind: RequestErrorKind,
@@ -27,6 +29,7 @@ export class RequestError extends Error {
   ) {
     super(`${at.protocol} to ${at.peer}: ${kind}: ${message}`, cause === undefined ? undefined : { cause });
     this.kind = kind;
+    this.detail = message;
     this.peer = at.peer;
     this.protocol = at.protocol;
     this.code = at.code ?? '';

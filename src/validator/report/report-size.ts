@@ -11,7 +11,7 @@ const MIN_COMMITMENTS = 8;
 
 /**
  * Encodes a report within the limit of gossip, 16 KiB. What does not fit is left out, the least important first: all pins but
- * one, buffer maps from the end of the list, most tallies, notes on data, the ends of long messages, some commitments, reputation from the end, metrics of other owners from the end, metrics, splits, the rest of audits, evidence, backups, the state of bases. A missing map only means that others keep
+ * one, single workers, buffer maps from the end of the list, most tallies, notes on data, the ends of long messages, some commitments, reputation from the end, metrics of other owners from the end, metrics, splits, the rest of audits, evidence, backups, the rest of workers, the state of bases. A missing map only means that others keep
  * their copies longer, and the operator keeps the notes that it knows.
  * @throws MalformedError when the report is invalid for another reason than its size
  */
@@ -50,6 +50,7 @@ function smallerThan(report: Report): Report | undefined {
   }
   if (models.some(({ estimate }) => estimate !== undefined))
     return { ...report, models: models.map(({ estimate, ...model }) => model) };
+  if (models.some(({ workers }) => workers?.peers.length)) return { ...report, models: models.map(withFewerWorkers) };
   if (held.length > models.length) return { ...report, held: held.slice(0, -1) };
   if (audits.length > MIN_AUDITS)
     return { ...report, audits: audits.slice(0, Math.max(MIN_AUDITS, audits.length >> 1)) };
@@ -88,10 +89,19 @@ function smallerThan(report: Report): Report | undefined {
   }
   if (models.some(({ backup }) => backup !== undefined))
     return { ...report, models: models.map(({ backup, ...model }) => model) };
+  if (models.some(({ workers }) => workers !== undefined))
+    return { ...report, models: models.map(({ workers, ...model }) => model) };
   const last = models.findLast(({ pretrained }) => pretrained !== undefined);
   if (last === undefined) return undefined;
   const { pretrained, ...plain } = last;
   return { ...report, models: models.map((model) => (model === last ? plain : model)) };
+}
+
+function withFewerWorkers(model: ModelReport): ModelReport {
+  const { workers } = model;
+  return workers
+    ? { ...model, workers: { ...workers, peers: workers.peers.slice(0, workers.peers.length >> 1) } }
+    : model;
 }
 
 function withoutCommitment(report: Report, model: ModelReport | undefined): Report {

@@ -1,0 +1,42 @@
+import { z } from 'zod';
+import { count } from '../../membership/index.ts';
+
+export const MAX_REPORTED_WORKERS = 64;
+const KEY_LENGTH = 10;
+
+/** The name of a worker in reports, which have no room for 256 peer ids. */
+export const workerKey = (peerId: string): string => peerId.slice(-KEY_LENGTH);
+
+const key = z.string().max(KEY_LENGTH);
+
+const worker = z.object({
+  key,
+  /** `loading`: it gets the setup or the base. `waiting`: it has no place. `away`: it is not connected to this host. */
+  state: z.enum(['loading', 'waiting', 'probation', 'working', 'away', 'dropped']),
+  /** Its results that were accepted on this host, and their rows. */
+  tasks: count,
+  rows: count,
+  late: count,
+  replays: count,
+  /** Why this host has dropped it. */
+  reason: z.enum(['replay', 'malformed']).exactOptional(),
+});
+
+export const workersReport = z.object({
+  connected: count,
+  /** Those with a place that have passed their probation. */
+  working: count,
+  /** Accepted results, their rows, and replays on this host. They survive restarts and revocations. */
+  tasks: count,
+  rows: count,
+  replays: count,
+  /** The invited workers that this host has dropped. The operator marks them in the charter. */
+  dropped: z.array(key).max(256),
+  /** Connected ones first. The list is cut if the report is too large. */
+  peers: z.array(worker).max(MAX_REPORTED_WORKERS),
+  /** Why this host cannot use workers. */
+  problem: z.string().max(300).exactOptional(),
+});
+
+/** What a host says about the workers of one Model. */
+export type WorkersReport = z.output<typeof workersReport>;
