@@ -107,7 +107,10 @@ export class Versions {
         return encodeLatestReply(mayGet ? encodeCertificate(certificate) : undefined);
       },
     );
-    overlay.onCharter(({ models }) => this.#proposals.protected.keepOnly(new Set(models.map(({ uid }) => uid))));
+    // A vote that is being signed can still certify a version of a Model that has become unreadable.
+    overlay.onCharter(({ models, unreadable = [] }) =>
+      this.#proposals.protected.keepOnly(new Set([...models, ...unreadable].map(({ uid }) => uid))),
+    );
   }
 
   /** The newest certificate of a model. */
@@ -216,7 +219,7 @@ export class Versions {
       const work = this.#options.overlay.charter?.chain?.work ?? [];
       const results = work.flatMap(({ result }) => (result === undefined ? [] : [versionOfDigest(result.version)]));
       const selected = [...this.stored.selected().map(({ cid }) => cid), ...results].map(String);
-      await certificates.add(certificate, model?.spec.versions.keep ?? 1, selected);
+      await certificates.add(certificate, model?.spec.versions.keep ?? Number.POSITIVE_INFINITY, selected);
       await times.keepOnly(new Set(certificates.list().map((kept) => kept.version)));
     });
     this.#proposals.protected.decided(uid, age);

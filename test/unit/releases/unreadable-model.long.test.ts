@@ -1,8 +1,24 @@
-import { expect, test } from 'vitest';
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, test, vi } from 'vitest';
+import { DoppelgangerProtection } from '../../../src/validator/versions/doppelganger.ts';
 import { FULL } from '../../full-form.ts';
 import { folder } from '../validator/fixtures.ts';
 import { digits, eventually, Flock } from '../validator/flock.ts';
 import { hasHistory, PREVIOUS, validatorOf } from './sources.ts';
+
+/** Waits for the next vote, and holds its signature back. @returns what releases it */
+function holdNextVote(): Promise<() => void> {
+  return new Promise((onVote) => {
+    const spy = vi.spyOn(DoppelgangerProtection.prototype, 'sign');
+    spy.mockImplementation(async function (this: DoppelgangerProtection, vote) {
+      spy.mockRestore();
+      const signed = await this.sign(vote);
+      await new Promise<void>(onVote);
+      return signed;
+    });
+  });
+}
 
 test('a validator stops training a Model that it cannot read, and keeps its versions', async () => {
   await using flock = await Flock.make();
@@ -21,8 +37,13 @@ test('a validator stops training a Model that it cannot read, and keeps its vers
   await flock.charter([bird.member], [model], placements);
   await flock.start(bird);
   await certifiesOnly(model.name, 50);
+  const releaseVote = await holdNextVote();
+  const certificates = () => readdir(join(bird.folder, 'state', 'certificates', model.uid));
   await flock.charter([bird.member], [newer, other], placements);
   let status = await certifiesOnly(other.name, 150);
+  const before = await certificates();
+  releaseVote();
+  status = await certifiesOnly(other.name, status.models[0].certified.age + 50);
   for (const release of FULL && hasHistory() ? [await validatorOf(PREVIOUS, await folder()), undefined] : [undefined]) {
     await flock.stop(bird.name);
     await flock.start(bird, {}, release);
@@ -32,4 +53,5 @@ test('a validator stops training a Model that it cannot read, and keeps its vers
   }
   const { chunks } = await flock.status(bird.name);
   expect(chunks.held).toBe(chunks.assigned);
+  expect(await certificates()).toEqual(expect.arrayContaining(before));
 }, 300_000);
