@@ -13,10 +13,10 @@ import type { Io } from '../io.ts';
 import { printJson } from '../render/json.ts';
 import { yamlText } from '../render/yaml.ts';
 import { type Cluster, confirmSending, findCluster, startCluster } from '../train/cluster.ts';
-import { checkEpochs, continuation, specToContinue } from '../train/earlier-model.ts';
+import { checkEpochs, continuation, learningChanges, specToContinue } from '../train/earlier-model.ts';
 import { chooseFleet } from '../train/fleet.ts';
 import type { InspectFlags } from '../train/inspect.ts';
-import { type LoraFlags, withLoraFlags } from '../train/lora-flags.ts';
+import type { LoraFlags } from '../train/lora-flags.ts';
 import { newModel } from '../train/new-model.ts';
 import { checkArguments, type Prepared, prepare } from '../train/prepare.ts';
 import { doubtsOf, nextCommands, resultText } from '../train/result.ts';
@@ -155,7 +155,7 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
         client,
         earlier,
         { ...found.data, source: { upload: packed.source } },
-        withLoraFlags({ learning: undefined }, settings).learning,
+        learningChanges(earlier, settings),
       );
 }
 

@@ -5,7 +5,7 @@ import { printable } from '../../client/pod/exchange.ts';
 import type { Description } from '../../client/predict/describe.ts';
 import { quoted } from '../../client/repeated-flags.ts';
 import type { FileInspection, InspectFlags } from './inspect.ts';
-import { type LoraFlags, loraFieldsOf } from './lora-flags.ts';
+import { type LoraFlags, loraFieldsOf, withLoraFlags } from './lora-flags.ts';
 
 const SHOWN_NAMES = 8;
 
@@ -60,6 +60,12 @@ export function checkEpochs({ metadata, spec, status }: Model, upload: string, {
     `The Model ${metadata.name} has --epochs ${before}, which count from its first step.`,
     `To train on with this file, raise them: --epochs ${2 * before}`,
   );
+}
+
+/** The merge patch for `spec.learning`. Epochs replace early stopping, as in a new Model. Who has set both keeps both. */
+export function learningChanges({ spec: { learning } }: Model, flags: LoraFlags): object | undefined {
+  const isReplaced = flags.epochs !== undefined && learning.epochs === undefined;
+  return withLoraFlags({ learning: isReplaced ? { earlyStopping: null } : undefined }, flags).learning;
 }
 
 /**

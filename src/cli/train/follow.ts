@@ -1,5 +1,13 @@
 /** Follows a Model until it no longer improves. */
-import { findCondition, isServer, MODEL_CONDITIONS, type Model, REASONS, UNTRAINABLE } from '../../api/index.ts';
+import {
+  everyAgeOf,
+  findCondition,
+  isServer,
+  MODEL_CONDITIONS,
+  type Model,
+  REASONS,
+  UNTRAINABLE,
+} from '../../api/index.ts';
 import { deepEqual } from '../../base/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { type Listed, listFleets } from '../../client/cluster/list.ts';
@@ -75,8 +83,7 @@ async function untilDone(
     for (const { name, reason } of fresh) seen.add(`${name} ${reason}`);
     for (const line of problemsText(fresh)) report.note(line);
     const preparing = preparingText(state);
-    // Updates are no progress: without certified versions, they would never end.
-    const stage = `${preparing} ${model.status?.version?.age}`;
+    const stage = `${preparing} ${progressOf(model)}`;
     if (!seen.has(stage)) advancedAt = io.now();
     seen.add(stage);
     report.say(preparing ?? trainingText(state));
@@ -85,6 +92,12 @@ async function untilDone(
     `The Model ${written.metadata.name} has made no progress for ${duration(timeout)}. It keeps running.`,
     `See why: murmur status ${connection.where}. To wait longer, run this again with a larger --timeout.`,
   );
+}
+
+/** Updates count only until the second version is overdue: without certified versions, they would never end. */
+function progressOf({ spec, status }: Model): string {
+  const certified = status?.version?.age ?? 0;
+  return `${certified} ${Math.min(status?.updates ?? 0, certified + 2 * everyAgeOf(spec))}`;
 }
 
 function currentOf({ metadata, spec }: Model, { models }: Listed): Model {

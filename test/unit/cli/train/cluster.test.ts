@@ -1,11 +1,11 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Model } from '../../../../src/api/index.ts';
-import { continuation } from '../../../../src/cli/train/earlier-model.ts';
+import { continuation, learningChanges } from '../../../../src/cli/train/earlier-model.ts';
 import { chooseFleet } from '../../../../src/cli/train/fleet.ts';
 import { followTraining } from '../../../../src/cli/train/follow.ts';
 import { awaitTraining } from '../../../../src/cli/train/send.ts';
 import { type Connection, withConnection } from '../../../../src/client/cluster/connection.ts';
-import { createModel } from '../../../../src/client/train/write-model.ts';
+import { changeData, createModel } from '../../../../src/client/train/write-model.ts';
 import { FakeApi } from '../fake-api.ts';
 import { condition, convergedModel, fleet } from '../fleet/objects.ts';
 import { CHURN, csv, homeWith, train } from './files.ts';
@@ -68,6 +68,19 @@ describe('murmur train', () => {
     ]);
   });
 
+  it('replaces early stopping by --epochs, and can put it back', async () => {
+    const model = modelWith({ learning: { earlyStopping: { patience: 40 } } });
+    const { connected, writes } = await clusterWith([model]);
+    await connected(async ({ client }) =>
+      (await changeData(client, model, {}, learningChanges(model, { epochs: 3 }))).undo(),
+    );
+    expect(writes().map(({ body }) => JSON.parse(body).spec.learning)).toEqual([
+      { epochs: 3, earlyStopping: null },
+      { epochs: null, earlyStopping: { patience: 40 } },
+    ]);
+    expect(learningChanges(model, { batchSize: 2 })).toEqual({ batchSize: 2 });
+  });
+
   it('undoes nothing if the Model has got other data meanwhile', async () => {
     const other = modelWith({ data: { source: { builtin: 'digits' } } });
     const { run, writes } = await clusterWith([modelWith({}), other], true);
@@ -113,6 +126,16 @@ describe('following a Model', () => {
     const { connected, io } = await clusterWith(states);
     await connected((connection) => followTraining(connection, modelWith({}), 5000, io));
     expect(io.written.err()).toContain('no longer improves after 900 updates');
+  });
+
+  it('takes updates for progress, unless versions are overdue', async () => {
+    const follow = async (first: number): Promise<Model> => {
+      const slow = [0, 1, 2, 3].map((step) => modelWith({}, { updates: first + step }));
+      const { connected, io } = await clusterWith([...slow, modelWith({}, plateau)]);
+      return connected((connection) => followTraining(connection, modelWith({}), 1200, io));
+    };
+    await expect(follow(1)).resolves.toMatchObject({ status: { version } });
+    await expect(follow(1000)).rejects.toThrow('no progress');
   });
 
   it.each([
