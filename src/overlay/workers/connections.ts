@@ -8,7 +8,7 @@ import { closeWhenSilent } from './silence.ts';
 /** Connections that have not joined: of all strangers together, and of each invited worker. */
 export const MAX_UNJOINED = { strangers: 32, each: 2 } as const;
 /** What a worker may send besides results. It covers the start of a result that is too large, so that the refusal can arrive. */
-const SPARE = { bytes: 2 * STREAM_WINDOW_BYTES, everyMs: 10_000 } as const;
+const SPARE = { bytes: 2 * STREAM_WINDOW_BYTES, everyMs: 60_000 } as const;
 /** Encryption and framing add less than this share. */
 const OVERHEAD = 1.05;
 

@@ -54,7 +54,7 @@ export interface HostLink extends JoinReply, AsyncDisposable {
   /** Signs and sends a result. */
   submit(
     setup: string,
-    task: { readonly id: number; readonly bytes: Uint8Array },
+    task: { readonly id: number; readonly start: Uint8Array; readonly batches: Uint8Array },
     result: Uint8Array,
   ): Promise<ResultOutcome>;
   /** The manifest or a chunk of the base, checked against its CID. At most four at a time. The code `not-here` means: try later. */
@@ -111,7 +111,7 @@ async function dial(node: Libp2p, { address, signal }: HostLinkOptions): Promise
 async function join(
   connection: Connection,
   identity: Identity,
-  { release, session, signal }: HostLinkOptions,
+  { release, session, signal, clock = systemClock }: HostLinkOptions,
 ): Promise<Omit<HostLink, typeof Symbol.asyncDispose>> {
   const peer = connection.remotePeer.toString();
   const closed = new AbortController();
@@ -122,6 +122,7 @@ async function join(
     const transport = streamTransport(protocol, async () => connection);
     return sendRequest({ peer, protocol, bytes, options, transport, onInteraction: () => undefined });
   };
+  let receivedAt = clock.monotonic();
   const joined = await ask('join', encode({ release, session }), SMALL_MESSAGE.maxBytes);
   return {
     ...decodeChecked(joined, joinReply, SMALL_MESSAGE),
@@ -131,14 +132,16 @@ async function join(
       const next = decodeChecked(reply, assignment, { what: 'a task', maxBytes });
       if (next.kind === 'setup' && next.digest !== workDigest(next.bytes))
         throw new MalformedError('a setup', 'it does not match its digest');
+      receivedAt = clock.monotonic();
       return next;
     },
-    async submit(setup, { id, bytes: task }, bytes) {
+    async submit(setup, { id, start, batches }, bytes) {
+      const computeMs = Math.round(clock.monotonic() - receivedAt);
       const signature = signWork(
-        { host: peer, id, setup, task: workDigest(task), result: workDigest(bytes) },
+        { host: peer, id, setup, start: workDigest(start), batches: workDigest(batches), result: workDigest(bytes) },
         identity,
       );
-      const reply = await ask('result', encode({ id, bytes, signature }), SMALL_MESSAGE.maxBytes);
+      const reply = await ask('result', encode({ id, bytes, computeMs, signature }), SMALL_MESSAGE.maxBytes);
       return decodeChecked(reply, resultReply, SMALL_MESSAGE).outcome;
     },
     async chunk(cid) {

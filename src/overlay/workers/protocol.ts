@@ -76,7 +76,7 @@ export const assignment = z.discriminatedUnion('kind', [
     base: z.object({ cid: BaseVersion.shape.cid, pin: PretrainedPin }).exactOptional(),
   }),
   /** A result is of no use after `timeoutMs`. */
-  z.object({ kind: z.literal('task'), id: count, bytes: work, timeoutMs: count }),
+  z.object({ kind: z.literal('task'), id: count, start: work, batches: work, timeoutMs: count }),
   /** `busy`: the next round has not begun. `full`: all places are taken. `idle`: the Model is not being trained now. */
   z.object({
     kind: z.literal('wait'),
@@ -86,22 +86,24 @@ export const assignment = z.discriminatedUnion('kind', [
 ]);
 export type Assignment = z.output<typeof assignment>;
 
-export const resultRequest = z.object({ id: count, bytes: work, signature: identitySignature });
+/** `computeMs` lets the host tell a slow computer from a slow link. */
+export const resultRequest = z.object({ id: count, bytes: work, computeMs: count, signature: identitySignature });
 export type SignedResult = z.output<typeof resultRequest>;
 
-/** `accepted`: it takes part in its round. `probation`: it is only replayed. `unusable`: it is not finite. */
-export const resultReply = z.object({ outcome: z.enum(['accepted', 'probation', 'late', 'unusable']) });
+/** `accepted`: it takes part in its round. `probation`: it is only replayed. */
+export const resultReply = z.object({ outcome: z.enum(['accepted', 'probation', 'late']) });
 export type ResultOutcome = z.output<typeof resultReply>['outcome'];
 
 /** SHA-256 in hex. */
 export const workDigest = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
 
-/** What a worker signs: the peer id of its host, the number of the task, and three digests. */
+/** What a worker signs: the peer id of its host, the number of the task, and four digests. */
 export interface WorkStatement {
   readonly host: string;
   readonly id: number;
   readonly setup: string;
-  readonly task: string;
+  readonly start: string;
+  readonly batches: string;
   readonly result: string;
 }
 
