@@ -30,6 +30,10 @@ export { MANIFEST_FILE, pulledField, weightFilesOf } from './model/pulled-files.
 export { sha256OfJson, specSha256Of } from './model/spec-digest.ts';
 export { loadStart } from './model/start-files.ts';
 export { vocabularyOf } from './model/topology.ts';
+export { readTaskSetup } from './rounds/setup.ts';
+export { rowsOfTask } from './rounds/task-format.ts';
+export { startTaskThread, type TaskThread } from './rounds/task-thread.ts';
+export * from './rounds/types.ts';
 export { reportedBackend, webGpuModeOf } from './runtime/gpu-state.ts';
 export { maxLossOf } from './spec.ts';
 export type {

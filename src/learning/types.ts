@@ -18,6 +18,7 @@ import type { Pipeline } from '../pipeline/index.ts';
 import type { Auditability, Claimant, ClaimedUpdate, Committed, Repeated } from './audit/types.ts';
 import type { Relation, Way } from './exchange/strategy.ts';
 import type { EmbeddingKeeper } from './head/embedding-keeper.ts';
+import type { RoundHost } from './rounds/types.ts';
 import type { LearnableModelSpec } from './spec.ts';
 import type { TargetScaling } from './task/task-options.ts';
 import type { PulledModel } from './version-types.ts';
@@ -240,7 +241,7 @@ export interface LearnerInit {
  * One model in training, in a worker thread. Calls run one at a time, in order. After `close`, or when the
  * worker has crashed, every call rejects with LearnerStoppedError.
  */
-export interface Learner {
+export interface Learner extends RoundHost {
   /** The backend in use; 'cpu' before `ready` has resolved. */
   readonly backend: TrainingBackend;
   /** Size of the largest message that `merge` can accept: nothing longer needs to be read. 0 before `ready` has resolved. */

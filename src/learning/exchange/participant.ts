@@ -98,6 +98,14 @@ export class Participant {
     return { age: this.own.age, loss: this.#loss };
   }
 
+  /** Continues from weights that workers have improved. @param steps are added to the age */
+  advance(flat: Float32Array, steps: number): void {
+    this.own.flat.set(flat);
+    this.own.age += steps;
+    if (steps > 0) this.#options.strategy.trained(this.own, steps);
+    this.#isAsTrained = false;
+  }
+
   /** See Learner.message. */
   message(way: Way = 'peer'): Uint8Array | undefined {
     const { uid, strategy, trainee, packing } = this.#options;

@@ -22,12 +22,14 @@ export interface ChosenExecutor {
  * @param wanted a backend that MURMURATION_BACKEND names is used even if onnxruntime is installed
  * @param loadBackend loads TensorFlow.js. It is called at most once, and only if that is needed
  * @param onLost called when the executor has lost its GPU. The next choice in this process is the CPU
+ * @param threads of onnxruntime. Default: one for each core
  */
 export async function chooseExecutor(
   wanted: BackendName | undefined,
   loadBackend: () => Promise<Backend>,
   log: LearnerLog,
   onLost?: (error: Error) => void,
+  threads?: number,
 ): Promise<ChosenExecutor> {
   if (wanted !== undefined) return onTensorFlow(await loadBackend());
   const mode = webGpuModeOf(process.env);
@@ -41,7 +43,7 @@ export async function chooseExecutor(
     if (backend.name === 'tensorflow-gpu') return onTensorFlow(backend);
   }
   try {
-    return { executor: loadOnnxRuntime(), ...(backend && { backend }) };
+    return { executor: loadOnnxRuntime(threads), ...(backend && { backend }) };
   } catch (error) {
     log('info', 'onnxruntime is not available', { why: errorMessage(error).split('\n')[0] });
     return onTensorFlow(backend ?? (await loadBackend()));

@@ -16,6 +16,8 @@ import { createStrategy, packingOf } from '../exchange/strategies.ts';
 import type { Way } from '../exchange/strategy.ts';
 import { checkJobWeights } from '../model/job-size.ts';
 import { fromTensors, toTensors } from '../model/weight-layout.ts';
+import type { Rounds } from '../rounds/rounds.ts';
+import type { Round, RoundOutcome, RoundPlan, TaskResult, TaskSetup } from '../rounds/types.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
 import type {
@@ -44,6 +46,7 @@ import { ownMisfitsOf } from './own-misfits.ts';
 import { predictionsOf } from './predictions.ts';
 import { prepare } from './prepare.ts';
 import type { AuditsFactory } from './prepare-audits.ts';
+import { prepareRounds } from './prepare-rounds.ts';
 import { closeTables, type EngineOptions, type Prepared } from './prepared.ts';
 import { privateSteps } from './private-steps.ts';
 import { pinsPulled, pulledOf } from './restore.ts';
@@ -76,6 +79,9 @@ export class Engine {
   /** Present if `audit` has terms. */
   readonly #audits: Audits | undefined;
   readonly #participant: Participant;
+  readonly #createRounds: () => Rounds;
+  /** Absent until the first worker comes. */
+  #rounds: Rounds | undefined;
   /** Evaluation of the present weights; undefined once they have changed. */
   #evaluation: Evaluation | undefined;
 
@@ -140,10 +146,11 @@ export class Engine {
         sampleOf,
         evaluator,
         random: seeded(seedOf(`${uid}/${options.partition.index}/judging`)),
-        train: this.#steps.train,
+        train: (...from) => this.#rounds?.train(this.#steps.train, ...from) ?? this.#steps.train(...from),
         validators: () => this.#trainingRows.partition.of,
       }),
     });
+    this.#createRounds = prepareRounds(prepared, this.#rows, this.#participant, () => this.#trainingRows.partition.of);
     if (options.resume !== undefined) this.load(options.resume);
   }
 
@@ -275,6 +282,7 @@ export class Engine {
     }
     this.#evaluation = undefined;
     this.#participant.load(flat, snapshot.age);
+    this.#rounds?.reset();
   }
 
   score(snapshot?: Snapshot): Evaluation {
@@ -321,6 +329,24 @@ export class Engine {
         why: 'this validator does not audit the model',
       }
     );
+  }
+
+  taskSetup(): TaskSetup {
+    this.#rounds ??= this.#createRounds();
+    return this.#rounds.setup;
+  }
+
+  openRound(plan: RoundPlan): Round | undefined {
+    this.#rounds ??= this.#createRounds();
+    return this.#rounds.open(plan);
+  }
+
+  closeRound(results: readonly TaskResult[]): RoundOutcome {
+    return this.#rounds?.close(results) ?? { isApplied: false, refused: [] };
+  }
+
+  clearMomentum(): void {
+    this.#rounds?.clearMomentum();
   }
 
   dispose(): void {

@@ -40,7 +40,8 @@ export async function prepareLayers(backend: Backend, given: EngineOptions, tabl
     compiled = await compile();
     if (start.flat !== undefined) compiled.write(start.flat(compiled.layout));
     const copy = spec.learning.baseline === true ? await compile() : undefined;
-    return { options: init, tables: start.tables, split, compiled, copy, backend: backend.name };
+    const blueprint = { spec, shape: record.shape, encoding: record.encoding };
+    return { options: init, tables: start.tables, split, compiled, copy, blueprint, backend: backend.name };
   } catch (error) {
     compiled?.dispose();
     closeTables(tables);

@@ -1,6 +1,7 @@
 import { type Dataset, fileNameOf, type ReadContext, type Tables } from '../../data/index.ts';
 import type { LoadModelOptions } from '../../pretrained/index.ts';
 import type { ModelSize } from '../model/job-size.ts';
+import type { Blueprint } from '../rounds/setup.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
 import type { BackendName, BaseModel, LearnerInit, LearnerLog, ModelInput, TrainingBackend } from '../types.ts';
 import type { HeldOutRows } from './held-out-rows.ts';
@@ -69,6 +70,8 @@ export interface Prepared {
   readonly inexact?: string | undefined;
   /** Default: what the tables describe. */
   readonly input?: ModelInput;
+  /** How workers build the same model. Absent if they cannot. */
+  readonly blueprint?: Blueprint;
   /** Default: fullOversight. */
   readonly oversight?: Oversight;
   /** With `learning.epochs`: the age at which training ends in a fleet of this size. */

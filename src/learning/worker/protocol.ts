@@ -30,6 +30,10 @@ export const OPERATIONS = [
   'takeClaims',
   'openClaim',
   'repeat',
+  'taskSetup',
+  'openRound',
+  'closeRound',
+  'clearMomentum',
 ] as const satisfies readonly (keyof Learner)[];
 export type Operation = (typeof OPERATIONS)[number];
 

@@ -29,6 +29,7 @@ import { fitTask } from '../fit-task.ts';
 import { heldOutRows } from '../held-out-rows.ts';
 import { tokenizationFor } from '../inherited-tokens.ts';
 import { closeTables, type EngineOptions, type Prepared, type PretrainedContext, withProgress } from '../prepared.ts';
+import { encoderHeadOf, labelledInputOf } from './encoder-rows.ts';
 import { type EvaluationPlan, evaluationPlanOf } from './evaluation-plan.ts';
 import { LoraModel } from './lora-model.ts';
 import { loraOversight } from './lora-oversight.ts';
@@ -110,20 +111,13 @@ async function prepareEncoder(
   const { spec } = options.model;
   const model = (await openEncoder(checkpoint)).withTokenization(tokenizationFor(options.split));
   const tables = await encoderTables(model, options, context);
-  const head =
-    spec.task === 'regression'
-      ? ({ units: 1, loss: 'meanSquaredError' } as const)
-      : ({ units: tables.shared.classes, loss: 'crossEntropy' } as const);
+  const head = encoderHeadOf(spec.task, tables.shared.classes);
   return assemble(options, context, {
     tables,
     dimensions: model.dimensions,
     network: () => encoderNetwork(model, lora, head),
     task: (rows) => fitTask(spec, tables.shared, rows, options.targetScaling),
-    exampleOf(row, label, task) {
-      const { offset = 0, factor = 1 } = task.output.scaling ?? {};
-      const input = model.modality === 'text' ? readTokens(row).tokens : row;
-      return { input, target: (label - offset) * factor, weight: task.weight(label) };
-    },
+    exampleOf: (row, label, task) => labelledInputOf(model.modality === 'text', row, label, task),
   });
 }
 
@@ -184,6 +178,7 @@ async function assemble<Example>(
       split,
       compiled,
       input,
+      ...(!kind.session && { blueprint: { spec, adapter: { longest: tables.longest, rows: split.train.length } } }),
       oversight: loraOversight(compiled, plan),
       ...(spec.learning.epochs && { lastAge: schedule.lastAge }),
     };

@@ -1,0 +1,53 @@
+/** Compares a result with its replay. docs/benchmarks/workers.md has the measurements behind the constants. */
+import { seeded } from '../../base/index.ts';
+import { type Layout, normOf } from '../model/weight-layout.ts';
+import { isStatistic } from './outer-step.ts';
+import type { Replay } from './types.ts';
+
+export const TOLERANCE = 0.15;
+const FORGED = 0.5;
+/** The relative noise in the first weights with which stability is tested. It stands for the rounding of another executor. */
+const NOISE = 1e-3;
+const NOISY_REPLAYS = 2;
+/** A result is held against its worker only if it is this many times as far away as the noisy replays. */
+const MARGIN = 3;
+/** A change below this share of the weights is mostly rounding. */
+const RESOLUTION = 1e-5;
+
+export interface Replayed {
+  readonly layout: Layout;
+  /** The first weights of the task. */
+  readonly weights: Float32Array;
+  /** Computes the task from any weights. Undefined if it diverges. */
+  readonly changeFrom: (weights: Float32Array) => Float32Array | undefined;
+}
+
+/** A result that passes costs one replay. */
+export function judge(claimed: Float32Array, task: Replayed): Replay {
+  const replayed = task.changeFrom(task.weights);
+  if (replayed === undefined) return { verdict: 'unstable', distance: Number.NaN };
+  const distance = distanceOf(claimed, replayed, task);
+  if (distance <= TOLERANCE) return { verdict: 'passed', distance };
+  const random = seeded(1);
+  for (let nth = 0; nth < NOISY_REPLAYS; nth++) {
+    const noisy = task.changeFrom(task.weights.map((weight) => weight * (1 + NOISE * (2 * random() - 1))));
+    if (noisy === undefined || distance <= MARGIN * distanceOf(noisy, replayed, task))
+      return { verdict: 'unstable', distance };
+  }
+  return { verdict: distance > FORGED ? 'forged' : 'failed', distance };
+}
+
+/**
+ * The largest relative distance among the head, the statistics and the other weights. The first two need no backward pass, and can change
+ * so much more that they would hide the rest.
+ */
+function distanceOf(claimed: Float32Array, replayed: Float32Array, { layout, weights }: Replayed): number {
+  const parts = Map.groupBy(layout.slots, (slot) => isStatistic(slot) || slot.name.startsWith('head/'));
+  const error = claimed.map((value, i) => value - (replayed[i] as number));
+  const distances = [...parts.values()].map((slots) => {
+    const norm = (flat: Float32Array): number =>
+      Math.hypot(...slots.map(({ offset, length }) => normOf(flat.subarray(offset, offset + length))));
+    return norm(error) / Math.max(norm(replayed), RESOLUTION * norm(weights), Number.EPSILON);
+  });
+  return Math.max(...distances);
+}

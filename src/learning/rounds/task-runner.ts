@@ -1,0 +1,94 @@
+import { TrainingDivergedError } from '../errors.ts';
+import type { TrainingBackend } from '../types.ts';
+import { convertAdamState } from './adam-state.ts';
+import { judge, type Replayed } from './replay.ts';
+import { invalid, readTaskSetup, type Setup } from './setup.ts';
+import { maxStartBytesOf, readBatches, readResult, readStart, type TaskBatches, writeResult } from './task-format.ts';
+import { loadTaskModel, type TaskModel } from './task-model.ts';
+import { batchesOf } from './task-rows.ts';
+import type { TaskRunnerOptions } from './task-thread.ts';
+import type { Replay, WorkerTask } from './types.ts';
+
+/** Computes and replays tasks on this thread. All input is untrusted, and no task depends on an earlier one. See TaskThread. */
+export class TaskRunner {
+  readonly backend: TrainingBackend;
+  readonly maxStartBytes: number;
+  readonly #setup: Setup;
+  readonly #model: TaskModel;
+  readonly #stateBytes: number;
+  readonly #onBatch: TaskRunnerOptions['onBatch'];
+
+  private constructor(setup: Setup, model: TaskModel, { onBatch }: TaskRunnerOptions) {
+    this.backend = model.backend;
+    this.maxStartBytes = maxStartBytesOf(setup.weights);
+    this.#setup = setup;
+    this.#model = model;
+    this.#stateBytes = model.compiled.state().length;
+    this.#onBatch = onBatch;
+  }
+
+  /** @throws BackendUnavailableError, ModelError, PretrainedError */
+  static async create(options: TaskRunnerOptions): Promise<TaskRunner> {
+    const setup = readTaskSetup(options.setup);
+    const model = await loadTaskModel(setup, options);
+    const { size } = model.compiled.layout;
+    if (size === setup.weights) return new TaskRunner(setup, model, options);
+    model.compiled.dispose();
+    throw invalid('setup', `it states ${setup.weights} weights, but its model has ${size}`);
+  }
+
+  /** @throws ModelError, TrainingDivergedError */
+  compute(task: WorkerTask): Uint8Array {
+    const { weights, changeFrom } = this.#read(task);
+    const change = changeFrom(weights);
+    if (change !== undefined) return writeResult(change);
+    throw new TrainingDivergedError(
+      `A task of model ${this.#setup.name} has diverged. If that recurs, its owner should lower the learning rate.`,
+    );
+  }
+
+  replay(task: WorkerTask, result: Uint8Array): Replay {
+    const claimed = readResult(result, this.#setup.weights);
+    return typeof claimed === 'string' ? { verdict: 'forged', distance: Number.NaN } : judge(claimed, this.#read(task));
+  }
+
+  close(): void {
+    this.#model.compiled.dispose();
+  }
+
+  #read(task: WorkerTask): Replayed {
+    const { compiled, setValidators } = this.#model;
+    const { columns, classes, weights: size } = this.#setup;
+    const start = readStart(task.start, size);
+    const batches = this.#checked(readBatches(task.batches));
+    const optimizer = convertAdamState(start.optimizer, this.#stateBytes);
+    const changeFrom = (weights: Float32Array): Float32Array | undefined => {
+      if (!compiled.restore(optimizer)) throw invalid('task', 'the optimizer cannot have this state');
+      compiled.write(weights);
+      compiled.reseed(batches.seed);
+      setValidators?.(start.validators);
+      let { age } = start;
+      for (const { features, labels } of batchesOf(batches, columns, classes > 0)) {
+        if (!Number.isFinite(compiled.step(features, labels, ++age))) return undefined;
+        this.#onBatch?.();
+      }
+      const change = new Float32Array(size);
+      if (!compiled.read(change)) return undefined;
+      for (let i = 0; i < size; i++) change[i] = (change[i] as number) - (weights[i] as number);
+      return change;
+    };
+    return { layout: compiled.layout, weights: start.weights, changeFrom };
+  }
+
+  #checked(batches: TaskBatches): TaskBatches {
+    const { steps, labels, lengths } = batches;
+    const { maxBatchSize, maxRowLength } = this.#model;
+    const { classes } = this.#setup;
+    if (labels.length > steps * maxBatchSize) throw invalid('task', `a batch has more than ${maxBatchSize} rows`);
+    if (lengths.some((length) => length > maxRowLength))
+      throw invalid('task', `a row has more than ${maxRowLength} numbers`);
+    if (classes > 0 && !labels.every((label) => Number.isInteger(label) && label >= 0 && label < classes))
+      throw invalid('task', `a label is not one of the ${classes} classes`);
+    return batches;
+  }
+}
