@@ -50,7 +50,8 @@ export const learningOf = ({ rate, batchSize }: Omit<Trial, 'loss'>) => ({
 export function search({ context, task }: RunOptions): readonly Trial[] {
   const trials: Trial[] = [];
   const attempt = (rate: number, batchSize: number): void => {
-    const loss = task.lossOf(task.train(TRIAL_ROWS, rate, batchSize));
+    const end = task.train(learningOf({ rate, batchSize }), 1).find(({ rows }) => rows >= TRIAL_ROWS);
+    const loss = task.lossOf(end?.tensors ?? []);
     context.log(`learning rate ${rate}, batch size ${batchSize}: perplexity ${Math.exp(loss).toFixed(2)}`);
     trials.push({ rate, batchSize, loss });
     trials.sort((a, b) => a.loss - b.loss);
@@ -72,7 +73,7 @@ export async function prepareFleet(
   const signal = AbortSignal.timeout(1000 * (SETUP_SECONDS + seconds));
   const recorded = (validator: number) =>
     validator === 0 ? Array.from({ length: RECORDED_UPDATES }, (_, at) => at + 1) : [];
-  const spec = specOf(learning);
+  const spec = task.spec(learning);
   const options = { validators: size, model: modelOf(spec), claims: task.claims, recorded, signal };
   const fleet = stack.use(await startFleet(context, options));
   return async () => {

@@ -31,7 +31,7 @@ export async function scaling(context: Context, limits: { minutes: number; share
 }
 
 async function train(context: Context, seconds: number, share: number): Promise<void> {
-  using task = await languageTask(context);
+  using task = await languageTask(context, 'reference');
   const options = { context, task, seconds, share };
   const start = { seconds: 0, loss: task.lossOf(task.adapterOf()) };
   const resultOf = ({ adapters, ...rest }: Trained): Result => {
