@@ -2515,6 +2515,124 @@ spec:
                     - spentEpsilon
                     - spentSteps
                     - noiseMultiplier
+                workers:
+                  description: "With learning.workers: where workers connect, and what they do."
+                  type: object
+                  properties:
+                    host:
+                      description: The ValidatorNode to which the Service leads.
+                      type: string
+                      maxLength: 63
+                    addresses:
+                      maxItems: 8
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 512
+                      description: Multiaddrs of the Service outside the cluster, if known.
+                    nodePort:
+                      description: Its port on the nodes.
+                      type: integer
+                      minimum: 0
+                      format: int64
+                    invited:
+                      type: integer
+                      minimum: 0
+                      description: Number of invitations that are neither expired nor dropped.
+                      format: int64
+                    connected:
+                      type: integer
+                      minimum: 0
+                      description: Number of workers that are connected.
+                      format: int64
+                    working:
+                      type: integer
+                      minimum: 0
+                      description: Number of those that have a place and have passed their probation.
+                      format: int64
+                    dropped:
+                      type: integer
+                      minimum: 0
+                      description: Number of invitations whose workers were dropped.
+                      format: int64
+                    tasks:
+                      type: integer
+                      minimum: 0
+                      description: Number of accepted results, also of revoked workers.
+                      format: int64
+                    rows:
+                      type: integer
+                      minimum: 0
+                      description: Training rows in these.
+                      format: int64
+                    replays:
+                      type: integer
+                      minimum: 0
+                      description: Number of tasks that hosts have replayed.
+                      format: int64
+                    peers:
+                      maxItems: 256
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                            maxLength: 63
+                            description: Name of its invitation.
+                          peerId:
+                            type: string
+                            maxLength: 64
+                            description: Its peer id.
+                          state:
+                            type: string
+                            enum:
+                              - pending
+                              - away
+                              - loading
+                              - waiting
+                              - probation
+                              - working
+                              - dropped
+                              - expired
+                              - outdated
+                            description: "pending: not in the charter. away: not connected. loading: it gets the model. waiting: it has no place. probation: its results are only checked. outdated: its invitation does not name the host."
+                          reason:
+                            description: Why it was dropped.
+                            type: string
+                            maxLength: 128
+                          until:
+                            type: string
+                            format: date-time
+                            description: When its invitation expires.
+                          tasks:
+                            type: integer
+                            minimum: 0
+                            description: Number of its results that were accepted.
+                            format: int64
+                          rows:
+                            type: integer
+                            minimum: 0
+                            description: Training rows in these.
+                            format: int64
+                        required:
+                          - name
+                          - peerId
+                          - state
+                          - until
+                          - tasks
+                          - rows
+                      description: One entry for each invitation.
+                  required:
+                    - addresses
+                    - invited
+                    - connected
+                    - working
+                    - dropped
+                    - tasks
+                    - rows
+                    - replays
+                    - peers
                 updates:
                   description: Largest number of training updates on any validator.
                   type: integer

@@ -174,5 +174,7 @@ networkPolicy:
     # Who may request predictions, metrics and model weights, as a list of NetworkPolicyPeer. Default: everyone.
     # This applies to requests through the Services of Models too.
     httpFrom: []
+    # From where invited workers may connect, as a list of NetworkPolicyPeer. Default: everywhere.
+    workersFrom: []
     # Additional rules, as a list of NetworkPolicyIngressRule.
     extraIngress: []

@@ -89,6 +89,8 @@ export const MODEL_CONDITIONS = {
   HeldOut: 'HeldOut',
   /** The best versions are written to backup.url. The message says how to restore the last one. Only models with backup have this condition. */
   BackedUp: 'BackedUp',
+  /** The Service for workers leads to a validator that can give them tasks. Only models with learning.workers have this condition. */
+  WorkersReady: 'WorkersReady',
 } as const;
 export type ModelConditionType = (typeof MODEL_CONDITIONS)[keyof typeof MODEL_CONDITIONS];
 
@@ -305,6 +307,8 @@ export const REASONS = {
   BackupFailed: 'BackupFailed',
   /** backup.url has the backup of another Model, from which this one was not restored. */
   BackupExists: 'BackupExists',
+  /** Validators cannot give tasks to workers, and train without them. */
+  CannotHost: 'CannotHost',
   /** Training has stopped at a plateau, since learning.earlyStopping is set. */
   EarlyStopped: 'EarlyStopped',
   /** Training has ended after learning.epochs, and its result is certified. */

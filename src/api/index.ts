@@ -4,6 +4,7 @@
 export * from './chain.ts';
 export * from './conditions.ts';
 export { customResourceDefinition } from './crd.ts';
+export { HOST_PORT } from './exposure.ts';
 export * from './grants.ts';
 export { KINDS, type Kind, type KindName } from './kinds.ts';
 export { type ListenAddress, listenHost, parseListenAddress } from './listen-address.ts';
@@ -62,7 +63,7 @@ export { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type TargetState } fr
 export type { ModelUsers } from './model/users.ts';
 export { hasValidationRows, isPlateau, patienceOf } from './model/validation.ts';
 export { specWarnings } from './model/warnings.ts';
-export * from './model/workers.ts';
+export { MAX_WORKERS, type ModelWorkers, type WorkerStatus, type WorkersStatus } from './model/workers.ts';
 export * from './model-shard.ts';
 export * from './names.ts';
 export * from './network.ts';
@@ -84,3 +85,4 @@ export * from './stake-key-reservation.ts';
 export * from './user-entry.ts';
 export * from './validator-fleet.ts';
 export * from './validator-node.ts';
+export * from './worker-entry.ts';

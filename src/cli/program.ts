@@ -22,6 +22,7 @@ import { addStake } from './program/stake-commands.ts';
 import { addOwnData, addTrain } from './program/train-commands.ts';
 import { addUpgrade } from './program/upgrade-commands.ts';
 import { addUser } from './program/user-commands.ts';
+import { addWorker } from './program/worker-commands.ts';
 
 /** The program `murmur`, ready to parse. Parsing rejects with a CommanderError instead of ending the process. */
 export function createProgram(io: Io): Command {
@@ -64,6 +65,7 @@ export function createProgram(io: Io): Command {
   addSearch(program, io);
   addPull(program, io);
   addUser(program, io);
+  addWorker(program, io);
   addNetwork(program, io);
   addChain(program, io);
   addStake(program, io);

@@ -1,5 +1,6 @@
 // Who belongs to a network: identities, the authority, and the charter that it signs. It does not use the network.
 // It imports base, api, codec and disk. Other modules import only this file.
+export * from './addresses.ts';
 export * from './api-key.ts';
 export * from './authority.ts';
 export * from './chain-charter.ts';

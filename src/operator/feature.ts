@@ -1,5 +1,14 @@
 import type { ModelStatus, ValidatorNodeStatus } from '../api/index.ts';
-import type { ConfigMap, Controller, EventNote, Manager, ObjectKey, Stores } from '../kube/index.ts';
+import type {
+  ConfigMap,
+  Controller,
+  EventNote,
+  Existing,
+  Manager,
+  ObjectKey,
+  ReconcileContext,
+  Stores,
+} from '../kube/index.ts';
 import type { Model } from './kinds.ts';
 import type { ModelPart } from './model/part.ts';
 import type { Authority } from './network/authority-keeper.ts';
@@ -16,9 +25,11 @@ export interface Feature {
   /** Its parts of the next charter. With `wait`, none is written until the feature wakes the network. */
   charter?(stores: Stores, network: ObjectKey, authority: Authority): Promise<readonly CharterPart[] | 'wait'>;
   readonly model?: {
-    part(stores: Stores, model: Model): ModelPart | Promise<ModelPart>;
+    /** @param context to write children of its own */
+    part(stores: Stores, model: Existing<Model>, context: ReconcileContext): ModelPart | Promise<ModelPart>;
     /** Its fields whose changes are written at once. */
     importantFields?(status: ModelStatus): unknown;
+    events?(before: ModelStatus | undefined, next: ModelStatus): readonly EventNote[];
   };
   readonly node?: NodeFeature;
 }

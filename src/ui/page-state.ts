@@ -8,6 +8,7 @@ import type {
   ModelEvaluation,
   Residuals,
   TaskName,
+  WorkersStatus,
   WorkStatus,
 } from '../api/index.ts';
 import type { TableSchema } from '../data/index.ts';
@@ -116,6 +117,7 @@ export interface ShownModel {
   readonly metrics: Metrics;
   /** Set if training no longer finds better versions. */
   readonly plateau?: { readonly isStopped: boolean; readonly message: string };
+  readonly workers?: WorkersStatus;
   /** Which weights answer: best, latest or pinned. */
   readonly policy?: string;
   /** Absent while the weights in training answer. */

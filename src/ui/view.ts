@@ -167,6 +167,7 @@ function modelOf(
       improving?.status === 'False'
         ? { isStopped: earlyStopping !== undefined, message: improving.message }
         : undefined,
+    workers: status?.workers,
     policy: status?.serving?.policy,
     served: served && {
       short: served.short,

@@ -70,6 +70,12 @@ spec:
       reason: Forbidden
       message: serving.service can expose all Models of the network. Ask for the right to create Services, or let somebody who has it make this change.
     - expression: >-
+        !variables.now.?learning.?workers.?service.hasValue() ||
+        variables.now.?learning.?workers.?service == variables.before.?learning.?workers.?service ||
+        authorizer.group('').resource('services').namespace(request.namespace).check('create').allowed()
+      reason: Forbidden
+      message: learning.workers.service opens a port of a validator. Ask for the right to create Services, or let somebody who has it make this change.
+    - expression: >-
         size(variables.podChanges) == 0 ||
         authorizer.group('').resource('secrets').namespace(request.namespace).check('get').allowed()
       reason: Forbidden

@@ -130,6 +130,13 @@ spec:
       from:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+    # Invited workers. Nothing listens unless a Model has learning.workers.
+    - ports:
+        - port: 4004
+      {{- with $.Values.networkPolicy.validators.workersFrom }}
+      from:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
     {{- with $.Values.networkPolicy.validators.extraIngress }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

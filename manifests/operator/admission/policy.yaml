@@ -54,6 +54,9 @@ spec:
     - expression: "!variables.now.?serving.?service.hasValue() || variables.now.?serving.?service == variables.before.?serving.?service || authorizer.group('').resource('services').namespace(request.namespace).check('create').allowed()"
       reason: Forbidden
       message: serving.service can expose all Models of the network. Ask for the right to create Services, or let somebody who has it make this change.
+    - expression: "!variables.now.?learning.?workers.?service.hasValue() || variables.now.?learning.?workers.?service == variables.before.?learning.?workers.?service || authorizer.group('').resource('services').namespace(request.namespace).check('create').allowed()"
+      reason: Forbidden
+      message: learning.workers.service opens a port of a validator. Ask for the right to create Services, or let somebody who has it make this change.
     - expression: size(variables.podChanges) == 0 || authorizer.group('').resource('secrets').namespace(request.namespace).check('get').allowed()
       reason: Forbidden
       messageExpression: string(variables.podChanges[0]) + ' can expose Secrets of the namespace, which you may not read. Ask for the right to get them, or let somebody who has it make this change.'

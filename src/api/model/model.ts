@@ -21,7 +21,7 @@ import { rowWeightsRule } from './row-weights.ts';
 import { schemaRules } from './schema-rules.ts';
 import { receiptRules, serving } from './serving.ts';
 import { taskRules } from './task-rules.ts';
-import { workerRules } from './workers.ts';
+import { workerRules, workersStatus } from './workers.ts';
 
 const QUORUM = /^[1-9][0-9]{0,2}\/[1-9][0-9]{0,2}$/;
 const fraction = (value: string): readonly [number, number] => {
@@ -247,6 +247,7 @@ const modelStatus = z.object({
     .optional()
     .describe('How many rows are held out: the fewest of all validators. See condition HeldOut.'),
   privacy: privacyStatus.optional().describe('How much of the budget of learning.privacy is spent.'),
+  workers: workersStatus.optional().describe('With learning.workers: where workers connect, and what they do.'),
   updates: count.optional().describe('Largest number of training updates on any validator.'),
   accuracy: measured.optional().describe('Accuracy on the held-out rows, from 0 to 1: the lowest of all validators.'),
   loss: measured.optional().describe('Loss on the held-out rows: the mean of all validators.'),

@@ -52,3 +52,36 @@ export const workerRules: readonly Rule<object>[] = [
     'needs validation rows to check results: set serving.version to best, or set data.split.validationRows.',
   ),
 ];
+
+const count = z.int().min(0);
+
+const workerStatus = z.object({
+  name: z.string().max(63).describe('Name of its invitation.'),
+  peerId: z.string().max(64).describe('Its peer id.'),
+  state: z
+    .enum(['pending', 'away', 'loading', 'waiting', 'probation', 'working', 'dropped', 'expired', 'outdated'])
+    .describe(
+      'pending: not in the charter. away: not connected. loading: it gets the model. waiting: it has no place. probation: its ' +
+        'results are only checked. outdated: its invitation does not name the host.',
+    ),
+  reason: z.string().max(128).optional().describe('Why it was dropped.'),
+  until: z.string().max(64).meta({ format: 'date-time' }).describe('When its invitation expires.'),
+  tasks: count.describe('Number of its results that were accepted.'),
+  rows: count.describe('Training rows in these.'),
+});
+export type WorkerStatus = z.output<typeof workerStatus>;
+
+export const workersStatus = z.object({
+  host: z.string().max(63).optional().describe('The ValidatorNode to which the Service leads.'),
+  addresses: z.array(z.string().max(512)).max(8).describe('Multiaddrs of the Service outside the cluster, if known.'),
+  nodePort: count.optional().describe('Its port on the nodes.'),
+  invited: count.describe('Number of invitations that are neither expired nor dropped.'),
+  connected: count.describe('Number of workers that are connected.'),
+  working: count.describe('Number of those that have a place and have passed their probation.'),
+  dropped: count.describe('Number of invitations whose workers were dropped.'),
+  tasks: count.describe('Number of accepted results, also of revoked workers.'),
+  rows: count.describe('Training rows in these.'),
+  replays: count.describe('Number of tasks that hosts have replayed.'),
+  peers: z.array(workerStatus).max(MAX_WORKERS).describe('One entry for each invitation.'),
+});
+export type WorkersStatus = z.output<typeof workersStatus>;

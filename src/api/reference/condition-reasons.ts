@@ -189,6 +189,7 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
   Improving: { reasons: [REASONS.NoVersion, REASONS.Plateau] },
   HeldOut: { reasons: [REASONS.NeverTrainedOn, REASONS.SplitKept, ...LEAKS] },
   BackedUp: { reasons: [REASONS.Pending, REASONS.BackupFailed, REASONS.BackupExists] },
+  WorkersReady: { reasons: [REASONS.Pending, REASONS.CannotHost, ...REFUSALS] },
   Audited: {
     reasons: [
       REASONS.Pending,

@@ -85,6 +85,7 @@ export function problemsOf(listed: Listed, now: number): readonly Problem[] {
       separateProblemOf(object, NODE_CONDITIONS.Trusted),
       separateProblemOf(object, NODE_CONDITIONS.OwnDataFit),
       separateProblemOf(object, MODEL_CONDITIONS.BackedUp),
+      workersProblemOf(object),
       lostVersionOf(object),
       servingProblemOf(object),
     ].filter((one) => one !== undefined),
@@ -135,6 +136,11 @@ function networkProblemsOf(network: Resource, now: number): readonly Problem[] {
 function separateProblemOf(object: Resource, type: string): Problem | undefined {
   const condition = findCondition(object, type);
   return condition?.status === 'False' ? toProblem(object, condition) : undefined;
+}
+
+function workersProblemOf(object: Resource): Problem | undefined {
+  const problem = separateProblemOf(object, MODEL_CONDITIONS.WorkersReady);
+  return problem?.reason === REASONS.Pending ? undefined : problem;
 }
 
 /** A lost version: a problem of its own, also while new validators make the Model ready. */

@@ -22,6 +22,7 @@ import {
   trainingMetricsOf,
   type ValidatorFleet,
   type ValidatorNode,
+  type WorkersStatus,
   type WorkStatus,
   whyUnaudited,
 } from '../../api/index.ts';
@@ -66,6 +67,7 @@ export interface ModelLine {
   readonly improving?: boolean;
   /** Set while `learning.earlyStopping` pauses the training. */
   readonly earlyStopped?: true;
+  readonly workers?: WorkersStatus;
   /** The budget of `learning.privacy`, and how much of it is spent. */
   readonly privacy?: Readonly<Record<'epsilon' | 'delta' | 'steps' | 'spentEpsilon' | 'spentSteps', number>>;
   /** Set once validators have taken all of these steps. */
@@ -235,6 +237,7 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
     alone: status?.alone && parseMetrics(status.alone),
     improving: improving === 'Unknown' ? undefined : improving === 'True',
     earlyStopped: isStopped || undefined,
+    workers: model.status?.workers,
     privacy: privacyOf(model),
     epochsCompleted: findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.EpochsCompleted || undefined,
     budgetSpent: findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.PrivacyBudgetSpent || undefined,

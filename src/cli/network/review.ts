@@ -138,6 +138,7 @@ export function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost |
       privacy === undefined
         ? `none. Rows stay here, but the weights reveal information about them${weighsByRows(spec) ? '. The others learn their number' : ''}`
         : `epsilon ${privacy.epsilon}, delta ${privacy.delta}; spent again whenever the model starts again`,
+    ...(learning.workers && { workers: 'each owner can invite outsiders, who see the weights and the shared rows' }),
     downloads: downloads.join(', ') || 'nothing',
   };
   return [

@@ -11,6 +11,7 @@ import { metricsText, metricText } from './metrics.ts';
 import { pretrainedText, storingText } from './pretrained.ts';
 import { type Column, table } from './table.ts';
 import { workText } from './work.ts';
+import { workersText } from './workers.ts';
 
 const barWidth = 20;
 /** Width of the bar for a validator's chunks. */
@@ -81,6 +82,7 @@ function detailsText(model: ModelLine, width: number): readonly string[] {
   } else if (serving !== undefined && updates > 0 && pretrained === undefined) {
     lines.push('  serving   the weights in training');
   }
+  if (model.workers !== undefined) lines.push(`  workers   ${workersText(model.workers)}`);
   if (model.privacy !== undefined) {
     const { epsilon, delta, steps, spentEpsilon, spentSteps } = model.privacy;
     const used = `${count(spentSteps)} of ${plural(steps, 'step')}`;

@@ -1,9 +1,9 @@
 import { PORTS, REASONS, seatServiceName } from '../../api/index.ts';
 import type { Agreement, Card, Seat } from '../../joint/index.ts';
+import { multiaddrOf, multiaddrsOf } from '../../membership/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { mustStop } from '../node/stopped.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
-import { multiaddrOf, multiaddrsOf } from './addresses.ts';
 import { isOwnService } from './children/service.ts';
 import { ourAgreement } from './terms.ts';
 import type { JointWorld, SeatsWorld, SeatWorld } from './world.ts';

@@ -10,13 +10,12 @@ import {
   votingSetOfAgreement,
   withLocalFields,
 } from '../../joint/index.ts';
-import { type Charter, type JointCharter, jobOf } from '../../membership/index.ts';
+import { type Charter, type JointCharter, jobOf, multiaddrsOf } from '../../membership/index.ts';
 import { exactVotingSet, type VotingSet } from '../../trust/index.ts';
 import { jobIdOf } from '../jobs/models.ts';
 import type { Model } from '../kinds.ts';
 import type { FixedVoting } from '../network/part.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
-import { multiaddrsOf } from './addresses.ts';
 import { inForce } from './hand-over.ts';
 import type { AgreementRecord } from './record.ts';
 

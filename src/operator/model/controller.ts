@@ -55,7 +55,10 @@ const importantFields = (status: ModelStatus): unknown => [
 export function modelController(deps: Dependencies, features: readonly Feature[]): Controller<Model> {
   const writer = new StatusWriter<Model, ModelStatus>(
     (status) => [importantFields(status), features.map(({ model }) => model?.importantFields?.(status))],
-    (_, before, next) => modelEvents(before, next),
+    (_, before, next) => [
+      ...modelEvents(before, next),
+      ...features.flatMap(({ model }) => model?.events?.(before, next) ?? []),
+    ],
   );
   const curves = new Curves();
   return (
@@ -112,7 +115,7 @@ async function reconcileModel(
   const seen = { model, shards: shards(), namespaceTerminating, stages, hasNoShards };
   const actions = planModel(seen);
   if (actions.length > 0) await checkUnchanged(context, Model, model);
-  const parts = await Promise.all(features.flatMap((feature) => feature.model?.part(stores, model) ?? []));
+  const parts = await Promise.all(features.flatMap((feature) => feature.model?.part(stores, model, context) ?? []));
   const refused = [
     ...parts.flatMap((part) => part.refusals ?? []),
     ...(await perform(context, actions)),

@@ -15,9 +15,9 @@ export interface ModelService {
   readonly namespaceTerminating: boolean;
 }
 
-/** Annotation with the digest of `serving.service`, which shows that a setting was removed. */
-const SETTINGS = 'murmuration.dev/service-settings';
-const settingsOf = ({ metadata }: Service): string | undefined => metadata.annotations?.[SETTINGS];
+/** Annotation with the digest of a Service's settings in the spec, which shows that a setting was removed. */
+export const SETTINGS = 'murmuration.dev/service-settings';
+export const settingsOf = ({ metadata }: Service): string | undefined => metadata.annotations?.[SETTINGS];
 
 /** The spec without what only the operator needs. */
 export function withoutService(spec: ModelSpec): ModelSpec {

@@ -8,6 +8,7 @@ import type { Dependencies } from '../dependencies.ts';
 import type { Feature } from '../feature.ts';
 import { jointFeature } from '../joint/feature.ts';
 import { privacyFeature } from '../privacy/feature.ts';
+import { workersFeature } from '../workers/feature.ts';
 
 /** All optional features. Each works on the charter that those before it have shaped, so privacy also covers agreed models and jobs. */
 export function operatorFeatures(deps: Dependencies, tools: Omit<FollowerTools, 'connect'>): readonly Feature[] {
@@ -17,6 +18,7 @@ export function operatorFeatures(deps: Dependencies, tools: Omit<FollowerTools, 
     jointFeature(withChains),
     chainFeature(withChains),
     privacyFeature(deps),
+    workersFeature(deps),
     configMapsFeature(deps.overlays, tools),
   ];
 }

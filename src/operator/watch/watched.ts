@@ -208,7 +208,7 @@ export const lookup = {
 export const keysOf = (objects: readonly KubeObject[]): readonly ObjectKey[] => objects.map(keyOf);
 
 /** The object in the same namespace that a label names. */
-const labelled =
+export const labelled =
   (label: string) =>
   ({ metadata }: KubeObject): readonly ObjectKey[] => {
     const name = metadata.labels?.[label];

@@ -1,16 +1,17 @@
-/** The parts of a model's card that ask the model. The API key stays in its field, and is sent with each request. */
+/** The parts of a model's card that can be opened. The API key stays in its field, and is sent with each request. */
 import type { ShownModel } from '../page-state.ts';
 import { askerOf, type Panel } from './ask.ts';
 import { el } from './dom.ts';
 import { makeEvaluation } from './evaluation.ts';
 import { makeTry } from './try-model.ts';
+import { makeWorkers } from './workers.ts';
 
 export function makePanels(first: ShownModel, showsErrors: boolean): Panel {
   const key = el('input', { type: 'password', autocomplete: 'off' });
   const keyField = el('label', { class: 'key' }, 'API key', key);
   const ask = askerOf(first.name, () => key.value.trim() || undefined);
   const hasErrors = !first.isServingOnly && first.task !== 'generation';
-  const panels = [...(hasErrors ? [makeEvaluation(first, ask, showsErrors)] : []), makeTry(first, ask)];
+  const panels = [makeWorkers(), ...(hasErrors ? [makeEvaluation(first, ask, showsErrors)] : []), makeTry(first, ask)];
   return {
     element: el('div', { class: 'panels' }, keyField, ...panels.map(({ element }) => element)),
     show(model) {

@@ -1,0 +1,26 @@
+import type { ModelStatus } from '../../api/index.ts';
+import type { EventNote } from '../../kube/index.ts';
+
+/** Laptops come and go all day, so that is no event. */
+export function workerEvents(before: ModelStatus | undefined, { workers }: ModelStatus): readonly EventNote[] {
+  if (workers === undefined) return [];
+  const { peers: earlier = [], host } = before?.workers ?? {};
+  const notes: EventNote[] = [];
+  const add = (type: EventNote['type'], reason: string, note: string) =>
+    notes.push({ type, reason, action: 'Observe', note });
+  for (const { name, peerId, state, reason, until, tasks } of workers.peers) {
+    const was = earlier.find((one) => one.peerId === peerId);
+    if (was === undefined) add('Normal', 'WorkerInvited', `Worker ${name} is invited until ${until}.`);
+    if (tasks > 0 && !was?.tasks) add('Normal', 'WorkerJoined', `The first result of worker ${name} was accepted.`);
+    if (state === was?.state) continue;
+    if (state === 'dropped') add('Warning', 'WorkerDropped', `Worker ${name} was dropped: ${reason}.`);
+    if (state === 'expired') add('Normal', 'WorkerExpired', `The invitation of worker ${name} has expired.`);
+  }
+  for (const { name, peerId } of earlier) {
+    if (!workers.peers.some((one) => one.peerId === peerId))
+      add('Normal', 'WorkerRevoked', `The invitation of worker ${name} was revoked.`);
+  }
+  if (host !== undefined && workers.host !== undefined && workers.host !== host)
+    add('Normal', 'WorkersMoved', `Workers now connect to ${workers.host}, in place of ${host}.`);
+  return notes;
+}

@@ -1,0 +1,134 @@
+/** `status.workers` and condition WorkersReady of a Model. Pure. */
+import {
+  hasValidationRows,
+  MAX_WORKERS,
+  MODEL_CONDITIONS,
+  PORTS,
+  REASONS,
+  servingPolicyOf,
+  type WorkerStatus,
+  type WorkersStatus,
+  workersServiceName,
+} from '../../api/index.ts';
+import { compareNames, defined } from '../../base/index.ts';
+import { multiaddrOf, multiaddrsOf } from '../../membership/index.ts';
+import { workerKey } from '../../overlay/index.ts';
+import { effectiveSpec } from '../model/default-version.ts';
+import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
+import type { Refusal } from '../reconcile/refusal.ts';
+import { type Entry, isExpired } from './entries.ts';
+import { chooseHost, isServiceForeign } from './plan.ts';
+import type { Host, WorkersWorld } from './world.ts';
+
+const CONNECTED: readonly WorkerStatus['state'][] = ['working', 'probation', 'waiting', 'loading'];
+
+type Counts<Name extends string> = Readonly<Record<Name, number>> | undefined;
+
+/** The sum of all hosts. With `before`, it does not fall when a host is gone. */
+function total<Name extends string>(name: Name, all: readonly Counts<Name>[], before?: Counts<Name>): number {
+  const sum = all.reduce((sum, one) => sum + (one?.[name] ?? 0), 0);
+  return Math.min(Math.max(sum, before?.[name] ?? 0), Number.MAX_SAFE_INTEGER);
+}
+
+/** The operator has just started, so the last status says more than the missing reports. */
+const isWaiting = ({ listening, hosts }: WorkersWorld): boolean =>
+  !listening && hosts.some(({ isReady, isReporting }) => isReady && !isReporting);
+
+export function workersStatus(world: WorkersWorld): WorkersStatus {
+  const { model, entries, hosts, service, now } = world;
+  const before = model.status?.workers;
+  const host = chooseHost(world);
+  const peers = entries
+    .toSorted((a, b) => Number(isExpired(a, now)) - Number(isExpired(b, now)))
+    .slice(0, MAX_WORKERS)
+    .map((entry) => workerStatus(entry, world, host))
+    .sort((a, b) => compareNames(a.name, b.name));
+  const reports = hosts.map(({ report }) => report);
+  const recent = isWaiting(world)
+    ? [before]
+    : hosts.map(({ isReporting, report }) => (isReporting ? report : undefined));
+  return {
+    ...defined({
+      host: host?.node,
+      nodePort: isServiceForeign(world) ? undefined : service?.spec?.ports?.[0]?.nodePort,
+    }),
+    addresses: [...addressesOf(world)],
+    invited: peers.filter(({ state }) => state !== 'dropped' && state !== 'expired').length,
+    connected: total('connected', recent),
+    working: total('working', recent),
+    dropped: peers.filter(({ state }) => state === 'dropped').length,
+    tasks: total('tasks', reports, before),
+    rows: total('rows', reports, before),
+    replays: total('replays', reports, before),
+    peers,
+  };
+}
+
+function workerStatus(entry: Entry, world: WorkersWorld, host: Host | undefined): WorkerStatus {
+  const { name, peerId, notAfter, dropped } = entry;
+  const { model, hosts, chartered, now } = world;
+  const before = model.status?.workers?.peers.find((one) => one.peerId === peerId);
+  const seenBy = ({ report }: Host) => report?.peers.find(({ key }) => key === workerKey(peerId));
+  const stateOf = (): WorkerStatus['state'] => {
+    if (dropped !== undefined) return 'dropped';
+    if (isExpired(entry, now)) return 'expired';
+    if (chartered === undefined) return before?.state ?? 'pending';
+    if (!chartered.workers?.some((one) => one.peerId === peerId)) return 'pending';
+    const states = isWaiting(world)
+      ? [before?.state]
+      : hosts.map((one) => (one.isReporting ? seenBy(one)?.state : undefined));
+    const knowsHost = host === undefined || entry.hosts.includes(host.peerId);
+    return CONNECTED.find((state) => states.includes(state)) ?? (knowsHost ? 'away' : 'outdated');
+  };
+  const seen = hosts.map(seenBy);
+  return {
+    name,
+    peerId,
+    state: stateOf(),
+    ...defined({ reason: dropped }),
+    until: notAfter,
+    tasks: total('tasks', seen, before),
+    rows: total('rows', seen, before),
+  };
+}
+
+function addressesOf(world: WorkersWorld): readonly string[] {
+  const { address, service } = world.model.spec.learning.workers ?? {};
+  if (address !== undefined) return multiaddrsOf(address);
+  if (service?.type !== 'LoadBalancer' || isServiceForeign(world)) return [];
+  const names = (world.service?.status?.loadBalancer?.ingress ?? []).flatMap(
+    ({ hostname, ip }) => hostname || ip || [],
+  );
+  return names
+    .sort()
+    .slice(0, 8)
+    .map((name) => multiaddrOf(name, PORTS.workers));
+}
+
+/** Validators train without workers, so this never changes Ready. @param refusal why the API server has refused the Service */
+export function workersCondition(world: WorkersWorld, refusal: Refusal | undefined): DesiredCondition {
+  const { model } = world;
+  const type = MODEL_CONDITIONS.WorkersReady;
+  const name = workersServiceName(model.metadata.name);
+  const [spec, host] = [effectiveSpec(model), chooseHost(world)];
+  if (refusal !== undefined) return falseCondition(type, refusal.reason, refusal.message);
+  if (isServiceForeign(world))
+    return falseCondition(
+      type,
+      REASONS.NameTaken,
+      `Service ${name} exists, but does not belong to this Model. Delete it.`,
+    );
+  // The rule of the CRD cannot see that a Model of release 0.2.0 serves its latest weights.
+  if (!hasValidationRows(spec, servingPolicyOf(spec)))
+    return falseCondition(type, REASONS.CannotHost, 'Workers need validation rows. Set serving.version to best.');
+  if (!host?.isReady) return falseCondition(type, REASONS.Pending, 'No validator that trains the model is ready.');
+  if (host.report?.problem !== undefined)
+    return falseCondition(type, REASONS.CannotHost, `${host.node}: ${host.report.problem}`);
+  if (spec.learning.workers?.service?.type === 'LoadBalancer' && addressesOf(world).length === 0)
+    return falseCondition(
+      type,
+      REASONS.Pending,
+      `Service ${name} has no external address. Wait for its load balancer, or set learning.workers.address.`,
+    );
+  return trueCondition(type, REASONS.Reconciled, `Service ${name} leads workers to ${host.node}.`);
+}

@@ -1,0 +1,29 @@
+import type { Existing, Service } from '../../kube/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
+import type { WorkersReport } from '../../overlay/index.ts';
+import type { Model } from '../kinds.ts';
+import type { Entry } from './entries.ts';
+
+/** A validator that trains the Model, and whose reports count. */
+export interface Host {
+  readonly node: string;
+  readonly peerId: string;
+  readonly isReady: boolean;
+  /** Whether its last report is recent. */
+  readonly isReporting: boolean;
+  readonly report: WorkersReport | undefined;
+}
+
+/** Everything known about the workers of one Model at one moment. */
+export interface WorkersWorld {
+  readonly model: Existing<Model>;
+  /** Unix ms. */
+  readonly now: number;
+  readonly entries: readonly Entry[];
+  readonly hosts: readonly Host[];
+  /** It may belong to something else. */
+  readonly service: Existing<Service> | undefined;
+  readonly chartered: CharterModel | undefined;
+  /** Whether the operator has listened for long enough to call a validator silent. */
+  readonly listening: boolean;
+}

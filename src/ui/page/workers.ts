@@ -1,0 +1,36 @@
+/** The workers of a model: a summary that opens to a table. */
+import type { Panel } from './ask.ts';
+import { el, setText } from './dom.ts';
+import { count, plural } from './format.ts';
+import { tableOf } from './table.ts';
+
+export function makeWorkers(): Panel {
+  const [summary, body] = [el('summary'), el('div', { class: 'panel' })];
+  const element = el('details', { class: 'workers', open: '' }, summary, body);
+  let shown = '';
+  return {
+    element,
+    show({ name, workers }) {
+      element.hidden = workers === undefined;
+      if (workers === undefined || shown === JSON.stringify(workers)) return;
+      shown = JSON.stringify(workers);
+      const { connected, invited, tasks, replays, peers } = workers;
+      setText(
+        summary,
+        `Workers: ${connected} of ${invited} connected, ${plural(tasks, 'task')}, ${plural(replays, 'replay')}`,
+      );
+      const rows = peers.map((one) => [
+        one.name,
+        one.reason === undefined ? one.state : `${one.state}: ${one.reason}`,
+        count(one.tasks),
+        count(one.rows),
+        one.until.slice(0, 10),
+      ]);
+      body.replaceChildren(
+        rows.length > 0
+          ? tableOf(['Worker', 'State', 'Tasks', 'Rows', 'Invited until'], rows)
+          : el('p', {}, 'To invite one: ', el('code', {}, `murmur worker invite ${name} --out laptop.json`)),
+      );
+    },
+  };
+}
