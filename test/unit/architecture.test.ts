@@ -12,7 +12,7 @@ const layers = [
   ['audit', 'chain', 'joint', 'pretrained'],
   ['downloads', 'learning', 'overlay', 'settlement'],
   ['inference'],
-  ['serving', 'user'],
+  ['serving', 'user', 'worker'],
   ['client'],
   ['operator', 'validator', 'embedded', 'ui'],
   ['cli'],

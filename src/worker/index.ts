@@ -1,0 +1,6 @@
+// The process of `murmur worker run`: it dials a validator, caches the base, and computes tasks in a child process, within the lender's
+// limits. It trusts nothing that its host sends, and does not use Kubernetes. Other modules import only this file.
+export { type Contribution, ContributionFile } from './contribution.ts';
+export { WorkerError } from './errors.ts';
+export { runWorker } from './run-worker.ts';
+export type { WorkerEvent, WorkerLimits } from './types.ts';
