@@ -2,6 +2,7 @@
 import { type Command, Option } from 'commander';
 import { readDuration, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
+import { addWorkerRun } from './worker-run-command.ts';
 
 const minute = 60_000;
 const day = 24 * 60 * minute;
@@ -10,6 +11,7 @@ export function addWorker(program: Command, io: Io): void {
   const worker = program.command('worker').description('Train a model on lent computers, which need no Kubernetes.');
   withExamples(worker, [
     ['murmur worker invite digits --out laptop.json', 'write an invitation for one computer'],
+    ['murmur worker run laptop.json', 'lend this computer'],
     ['murmur worker list', 'show who works'],
   ]);
   const invite = worker
@@ -36,6 +38,7 @@ export function addWorker(program: Command, io: Io): void {
   ]).action(async (model, flags) =>
     (await import('../commands/worker/invite.ts')).workerInvite({ ...flags, model }, io),
   );
+  addWorkerRun(worker, io);
   const list = worker
     .command('list')
     .description('Show invited workers, their states and what they have computed.')

@@ -23,5 +23,5 @@ export function addWorkerRun(worker: Command, io: Io): void {
   withExamples(withOutput(run), [
     ['murmur worker run laptop.json', 'lend half of the cores and memory'],
     ['murmur worker run laptop.json --cpus 4 --memory 4Gi', 'set the limits'],
-  ]).action(async (file, flags) => (await import('../commands/worker-run.ts')).workerRun({ ...flags, file }, io));
+  ]).action(async (file, flags) => (await import('../commands/worker/run.ts')).workerRun({ ...flags, file }, io));
 }

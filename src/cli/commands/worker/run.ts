@@ -3,23 +3,29 @@ import { access, constants, mkdir } from 'node:fs/promises';
 import { availableParallelism, cpus, totalmem } from 'node:os';
 import { join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { decodeText, errorMessage, systemClock } from '../../base/index.ts';
-import { failed, fileReason, usageError } from '../../client/errors.ts';
-import { cacheFolder, compiledFolder, releaseVersion } from '../../client/folders.ts';
-import { bytes } from '../../client/numbers.ts';
-import { realDisk } from '../../disk/index.ts';
-import { webGpuModeOf } from '../../learning/index.ts';
+import { decodeText, errorMessage, systemClock } from '../../../base/index.ts';
+import { failed, fileReason, usageError } from '../../../client/errors.ts';
+import { cacheFolder, compiledFolder, releaseVersion } from '../../../client/folders.ts';
+import { bytes } from '../../../client/numbers.ts';
+import { realDisk } from '../../../disk/index.ts';
+import { webGpuModeOf } from '../../../learning/index.ts';
 import {
   parseIdentity,
   parseWorkerInvitation,
   type WorkerInvitation,
   WorkerInvitationError,
-} from '../../membership/index.ts';
-import { ContributionFile, runWorker, WorkerError, type WorkerEvent, type WorkerLimits } from '../../worker/index.ts';
-import type { OutputFlags } from '../flags.ts';
-import type { Io } from '../io.ts';
-import { printJson } from '../render/json.ts';
-import { contributionText, WorkerProgress } from '../render/worker-progress.ts';
+} from '../../../membership/index.ts';
+import {
+  ContributionFile,
+  runWorker,
+  WorkerError,
+  type WorkerEvent,
+  type WorkerLimits,
+} from '../../../worker/index.ts';
+import type { OutputFlags } from '../../flags.ts';
+import type { Io } from '../../io.ts';
+import { printJson } from '../../render/json.ts';
+import { contributionText, WorkerProgress } from '../../render/worker-progress.ts';
 
 const DEFAULT_DISK_BYTES = 20 * 2 ** 30;
 const MAX_INVITATION_BYTES = 64 * 1024;
