@@ -1,19 +1,20 @@
 import { createServer } from 'node:net';
 
 /** Below the node ports, and below the ports that the system gives to clients, which could take one before its server listens. */
-const [FIRST, COUNT] = [20_000, 9_999];
-/** A peer listens on three ports in a row: its internal node, direct channels, and its joint node. */
-const IN_A_ROW = 3;
+const [FIRST, COUNT] = [20_000, 10_000];
+/** A peer listens on four ports in a row: its internal node, direct channels, its joint node, and that for workers. */
+const IN_A_ROW = 4;
 
 /** Test processes begin far apart. */
 let next = ((process.pid * 97) % (COUNT / IN_A_ROW)) * IN_A_ROW;
 
-/** A port of 127.0.0.1 that nothing listens on, like the two after it. This process does not get them again. */
+/** A port of 127.0.0.1 that nothing listens on, like the three after it. This process does not get them again. */
 export async function freePort(): Promise<number> {
   for (let tries = 0; tries < COUNT / IN_A_ROW; tries += 1) {
     const port = FIRST + next;
     next = (next + IN_A_ROW) % COUNT;
-    if ((await isFree(port)) && (await isFree(port + 1)) && (await isFree(port + 2))) return port;
+    const free = await Promise.all(Array.from({ length: IN_A_ROW }, (_, nth) => isFree(port + nth)));
+    if (free.every(Boolean)) return port;
   }
   throw new Error(`no ports from ${FIRST} on are free`);
 }

@@ -36,6 +36,7 @@ import { buildVersions, versionsService } from '../versions/build-versions.ts';
 import { buildVoting } from '../versions/build-voting.ts';
 import type { Versions } from '../versions/versions.ts';
 import { watchVolume } from '../volume/watch-volume.ts';
+import { buildWorkers } from '../workers/build-workers.ts';
 import type { World } from '../world.ts';
 import { buildNetwork } from './build-network.ts';
 import { openContext, type ValidatorContext } from './context.ts';
@@ -133,6 +134,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     privacy: buildPrivacy(context, tasks, versions),
     backup: learning && buildBackup(context, core),
     users,
+    workers: learning && buildWorkers(context, { ...core, isDone: learning.isDone }),
     audits,
     settlement: learning && voting && followChain(context, { ...core, learning, voting, accusations, settling }),
   };

@@ -1,0 +1,38 @@
+import type { CID } from 'multiformats/cid';
+import { type Clock, sleep } from '../../base/index.ts';
+import type { ChunkStore } from '../../chunks/index.ts';
+import { encodeBase, type KnownBase } from '../../downloads/index.ts';
+import { noteGarbage } from '../../pretrained/index.ts';
+
+/** What all workers together get of setups and bases. A smaller answer counts as {@link MIN_BYTES}, which limits the number of requests. */
+const BYTES_PER_MS = 32 * 1024;
+const MIN_BYTES = 256 * 1024;
+
+/** Returns a function that waits until a download has its turn. */
+export function downloadThrottle(clock: Clock): (bytes: number, signal: AbortSignal) => Promise<void> {
+  let freeAt = 0;
+  let last: Promise<unknown> = Promise.resolve();
+  return (bytes, signal) => {
+    // Time is booked only when a turn comes, so cancelled requests delay nobody.
+    const turn = last.then(async () => {
+      await sleep(clock, Math.max(0, freeAt - clock.monotonic()), signal);
+      freeAt = clock.monotonic() + Math.max(bytes, MIN_BYTES) / BYTES_PER_MS;
+    });
+    last = turn.catch(() => undefined);
+    return turn;
+  };
+}
+
+/** The manifest or a chunk of a base. The store also has versions and uploaded data, which no worker gets. */
+export async function blockOfBase(
+  base: KnownBase | undefined,
+  cid: CID,
+  store: Pick<ChunkStore, 'getInto'>,
+): Promise<Uint8Array | undefined> {
+  if (base?.cid.equals(cid)) return encodeBase(base.layout, base.manifest.chunks);
+  if (!base?.manifest.chunks.some((chunk) => chunk.equals(cid))) return undefined;
+  // `get` would push other blocks out of the store's cache.
+  const chunk = await store.getInto(cid, new Uint8Array());
+  noteGarbage(chunk?.byteLength ?? 0);
+  return chunk;
+}

@@ -1,0 +1,44 @@
+import { loraSettingsOf } from '../../api/index.ts';
+import { type Learner, MAX_BATCHES_BYTES, startTaskThread } from '../../learning/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
+import { MAX_WORK_BYTES, workDigest } from '../../overlay/index.ts';
+import type { Bases, SharedBase } from '../pretrained/bases.ts';
+import type { ValidatorContext } from '../start/context.ts';
+import type { Prepared } from './training.ts';
+
+export const sharedBaseOf = (bases: Bases, uid: string): SharedBase | undefined =>
+  bases.list().find(({ models }) => models.some((model) => model.uid === uid));
+
+/** Gets the setup of a learner's tasks, and loads it for replays. @throws why workers cannot train the model */
+export async function prepareLearner(
+  { backend, world, log }: ValidatorContext,
+  { model, learner, bases }: { readonly model: CharterModel; readonly learner: Learner; readonly bases: Bases },
+  signal: AbortSignal,
+): Promise<Prepared> {
+  const { spec } = model;
+  const { bytes, needsBase, resultBytes } = await learner.taskSetup();
+  const base = needsBase ? await bases.ready(model, signal) : undefined;
+  const pin = sharedBaseOf(bases, model.uid)?.pin;
+  const replayer = await startTaskThread(
+    {
+      setup: bytes,
+      base,
+      backend,
+      memoryLimit: world.memoryLimit,
+      log: (level, message, fields) => log[level]({ ...fields, model: model.name }, message),
+    },
+    signal,
+  );
+  if (replayer.maxStartBytes + MAX_BATCHES_BYTES > MAX_WORK_BYTES) {
+    await replayer.close();
+    throw new Error('The model has too many trained weights for a task. Make it smaller, or remove learning.workers.');
+  }
+  const message = {
+    kind: 'setup',
+    digest: workDigest(bytes),
+    bytes,
+    ...(base && pin && { base: { cid: base.cid, pin } }),
+  } as const;
+  const { localSteps } = spec.architecture.pretrained?.lora === undefined ? spec.learning : loraSettingsOf(spec);
+  return { learner, replayer, setup: { message, resultBytes }, stepsPerUpdate: localSteps };
+}

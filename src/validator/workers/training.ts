@@ -1,0 +1,129 @@
+import type { Logger } from 'pino';
+import type { Clock, Random } from '../../base/index.ts';
+import { LearnerStoppedError, type Replay, type RoundHost } from '../../learning/index.ts';
+import type { DropReason, WorkerBook } from './book.ts';
+import type { WorkerMetrics } from './metrics.ts';
+import { type PlannedRound, PROBATION_TASKS, planRound } from './plan.ts';
+import { type DueReplay, type Replayer, Replays } from './replays.ts';
+import { Rounds } from './rounds.ts';
+import type { Setup } from './session.ts';
+import type { Worker } from './worker.ts';
+
+const REPLAY_PROBABILITY = 0.1;
+/** An unstable task proves nothing, and shorter ones are more stable. These factors change the longest round after a replay. */
+const LENGTH = { unstable: 0.5, passed: 1.1 } as const;
+
+/** A learner that is ready for workers. */
+export interface Prepared {
+  readonly learner: Omit<RoundHost, 'taskSetup'>;
+  readonly setup: Setup;
+  readonly replayer: Replayer;
+  readonly stepsPerUpdate: number;
+}
+
+export interface HostedTrainingOptions extends Prepared {
+  /** The name of the Model. */
+  readonly model: string;
+  readonly maxGapMs: number;
+  readonly book: WorkerBook;
+  /** The workers that have a place, in order. */
+  readonly placed: () => readonly Worker[];
+  readonly isAdmitted: (worker: Worker) => boolean;
+  readonly drop: (peer: string, reason: DropReason, details?: object) => void;
+  /** Rounds or replays have failed. The caller closes the training. */
+  readonly onError: (error: unknown) => void;
+  /** Workers must not be able to predict it. */
+  readonly secret: Random;
+  readonly clock: Clock;
+  readonly metrics: WorkerMetrics;
+  readonly log: Logger;
+}
+
+/** The rounds of one learner, and the replays that check them. */
+export class HostedTraining {
+  readonly setup: Setup;
+  readonly rounds: Rounds;
+  readonly #options: HostedTrainingOptions;
+  readonly #replays: Replays;
+  readonly #closed = new AbortController();
+  #maxUpdates = Number.POSITIVE_INFINITY;
+
+  constructor(options: HostedTrainingOptions) {
+    const { model, placed, drop, metrics } = options;
+    this.#options = options;
+    this.setup = options.setup;
+    this.#replays = new Replays(options.replayer, { ...options, onVerdict: (due, replay) => this.#judge(due, replay) });
+    this.rounds = new Rounds({
+      ...options,
+      signal: this.#closed.signal,
+      plan: (updateMs) => this.#plan(updateMs),
+      isFree: (worker) => worker.link?.isFree() === true && placed().includes(worker),
+      onWaited: (ms) => metrics.waitSeconds.inc({ model }, ms / 1000),
+      onMerged(isApplied, malformed) {
+        metrics.rounds.inc({ model, outcome: isApplied ? 'applied' : 'discarded' });
+        for (const { peer } of malformed) drop(peer, 'malformed');
+      },
+    });
+  }
+
+  get hasReplays(): boolean {
+    return this.#replays.pending.length > 0;
+  }
+
+  /** Decides whether a result is replayed. That is drawn only now, when the worker can no longer change it. */
+  sample(due: DueReplay): void {
+    if (due.task.isProbation || this.#options.secret() < REPLAY_PROBABILITY) this.#replays.add(due);
+  }
+
+  dropped(peer: string): void {
+    const { book, learner, onError } = this.#options;
+    this.#replays.forget(peer);
+    if (book.of(peer).tasks > 0)
+      learner.clearMomentum().catch((error: unknown) => error instanceof LearnerStoppedError || onError(error));
+  }
+
+  close(): Promise<void> {
+    this.#closed.abort();
+    return this.#replays.close();
+  }
+
+  #plan(updateMs: number): PlannedRound<{ readonly worker: Worker }> | undefined {
+    const { placed, book, stepsPerUpdate } = this.#options;
+    const probation = this.#replays.pending.filter(({ task }) => task.isProbation);
+    const candidates = placed()
+      .filter(({ link }) => link?.isFree())
+      .map((worker) => ({
+        worker,
+        speed: worker.speed,
+        passed: book.of(worker.peer).passed,
+        pending: probation.filter(({ peer }) => peer === worker.peer).length,
+      }));
+    const planned = planRound({
+      candidates,
+      updateMs,
+      stepsPerUpdate,
+      maxUpdates: this.#maxUpdates,
+      replayLagMs: this.#replays.lagMs,
+      probationReplays: probation.length,
+    });
+    return planned.tasks.length > 0 ? planned : undefined;
+  }
+
+  #judge({ peer, task }: DueReplay, replay: Replay | undefined): void {
+    const { model, book, drop, metrics, log } = this.#options;
+    metrics.replays.inc({ model, verdict: replay?.verdict ?? 'cancelled' });
+    const { passed } = book.of(peer);
+    if (replay === undefined) {
+      // The worker owes this replay, and makes up for it with a task on probation.
+      if (!task.isProbation) book.set(peer, { passed: Math.min(passed, PROBATION_TASKS - 1) });
+      return;
+    }
+    book.add(peer, 'replays');
+    log.debug({ peer, ...replay, rows: task.rows }, 'replayed a task');
+    if (replay.verdict === 'passed') {
+      book.set(peer, { passed: passed + 1 });
+      this.#maxUpdates *= LENGTH.passed;
+    } else if (replay.verdict === 'unstable') this.#maxUpdates = Math.max(1, task.updates * LENGTH.unstable);
+    else drop(peer, 'replay', { distance: replay.distance });
+  }
+}
