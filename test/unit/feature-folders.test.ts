@@ -26,6 +26,7 @@ const processes: readonly Process[] = [
       'receipts',
       'settlement',
       'users',
+      'workers',
     ],
     modules: ['audit', 'chain', 'joint', 'pipeline', 'settlement'],
     startup: ['index.ts', 'start/start.ts', 'start/services.ts'],

@@ -1,10 +1,9 @@
 /** The worker for pretrained models: runs PretrainedJobs. thread.ts starts it; nothing imports it. */
 
-import { readFileSync } from 'node:fs';
 import { freemem } from 'node:os';
 import { workerData } from 'node:worker_threads';
 import type { LearnerLog } from '../../learning/index.ts';
-import { notify, serve } from '../../threads/index.ts';
+import { notify, serve, usedBytes } from '../../threads/index.ts';
 import { inferenceExecutors } from './executors.ts';
 import { PretrainedJobs } from './jobs.ts';
 import type { Command, Notice, PretrainedWorkerOptions } from './protocol.ts';
@@ -25,10 +24,3 @@ const jobs = new PretrainedJobs({
 serve((command: Command) =>
   command.kind === 'close' ? jobs.close().then(() => process.exit()) : jobs.handle(command),
 );
-
-/** Without mapped files. They have the weights of onnxruntime, which a training thread shares, and would be counted twice. */
-function usedBytes(): number {
-  const status = process.platform === 'linux' ? readFileSync('/proc/self/status', 'utf8') : '';
-  const kib = /^RssAnon:\s+(\d+)/m.exec(status)?.[1];
-  return kib === undefined ? process.memoryUsage.rss() : 1024 * Number(kib);
-}

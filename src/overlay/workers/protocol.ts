@@ -55,7 +55,7 @@ const work = bytesUpTo(MAX_WORK_BYTES);
 
 export const joinRequest = z.object({
   release: z.string().regex(/^[\w.+-]{1,64}$/),
-  /** Random, and the same after a restart. It tells a worker that comes back from a copy of its invitation. */
+  /** Random for each process. It tells a worker that comes back from a copy of its invitation. */
   session: z.string().regex(/^[\w-]{1,64}$/),
 });
 export type JoinRequest = z.output<typeof joinRequest>;

@@ -16,8 +16,6 @@ const RETRY_MS = 30 * second;
 const UNUSED_MS = 60 * second;
 /** Workers hear that the Model is not being trained when an update is overdue by this much. */
 const IDLE_MS = 3 * second;
-/** Two copies of one state folder have the same session, and would replace each other for ever. */
-const REPLACEMENTS = { max: 3, withinMs: 60 * second } as const;
 
 export interface HostOptions<L>
   extends Pick<HostedTrainingOptions, 'book' | 'secret' | 'clock' | 'metrics' | 'log'>,
@@ -79,15 +77,13 @@ export class Host<L> {
 
   /** @throws Refusal */
   join(peer: string, session: string, disconnect: () => void): WorkerSession {
-    const { name, clock, book, metrics, log } = this.#options;
+    const { name, book, metrics, log } = this.#options;
     const refusal = this.#refusalOf(peer);
     if (refusal !== undefined) throw refusal;
     const worker = this.#workers.get(peer) ?? new Worker(peer);
     this.#workers.set(peer, worker);
     if (worker.link !== undefined) {
-      const recent = worker.replacedAt.filter((at) => clock.monotonic() - at < REPLACEMENTS.withinMs);
-      if (worker.link.session !== session || recent.length >= REPLACEMENTS.max) throw refusals.duplicate();
-      worker.replacedAt = [...recent, clock.monotonic()];
+      if (worker.link.session !== session) throw refusals.duplicate();
       worker.link.close();
     }
     const model = this.#model.name;
@@ -151,7 +147,7 @@ export class Host<L> {
   }
 
   #placed(): readonly Worker[] {
-    return [...this.#queue.values().take(this.#model.spec.learning.workers?.max ?? 0)];
+    return [...this.#queue].slice(0, this.#model.spec.learning.workers?.max ?? 0);
   }
 
   /** The longest wait of the exchange loop. */
@@ -178,7 +174,7 @@ export class Host<L> {
 
   #followLearner(): void {
     const now = this.#options.clock.monotonic();
-    if (this.#training?.hasReplays || this.#workers.values().some(({ link }) => link)) this.#usedAt = now;
+    if (this.#training?.hasReplays || [...this.#workers.values()].some(({ link }) => link)) this.#usedAt = now;
     const learner = now - this.#usedAt < UNUSED_MS && now >= this.#retryAt ? this.#options.learner() : undefined;
     if (learner === this.#attempt?.learner) return;
     this.#endTraining();

@@ -36,8 +36,6 @@ export class Worker {
   readonly peer: string;
   link: WorkerLink | undefined;
   speed: Speed | undefined;
-  /** When a connection has replaced an open one. */
-  replacedAt: readonly number[] = [];
   #missed: readonly boolean[] = [];
   #missedInARow = 0;
 
