@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
 import { DAG_CBOR, decodeManifest, FetchStalledError, manifestCid, parseBlockCid } from '../../chunks/index.ts';
-import { MalformedError } from '../../codec/index.ts';
+import { MalformedError, unlessMalformed } from '../../codec/index.ts';
 import {
   checkBase,
   encodeBase,
@@ -61,6 +61,19 @@ export class BaseSearch {
   /** The own share, and the version that is being checked. */
   get blocks(): readonly string[] {
     return [...new Set([...this.#candidate, ...this.#context.share.chunks.values()].map(String))];
+  }
+
+  /** Whether {@link BaseSearch.blocks} has all chunks of the version that the charter names. */
+  get knowsNamed(): boolean {
+    return this.#candidate.length > 1 && String(this.cid) === this.#context.named();
+  }
+
+  /** Takes the manifest of that version from the store, so that the chunks of an earlier process stay. @throws the disk's error */
+  async recall(): Promise<void> {
+    const cid = parseBlockCid(this.#context.named() ?? '');
+    const block = cid && (await this.#context.store.get(cid));
+    const manifest = block && unlessMalformed(() => decodeManifest(block));
+    if (cid && manifest) this.#candidate = [cid, ...manifest.chunks];
   }
 
   /** Rejects only when it is aborted. */

@@ -41,6 +41,8 @@ export class HeldBase {
   readonly pin: PretrainedPin;
   /** The folder for `openCheckpoint`. */
   readonly files: string;
+  /** Whether {@link HeldBase.saved} has found a manifest, intact or not. */
+  wasSaved = false;
   readonly #options: HeldBaseOptions;
   readonly #manifest: string;
   /** The file that is being written. Release 0.3.0 has a folder of unfinished downloads there. */
@@ -70,6 +72,7 @@ export class HeldBase {
       await rm(this.#partial, { recursive: true, force: true });
       const file = await readIfThere(this.#options.disk, this.#manifest);
       if (file === undefined) return undefined;
+      this.wasSaved = true;
       const [name, block] = [file.subarray(0, CID_BYTES), file.subarray(CID_BYTES)];
       const cid = manifestCid(block);
       if (Buffer.compare(name, cid.bytes) !== 0) return undefined;

@@ -80,7 +80,9 @@ export class StoredBase {
   /** The blocks that must not be deleted; undefined while that is not known. */
   neededBlocks(): readonly string[] | undefined {
     if (!this.#isLoaded) return undefined;
-    if (this.saved === undefined) return this.#search.blocks;
+    // After damage to the manifest, any chunk may be the only copy of a part of this base.
+    if (this.saved === undefined)
+      return this.#context.held.wasSaved && !this.#search.knowsNamed ? undefined : this.#search.blocks;
     const { cid, manifest, layout } = this.saved;
     const needs = this.#context.needs();
     const chunks = wantedChunks(layout, needs.length === 0 ? 'all' : unionOf(needs));
@@ -121,6 +123,7 @@ export class StoredBase {
     await removeUnfinished(cache);
     if (saved === undefined) {
       await this.share.load();
+      await this.#search.recall();
       this.#isLoaded = true;
       checkPin(held.pin);
       const base = await this.#search.find(signal);

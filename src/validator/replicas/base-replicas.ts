@@ -12,7 +12,7 @@ import type { Neighbours } from '../neighbours.ts';
 import type { BasePeers } from '../pretrained/base-peers.ts';
 import type { Bases, SharedBase } from '../pretrained/bases.ts';
 import type { Problems } from '../problems.ts';
-import { assignedChunks, notYetElsewhere, type PlacedVersion } from './placement.ts';
+import { assignedChunks, lastCopies, notYetElsewhere, type PlacedVersion } from './placement.ts';
 
 /** How long a client of the gateway waits for a chunk that is elsewhere. */
 const RELAY_MS = 10_000;
@@ -142,9 +142,9 @@ export class BaseReplicas {
     };
     const held = (peer: string) => neighbours.map(peer, version.cid, version.chunks);
     const assigned = assignedChunks(charter(), version, self);
-    // Even a full volume keeps the only copy, since the hub may be gone.
-    const mayGo = (index: number): boolean => stored.isCramped && peers().some((peer) => held(peer)?.has(index));
-    const forOthers = [...notYetElsewhere(charter(), version, self, held)].filter((index) => !mayGo(index));
+    const forOthers = stored.isCramped
+      ? lastCopies(charter(), version, self, new Map(peers().map((peer) => [peer, held(peer)])))
+      : notYetElsewhere(charter(), version, self, held);
     return { assigned, kept: new Set([...assigned, ...forOthers]) };
   }
 }

@@ -58,6 +58,25 @@ export function notYetElsewhere(
   return new Set(placedOn.flatMap((peers, chunk) => (isElsewhere(chunk, peers) ? [] : [chunk])));
 }
 
+/**
+ * Chunks that even a full volume keeps, since the hub may be gone: those of which no peer has a copy that will stay. Of two full volumes
+ * with the same chunk, that with the lower peer id keeps it.
+ * @param held what the connected peers report to hold
+ */
+export function lastCopies(
+  charter: Charter | undefined,
+  version: PlacedVersion,
+  self: string,
+  held: ReadonlyMap<string, BufferMap | undefined>,
+): ReadonlySet<number> {
+  const last = new Set(notYetElsewhere(charter, version, self, (peer) => held.get(peer)));
+  for (const [peer, map] of held) {
+    const assigned = assignedChunks(charter, version, peer);
+    for (const chunk of last) if (map?.has(chunk) && (peer < self || assigned.has(chunk))) last.delete(chunk);
+  }
+  return last;
+}
+
 function placementsOf(charter: Charter | undefined, { model, cid, isCertified }: PlacedVersion): readonly Placement[] {
   return (charter?.placements ?? []).filter(
     (placement) =>

@@ -1,5 +1,6 @@
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import { cidOf, DAG_CBOR, decodeManifest } from '../../../../src/chunks/index.ts';
 import {
@@ -16,6 +17,7 @@ import {
 } from '../../../../src/downloads/index.ts';
 import { encodeSafetensors, filesBytes } from '../../../../src/pretrained/index.ts';
 import { NO_FOOTPRINT } from '../../../../src/validator/volume/budget.ts';
+import { patient } from '../../../time-limits.ts';
 import { folder } from '../fixtures.ts';
 import { BaseFleet, type Keeper, type Peer, until } from './base-fleet.ts';
 
@@ -241,4 +243,29 @@ it('passes over a peer that offers a wrong base, and repairs files with only the
   expect(keeper.received.peers - before).toBe(4096);
   await rm(weightsOn(keeper));
   await until(() => isRebuilt(keeper));
+});
+
+describe('without a hub, no chunk may be deleted if the manifest', () => {
+  const damage = (file: string) => writeFile(file, 'damaged');
+
+  it.each([
+    ['is damaged', damage, BASE],
+    ['is missing', rm, BASE],
+    ['is damaged, and the charter names no version', damage, undefined],
+    ['cannot be read', (file: string) => rm(file).then(() => mkdir(file)), undefined],
+  ])('%s', async (_, spoil, named) => {
+    const { fleet } = await stage(1);
+    const first = await fleet.start(0, [STAGE]);
+    const chunks = (await fleet.baseOf(first)).manifest.chunks.map(String);
+    await first.stop();
+    await spoil(path.join(first.root, 'manifest.bin'));
+    Object.assign(fleet, { source: undefined, named });
+    const { stored } = await fleet.start(0, [STAGE], first.root);
+    const signal = AbortSignal.timeout(patient(10_000));
+    do {
+      await setImmediate(undefined, { signal });
+      if (stored.saved === undefined) expect(stored.neededBlocks() ?? chunks).toEqual(expect.arrayContaining(chunks));
+    } while ((stored.verified ?? stored.problem) === undefined);
+    expect(stored.verified?.cid.toString()).toBe(named);
+  });
 });
