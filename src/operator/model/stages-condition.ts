@@ -11,9 +11,9 @@ export function missingStage({ model, shards, learners, pretrained, now }: Findi
   const stages = shards.flatMap((shard) => (shard.spec.layers ? [{ shard, layers: shard.spec.layers }] : []));
   if (pretrained?.base === undefined || stages.length < shardCountOf(model, shards))
     return falseCondition('Serving', REASONS.Pending, 'The stages of the model are not placed yet.');
-  // A validator that is leaving or distrusted still answers.
-  const loaded = learners.flatMap(({ received }) =>
-    isFresh(received, now) ? (modelReport(received, modelUid(model))?.stages ?? []) : [],
+  // A validator that is leaving or distrusted still answers. The last report of a pod that is gone stays fresh for a while.
+  const loaded = learners.flatMap(({ received, isOutOfService }) =>
+    !isOutOfService && isFresh(received, now) ? (modelReport(received, modelUid(model))?.stages ?? []) : [],
   );
   const missing = stages
     .filter(({ layers }) => !loaded.some((one) => sameLayers(one, layers)))
