@@ -9,6 +9,7 @@ import type { Bases } from '../pretrained/bases.ts';
 import { steadyBases } from '../pretrained/steady-bases.ts';
 import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
+import { isLeftToOthers, type OldDriversOptions } from './old-drivers.ts';
 import { pipelineMetrics } from './pipeline-metrics.ts';
 import { StageHost } from './stage-host.ts';
 import { planStages, stagesOf } from './stage-plan.ts';
@@ -19,6 +20,8 @@ import { answerStageCalls, callStage } from './stage-protocol.ts';
  * the kernel: honest logits of SmolLM2 differ by up to 0.16 from those of the product in blocks, which release 0.3.0 and GPUs use.
  */
 const TOLERANCE = { float32: 0.005, int8: 0.25, int4: 0.25 } as const;
+/** How long another holder has to show that it runs. */
+const PROBE_MS = 5_000;
 
 /** The stages that a validator runs, and its drivers. */
 export interface Pipelines extends Service {
@@ -50,7 +53,6 @@ export function buildPipelines(
     onComputed: (uid, layers, call, ms) =>
       metrics.stageComputeSeconds.observe({ ...labelsOf(uid, layers), call }, ms / 1000),
   });
-  answerStageCalls(overlay, host, roster.withServers.isValidator);
 
   /** Only a validator that the charter names gets activations. The stages of split learning have no placement, and so stay here. */
   const holdersOf = (uid: string, layers: LayerRange): readonly Holder[] => {
@@ -65,6 +67,24 @@ export function buildPipelines(
       return [{ peer, sessions: stage.sessions, reputation: peer === self ? 1 : reputation.of(peer).score }];
     });
   };
+
+  const oldDrivers: OldDriversOptions = {
+    self,
+    specOf: (uid) => modelOf(uid)?.spec,
+    isOld(peer) {
+      const report = neighbours.report(peer);
+      return report !== undefined && report.splits === undefined;
+    },
+    holdersOf: ({ model, layers }) => holdersOf(model, layers).map(({ peer }) => peer),
+    send: (peer, request) => callStage(overlay, peer, request, AbortSignal.timeout(PROBE_MS)),
+  };
+  const answer: StageHost['call'] = async (driver, request) => {
+    // Unlike a refusal, a failure costs no reputation.
+    if (await isLeftToOthers(driver, request, oldDrivers))
+      throw new Error('another holder answers this validator until it is upgraded from release 0.3.0');
+    return host.call(driver, request);
+  };
+  answerStageCalls(overlay, { call: answer }, roster.withServers.isValidator);
 
   const baseState = steadyBases(bases, () => overlay.charter?.models ?? []);
   const drivers = new Map<string, Driver>();
