@@ -1,14 +1,19 @@
 import { z } from 'zod';
 import { bytesUpTo, decodeChecked, encode, fromLittleEndian, littleEndian } from '../codec/index.ts';
-import type { StageRequest, StageResult } from './types.ts';
+import type { StageCall, StageRequest, StageResult } from './types.ts';
 
 export const STAGE_PROTOCOL = '/murmuration/stage/1.0.0';
-/** It has room for 512 tokens of a model with 70 billion weights, and the adapter of a stage. */
-export const MAX_STAGE_MESSAGE_BYTES = 32 * 2 ** 20;
+/** It has room for 4096 tokens of a model with 70 billion weights, and the adapter of a stage. */
+export const MAX_STAGE_MESSAGE_BYTES = 192 * 2 ** 20;
+/** A long row of a large model takes many minutes on a CPU, and waits for those of other drivers. */
+export const MAX_TRAINING_CALL_MS = 3_600_000;
 /** Tokens that one call adds to a sequence. */
 export const MAX_PIECE_TOKENS = 64;
 /** Tokens in one batch, with padding, unless it has only one sequence. */
 export const MAX_BATCH_TOKENS = 2048;
+
+export const isOfTraining = ({ kind }: StageCall): boolean =>
+  kind === 'forward' || kind === 'loss' || kind === 'backward';
 
 const words = bytesUpTo(MAX_STAGE_MESSAGE_BYTES).refine(
   ({ length }) => length % 4 === 0,

@@ -1,4 +1,5 @@
 import { errorMessage, sleep } from '../base/index.ts';
+import { isOfTraining, MAX_TRAINING_CALL_MS } from './messages.ts';
 import { HolderSession, type StageLink, type Step } from './stage-link.ts';
 import { type KeptSession, StageError, type StageResult } from './types.ts';
 
@@ -12,6 +13,7 @@ const FIRST_PATIENCE_MS = 15_000;
 const NO_HOLDER_MS = 4_000;
 const BUSY_MS = 60_000;
 const RETRY_MS = 100;
+const MAX_RETRY_MS = 15_000;
 
 export interface StageSessionOptions {
   readonly onAnswer: (step: Step, peer: string, result: StageResult, milliseconds: number) => void;
@@ -44,9 +46,16 @@ export class StageSession {
         return answer.result;
       }
       const error = errorOf(name, [...errors.values()]);
+      const waited = clock.monotonic() - start;
+      const mayPass = [...errors.values()].some((one) => ['busy', 'no-session'].includes(codeOf(one)));
+      // To give up would lose all micro-batches of the step. Pauses grow, since each attempt sends the activations again.
+      if (mayPass && isOfTraining(step.call) && waited < MAX_TRAINING_CALL_MS) {
+        await sleep(clock, Math.min(MAX_RETRY_MS, RETRY_MS + waited / 4), signal);
+        continue;
+      }
       const limit =
         { busy: BUSY_MS, 'too-large': 0 }[error.code as string] ?? (step.replay().length === 0 ? 0 : NO_HOLDER_MS);
-      if (clock.monotonic() - start >= limit) throw error;
+      if (waited >= limit) throw error;
       await sleep(clock, error.code === 'busy' ? RETRY_MS : 5 * RETRY_MS, signal);
     }
   }

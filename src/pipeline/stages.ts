@@ -74,11 +74,16 @@ function quantizedBytes(quantize: 'int8' | 'int4', sizes: LayerSizes, layers: La
   return int8 - layerBytes * (0.06 * (layers.to - layers.from) + 0.035 * largeLayers);
 }
 
-/** The activations of a long row, with the proportions of Llama: the input of each layer, all of one layer, and some scores. */
-function rowBytes(tokens: number, { layerBytes }: LayerSizes, { from, to }: LayerRange): number {
-  const width = Math.sqrt(layerBytes / 4 / 12);
-  return 4 * tokens * (width * (to - from + 64) + 24 * tokens);
-}
+/** The hidden states of a row, with the proportions of Llama. */
+const hiddenBytes = (tokens: number, { layerBytes }: LayerSizes): number => 4 * tokens * Math.sqrt(layerBytes / 4 / 12);
+
+/** The activations of a long row: the input of each layer, all of one layer, and some scores. */
+const rowBytes = (tokens: number, sizes: LayerSizes, { from, to }: LayerRange): number =>
+  hiddenBytes(tokens, sizes) * (to - from + 64) + 4 * 24 * tokens ** 2;
+
+/** The part of {@link stageBytes} that waits in a session for the backward pass. */
+export const waitingBytes = ({ architecture }: Spec, sizes: LayerSizes, { from, to }: LayerRange): number =>
+  hiddenBytes(architecture.pretrained?.lora?.maxLength ?? 0, sizes) * (to - from + 1);
 
 /** The memory that a validator needs for these models besides the stages of their shards. */
 export function driverBytes(models: readonly { readonly spec: Spec; readonly sizes: LayerSizes }[]): number {

@@ -1,8 +1,10 @@
-import { StageError } from '../../pipeline/index.ts';
+import { MAX_TRAINING_CALL_MS, StageError } from '../../pipeline/index.ts';
 import { PREFIX_IDLE_MS } from '../scheduler/prefix-cache.ts';
 
 /** A session without a call for this long may be removed. Its driver can replay it. */
 const IDLE_MS = 60_000;
+/** A micro-batch also waits this many times as long as its forward pass took, since the later stages take their time too. */
+const BACKWARD_PATIENCE = 20;
 const MAX_SESSIONS = 256;
 const MAX_SESSIONS_OF_DRIVER = 64;
 
@@ -15,6 +17,7 @@ interface Entry<Session> {
   readonly driver: string;
   readonly state: Session;
   usedAt: number;
+  idleMs?: number;
   /** It has ended, and gives way to any that is open. */
   isKept: boolean;
 }
@@ -62,6 +65,14 @@ export class Sessions<Session extends { readonly bytes: number }> {
     return this.#used(key).state;
   }
 
+  /** Call it when the forward pass of a new session is done. */
+  awaitBackward(key: SessionKey): void {
+    const entry = this.#entries.get(textOf(key));
+    if (entry === undefined) return;
+    entry.idleMs = Math.min(MAX_TRAINING_CALL_MS, IDLE_MS + BACKWARD_PATIENCE * (this.#now() - entry.usedAt));
+    entry.usedAt = this.#now();
+  }
+
   /** Keeps a session that has ended, as long as there is room. @throws StageError */
   keep(key: SessionKey): void {
     this.#used(key).isKept = true;
@@ -76,8 +87,8 @@ export class Sessions<Session extends { readonly bytes: number }> {
   }
 
   expire(): void {
-    for (const [key, { usedAt, isKept }] of this.#entries)
-      if (this.#now() - usedAt > (isKept ? PREFIX_IDLE_MS : IDLE_MS)) this.#remove(key);
+    for (const [key, { usedAt, isKept, idleMs = IDLE_MS }] of this.#entries)
+      if (this.#now() - usedAt > (isKept ? PREFIX_IDLE_MS : idleMs)) this.#remove(key);
     this.#evict();
   }
 

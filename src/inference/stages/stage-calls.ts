@@ -66,6 +66,7 @@ export class StageCalls {
     if (!isLast && session.bytes > 0) this.sessions.add(key, session);
     const result = session.run(call);
     if (isLast) this.sessions.delete(key);
+    else if (session.bytes > 0) this.sessions.awaitBackward(key);
     return { result, milliseconds: this.#options.now() - start };
   }
 

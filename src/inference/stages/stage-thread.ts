@@ -1,5 +1,5 @@
 import type { Clock, Log } from '../../base/index.ts';
-import { StageError } from '../../pipeline/index.ts';
+import { isOfTraining, MAX_TRAINING_CALL_MS, StageError } from '../../pipeline/index.ts';
 import { startWorker, Thread, type WireError } from '../../threads/index.ts';
 import { BaseUnusableError } from '../errors.ts';
 import type { StageAnswer, StageCommand, StageNotice, StageWorkerOptions } from './protocol.ts';
@@ -27,7 +27,8 @@ export class StageThread extends Thread<StageCommand, StageNotice> {
 
   /** Commands run in their order. @throws StageError, BaseUnusableError */
   run(command: StageCommand): Promise<StageAnswer> {
-    return this.call(command, { silenceMs: SILENCE_MS });
+    const isLong = command.kind === 'call' && isOfTraining(command.call);
+    return this.call(command, { silenceMs: isLong ? MAX_TRAINING_CALL_MS : SILENCE_MS });
   }
 }
 

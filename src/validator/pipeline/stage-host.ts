@@ -5,7 +5,7 @@ import type { StageReport } from '../../overlay/index.ts';
 import { layersText, type StageCall, StageError, type StageRequest } from '../../pipeline/index.ts';
 import type { StagePlan } from './stage-plan.ts';
 
-/** Bytes of calls that may wait for the thread. */
+/** Bytes of calls that may wait for the thread, besides the largest one. */
 const MAX_QUEUED_BYTES = 64 * 2 ** 20;
 /** A stage that is no longer placed here stays this long after its last call, unless a new one needs its memory. */
 const LINGER_MS = 5_000;
@@ -43,7 +43,8 @@ export class StageHost {
   readonly #options: StageHostOptions;
   readonly #entries = new Map<string, Entry>();
   #thread: ReturnType<StageHostOptions['startThread']> | undefined;
-  #queuedBytes = 0;
+  /** The sizes of the calls that the thread has. */
+  readonly #queued: number[] = [];
   #isClosed = false;
 
   constructor(options: StageHostOptions) {
@@ -75,8 +76,10 @@ export class StageHost {
     if (entry?.isReady !== true || this.#thread === undefined)
       throw new StageError('not-here', `The holder has not loaded ${layersText(layers)}.`);
     const bytes = bytesOf(call);
-    if (this.#queuedBytes + bytes > MAX_QUEUED_BYTES) throw new StageError('busy', 'The holder has too many calls.');
-    this.#queuedBytes += bytes;
+    const total = this.#queued.reduce((sum, one) => sum + one, bytes);
+    if (total - Math.max(bytes, ...this.#queued) > MAX_QUEUED_BYTES)
+      throw new StageError('busy', 'The holder has too many calls.');
+    this.#queued.push(bytes);
     entry.usedAt = this.#options.clock.monotonic();
     try {
       const { result, milliseconds, sessions } = await this.#thread.run({ kind: 'call', stage, driver, session, call });
@@ -90,7 +93,7 @@ export class StageHost {
     } catch (error) {
       throw error instanceof BaseUnusableError ? new StageError('failed', error.message) : error;
     } finally {
-      this.#queuedBytes -= bytes;
+      this.#queued.splice(this.#queued.indexOf(bytes), 1);
     }
   }
 

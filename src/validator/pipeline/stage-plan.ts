@@ -12,6 +12,7 @@ import {
   minSessionBytes,
   ownStagesOf,
   stageBytes,
+  waitingBytes,
 } from '../../pipeline/index.ts';
 import { useOf } from '../../serving/index.ts';
 
@@ -51,6 +52,7 @@ export function planStages({ charter, self, baseOf, holds, memoryLimit }: StageW
   });
   const fixed = driverBytes(models);
   let needed = fixed;
+  let waiting = 0;
   const placed = models.flatMap((model) => {
     const { uid, spec, sizes } = model;
     const base = baseOf(model);
@@ -62,6 +64,7 @@ export function planStages({ charter, self, baseOf, holds, memoryLimit }: StageW
       const bytes = stageBytes(spec, sizes, layers);
       const total = needed + (isCounted ? 0 : bytes);
       if (total <= memoryLimit) needed = total;
+      if (total <= memoryLimit) waiting += waitingBytes(spec, sizes, layers);
       const problem = total <= memoryLimit ? undefined : noRoom(layers, total, memoryLimit);
       return { model: uid, bytes, isHeld: holds(model, layers), use: { ...use, layers }, ...(problem && { problem }) };
     };
@@ -78,7 +81,7 @@ export function planStages({ charter, self, baseOf, holds, memoryLimit }: StageW
     stages: placed.flatMap(({ bytes: _, isHeld, ...stage }) =>
       isHeld ? { ...stage, use: { ...stage.use, isPacked } } : [],
     ),
-    sessionBytes: minSessionBytes(isTrained) + left / 2,
+    sessionBytes: minSessionBytes(isTrained) + waiting + left / 2,
   };
 }
 

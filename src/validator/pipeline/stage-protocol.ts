@@ -5,7 +5,9 @@ import {
   decodeStageResult,
   encodeStageRequest,
   encodeStageResult,
+  isOfTraining,
   MAX_STAGE_MESSAGE_BYTES,
+  MAX_TRAINING_CALL_MS,
   STAGE_ERRORS,
   STAGE_PROTOCOL,
   StageError,
@@ -23,7 +25,11 @@ export function answerStageCalls(
   host: Pick<StageHost, 'call'>,
   isValidator: (peer: string) => boolean,
 ): void {
-  const limits = { maxRequestBytes: MAX_STAGE_MESSAGE_BYTES, timeoutMs: TIMEOUT_MS, maxConcurrentPerPeer: 128 };
+  const limits = {
+    maxRequestBytes: MAX_STAGE_MESSAGE_BYTES,
+    timeoutMs: MAX_TRAINING_CALL_MS,
+    maxConcurrentPerPeer: 128,
+  };
   overlay.handle(STAGE_PROTOCOL, { ...limits, isFrequent: true }, async (bytes, from) => {
     if (!isValidator(from)) throw new Refusal('not-allowed', 'Only validators can call a stage.');
     try {
@@ -47,7 +53,8 @@ export async function callStage(
       'too-large',
       'Its activations and its adapter exceed a message. Use a lower lora.maxLength or rank, or more stages.',
     );
-  const options = { timeoutMs: TIMEOUT_MS, maxReplyBytes: MAX_STAGE_MESSAGE_BYTES, signal };
+  const timeoutMs = isOfTraining(request.call) ? MAX_TRAINING_CALL_MS : TIMEOUT_MS;
+  const options = { timeoutMs, maxReplyBytes: MAX_STAGE_MESSAGE_BYTES, signal };
   try {
     return decodeStageResult(await overlay.request(peer, STAGE_PROTOCOL, bytes, options));
   } catch (error) {

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { systemClock } from '../../../src/base/index.ts';
 import { MalformedError } from '../../../src/codec/index.ts';
 import { loadOnnxRuntime } from '../../../src/graph/index.ts';
 import { Sessions } from '../../../src/inference/stages/sessions.ts';
@@ -279,5 +280,44 @@ describe('a holder', () => {
       'busy',
       'taken',
     ]);
+  });
+});
+
+describe('a slow micro-batch', () => {
+  it.each(['busy', 'no-session'] as const)('does not start again after minutes of %s', async (code) => {
+    let now = 0;
+    const driver = staged.driver({
+      ...systemClock,
+      monotonic: () => now,
+      after: (ms, run) => systemClock.after(ms / 1000, run),
+    });
+    for (const { shard } of staged.stages) for (const letter of 'bc') staged.gone.add(`${letter}${shard}`);
+    staged.faults.set('a1', async () => {
+      staged.faults.clear();
+      now += 300_000;
+      throw new StageError(code, 'Not now.');
+    });
+    await train(driver);
+    expect(staged.calls.filter(({ peer, request }) => peer === 'a0' && request.call.kind === 'forward')).toHaveLength(
+      4,
+    );
+  });
+
+  it('keeps its session while the later stages compute', () => {
+    let now = 0;
+    const sessions = new Sessions(
+      () => now,
+      () => undefined,
+    );
+    const key = { driver: 'driver', session: 1 };
+    sessions.add(key, { bytes: 0 });
+    now = 120_000;
+    sessions.awaitBackward(key);
+    const sizeAt = (minutes: number): number => {
+      now = minutes * 60_000;
+      sessions.expire();
+      return sessions.size;
+    };
+    expect([30, 60].map(sizeAt)).toEqual([1, 0]);
   });
 });

@@ -144,7 +144,10 @@ describe('a pipeline', () => {
 
   it('refuses rows that exceed a message', async () => {
     const network = decoderNetwork(await openDecoder(await open('llama')), LORA);
-    expect(() => pipelineSession(network, 4096, () => expect.unreachable(), 2048)).toThrow(/maxLength to 1791 or less/);
+    expect(() => pipelineSession(network, 8192, () => expect.unreachable(), 4096)).not.toThrow();
+    expect(() => pipelineSession(network, 4096, () => expect.unreachable(), 16_384)).toThrow(
+      /maxLength to 12026 or less/,
+    );
   });
 });
 
