@@ -60,6 +60,7 @@ export * from './model/spec-fields.ts';
 export { mainMetricOf, parseMetrics, trainingMetricsOf } from './model/status-metrics.ts';
 export * from './model/tabular.ts';
 export { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type TargetState } from './model/target.ts';
+export { TrainedRows } from './model/trained-rows.ts';
 export type { ModelUsers } from './model/users.ts';
 export { hasValidationRows, isPlateau, patienceOf } from './model/validation.ts';
 export { specWarnings } from './model/warnings.ts';

@@ -54,6 +54,7 @@ export type {
   StartModel,
   TargetScaling,
   TrainingBackend,
+  TrainingSlot,
   Updated,
 } from './types.ts';
 export { checkData } from './worker/check-data.ts';

@@ -1,4 +1,4 @@
-import type { Architecture, Metrics, ModelEvaluation, OwnReading, PinnedFile } from '../api/index.ts';
+import type { Architecture, Metrics, ModelEvaluation, OwnReading, PinnedFile, TrainedRows } from '../api/index.ts';
 import type { Claim } from '../audit/index.ts';
 import type { NamedTensor } from '../codec/index.ts';
 import type {
@@ -186,7 +186,7 @@ export interface BaseModel {
 
 export interface LearnerInit {
   readonly model: ModelInit;
-  readonly partition: PartitionSlot;
+  readonly partition: TrainingSlot;
   /** The raw data file, as `loadData` returns it. Bytes in memory are copied to the worker. */
   readonly data: DataFile;
   /** Name of `data`, for messages. Default: the file of the spec's source. */
@@ -301,7 +301,7 @@ export interface Learner extends RoundHost {
    */
   validationRow(at: number): Promise<Float32Array | undefined>;
   /** Trains on another part of the rows, for example after the fleet has grown. Weights and age do not change. */
-  repartition(partition: PartitionSlot): Promise<void>;
+  repartition(partition: TrainingSlot): Promise<void>;
   /** Trains on these rows too, instead of the previous user rows. If it rejects with BadInputError, the previous rows are kept. */
   lend(rows: LentRows | undefined): Promise<void>;
   /** The claims of the updates since the last call, with consecutive counters. Their start states are kept for 10 s or more from now. */
@@ -314,4 +314,9 @@ export interface Learner extends RoundHost {
   /** Repeats the update of any validator. Training is not affected. Never rejects because of its content. The state is copied. */
   repeat(update: ClaimedUpdate): Promise<Repeated>;
   close(): Promise<void>;
+}
+
+/** A validator's part of the rows, and with `learning.epochs` what was trained before it got that part. */
+export interface TrainingSlot extends PartitionSlot {
+  readonly trained?: TrainedRows;
 }

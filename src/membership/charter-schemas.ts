@@ -9,6 +9,7 @@ import {
   readSpec,
   requiredAfter,
   setFieldsOf,
+  TrainedRows,
 } from '../api/index.ts';
 import { SETTLEMENT_MODEL } from './chain-charter.ts';
 import {
@@ -135,6 +136,7 @@ export const modelsSchema = z
       configMapCid: cidText.exactOptional(),
       voting: votingEntries.exactOptional(),
       lostAt: count.exactOptional(),
+      trained: TrainedRows.exactOptional(),
       factorsFrom: count.exactOptional(),
       workers: z.array(worker).max(MAX_WORKERS).readonly().exactOptional(),
       privacy: z

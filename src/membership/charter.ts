@@ -1,3 +1,4 @@
+import type { TrainedRows } from '../api/index.ts';
 import {
   type BaseVersion,
   isTraining,
@@ -89,6 +90,8 @@ export interface CharterModel {
   readonly configMapCid?: string;
   /** With `backup`: when its versions were last lost, in unix seconds. Later ones must not replace the backup of earlier ones. */
   readonly lostAt?: number;
+  /** Present if the spec has `learning.epochs`. */
+  readonly trained?: TrainedRows;
   /** The voting sets of its heights, ascending by `from`. Absent, and for heights below the first entry: the members vote. */
   readonly voting?: readonly VotingEntry[];
   /** The first height for which the earlier factors of the members no longer count. Absent: 0. */

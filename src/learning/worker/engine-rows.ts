@@ -89,7 +89,10 @@ export function engineRowsOf({ options, tables, split, compiled, input }: Prepar
         : shared.read(Int32Array.of(row));
     },
     trainingRows: (seed) =>
-      new TrainingRows({ ...trained, random: seeded(seedOf(`${uid}/${seed}`)) }, options.partition),
+      new TrainingRows(
+        { ...trained, random: seeded(seedOf(`${uid}/${seed}`)) },
+        { index: options.partition.index, of: options.partition.of },
+      ),
     ...{ scaling, vocabulary, train, reference, sampleOf, own },
     test: sampleOf(split.test),
     validation: validation.length > 0 ? sampleOf(validation) : undefined,

@@ -1,14 +1,7 @@
 import { hasOwnProbe, type Unaudited } from '../../api/index.ts';
 import type { Claim } from '../../audit/index.ts';
 import { seeded, seedOf } from '../../base/index.ts';
-import {
-  BadInputError,
-  type Instance,
-  ModelError,
-  type PartitionSlot,
-  type Sample,
-  type Tables,
-} from '../../data/index.ts';
+import { BadInputError, type Instance, ModelError, type Sample, type Tables } from '../../data/index.ts';
 import type { Audits } from '../audit/audits.ts';
 import type { Auditability, ClaimedUpdate, Committed, Repeated } from '../audit/types.ts';
 import { Participant } from '../exchange/participant.ts';
@@ -30,6 +23,7 @@ import type {
   ModelInput,
   Sender,
   Snapshot,
+  TrainingSlot,
   Updated,
   ValidatedSnapshot,
 } from '../types.ts';
@@ -76,6 +70,7 @@ export class Engine {
   /** Present with `learning.baseline`. */
   readonly #baseline: Baseline | undefined;
   readonly #steps: StepPolicy;
+  readonly #epochs: Prepared['epochs'];
   /** Present if `audit` has terms. */
   readonly #audits: Audits | undefined;
   readonly #participant: Participant;
@@ -126,8 +121,9 @@ export class Engine {
     const steps =
       privateSteps(context, { ...tables, ...(own && { own }) }, scaling) ??
       (audits ? auditedSteps(context, audits, oversight.firstClaimedAge) : plainSteps(context));
-    const { lastAge } = prepared;
-    this.#steps = lastAge ? untilLastEpoch(steps, () => lastAge(this.#trainingRows.partition.of)) : steps;
+    const { epochs } = prepared;
+    this.#epochs = epochs;
+    this.#steps = epochs ? untilLastEpoch(steps, () => epochs.lastAge(this.#trainingRows.partition.of)) : steps;
     this.#baseline =
       prepared.copy &&
       new Baseline({
@@ -304,7 +300,8 @@ export class Engine {
     return this.#rows.validationRow(at);
   }
 
-  repartition(slot: PartitionSlot): void {
+  repartition({ trained, ...slot }: TrainingSlot): void {
+    this.#epochs?.follow(trained);
     this.#trainingRows.repartition(slot);
     this.#baseline?.repartition(slot);
   }

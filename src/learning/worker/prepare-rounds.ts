@@ -15,7 +15,7 @@ const MIN_CHECKED_ROWS = { generation: 2, labelled: 32 } as const;
 
 /** Returns what creates the Rounds of an Engine. A Model without workers never calls it. That throws ModelError. */
 export function prepareRounds(
-  { options, compiled, tables, blueprint, lastAge }: Prepared,
+  { options, compiled, tables, blueprint, epochs }: Prepared,
   { train, scaling, validation, own }: EngineRows,
   participant: Participant,
   validators: () => number,
@@ -49,7 +49,7 @@ export function prepareRounds(
       own: participant.own,
       advance: (weights, steps) => participant.advance(weights, steps),
       optimizerState: () => compiled.state(),
-      lastAge: () => lastAge?.(validators()) ?? Number.POSITIVE_INFINITY,
+      lastAge: () => epochs?.lastAge(validators()) ?? Number.POSITIVE_INFINITY,
       nextRow: () => rows.next(),
       isNoWorse(next, present, trained) {
         const sample = validation.subset(

@@ -6,6 +6,7 @@ import type { Compiled } from '../runtime/compiled-model.ts';
 import type { BackendName, BaseModel, LearnerInit, LearnerLog, ModelInput, TrainingBackend } from '../types.ts';
 import type { HeldOutRows } from './held-out-rows.ts';
 import type { PipelinePort } from './lora/remote-pipeline.ts';
+import type { Schedule } from './lora/schedule.ts';
 import type { Oversight } from './oversight.ts';
 
 /** See LearnerInit. */
@@ -74,8 +75,8 @@ export interface Prepared {
   readonly blueprint?: Blueprint;
   /** Default: fullOversight. */
   readonly oversight?: Oversight;
-  /** With `learning.epochs`: the age at which training ends in a fleet of this size. */
-  readonly lastAge?: (validators: number) => number;
+  /** Present with `learning.epochs`. */
+  readonly epochs?: Pick<Schedule, 'lastAge' | 'follow'>;
 }
 
 export function closeTables({ shared, own }: Tables): void {

@@ -21,6 +21,7 @@ import { certifiedOf, lossOf, startingAgain } from './lost-versions.ts';
 import { type MemberWorld, membersOf, type NetworkNode } from './members.ts';
 import { fittingModels, labelsOf, pretrainedOf } from './model-room.ts';
 import { type CharterContent, type FixedVoting, fixedVotingOf } from './part.ts';
+import { trainedRowsOf } from './trained-rows.ts';
 import { planVoting, type RecordedVoting, type VoterStates, type VotingPlan } from './voting-sets.ts';
 
 /** Digest of a charter's content. Certified versions are left out, since most of them need no new charter, see renewal.ts. */
@@ -146,10 +147,10 @@ export function charterContent(world: NetworkWorld): CharterContent {
   const models = fittingModels(wanted, parts).toSorted(byName);
   const plain: CharterContent = {
     members,
-    models: models.map((model) => ({
-      ...charterModel(model, members, world.apiKeyDigests?.get(model.metadata.uid ?? '')),
-      ...lossOf(model, recordedModels),
-    })),
+    models: models.map((model) => {
+      const entry = charterModel(model, members, world.apiKeyDigests?.get(model.metadata.uid ?? ''));
+      return { ...entry, ...lossOf(model, recordedModels), ...trainedRowsOf(model, entry, validators, recordedModels) };
+    }),
     placements: placementsOf({ ...world, models }, peers),
   };
   const earlier = { recorded: recordedModels, newest: recorded?.models ?? [] };

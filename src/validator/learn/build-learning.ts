@@ -1,5 +1,5 @@
 import type { OnDataProgress, OpenUpload } from '../../data/index.ts';
-import { CheckpointStore } from '../../learning/index.ts';
+import { CheckpointStore, type TrainingSlot } from '../../learning/index.ts';
 import { hasData, type TrainingModel } from '../../membership/index.ts';
 import { trustInModels } from '../../trust/index.ts';
 import { encodeLearn, LEARN_PROTOCOL } from '../member-protocols.ts';
@@ -89,7 +89,11 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
   });
   overlay.onCharter((charter) => {
     const models = charter.models.filter(hasData).filter(({ uid }) => roster.trainersOf(uid).self() !== undefined);
-    void tasks.follow(models, (uid) => slotOf(roster.trainersOf(uid).validators(), overlay.peerId), gate.isOver);
+    const slotIn = (uid: string): TrainingSlot => {
+      const trained = models.find((model) => model.uid === uid)?.trained;
+      return { ...slotOf(roster.trainersOf(uid).validators(), overlay.peerId), ...(trained && { trained }) };
+    };
+    void tasks.follow(models, slotIn, gate.isOver);
   });
   return {
     tasks,

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import type { PartitionSlot } from '../../data/index.ts';
+import { deepEqual } from '../../base/index.ts';
 import {
   type Learner,
   type LearnerInit,
@@ -7,6 +7,7 @@ import {
   LearnerStoppedError,
   type Snapshot,
   TrainingDivergedError,
+  type TrainingSlot,
 } from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
 import type { LastWeights } from '../../serving/index.ts';
@@ -55,7 +56,7 @@ export class ModelTask {
   readonly #deliveries: Deliveries;
   readonly #progress: TaskProgress;
   readonly #stop = new AbortController();
-  #partition: PartitionSlot;
+  #partition: TrainingSlot;
   #origin: Origin | undefined;
   /** Whether the checkpoint did not fit the model as its spec and data are now. */
   hasDiscardedWeights = false;
@@ -69,7 +70,7 @@ export class ModelTask {
   #loop: ExchangeLoop | undefined;
   #running: Promise<void> = Promise.resolve();
 
-  constructor(model: TrainingModel, partition: PartitionSlot, options: ModelTaskOptions) {
+  constructor(model: TrainingModel, partition: TrainingSlot, options: ModelTaskOptions) {
     const { metrics, problems, monotonic } = options;
     this.model = model;
     this.sameData = new SameData(model, options.reports, options.watchData?.(model));
@@ -113,7 +114,7 @@ export class ModelTask {
     return this.#origin;
   }
 
-  get partition(): PartitionSlot {
+  get partition(): TrainingSlot {
     return this.#partition;
   }
 
@@ -124,8 +125,8 @@ export class ModelTask {
   }
 
   /** Takes another part of the data, because the network has other validators now. Never rejects. */
-  async repartition(partition: PartitionSlot): Promise<void> {
-    if (isSame(partition, this.#partition)) return;
+  async repartition(partition: TrainingSlot): Promise<void> {
+    if (deepEqual(partition, this.#partition)) return;
     this.#partition = partition;
     await this.#applyPartition();
   }
@@ -225,7 +226,7 @@ export class ModelTask {
       this.#unsaved = undefined;
       this.#progress.started();
       for (const hooks of options.hooks ?? []) await this.withLearner(() => hooks.loaded?.(model, learner));
-      if (!isSame(slot, this.#partition)) await this.#applyPartition(); // the fleet changed while it was loaded
+      if (!deepEqual(slot, this.#partition)) await this.#applyPartition(); // the fleet changed while it was loaded
       await this.#work(learner, loop, end);
     } catch (error) {
       isSound = !(error instanceof TrainingDivergedError);
@@ -311,5 +312,3 @@ export class ModelTask {
     return Math.max(EVALUATE_MS, milliseconds / EVALUATE_SHARE - milliseconds);
   }
 }
-
-const isSame = (a: PartitionSlot, b: PartitionSlot): boolean => a.index === b.index && a.of === b.of;

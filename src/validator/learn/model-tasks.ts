@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import type { PartitionSlot } from '../../data/index.ts';
+import type { TrainingSlot } from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
 import type { ModelTask } from './model-task.ts';
 
@@ -11,7 +11,7 @@ export type Tasks = Pick<ModelTasks, 'get' | 'list'>;
 
 interface Wanted {
   readonly models: readonly TrainingModel[];
-  readonly slotOf: (uid: string) => PartitionSlot;
+  readonly slotOf: (uid: string) => TrainingSlot;
   readonly isOver: (uid: string) => boolean;
 }
 
@@ -20,7 +20,7 @@ interface Wanted {
  * tasks stop, only the newest is followed.
  */
 export class ModelTasks<T extends Task = ModelTask> {
-  readonly #make: (model: TrainingModel, slot: PartitionSlot) => T;
+  readonly #make: (model: TrainingModel, slot: TrainingSlot) => T;
   readonly #log: Logger;
   readonly #tasks = new Map<string, T>();
   /** Tasks that only stand for their model in reports. */
@@ -29,7 +29,7 @@ export class ModelTasks<T extends Task = ModelTask> {
   #queue: Promise<void> = Promise.resolve();
   #stopped = false;
 
-  constructor(make: (model: TrainingModel, slot: PartitionSlot) => T, log: Logger) {
+  constructor(make: (model: TrainingModel, slot: TrainingSlot) => T, log: Logger) {
     this.#make = make;
     this.#log = log;
   }

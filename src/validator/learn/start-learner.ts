@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import { hasOwnProbe } from '../../api/index.ts';
-import { type DataFile, ModelError, type OnDataProgress, OWN_DATA, type PartitionSlot } from '../../data/index.ts';
+import { type DataFile, ModelError, type OnDataProgress, OWN_DATA } from '../../data/index.ts';
 import {
   type BackendName,
   type BaseModel,
@@ -9,6 +9,7 @@ import {
   type Learner,
   type LearnerInit,
   type Snapshot,
+  type TrainingSlot,
 } from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
 
@@ -54,7 +55,7 @@ export interface StartLearnerOptions {
  */
 export async function startLearner(
   model: TrainingModel,
-  slot: PartitionSlot,
+  slot: TrainingSlot,
   loaded: LoadedData,
   options: StartLearnerOptions,
   signal: AbortSignal,

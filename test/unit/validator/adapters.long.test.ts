@@ -137,9 +137,10 @@ it.each([
 it('certifies the result of the last epoch, and again after one more', async () => {
   const first = await ended(12);
   const spec = ModelSpec.parse(withValue(models.tuned!.spec, 'learning.epochs', 2));
-  models.tuned = { ...models.tuned!, generation: 2, spec };
+  // As if one validator had taken the first steps alone.
+  models.tuned = { ...models.tuned!, generation: 2, spec, trained: { age: 12, rows: 12, rowsPerStep: 2 } };
   await charter();
-  expect([first.certified.age, (await ended(24)).certified.age]).toEqual([100, 200]);
+  expect([first.certified.age, (await ended(30)).certified.age]).toEqual([100, 200]);
 });
 
 it('pulls the base with the trained adapter merged into it', async () => {

@@ -89,10 +89,11 @@ async function prepareDecoder(
 ): Promise<PreparedLora> {
   const model = await openDecoder(checkpoint, { isExact: context.load.executor.isExact });
   const { pipelinePort: port } = options;
+  const onWaiting = signOfLife(options);
   return assemble<TokenSequence>(options, context, {
     ...(port && {
       session: (network, longest) =>
-        pipelineSession(network, model.hiddenSize, (pass) => trainThrough(port, pass), longest),
+        pipelineSession(network, model.hiddenSize, (pass) => trainThrough(port, pass, onWaiting), longest),
     }),
     tables: await decoderTables({ ...model, maxLength: lora.maxLength }, options, context),
     dimensions: model.hiddenSize,
@@ -141,6 +142,7 @@ async function assemble<Example>(
     if (isInheritedSplit(options.split) && !isInheritedSplit(split.summary.record)) throw new RowsChangedError();
     const task = kind.task(split.fitted);
     const schedule = scheduleOf(spec.learning, settings, split.train.length);
+    schedule.follow(options.partition.trained);
     const existing = base.adapter && (await readAdapter(base.adapter));
     const lora = spec.architecture.pretrained?.lora;
     const compiled = new LoraModel({
@@ -180,7 +182,7 @@ async function assemble<Example>(
       input,
       ...(!kind.session && { blueprint: { spec, adapter: { longest: tables.longest, rows: split.train.length } } }),
       oversight: loraOversight(compiled, plan),
-      ...(spec.learning.epochs && { lastAge: schedule.lastAge }),
+      ...(spec.learning.epochs && { epochs: schedule }),
     };
   } catch (error) {
     closeTables(tables);

@@ -4,6 +4,8 @@ import { errorMessage } from '../../../base/index.ts';
 import { ModelError } from '../../../data/index.ts';
 import type { Pipeline, TrainingPass, TrainingResult } from '../../../pipeline/index.ts';
 
+const WAKE_MS = 1_000;
+
 /** The worker's end. `flag` is 1 while an answer waits in the port. */
 export interface PipelinePort {
   readonly port: MessagePort;
@@ -30,11 +32,12 @@ export function servePipeline(pipeline: Pick<Pipeline, 'train'>): PipelinePort {
   return { port: port2, flag };
 }
 
-/** `Pipeline.train`, which blocks the thread. @throws ModelError */
-export function trainThrough({ port, flag }: PipelinePort, pass: TrainingPass): TrainingResult {
+/** `Pipeline.train`, which blocks the thread. @param onWaiting is called regularly meanwhile @throws ModelError */
+export function trainThrough({ port, flag }: PipelinePort, pass: TrainingPass, onWaiting: () => void): TrainingResult {
   Atomics.store(flag, 0, 0);
   port.postMessage(pass);
-  Atomics.wait(flag, 0, 0);
+  do onWaiting();
+  while (Atomics.wait(flag, 0, 0, WAKE_MS) === 'timed-out');
   const reply: Reply = receiveMessageOnPort(port)?.message;
   if ('error' in reply) throw new ModelError(reply.error);
   return reply.result;

@@ -69,6 +69,13 @@ it('divides epochs among the fleet, and validates the last weights', async () =>
   expect(engine.best(Number.POSITIVE_INFINITY)?.age).toBe(8);
 });
 
+it('trains on the rest of an epoch after the fleet has grown', async () => {
+  const engine = await start({ epochs: 1 }, { partition: { index: 0, of: 1 } });
+  while (engine.age < 12) engine.update();
+  engine.repartition({ index: 0, of: 3, trained: { age: 12, rows: 12, rowsPerStep: 3 } });
+  expect([1, 2, 3].map(() => engine.update().age)).toEqual([14, 16, 16]);
+});
+
 it('takes the step of one large batch with accumulated ones', async () => {
   const after = async (learning: object) => {
     const engine = await start(learning);
