@@ -1,5 +1,5 @@
 # All targets install what they need. See `make help`.
-.PHONY: help up joint market down build lint unit coverage contracts apiserver-test fault-test e2e test test-cluster test-full
+.PHONY: help up joint market workers down build lint unit coverage contracts apiserver-test fault-test e2e test test-cluster test-full
 .DEFAULT_GOAL := help
 SHELL := bash
 
@@ -25,10 +25,14 @@ joint: ## Create three embedded clusters whose owners train one model, each on i
 market: ## Create four owners with deposits on a trial chain, a buyer who pays them, and a cheater
 	@tools/market.sh up
 
-down: ## Remove everything that `make up`, `make joint` and `make market` created
+workers: ## Create a fleet with workers that come and go, and a lazy one that is dropped
+	@tools/workers.sh up
+
+down: ## Remove everything that the targets above created
 	@tools/up.sh down
 	@tools/joint.sh down
 	@tools/market.sh down
+	@tools/workers.sh down
 
 build: ## Compile src/ to dist/
 	@tools/build.sh

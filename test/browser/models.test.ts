@@ -56,6 +56,13 @@ function cardOf(model: string) {
   };
 }
 
+it('lists the workers of a model that has some', async () => {
+  const text = await cardOf('spans').text('.workers');
+  expect(text).toMatch(/1 of 1 connected, 12 tasks.*laptop\s+working\s+6\s+60\s+2030-01-31/s);
+  expect(text).toContain(`dropped: ${MARKUP}`);
+  expect(await cardOf('birds').use('.workers', 'checkVisibility()')).toBe(false);
+});
+
 it('shows the confusion matrix of the served version unasked, beside a baseline', async () => {
   const card = cardOf('birds');
   const rows = (await card.text('.matrix tbody')).replace(MARKUP, '');

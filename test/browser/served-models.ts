@@ -43,6 +43,15 @@ const tableModel = (name: string, number: number, task: string, label: string): 
   uid: `b8a7c0de-0000-4000-8000-00000000000${number}`,
 });
 
+const worker = { peerId: '', until: '2030-01-31T00:00:00Z', tasks: 6, rows: 60 };
+const WORKERS = {
+  ...{ addresses: [], invited: 1, connected: 1, working: 1, dropped: 1, tasks: 12, rows: 120, replays: 7 },
+  peers: [
+    { ...worker, name: 'laptop', state: 'working' },
+    { ...worker, name: 'lazy', state: 'dropped', reason: MARKUP },
+  ],
+};
+
 /** @returns what stands for the pod proxy, since the validator runs in this process */
 export async function startModels(
   api: TestApi,
@@ -91,7 +100,7 @@ export async function startModels(
       return (spec.data === undefined ? report?.serves : report?.best) && report;
     });
     const servedVersion = best && { cid: best.cid, short: 'bafy', age: best.age, updates: best.updates };
-    await create('models', name, 'Model', spec, { servedVersion });
+    await create('models', name, 'Model', spec, { servedVersion, ...(name === 'spans' && { workers: WORKERS }) });
   }
   return async ({ path: proxied, method, headers, body = null, signal }) => {
     const answer = await request(`${url}${unproxied(proxied)?.path}`, { method, headers, body, signal });

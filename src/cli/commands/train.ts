@@ -30,6 +30,7 @@ export interface TrainFlags extends InspectFlags, LoraFlags, ClusterFlags, Outpu
   readonly name?: string;
   readonly network?: string;
   readonly testRows?: number;
+  readonly workers?: boolean;
   readonly embedded?: boolean;
   readonly dryRun?: boolean;
   readonly yes?: boolean;
@@ -97,6 +98,12 @@ async function trainModel(settings: Settings, io: Io): Promise<void> {
   await withConnection(cluster.flags, { ...io, signal: new AbortController().signal }, async (connection) => {
     const written = await writeModel(connection, run, io);
     await timed('upload', sendData(connection, written, run.packed, io));
+    if (settings.workers)
+      detail(
+        'workers',
+        `invite one with: murmur worker invite ${settings.name} --out laptop.json ${connection.where}`,
+        io,
+      );
     const model = await timed('training', awaitTraining(connection, written, settings.timeout, io));
     printResult(run, { model, evaluation: await servedEvaluation(connection, model, io), seconds }, io);
   });

@@ -63,9 +63,13 @@ export function checkEpochs({ metadata, spec, status }: Model, upload: string, {
 }
 
 /** The merge patch for `spec.learning`. Epochs replace early stopping, as in a new Model. Who has set both keeps both. */
-export function learningChanges({ spec: { learning } }: Model, flags: LoraFlags): object | undefined {
+export function learningChanges(
+  { spec: { learning } }: Model,
+  flags: LoraFlags & { readonly workers?: boolean },
+): object | undefined {
   const isReplaced = flags.epochs !== undefined && learning.epochs === undefined;
-  return withLoraFlags({ learning: isReplaced ? { earlyStopping: null } : undefined }, flags).learning;
+  const changes = withLoraFlags({ learning: isReplaced ? { earlyStopping: null } : undefined }, flags).learning;
+  return flags.workers ? { ...changes, workers: { admit: 'Invited' } } : changes;
 }
 
 /**

@@ -25,6 +25,7 @@ export interface NewModelOptions extends LoraFlags {
   /** A mirror of the hub. */
   readonly endpoint?: string | undefined;
   readonly testRows?: number | undefined;
+  readonly workers?: boolean;
   /** How many will train it, if that is known. */
   readonly validators?: number;
 }
@@ -89,6 +90,7 @@ export function newModel(found: FileInspection, upload: PackedUpload['source'], 
         learning: {
           pace: 'adaptive',
           ...(options.epochs === undefined && { earlyStopping: earlyStoppingOf(found, isLora) }),
+          ...(options.workers && { workers: { admit: 'Invited' } }),
         },
         versions: isLora ? { everyAge: loraEveryAge(rows) } : undefined,
         shards: validators < SHARD_REPLICAS ? { replicas: validators } : undefined,

@@ -131,6 +131,15 @@ describe.runIf(helm.found)('the admission policy', () => {
     expect(await edit('Model', { spec })).toMatch(/^403 .* the right to create Services/);
   });
 
+  it('lets only those who may create Services expose the one for workers', async () => {
+    const spec = (workers: object) => ({
+      data: { source: { builtin: 'digits' } },
+      learning: { workers: { admit: 'Invited', ...workers } },
+    });
+    expect(await create(author, 'Model', spec({}))).toBe('admitted');
+    expect(await create(author, 'Model', spec({ service: { type: 'NodePort' } }))).toContain('to create Services');
+  });
+
   it('is not misled by a template in a kind that has none', async () => {
     expect(await create(author, 'Model', { ...withToken('theirs'), template: { spec: {} } })).toMatch(/^403/);
   });

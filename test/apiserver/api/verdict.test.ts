@@ -10,6 +10,7 @@ import { PIPELINE_CASES } from './verdict-pipeline.table.ts';
 import { PRETRAINED_CASES } from './verdict-pretrained.table.ts';
 import { PRIVACY_CASES } from './verdict-privacy.table.ts';
 import { SCHEMA_CASES } from './verdict-schema.table.ts';
+import { WORKER_CASES } from './verdict-workers.table.ts';
 
 const api = apiServer();
 let namespace: string;
@@ -71,6 +72,7 @@ describe('zod and the API server agree on', () => {
       ...PRIVACY_CASES,
       ...AUDIT_CASES,
       ...PIPELINE_CASES,
+      ...WORKER_CASES,
     ].map((of, index) => [`a ${of.kind} ${of.title}`, of, index] as const),
   )('%s', async (_, of, index) => {
     const zod = byZod(of, index);

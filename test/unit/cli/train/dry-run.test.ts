@@ -30,6 +30,7 @@ describe('murmur train --dry-run', () => {
     ['texts', { id: (row) => row, colour, body: sentence }, [], { data: { text: ['body'], label: 'colour' } }],
     ['short texts', { title: (row) => `shoe ${row}x`, colour }, [], { data: { text: ['title'] } }],
     ['a base', { body: sentence, colour }, ['--base', 'a/b'], { architecture: { pretrained: { hub: 'a/b' } } }],
+    ['workers', { ...AGE, colour }, ['--workers'], { learning: { workers: { admit: 'Invited' } } }],
     ['conversations', { instruction: sentence, output: sentence }, [], { task: 'generation' }],
     ['a leak that is meant', { left: (row) => row % 3, ...CHURN }, ['--keep', 'left'], { data: { label: 'churn' } }],
   ])('recognises %s', async (_, columns, words, spec) => {
