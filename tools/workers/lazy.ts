@@ -36,7 +36,7 @@ await runWorker({
   signal: stop.signal,
   startProcess,
   onEvent(event) {
-    isTrusted ||= event.kind === 'task' && event.outcome === 'merged';
+    isTrusted ||= event.kind === 'task' && event.outcome === 'accepted';
   },
 }).catch((error: unknown) => {
   if (!(error instanceof WorkerError)) throw error;

@@ -177,7 +177,7 @@ function invitedText(
     model.spec.learning.workers?.service === undefined &&
       `Service ${workersServiceName(model.metadata.name)} is not exposed, so that address must lead to its port ${PORTS.workers}.`,
     ENDED.includes(learning?.reason ?? '') &&
-      `! Training has ended (${learning?.reason}), so the worker waits until it goes on.`,
+      `! Training has ended (${learning?.reason}), so a worker that starts now gets no task, and exits.`,
     `Next, on the worker's computer:  murmur worker run ${quoted(out)}`,
   ];
   return `${lines.filter(Boolean).join('\n')}\n`;
