@@ -34,7 +34,7 @@ export interface Candidate {
 }
 
 export interface RoundInputs<C extends Candidate> {
-  /** In the order of their places. */
+  /** If not all get a task, the first ones do. */
   readonly candidates: readonly C[];
   /** The host's time from one update to the next. */
   readonly updateMs: number;

@@ -134,6 +134,7 @@ export class Session implements WorkerSession, WorkerLink {
 
   give(task: IssuedTask): void {
     this.#task = task;
+    this.#worker.givenAt = task.issuedAt;
     this.#wakeup.wake();
   }
 

@@ -92,6 +92,7 @@ export class HostedTraining {
     const probation = this.#replays.pending.filter(({ task }) => task.isProbation);
     const candidates = placed()
       .filter(({ link }) => link?.isFree())
+      .sort((a, b) => a.givenAt - b.givenAt)
       .map((worker) => ({
         worker,
         speed: worker.speed,

@@ -36,6 +36,8 @@ export class Worker {
   readonly peer: string;
   link: WorkerLink | undefined;
   speed: Speed | undefined;
+  /** When it got its last task. */
+  givenAt = 0;
   #missed: readonly boolean[] = [];
   #missedInARow = 0;
 
