@@ -122,26 +122,30 @@ async function join(
     const transport = streamTransport(protocol, async () => connection);
     return sendRequest({ peer, protocol, bytes, options, transport, onInteraction: () => undefined });
   };
-  let receivedAt = clock.monotonic();
+  // A rest after a result counts as computing. The host would take it for a slow link, and make its rounds ever longer.
+  let [startedAt, submittedAt] = [clock.monotonic(), Number.POSITIVE_INFINITY];
   const joined = await ask('join', encode({ release, session }), SMALL_MESSAGE.maxBytes);
   return {
     ...decodeChecked(joined, joinReply, SMALL_MESSAGE),
     closed: closed.signal,
     async next(setup, maxBytes) {
+      const restMs = Math.max(0, clock.monotonic() - submittedAt);
+      submittedAt = Number.POSITIVE_INFINITY;
       const reply = await ask('task', encode(setup === undefined ? {} : { setup }), maxBytes);
       const next = decodeChecked(reply, assignment, { what: 'a task', maxBytes });
       if (next.kind === 'setup' && next.digest !== workDigest(next.bytes))
         throw new MalformedError('a setup', 'it does not match its digest');
-      receivedAt = clock.monotonic();
+      startedAt = clock.monotonic() - restMs;
       return next;
     },
     async submit(setup, { id, start, batches }, bytes) {
-      const computeMs = Math.round(clock.monotonic() - receivedAt);
+      const computeMs = Math.round(clock.monotonic() - startedAt);
       const signature = signWork(
         { host: peer, id, setup, start: workDigest(start), batches: workDigest(batches), result: workDigest(bytes) },
         identity,
       );
       const reply = await ask('result', encode({ id, bytes, computeMs, signature }), SMALL_MESSAGE.maxBytes);
+      submittedAt = clock.monotonic();
       return decodeChecked(reply, resultReply, SMALL_MESSAGE).outcome;
     },
     async chunk(cid) {

@@ -52,6 +52,8 @@ export class Rounds {
   readonly #wakeup: Wakeup;
   #round: OpenRound | undefined;
   #updateMs: number | undefined;
+  #updates = 0;
+  #roundUpdates = 2;
   #endedAt: number | undefined;
   #delaysUpdate = false;
 
@@ -74,7 +76,9 @@ export class Rounds {
     const startedAt = clock.monotonic();
     const updated = await own();
     const ms = Math.max(MIN_UPDATE_MS, gapMs + clock.monotonic() - startedAt);
-    this.#updateMs = 0.2 * ms + 0.8 * (this.#updateMs ?? ms);
+    // The mean of about two rounds, since evaluations and votes delay single updates.
+    const weight = 1 / Math.min(++this.#updates, 2 * this.#roundUpdates);
+    this.#updateMs = weight * ms + (1 - weight) * (this.#updateMs ?? ms);
     const round = this.#round;
     if (round !== undefined) {
       round.ownMs += ms;
@@ -103,6 +107,7 @@ export class Rounds {
     const round: OpenRound = { slots: [], updatesLeft: updates, ownMs: 0, owedMs: 0 };
     const timeoutMs = Math.ceil(Math.max(TIMEOUT.minMs, TIMEOUT.rounds * updates * (this.#updateMs ?? 0)));
     this.#round = round;
+    this.#roundUpdates = updates;
     let startDigest: string | undefined;
     for (const [task, { candidate, isProbation }] of planned.tasks.entries()) {
       const [{ worker }, drawn] = [candidate, opened.tasks[task]];
