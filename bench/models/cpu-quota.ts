@@ -20,12 +20,13 @@ export class CpuQuota implements Disposable {
   readonly #timer: NodeJS.Timeout;
   #last = this.#started;
 
-  constructor(processes: readonly { readonly pid?: number | undefined }[], share: number) {
+  /** @param exemptMs the CPU time since the start that does not count, of a single process */
+  constructor(processes: readonly { readonly pid?: number | undefined }[], share: number, exemptMs = (): number => 0) {
     this.#processes = processes.flatMap(({ pid }) => {
       const used = pid === undefined ? undefined : cpuMsOf(pid);
       return pid === undefined || used === undefined ? [] : [{ pid, first: used, used, credit: 0 }];
     });
-    this.#timer = setInterval(() => this.#enforce(share), PERIOD_MS);
+    this.#timer = setInterval(() => this.#enforce(share, exemptMs()), PERIOD_MS);
     process.once('exit', this.#release);
   }
 
@@ -46,11 +47,12 @@ export class CpuQuota implements Disposable {
       if (credit < 0 && cpuMsOf(pid) !== undefined) process.kill(pid, 'SIGCONT');
   };
 
-  #enforce(share: number): void {
+  #enforce(share: number, exemptMs: number): void {
     const now = performance.now();
     for (const one of this.#processes) {
-      const used = cpuMsOf(one.pid);
-      if (used === undefined) continue;
+      const all = cpuMsOf(one.pid);
+      if (all === undefined) continue;
+      const used = all - exemptMs;
       const credit = creditAfter(one.credit, share, now - this.#last, used - one.used);
       if (credit < 0 !== one.credit < 0) process.kill(one.pid, credit < 0 ? 'SIGSTOP' : 'SIGCONT');
       Object.assign(one, { used, credit });

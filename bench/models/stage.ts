@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type BaseVersion, ModelSpec, type PretrainedPin } from '../../src/api/index.ts';
 import type { CharterModel, Placement } from '../../src/membership/index.ts';
+import type { WorkersReport } from '../../src/overlay/index.ts';
 import { Fleet, type FleetOptions, type RunningValidator } from '../learning/processes/fleet.ts';
 import { uidOf } from '../learning/processes/runs.ts';
 import type { Context } from './context.ts';
@@ -21,6 +22,7 @@ export interface ModelStatus {
     readonly download?: { readonly from: string; readonly bytes: number };
   };
   readonly problem?: { readonly reason: string; readonly message: string };
+  readonly workers?: WorkersReport;
   readonly serves?: string;
   readonly stages?: readonly { readonly sessions: number }[];
   readonly certified?: { readonly age: number };

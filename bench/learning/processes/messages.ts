@@ -22,6 +22,8 @@ export interface ValidatorConfig {
   readonly ownData?: string | undefined;
   /** Whether it has the environment of the image and one core, and chooses its executor itself. Otherwise it computes on wasm. */
   readonly isLikeImage?: boolean | undefined;
+  /** Multiaddr. Default: any port. */
+  readonly listen?: string | undefined;
   /** Lifts that limit of one core. */
   readonly hasAllCores?: boolean | undefined;
   /** A script that calls `serve` of validator.ts, and its further arguments. Default: validator.ts itself. */

@@ -55,7 +55,7 @@ async function run(config: ValidatorConfig, world: Partial<World>): Promise<void
     charter,
     stateDir: join(folder, 'state'),
     signer: socket,
-    listen: '/ip4/127.0.0.1/tcp/0',
+    listen: config.listen ?? '/ip4/127.0.0.1/tcp/0',
     http: '127.0.0.1:0',
     blocks: '127.0.0.1:0',
     mounts,
