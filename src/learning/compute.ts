@@ -4,7 +4,7 @@
  */
 
 export { headOf } from './head/predict-with-head.ts';
-export { TaskRunner } from './rounds/task-runner.ts';
+export { TaskRunner } from './runner/task-runner.ts';
 export { chooseExecutor, exactExecutorOf, loadOptionsOf } from './runtime/executor.ts';
 export { InferenceModel } from './runtime/inference-model.ts';
 export { type Backend, insideWasm, loadBackend } from './runtime/tensorflow/backend.ts';

@@ -32,8 +32,8 @@ export { loadStart } from './model/start-files.ts';
 export { vocabularyOf } from './model/topology.ts';
 export { readTaskSetup } from './rounds/setup.ts';
 export { rowsOfTask } from './rounds/task-format.ts';
-export { startTaskThread, type TaskThread } from './rounds/task-thread.ts';
 export * from './rounds/types.ts';
+export { startTaskThread, type TaskThread } from './runner/task-thread.ts';
 export { reportedBackend, webGpuModeOf } from './runtime/gpu-state.ts';
 export { maxLossOf } from './spec.ts';
 export type {

@@ -35,7 +35,19 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'results',
   ],
   pretrained: ['checkpoint', 'hub', 'encoder', 'decoder', 'lora', 'peft', 'stages'],
-  learning: ['task', 'model', 'export', 'runtime', 'privacy', 'head', 'exchange', 'audit', 'worker'],
+  learning: [
+    'task',
+    'model',
+    'export',
+    'runtime',
+    'privacy',
+    'head',
+    'exchange',
+    'audit',
+    'rounds',
+    'worker',
+    'runner',
+  ],
   inference: ['layers', 'scheduler', 'grammar', 'runners', 'pretrained', 'vllm', 'engines', 'stages'],
 };
 /** Modules that may import fewer modules than their layer allows, besides `base`. */

@@ -1,7 +1,7 @@
 import { onTestFinished } from 'vitest';
-import { TaskRunner } from '../../../../src/learning/rounds/task-runner.ts';
-import type { TaskRunnerOptions } from '../../../../src/learning/rounds/task-thread.ts';
 import type { RoundOutcome, RoundPlan, WorkerTask } from '../../../../src/learning/rounds/types.ts';
+import { TaskRunner } from '../../../../src/learning/runner/task-runner.ts';
+import type { TaskRunnerOptions } from '../../../../src/learning/runner/task-thread.ts';
 import type { Engine } from '../../../../src/learning/worker/engine.ts';
 import { digitsSpec, engine } from '../fleet.ts';
 

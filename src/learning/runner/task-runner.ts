@@ -1,13 +1,20 @@
 import { TrainingDivergedError } from '../errors.ts';
+import { judge, type Replayed } from '../rounds/replay.ts';
+import { invalid, readTaskSetup, type Setup } from '../rounds/setup.ts';
+import {
+  maxStartBytesOf,
+  readBatches,
+  readResult,
+  readStart,
+  type TaskBatches,
+  writeResult,
+} from '../rounds/task-format.ts';
+import { batchesOf } from '../rounds/task-rows.ts';
+import type { Replay, WorkerTask } from '../rounds/types.ts';
 import type { TrainingBackend } from '../types.ts';
 import { convertAdamState } from './adam-state.ts';
-import { judge, type Replayed } from './replay.ts';
-import { invalid, readTaskSetup, type Setup } from './setup.ts';
-import { maxStartBytesOf, readBatches, readResult, readStart, type TaskBatches, writeResult } from './task-format.ts';
 import { loadTaskModel, type TaskModel } from './task-model.ts';
-import { batchesOf } from './task-rows.ts';
 import type { TaskRunnerOptions } from './task-thread.ts';
-import type { Replay, WorkerTask } from './types.ts';
 
 /** Computes and replays tasks on this thread. All input is untrusted, and no task depends on an earlier one. See TaskThread. */
 export class TaskRunner {

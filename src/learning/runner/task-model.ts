@@ -14,6 +14,8 @@ import {
 import { graphFor } from '../model/graph.ts';
 import { sizeOf } from '../model/job-size.ts';
 import { layoutOf } from '../model/weight-layout.ts';
+import { invalid, type Setup } from '../rounds/setup.ts';
+import { MAX_TASK_SHARE } from '../rounds/types.ts';
 import { type Compiled, CompiledModel } from '../runtime/compiled-model.ts';
 import { chooseExecutor, loadOptionsOf } from '../runtime/executor.ts';
 import { loadBackend } from '../runtime/tensorflow/backend.ts';
@@ -25,9 +27,7 @@ import { encoderHeadOf, labelledInputOf } from '../worker/lora/encoder-rows.ts';
 import { LoraModel } from '../worker/lora/lora-model.ts';
 import { scheduleOf } from '../worker/lora/schedule.ts';
 import { readTokens } from '../worker/lora/token-rows.ts';
-import { invalid, type Setup } from './setup.ts';
 import type { TaskRunnerOptions } from './task-thread.ts';
-import { MAX_TASK_SHARE } from './types.ts';
 
 /** Weights, gradients and two moments, in the runtime and in the task; an activation and its gradient. */
 const BYTES = { weight: 40, value: 8 } as const;
