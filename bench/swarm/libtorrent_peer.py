@@ -92,6 +92,8 @@ class Peer:
         self.session = lt.session(
             {
                 "listen_interfaces": f"{config['addresses'][config['index']]}:{config['port']}",
+                # On loopback, all connections would otherwise come from 127.0.0.1.
+                "outgoing_interfaces": config["addresses"][config["index"]],
                 **BENCH,
                 **SETTINGS[self.setting],
             }
