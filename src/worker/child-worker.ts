@@ -3,6 +3,7 @@
  * and notice the end of the parent.
  */
 import { readFileSync } from 'node:fs';
+import { flushCompileCache } from 'node:module';
 import { type LearnerLog, startTaskThread, type TaskThread } from '../learning/index.ts';
 import { toWire } from '../threads/index.ts';
 import { processCpuMs } from './cpu-budget.ts';
@@ -47,6 +48,8 @@ async function handle(command: ChildCommand): Promise<unknown> {
   maxBytes = command.maxBytes;
   if (command.kind === 'compute') return thread.compute(command.task);
   thread = await startTaskThread({ ...command.options, log }, new AbortController().signal);
+  // Node would do this at a regular exit.
+  flushCompileCache();
   return { backend: thread.backend, maxStartBytes: thread.maxStartBytes };
 }
 

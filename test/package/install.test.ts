@@ -6,6 +6,9 @@ import { FULL } from '../full-form.ts';
 import { Home } from '../scenario/cluster.ts';
 import { laterLife } from '../scenario/later-life.ts';
 import { patient } from '../time-limits.ts';
+import { digitsHost } from '../unit/learning/rounds/hosts.ts';
+import { startLender } from '../unit/worker/lender.ts';
+import { scriptedHost } from '../unit/worker/scripted-host.ts';
 import { Folder, root } from './folder.ts';
 
 const quietly = ['--no-audit', '--no-fund', '--prefer-offline'];
@@ -65,6 +68,12 @@ describe('the package, installed into an empty folder', () => {
     // The following tests run without it too.
     await rm(join(folder.path, 'node_modules', 'onnxruntime-node'), { recursive: true });
     expect(await executor()).toBe('wasm\n');
+  });
+
+  it('lends the computer, without a cluster', async () => {
+    const { file, env, verdict } = await scriptedHost(await digitsHost());
+    await startLender([file], { env, main: join(folder.path, installed, 'bin', 'murmur.js') }).says('Contributed');
+    expect(await verdict()).toBe('passed');
   });
 
   it('starts a fleet that learns, and predicts', async () => {

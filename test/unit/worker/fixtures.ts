@@ -10,7 +10,8 @@ import { generateIdentity, type WorkerInvitation } from '../../../src/membership
 
 export async function scratch(): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'murmur-worker-'));
-  onTestFinished(() => rm(folder, { recursive: true, force: true }));
+  // A process that is ending may still write its compile cache.
+  onTestFinished(() => rm(folder, { recursive: true, force: true, maxRetries: 20 }));
   return folder;
 }
 

@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { type End, eventually } from '../../scenario/cluster.ts';
 
+const MAIN = join(import.meta.dirname, '../../../src/cli/main.ts');
+
 export interface Lender {
   readonly pid: number;
   readonly ended: Promise<End>;
@@ -16,12 +18,16 @@ export interface Lender {
 export interface LenderOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly input?: Uint8Array;
+  /** Default: the program of this checkout. */
+  readonly main?: string;
   /** A command that runs the rest of its line. */
   readonly through?: readonly string[];
 }
 
-export function startLender(words: readonly string[], { env, input, through = [] }: LenderOptions): Lender {
-  const main = join(import.meta.dirname, '../../../src/cli/main.ts');
+export function startLender(
+  words: readonly string[],
+  { env, input, through = [], main = MAIN }: LenderOptions,
+): Lender {
   const [program = '', ...rest] = [...through, process.execPath, main, 'worker', 'run', ...words];
   const child = spawn(program, rest, { env });
   child.stdin.end(input);
@@ -33,7 +39,10 @@ export function startLender(words: readonly string[], { env, input, through = []
     child.kill(signal);
     return ended;
   };
-  onTestFinished(async () => void (await stop('SIGKILL')));
+  onTestFinished(async () => {
+    child.kill('SIGCONT');
+    await stop();
+  });
   let seen = 0;
   const says = async (text: string, seconds = 30): Promise<void> => {
     const hasSaid = (): boolean => output.err.includes(text, seen);

@@ -62,7 +62,7 @@ export async function scriptedHost(
 
 /** It trains an adapter of a tiny Llama. */
 export async function adapterHost(changes: Partial<WorkerSession> = {}): Promise<ScriptedHost> {
-  const engine = await loraEngine('llama', await scratch());
+  const engine = await loraEngine('llama', await scratch(), {});
   onTestFinished(() => engine.dispose());
   engine.update();
   return scriptedHost(engine, changes, await servedBase('llama'));
