@@ -8,7 +8,10 @@ const ONE_CORE = `import os from 'node:os';
 import { syncBuiltinESMExports } from 'node:module';
 os.availableParallelism = () => 1;
 syncBuiltinESMExports();`;
-export const LIKE_IMAGE = { ...IMAGE_ENV, NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(ONE_CORE)}` };
+export const LIKE_IMAGE = {
+  ...IMAGE_ENV,
+  NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(ONE_CORE)}`,
+};
 
 /** A validator in its own process. */
 export class ValidatorProcess extends BenchProcess<Command, Event> {

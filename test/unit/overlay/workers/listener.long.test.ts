@@ -35,6 +35,7 @@ async function hosting(bytes = 100) {
   const [host, worker, clock] = [await generateIdentity(), await generateIdentity(), new ManualClock()];
   const task = { kind: 'task', id: 1, start: new Uint8Array(bytes), batches: Uint8Array.of(1), timeoutMs: 1 } as const;
   const inputs = { host: host.peerId, setup: SETUP, start: workDigest(task.start), batches: workDigest(task.batches) };
+  const times: number[] = [];
   const left = Promise.withResolvers<void>();
   const listener = await listenForWorkers({
     identity: host.key,
@@ -46,8 +47,10 @@ async function hosting(bytes = 100) {
       names: { host: 'host', model: 'model' },
       next: async () => task,
       maxResultBytes: () => bytes,
-      submit: async ({ id, bytes, signature }) =>
-        verifyWork({ ...inputs, id, result: workDigest(bytes) }, signature, peer) ? 'accepted' : 'late',
+      async submit({ id, bytes, signature, computeMs }) {
+        times.push(computeMs);
+        return verifyWork({ ...inputs, id, result: workDigest(bytes) }, signature, peer) ? 'accepted' : 'late';
+      },
       chunk: async () => new Uint8Array(),
       leave: left.resolve,
     }),
@@ -65,7 +68,7 @@ async function hosting(bytes = 100) {
       signal,
       ...changes,
     });
-  return { address, clock, task, join, left: left.promise };
+  return { address, clock, task, times, join, left: left.promise };
 }
 
 /** A peer that makes handshakes, and does not join. */
@@ -87,6 +90,18 @@ it('moves tasks and signed results that are larger than all windows and allowanc
     expect((await link.next(SETUP, 10 * MIB)).kind).toBe('task');
     expect(await link.submit(SETUP, task, task.start)).toBe('accepted');
   }
+});
+
+it('counts the rest after a result as time for computing', async () => {
+  const { join, task, times, clock } = await hosting();
+  await using link = await join({ clock });
+  for (const _ of [1, 2]) {
+    await clock.pass(300);
+    await link.next(SETUP, MIB);
+    await clock.pass(100);
+    await link.submit(SETUP, task, task.start);
+  }
+  expect(times).toEqual([100, 400]);
 });
 
 it('refuses a huge result, and disconnects a worker that keeps sending them', async () => {
