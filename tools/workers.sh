@@ -12,6 +12,8 @@ if [[ $1 == down ]]; then
   exit
 fi
 prepare run
+# The workers keep their files in $files, but start from the code that the other commands have compiled.
+export NODE_COMPILE_CACHE=${NODE_COMPILE_CACHE:-$CACHE/compiled}
 
 # The workers end with this script, however it ends.
 stop_workers() {

@@ -5,7 +5,6 @@ import {
   MAX_WORKERS,
   MODEL_CONDITIONS,
   type Model,
-  REASONS,
   WORKER_ENTRY_LABELS,
   type WorkerEntryData,
   workerEntryName,
@@ -88,8 +87,6 @@ export async function awaitModel<T>(
     if (found !== undefined) return found;
     const condition = findCondition(now, MODEL_CONDITIONS.WorkersReady);
     const problem = isCurrent && condition?.status === 'False' ? condition : undefined;
-    if (problem !== undefined && problem.reason !== REASONS.Pending)
-      throw failed(`The operator cannot ${what}.`, problem.message);
     if (io.now() >= end)
       throw timedOut(
         `The operator did not ${what} in time.`,

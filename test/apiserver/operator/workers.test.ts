@@ -8,7 +8,7 @@ import { run } from '../../../src/cli/run.ts';
 import { ConfigMap, Service } from '../../../src/kube/index.ts';
 import { parseIdentity, parseWorkerInvitation } from '../../../src/membership/index.ts';
 import { Model } from '../../../src/operator/kinds.ts';
-import { workerKey } from '../../../src/overlay/index.ts';
+import { type WorkersReport, workerKey } from '../../../src/overlay/index.ts';
 import { fakeIo } from '../../unit/cli/fake-io.ts';
 import { fleet, model, type Stage, setStage, untilSettled } from './stage.ts';
 
@@ -37,6 +37,10 @@ async function murmur(line: string): Promise<string> {
 
 const overlay = () => stage.overlays.of(`${stage.namespace}/default`)!;
 const chartered = () => overlay().charter!.models[0]!;
+const report = (workers: WorkersReport) =>
+  overlay().report('flock-0', {
+    models: [{ uid: chartered().uid, age: 70, loss: 1, accuracy: 1, divergence: 0, version: null, workers }],
+  });
 
 it.each([
   ['', /^1: .*all training rows.*add --enable/s],
@@ -84,9 +88,7 @@ it('tells all validators and the owner of a dropped worker', async () => {
   const key = workerKey(laptop().peerId);
   const peer = { key, state: 'dropped', reason: 'replay', tasks: 7, rows: 70 } as const;
   const workers = { connected: 0, working: 0, tasks: 7, rows: 70, replays: 4, dropped: [key], peers: [peer] };
-  overlay().report('flock-0', {
-    models: [{ uid: chartered().uid, age: 70, loss: 1, accuracy: 1, divergence: 0, version: null, workers }],
-  });
+  report(workers);
   await stage.until('the charter says so', async () => laptop().dropped);
   await stage.until(
     'the status says so',
@@ -96,7 +98,23 @@ it('tells all validators and the owner of a dropped worker', async () => {
   expect(await murmur('status')).toContain('1 dropped  (7 tasks, 4 replays, host flock-0)');
 });
 
-it('takes a revoked worker out of the charter', async () => {
+it('says why the host cannot use another worker', async () => {
+  const workers = {
+    connected: 0,
+    working: 0,
+    tasks: 0,
+    rows: 0,
+    replays: 0,
+    dropped: [],
+    peers: [],
+    problem: 'Raise its memory.',
+  };
+  report(workers);
+  expect(await murmur('worker invite digits --out d.json')).toMatch(/^1: .*flock-0: Raise its memory/s);
+  expect(await murmur('status')).toContain('CannotHost');
+});
+
+it('takes a revoked worker out of the charter, also then', async () => {
   expect(await murmur('worker revoke digits lapdog')).toMatch(/^2: .*one of: laptop/s);
   expect(await murmur(inGuide('revoke'))).toMatch(/^0: Revoked/);
   await stage.until('it is out', async () => chartered().workers === undefined);

@@ -3,7 +3,6 @@ import { parse, resolve } from 'node:path';
 import {
   findCondition,
   HOST_PORT,
-  isTrue,
   MODEL_CONDITIONS,
   type Model,
   type ModelWorkers,
@@ -154,7 +153,10 @@ function admission(model: Model, peerId: string, { address }: OptInFlags, { embe
   const { state = 'pending' } = peers.find((one) => one.peerId === peerId) ?? {};
   if (state === 'expired')
     throw usageError('The invitation expired before it was written.', 'Choose a longer time with --for.');
-  if (state === 'pending' || !isTrue(model, MODEL_CONDITIONS.WorkersReady)) return undefined;
+  const ready = findCondition(model, MODEL_CONDITIONS.WorkersReady);
+  if (ready?.status === 'False' && ready.reason !== REASONS.Pending)
+    throw failed(`Model ${model.metadata.name} cannot take workers now.`, ready.message);
+  if (state === 'pending' || ready?.status !== 'True') return undefined;
   if (embedded !== undefined && nodePort === undefined) return undefined;
   if (address !== undefined) return { model, addresses: multiaddrsOf(address) };
   if (known.length > 0) return { model, addresses: known };
