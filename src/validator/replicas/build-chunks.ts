@@ -12,6 +12,7 @@ import { BaseReplicas } from './base-replicas.ts';
 import { DhtAnnouncer, type DhtAnnouncerOptions } from './dht-announcer.ts';
 import { Replicas } from './replicas.ts';
 import { challengeRandomPeer } from './storage-challenges.ts';
+import { sweepPace } from './sweep-pace.ts';
 
 const second = 1000;
 const mib = 1024 * 1024;
@@ -105,9 +106,11 @@ export function buildChunks(
   });
   const challenged = { overlay, store, holdings, neighbours, peers: roster.peers, reputation, random, nonce };
   const challenge = (until: AbortSignal) => challengeRandomPeer(challenged, until);
+  const isSweepDue = sweepPace(store);
+  const syncBases = (until: AbortSignal) => isSweepDue() && baseReplicas.sync(until);
   const loops: Service['loops'] = [
     { what: 'fetch or delete chunks as the charter places them', everyMs: 1_000, run: (until) => replicas.sync(until) },
-    { what: 'hold the chunks of pretrained models', everyMs: 1_000, run: (until) => baseReplicas.sync(until) },
+    { what: 'hold the chunks of pretrained models', everyMs: 1_000, run: syncBases },
     { what: 'challenge the storage of a neighbour', everyMs: 5_000, run: challenge },
   ];
   return { holdings, swarm, fetcher, replicas, baseReplicas, loops };

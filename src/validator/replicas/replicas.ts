@@ -15,6 +15,7 @@ import type { Neighbours } from '../neighbours.ts';
 import type { Problems } from '../problems.ts';
 import type { BaseReplicas } from './base-replicas.ts';
 import { assignedChunks, notYetElsewhere, pinnedVersions } from './placement.ts';
+import { sweepPace } from './sweep-pace.ts';
 
 /** Time limit of a fetch. After it there may be a newer version, which matters more. */
 const FETCH_TIMEOUT_MS = 20_000;
@@ -68,9 +69,11 @@ interface Wanted {
  */
 export class Replicas {
   readonly #options: ReplicasOptions;
+  readonly #isSweepDue: () => boolean;
 
   constructor(options: ReplicasOptions) {
     this.#options = options;
+    this.#isSweepDue = sweepPace(options.store);
   }
 
   /** How many chunks of the newest, the best, pinned and base versions are placed here, and how many of those are held. */
@@ -97,7 +100,7 @@ export class Replicas {
         for (const fetch of await Promise.allSettled(fetches)) if (fetch.status === 'rejected') throw fetch.reason;
       });
     } finally {
-      if (!signal.aborted) await this.#drop();
+      if (!signal.aborted && this.#isSweepDue()) await this.#drop();
     }
   }
 
