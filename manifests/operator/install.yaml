@@ -3056,6 +3056,9 @@ spec:
                               message: learning.optimizer.momentum must be a decimal number in quotes such as "0.9".
                             - rule: self.matches(r'^0([.][0-9]*)?$') || !self.matches(r'^[0-9.]+$')
                               message: learning.optimizer.momentum must be below "1" such as "0.9".
+                        nesterov:
+                          description: "For LoRA. true: AdamW uses Nesterov momentum, as NAdam does, which suits fleets. Default: false."
+                          type: boolean
                         maxVelocity:
                           description: 'With momentum: maximum norm of the velocity, as decimal text. No step is longer than learningRate times this. Default: "5".'
                           type: string
@@ -3119,12 +3122,13 @@ spec:
                         - rule: "(has(self.balanced) ? 1 : 0) + (has(self.byClass) ? 1 : 0) == 1"
                           message: 'learning.classWeights must have either balanced: true or byClass, such as byClass: {fraud: "3"}.'
                     merge:
-                      description: "For strategy: gossip. How a received model is merged with the local model. ageWeighted: weighted by the number of updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, the model with more updates is used as it is. Default: ageWeighted."
+                      description: "For strategy: gossip. How a received model is merged with the local model. ageWeighted: weighted by the number of updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, the model with more updates is used as it is. pooled: as ageWeighted, but over all models of an exchange, so that the last one does not count most. It suits a fanout above 1. Default: ageWeighted."
                       type: string
                       enum:
                         - ageWeighted
                         - mean
                         - limited
+                        - pooled
                     mergeLimit:
                       description: "For merge: limited. Maximum difference, in updates."
                       type: integer
@@ -3772,6 +3776,9 @@ spec:
                 - rule: "!(!(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora))) || !(has(self.learning) && has(self.learning.optimizer) && has(self.learning.optimizer.warmupSteps))"
                   message: "learning.optimizer.warmupSteps cannot be used without architecture.pretrained.lora: remove it."
                   fieldPath: .learning.optimizer.warmupSteps
+                - rule: "!(!(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora))) || !(has(self.learning) && has(self.learning.optimizer) && has(self.learning.optimizer.nesterov))"
+                  message: "learning.optimizer.nesterov cannot be used without architecture.pretrained.lora: remove it."
+                  fieldPath: .learning.optimizer.nesterov
                 - rule: "!(!(has(self.task) && self.task == 'generation')) || !(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora) && has(self.architecture.pretrained.lora.maxLength))"
                   message: "architecture.pretrained.lora.maxLength cannot be used without task: generation, since an encoder has a length of its own: remove it."
                   fieldPath: .architecture.pretrained.lora.maxLength

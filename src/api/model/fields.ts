@@ -136,9 +136,10 @@ const TABLE: Readonly<Record<string, SpecField>> = {
     views: STEPS,
     fields: [
       ...['waitMilliseconds', 'localSteps', 'batchSize', 'checkpointSeconds', 'stopAtTarget'],
-      ...['strategy', 'merge', 'mergeLimit', 'peers', 'fanout', 'clip'],
+      ...['strategy', 'mergeLimit', 'peers', 'fanout', 'clip'],
     ],
   }),
+  'learning.merge': agreed('0.1.0', { newValues: { '0.4.0': oneOf(['pooled']) } }),
   'learning.explicit': agreed('0.4.0'),
   // It decides only when steps are taken.
   'learning.pace': agreed('0.4.0', { views: [], olderReaders: 'ignore' }),
@@ -148,6 +149,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'learning.weighByRows': agreed('0.4.0'),
   'learning.optimizer': agreed('0.1.0', { fields: ['name', 'learningRate', 'decaySteps'] }),
   'learning.optimizer.warmupSteps': agreed('0.4.0'),
+  'learning.optimizer.nesterov': agreed('0.4.0'),
   'learning.optimizer.schedule': agreed('0.4.0'),
   'learning.optimizer.explicit': agreed('0.4.0'),
   // The default optimizer has momentum. Steps without it minimise the same loss.

@@ -200,13 +200,14 @@ export const learning = withRules(
         'For task: classification. How much the rows of each class count in the loss. Default: all count equally.',
       ),
     merge: z
-      .enum(['ageWeighted', 'mean', 'limited'])
+      .enum(['ageWeighted', 'mean', 'limited', 'pooled'])
       .default(WITNESS_DEFAULTS.merge)
       .meta(UNSTORED_DEFAULT)
       .describe(
         'For strategy: gossip. How a received model is merged with the local model. ageWeighted: weighted by the number of ' +
           'updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, ' +
-          'the model with more updates is used as it is. Default: ageWeighted.',
+          'the model with more updates is used as it is. pooled: as ageWeighted, but over all models of an exchange, so that the ' +
+          'last one does not count most. It suits a fanout above 1. Default: ageWeighted.',
       ),
     mergeLimit: integer(1, 1_000_000_000).optional().describe('For merge: limited. Maximum difference, in updates.'),
     weighByRows: z

@@ -33,6 +33,7 @@ export interface LoraSettings {
   readonly learningRate: (validators: number) => number;
   /** Adam's beta1. */
   readonly momentum: number;
+  readonly nesterov: boolean;
   /** Gradients are clipped to this norm. */
   readonly maxNorm: number;
   readonly weightDecay: number;
@@ -48,11 +49,12 @@ export interface LoraSettings {
 export function loraSettingsOf({ task, learning, data, versions }: LoraSpec): LoraSettings {
   // A private step has many rows, as that of an encoder.
   const defaults = task === 'generation' && learning.privacy === undefined ? DECODER : ENCODER;
-  const { momentum = '0.9', maxVelocity = '1', weightDecay = '0' } = learning.optimizer;
+  const { momentum = '0.9', nesterov = false, maxVelocity = '1', weightDecay = '0' } = learning.optimizer;
   const rate = chosenLoraRate(learning.optimizer);
   return {
     learningRate: rate === undefined ? defaults.learningRate : () => Number(rate),
     momentum: Number(momentum),
+    nesterov,
     maxNorm: Number(maxVelocity),
     weightDecay: Number(weightDecay),
     batchSize: (chosen(learning, 'batchSize') ?? defaults.batchSize) * (learning.gradientAccumulationSteps ?? 1),

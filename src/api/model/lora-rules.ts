@@ -51,7 +51,11 @@ const WITH_SCHEDULE: Circumstance = {
 };
 
 export const loraRules: readonly Rule<PretrainedFields>[] = [
-  ...refuse([EPOCHS, ACCUMULATION, SCHEDULE, 'learning.optimizer.warmupSteps'], WITHOUT_LORA, ': remove it.'),
+  ...refuse(
+    [EPOCHS, ACCUMULATION, SCHEDULE, 'learning.optimizer.warmupSteps', 'learning.optimizer.nesterov'],
+    WITHOUT_LORA,
+    ': remove it.',
+  ),
   ...refuse([`${LORA}.maxLength`], WITHOUT_GENERATION, ', since an encoder has a length of its own: remove it.'),
   ...refuse([ACCUMULATION], WITH_PRIVACY, ', whose samplingRate replaces it: remove it.'),
   ...refuse([EPOCHS], WITH_OWN_ROWS, ', where no validator knows all rows: set learning.earlyStopping instead.'),

@@ -31,6 +31,10 @@ const fields = z.object({
       'Share of the last step that is added to the next one, as decimal text. Ignored with name: adam and preset: pegasos. ' +
         'Default: "0".',
     ),
+  nesterov: z
+    .boolean()
+    .optional()
+    .describe('For LoRA. true: AdamW uses Nesterov momentum, as NAdam does, which suits fleets. Default: false.'),
   maxVelocity: positiveDecimal('learning.optimizer.maxVelocity', DEFAULT_MAX_VELOCITY)
     .optional()
     .describe(

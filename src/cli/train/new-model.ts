@@ -16,6 +16,12 @@ const MAX_TEST_ROWS = 2000;
 const MANY_ROWS = 5000;
 const SHORT_PATIENCE = 1500;
 const SHARD_REPLICAS = 3;
+/** With these, a fleet trains the adapter of a language model sooner. See ADR 85. */
+export const GENERATION_LEARNING = {
+  fanout: 3,
+  merge: 'pooled',
+  optimizer: { momentum: '0.85', nesterov: true },
+} as const;
 
 export interface NewModelOptions extends LoraFlags {
   readonly name: string;
@@ -89,6 +95,7 @@ export function newModel(found: FileInspection, upload: PackedUpload['source'], 
         data: { source: { upload }, ...found.data, ...(testRows && { split: { testRows } }) },
         learning: {
           pace: 'adaptive',
+          ...(kind === 'conversations' && GENERATION_LEARNING),
           ...(options.epochs === undefined && { earlyStopping: earlyStoppingOf(found, isLora) }),
           ...(options.workers && { workers: { admit: 'Invited' } }),
         },

@@ -59,6 +59,8 @@ export interface Judge {
     isFromNeighbour?: boolean,
     sender?: string,
   ): Judgement;
+  /** Called before the model of another owner is judged. */
+  metOtherOwner?(): void;
 }
 
 /** What a guard needs of a trainee. */

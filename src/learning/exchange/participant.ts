@@ -136,6 +136,7 @@ export class Participant {
     const { strategy, guard, outliers, trainee } = this.#options;
     const candidate = strategy.interpret(this.own, payload, relation);
     if (typeof candidate === 'string') return this.#refused(`Message refused: ${candidate}.`);
+    if (foreign !== undefined) guard.metOtherOwner?.();
     const isWhole = candidate.isWhole === true;
     const {
       strength: allowed,

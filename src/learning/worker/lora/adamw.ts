@@ -6,6 +6,8 @@ import { decodeState, encodeState, type Restorable } from '../../runtime/optimiz
 const BETA2 = 0.99;
 const EPSILON = 1e-8;
 
+type AdamSettings = Pick<LoraSettings, 'momentum' | 'nesterov' | 'maxNorm' | 'weightDecay'>;
+
 /** Weights that have one learning rate. */
 export interface ParameterGroup {
   readonly offset: number;
@@ -16,13 +18,13 @@ export interface ParameterGroup {
 
 /** AdamW (Loshchilov and Hutter 2019) with gradient clipping. Its moments stay on the validator, and start again with it. */
 export class AdamW implements Restorable {
-  readonly #settings: Pick<LoraSettings, 'momentum' | 'maxNorm' | 'weightDecay'>;
+  readonly #settings: AdamSettings;
   readonly #first: Float32Array;
   readonly #second: Float32Array;
   readonly #pow: (x: number, y: number) => number;
   #steps = 0;
 
-  constructor(size: number, settings: Pick<LoraSettings, 'momentum' | 'maxNorm' | 'weightDecay'>, isExact = false) {
+  constructor(size: number, settings: AdamSettings, isExact = false) {
     this.#settings = settings;
     this.#pow = mathOf(isExact).pow;
     this.#first = new Float32Array(size);
@@ -34,12 +36,13 @@ export class AdamW implements Restorable {
    * @returns false if it is not finite; nothing has changed then
    */
   step(weights: Float32Array, sums: Float32Array, divisor: number, groups: readonly ParameterGroup[]): boolean {
-    const { momentum, maxNorm, weightDecay } = this.#settings;
+    const { momentum, nesterov, maxNorm, weightDecay } = this.#settings;
     const norm = Math.sqrt(sums.reduce((sum, x) => sum + x * x, 0)) / divisor;
     if (!Number.isFinite(norm)) return false;
     const scale = Math.min(1, maxNorm / norm) / divisor;
     const [first, second, steps] = [this.#first, this.#second, ++this.#steps];
-    const [firstBias, secondBias] = [1 - this.#pow(momentum, steps), 1 - this.#pow(BETA2, steps)];
+    const firstBias = 1 - this.#pow(momentum, nesterov ? steps + 1 : steps);
+    const secondBias = 1 - this.#pow(BETA2, steps);
     for (const { offset, length, rate, isDecayed } of groups) {
       const kept = isDecayed ? 1 - rate * weightDecay : 1;
       for (let i = offset; i < offset + length; i++) {
@@ -48,7 +51,8 @@ export class AdamW implements Restorable {
         const v = BETA2 * (second[i] as number) + (1 - BETA2) * gradient * gradient;
         first[i] = m;
         second[i] = v;
-        weights[i] = kept * (weights[i] as number) - (rate * m) / firstBias / (Math.sqrt(v / secondBias) + EPSILON);
+        const ahead = nesterov ? momentum * m + (1 - momentum) * gradient : m;
+        weights[i] = kept * (weights[i] as number) - (rate * ahead) / firstBias / (Math.sqrt(v / secondBias) + EPSILON);
       }
     }
     return true;

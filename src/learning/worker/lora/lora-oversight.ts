@@ -16,7 +16,7 @@ const TRAINING_COST = 2;
 const DORMANT_STEPS = 2;
 
 /** Evaluates as little as possible, because a step of a pretrained model takes seconds. */
-export function loraOversight<Example>(model: LoraModel<Example>, plan: EvaluationPlan): Oversight {
+export function loraOversight<Example>(model: LoraModel<Example>, plan: EvaluationPlan, isIid: boolean): Oversight {
   const { layout, task, tokens } = model;
   return {
     referenceRows: plan.referenceRows,
@@ -59,7 +59,7 @@ export function loraOversight<Example>(model: LoraModel<Example>, plan: Evaluati
             const before = weights.slice();
             model.validators = validators();
             const result = train(weights, age);
-            if (result.steps > 0) guard.trained(before, weights);
+            if (result.steps > 0) guard.trained(before, weights, isIid ? result.loss : undefined);
             return result;
           },
         },

@@ -181,7 +181,7 @@ async function assemble<Example>(
       compiled,
       input,
       ...(!kind.session && { blueprint: { spec, adapter: { longest: tables.longest, rows: split.train.length } } }),
-      oversight: loraOversight(compiled, plan),
+      oversight: loraOversight(compiled, plan, spec.data.partition === 'iid'),
       ...(spec.learning.epochs && { epochs: schedule }),
     };
   } catch (error) {

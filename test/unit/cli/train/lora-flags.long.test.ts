@@ -25,8 +25,8 @@ it('sets the fields with the command of the guide', async () => {
   const { architecture, learning } = parse((await dryRun(`chats.csv ${flags}`)).out).spec;
   expect(architecture.pretrained.lora).toEqual({ rank: 16, targetModules: ['all-linear'], maxLength: 2048 });
   expect(learning).toEqual({
-    ...{ pace: 'adaptive', epochs: 3, gradientAccumulationSteps: 4 },
-    optimizer: { learningRate: '0.0002', warmupSteps: 10, schedule: 'cosine' },
+    ...{ pace: 'adaptive', fanout: 3, merge: 'pooled', epochs: 3, gradientAccumulationSteps: 4 },
+    optimizer: { momentum: '0.85', nesterov: true, learningRate: '0.0002', warmupSteps: 10, schedule: 'cosine' },
   });
 });
 

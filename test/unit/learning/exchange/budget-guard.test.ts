@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { BudgetGuard, JUDGING_SHARE } from '../../../../src/learning/exchange/budget-guard.ts';
+import { BudgetGuard, CALM_SHARE, JUDGING_SHARE } from '../../../../src/learning/exchange/budget-guard.ts';
 
 const OWN = Float32Array.of(1, 0);
 /** The loss is the second weight. A round of training moves the weights by 0.1. */
@@ -16,13 +16,13 @@ function setUp() {
       return [own[1]!, merged[1]!];
     },
   });
-  const train = (amount: number) => {
+  const train = (amount: number, loss?: number) => {
     work.training += amount;
-    guard.trained(Float32Array.of(0.9, 0), OWN);
+    guard.trained(Float32Array.of(0.9, 0), OWN, loss);
   };
   const judge = (model: Float32Array | undefined, sender = 'a') =>
     guard.judge(OWN, model!, 0.5, false, 1, true, sender);
-  return { work, train, judge };
+  return { guard, work, train, judge };
 }
 
 describe('BudgetGuard', () => {
@@ -65,5 +65,46 @@ describe('BudgetGuard', () => {
       expect(judge(HONEST)).toMatchObject({ gain: 0, strength: 1 });
     }
     expect(judge(HONEST)).toMatchObject({ gain: Number.NaN, strength: 1 });
+  });
+});
+
+describe('BudgetGuard in a calm fleet', () => {
+  /** It ends halfway between two evaluations, with budget to spare. */
+  function calm(lossAt: (round: number) => number | undefined = () => 3, all = setUp()) {
+    for (let round = 0; round < 420; round++) {
+      all.train(1, lossAt(round));
+      all.judge(HONEST);
+    }
+    return all;
+  }
+
+  it('evaluates fewer models, but never stops', () => {
+    expect(calm().work.judging).toBe(Math.ceil(420 * CALM_SHARE));
+  });
+
+  it('uses the whole budget among owners, and with rows of its own', () => {
+    const joint = setUp();
+    joint.guard.metOtherOwner();
+    expect(calm(() => 3, joint).work.judging).toBeGreaterThan(40);
+    expect(calm(() => undefined).work.judging).toBeGreaterThan(40);
+  });
+
+  it('refuses near poison as soon as the training loss rises, also after a steep fall', () => {
+    const { train, judge } = calm((round) => (round < 400 ? 9 : 3));
+    expect(judge(SUBTLE).strength).toBe(1);
+    train(1, 4.2);
+    expect(judge(SUBTLE).strength).toBe(0);
+  });
+
+  it('evaluates far models and new senders at once', () => {
+    expect(calm().judge(FAR_BAD).gain).toBeLessThan(0);
+    expect(calm().judge(SUBTLE, 'new').gain).toBeLessThan(0);
+  });
+
+  it('evaluates everybody again after a refusal', () => {
+    const { train, judge } = calm();
+    judge(FAR_BAD, 'b');
+    train(11, 3);
+    expect(judge(SUBTLE).gain).toBeLessThan(0);
   });
 });
