@@ -30,7 +30,10 @@ export interface LanguageTask extends Disposable {
   adapterOf(flat?: Float32Array): readonly NamedTensor[];
   spec(learning?: object): ReturnType<typeof specOf>;
   /** Trains a new adapter in this thread, without end. After each round, it yields the running average that a validator would serve. */
-  train(learning: object, seed: number): Generator<{ readonly rows: number; readonly tensors: readonly NamedTensor[] }>;
+  train(
+    learning: object,
+    seed: number,
+  ): Generator<{ readonly rows: number; readonly tensors: readonly NamedTensor[] }, never>;
   /** On text that is not in train.jsonl. It blocks the thread for seconds. */
   lossOf(adapter: readonly NamedTensor[]): number;
 }

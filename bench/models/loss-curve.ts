@@ -16,7 +16,7 @@ export function secondsToLoss(target: number, curve: readonly LossPoint[]): numb
 }
 
 /** Evaluation is expensive, so it is done only at these shares of the time. */
-const MARKS = [1 / 8, 1 / 5, 1 / 4, 1 / 3, 1 / 2, 3 / 4, 1];
+const MARKS = [1 / 8, 1 / 5, 1 / 4, 1 / 3, 2 / 5, 1 / 2, 5 / 8, 3 / 4, 1];
 
 /** The last of the ascending points before each mark. */
 export function atMarks<Point extends { readonly seconds: number }>(

@@ -32,7 +32,9 @@ ${listed(RUNS)}
   --banking77 FOLDER   banking77: has train.csv and test.csv
   --embeddings FOLDER  banking77: has minilm-train.f32 and minilm-test.f32 for the peers; missing ones are computed (default: --out)
   --seconds N          banking77: how long a fleet trains (default 45)
-  --minutes N          scaling: how long each run trains (default 10)
+  --task NAME          scaling: code, with a small base, or reference, with distilgpt2 (default code)
+  --seeds SEEDS        scaling: comma-separated (default: 2,3,4 for code, 1 for reference)
+  --minutes N          scaling: how long one validator trains (default: 40 s of CPU for code, 240 s for reference)
   --share N            scaling: the share of a core for each participant (default 0.4)`;
 
 const text = { type: 'string' } as const;
@@ -47,14 +49,24 @@ const { values } = commandLine(HELP, {
     banking77: text,
     embeddings: text,
     seconds: { ...text, default: '45' },
-    minutes: { ...text, default: '10' },
+    task: { ...text, default: 'code' },
+    seeds: text,
+    minutes: text,
     share: { ...text, default: '0.4' },
   },
 });
 
 const positive = (flag: 'seconds' | 'minutes' | 'share'): number =>
   Number(values[flag]) > 0 ? Number(values[flag]) : refuse(`--${flag} ${values[flag]}: give a number above 0.`);
-const [seconds, minutes, share] = [positive('seconds'), positive('minutes'), positive('share')];
+const [seconds, share] = [positive('seconds'), positive('share')];
+const minutes = values.minutes === undefined ? undefined : positive('minutes');
+const task =
+  values.task === 'code' || values.task === 'reference'
+    ? values.task
+    : refuse(`--task ${values.task}: give code or reference.`);
+const seeds = values.seeds
+  ?.split(',')
+  .map((seed) => (/^\d{1,9}$/.test(seed) ? Number(seed) : refuse(`--seeds ${seed}: give whole numbers.`)));
 const runs = values.runs?.split(',');
 const unknown = runs?.find((run) => !['none', ...Object.values(RUNS).flat()].includes(run));
 if (unknown !== undefined) refuse(`There is no run "${unknown}". See --help.`);
@@ -74,7 +86,7 @@ const MEASURES = {
   exact: () => exact(context),
   memory: () => memory(context),
   banking77: () => banking77(context, { data: values.banking77, embeddings: values.embeddings ?? out, seconds }),
-  scaling: () => scaling(context, { minutes, share }),
+  scaling: () => scaling(context, { task, seeds, minutes, share }),
   download: () => download(context),
 };
 log(`results are written to ${out}`);

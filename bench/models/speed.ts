@@ -130,7 +130,7 @@ async function encoding(context: Context, name: ExecutorName, loaded: Disposable
   const size = network.parameters.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
   const weights = Float32Array.from({ length: size }, (_, at) => Math.sin(at) / 100);
   const tensors = viewsOf(weights, network.parameters);
-  const optimizer = new AdamW(size, { momentum: 0.9, maxNorm: 1, weightDecay: 0 }, name === 'exact');
+  const optimizer = new AdamW(size, { momentum: 0.9, nesterov: false, maxNorm: 1, weightDecay: 0 }, name === 'exact');
   const examples = inputs.map((input, target) => ({ input, target, weight: 1 }));
   const step = (): void => {
     const { flat, weight } = session.gradients(examples, tensors);

@@ -16,9 +16,10 @@ IGNORED = -100
 
 class Client(flwr.client.NumPyClient):
     def __init__(self, given, index):
-        torch.manual_seed(1)
+        torch.manual_seed(given["seed"])
         base = AutoModelForCausalLM.from_pretrained(given["model"], dtype=torch.float32)
-        config = LoraConfig(r=given["rank"], lora_alpha=2 * given["rank"], fan_in_fan_out=True)
+        (targets,) = given.get("targetModules", [None])
+        config = LoraConfig(r=given["rank"], lora_alpha=2 * given["rank"], target_modules=targets, fan_in_fan_out=True)
         # It stays in evaluation mode, since validators train without dropout.
         self._model = get_peft_model(base, config).eval()
         self._adapter = [one for _, one in sorted(self._model.named_parameters()) if one.requires_grad]
@@ -26,7 +27,7 @@ class Client(flwr.client.NumPyClient):
             self._adapter, given["learningRate"], betas=(given["momentum"], 0.99), weight_decay=given["weightDecay"]
         )
         self._rows = [torch.tensor(row) for row in given["parts"][index]]
-        self._batches = Batches(np.arange(len(self._rows)), given["batchSize"], seed=1000 + index)
+        self._batches = Batches(np.arange(len(self._rows)), given["batchSize"], seed=1000 * given["seed"] + index)
         self._given = given
 
     def get_parameters(self, config):

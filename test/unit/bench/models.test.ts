@@ -2,6 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { csvOf, divide, parseQueries } from '../../../bench/models/banking77-data.ts';
 import { creditAfter } from '../../../bench/models/cpu-quota.ts';
 import { atMarks, secondsToLoss, sideBySide } from '../../../bench/models/loss-curve.ts';
+import { search } from '../../../bench/models/scaling-settings.ts';
+import { SLOW_LINK, uplinkOf } from '../../../bench/models/slow-link.ts';
 
 describe('the benchmark of pretrained models', () => {
   const curve = [4, 3, 3.5, 2].map((loss, at) => ({ seconds: 10 * at, loss }));
@@ -28,6 +30,19 @@ describe('the benchmark of pretrained models', () => {
   it('charges a process for its CPU time, and lets it save little', () => {
     expect(creditAfter(0, 0.4, 100, 100)).toBe(-60);
     expect(creditAfter(0, 0.4, 60_000, 0)).toBe(100);
+  });
+
+  it('tunes in both directions, down to batches of one row', () => {
+    const best = search({ rate: 1, batchSize: 4 }, ({ rate, batchSize }) => Math.abs(rate - 8) + batchSize);
+    expect(best).toEqual({ rate: 8, batchSize: 1 });
+  });
+
+  it('queues the messages of a slow link, and saves no idle time', () => {
+    let now = 0;
+    const send = uplinkOf(SLOW_LINK, () => now);
+    expect([send(25_000), send(25_000)]).toEqual([110, 120]);
+    now = 1000;
+    expect(send(25_000)).toBe(110);
   });
 
   it('reads texts with quotes, commas and line breaks', () => {
