@@ -3,7 +3,7 @@
 export { batched } from './batched.ts';
 export { toWire, type WireError } from './messages.ts';
 export { PROCESS_STATE, processState } from './process-state.ts';
-export { notify, serve } from './serve.ts';
+export { heartbeat, notify, serve } from './serve.ts';
 export { atThreadEnd, startWorker, uninterrupted, type WorkerHandle } from './start-worker.ts';
 export { type CallOptions, Thread } from './thread.ts';
 export { usedBytes } from './used-bytes.ts';

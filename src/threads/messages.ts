@@ -7,7 +7,8 @@ export interface ToWorker<Request> {
 export type FromWorker<Notice> =
   | { readonly id: number; readonly result: unknown }
   | { readonly id: number; readonly error: WireError }
-  | { readonly notice: Notice };
+  | { readonly notice: Notice }
+  | { readonly heartbeat: true };
 
 /** An error as plain data. Structured clone would lose its class and its fields. */
 export interface WireError {

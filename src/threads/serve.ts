@@ -2,6 +2,8 @@
 import { parentPort, type Transferable } from 'node:worker_threads';
 import { type ToWorker, toWire } from './messages.ts';
 
+let isServing = false;
+
 /**
  * Handles the requests of the Thread that started this worker, including those that were sent before. An error fails its call, or else
  * crashes the worker.
@@ -13,6 +15,7 @@ export function serve<Request, Result>(
 ): void {
   const port = parentPort;
   if (port === null) throw new Error('This file runs only as a worker thread. Start it with startWorker.');
+  isServing = true;
   port.on('message', async ({ id, request }: ToWorker<Request>) => {
     try {
       const result = await handle(request);
@@ -22,6 +25,11 @@ export function serve<Request, Result>(
       port.postMessage({ id, error: toWire(error) });
     }
   });
+}
+
+/** Shows the Thread that a long call makes progress. Outside of its worker, this does nothing. */
+export function heartbeat(): void {
+  if (isServing) parentPort?.postMessage({ heartbeat: true });
 }
 
 /** Calls `onNotice` of the Thread. It also shows that the worker does not hang. */

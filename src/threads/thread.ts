@@ -83,7 +83,7 @@ export class Thread<Request, Notice = never> {
   #onMessage(message: FromWorker<Notice>): void {
     const { onNotice, errorOf = ({ message }) => new Error(message) } = this.#options;
     if ('notice' in message) onNotice?.(message.notice);
-    else {
+    else if ('id' in message) {
       const call = this.#calls.get(message.id);
       this.#calls.delete(message.id);
       if ('error' in message) call?.reject(errorOf(message.error));

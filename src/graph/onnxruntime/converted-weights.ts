@@ -4,6 +4,7 @@ import { mkdir, open, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { inBlocks, isInChunks, isVolumeFull, namesIn, realDisk, VolumeFullError } from '../../disk/index.ts';
+import { heartbeat } from '../../threads/index.ts';
 import type { Quantization } from '../graph.ts';
 import { elementsOf, FLOAT_BYTES, readBytes, readPieces, type StoredTensor } from '../stored-tensor.ts';
 import { fileBytesOf, formatOf } from './matrix-format.ts';
@@ -140,6 +141,7 @@ async function writeOnce(
 ): Promise<string> {
   const converted = pathOf(tensor, cache, form);
   if (existsSync(converted)) return converted;
+  heartbeat();
   const partial = `${converted}.${randomUUID()}`;
   try {
     await mkdir(cache, { recursive: true });

@@ -5,7 +5,7 @@ import { BaseUnusableError, InferenceUnavailableError, OverloadedError } from '.
 import type { Pass, PassResult, QueueState, Work } from '../types.ts';
 import type { Command, Notice, PretrainedWorkerOptions, Result } from './protocol.ts';
 
-/** Converting the weights of a large model takes minutes. */
+/** Loading a large model takes minutes. Each converted tensor starts this time anew. */
 const SILENCE_MS = 600_000;
 
 /** Its heap has the tokenizers. */

@@ -4,7 +4,7 @@ import { startWorker, Thread, type WireError } from '../../threads/index.ts';
 import { BaseUnusableError } from '../errors.ts';
 import type { StageAnswer, StageCommand, StageNotice, StageWorkerOptions } from './protocol.ts';
 
-/** Converting the weights of a stage takes minutes. */
+/** Loading a large stage takes minutes. Each converted tensor starts this time anew. */
 const SILENCE_MS = 600_000;
 
 export interface StageThreadOptions extends StageWorkerOptions {
