@@ -1,6 +1,8 @@
 import { type Layout, normOf, type Slot } from '../model/weight-layout.ts';
 import type { TaskSize } from './task-rows.ts';
 
+const MAX_MOMENTUM = 0.8;
+
 /** How a task has moved the weights. */
 export interface Contribution extends TaskSize {
   readonly change: Float32Array;
@@ -51,10 +53,14 @@ export class OuterOptimizer {
     this.#velocity = new Float32Array(layout.size);
   }
 
-  /** @param trainers the rows of the round as a multiple of the host's @returns the change of the weights */
-  step(mean: Float32Array, trainers: number): Float32Array {
+  /**
+   * The momentum lengthens steps by the square root of the growth, which is how much their noise has fallen.
+   * @param growth the factor by which the workers multiply the rows of the fleet
+   * @returns the change of the weights
+   */
+  step(mean: Float32Array, growth: number): Float32Array {
     const [velocity, change] = [this.#velocity, mean.slice()];
-    const momentum = 1 - 1 / Math.sqrt(trainers);
+    const momentum = Math.min(MAX_MOMENTUM, 1 - 1 / Math.sqrt(growth));
     for (const { offset, length } of this.#layout.slots.filter((slot) => !isStatistic(slot))) {
       for (let i = offset; i < offset + length; i++) {
         velocity[i] = momentum * (velocity[i] as number) + (mean[i] as number);

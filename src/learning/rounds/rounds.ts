@@ -4,8 +4,9 @@ import { type Examples, ModelError } from '../../data/index.ts';
 import type { LocalModel } from '../exchange/strategy.ts';
 import type { Trainee } from '../exchange/trainee.ts';
 import type { Layout } from '../model/weight-layout.ts';
+import type { Sender } from '../types.ts';
 import { MeanChange, OuterOptimizer } from './outer-step.ts';
-import { maxRowsOf, readResult, writeBatches, writeStart } from './task-format.ts';
+import { maxRowsOf, readResult, type TaskStart, writeBatches, writeStart } from './task-format.ts';
 import { packRows, type TaskSize, taskSizeOf } from './task-rows.ts';
 import {
   MAX_TASK_SHARE,
@@ -15,6 +16,12 @@ import {
   type TaskResult,
   type TaskSetup,
 } from './types.ts';
+
+/** After this many rounds without an outer step, the host is a validator like any other. */
+const LEAD_ROUNDS = 4;
+
+/** Whether `next` has a clearly higher loss than `own`. @param trained the rows of the host's own task */
+export type LossCheck = (next: Float32Array, own: Float32Array, trained: number) => boolean;
 
 export interface RoundsOptions {
   readonly setup: TaskSetup;
@@ -27,13 +34,14 @@ export interface RoundsOptions {
   readonly own: Readonly<LocalModel>;
   /** Replaces them, and adds steps to their age. */
   readonly advance: (weights: Float32Array, steps: number) => void;
-  readonly optimizerState: () => Uint8Array;
+  readonly state: () => Pick<TaskStart, 'optimizer' | 'past'>;
+  /** Takes steps with the optimizer of a task. */
+  readonly asTask: <T>(train: () => T) => T;
   readonly validators: () => number;
   /** Infinite without `learning.epochs`. */
   readonly lastAge: () => number;
   readonly nextRow: () => Examples;
-  /** Whether `next` has at most the validation loss of `own`. @param rows what the host has trained on, which bounds the cost */
-  readonly isNoWorse: (next: Float32Array, own: Float32Array, rows: number) => boolean;
+  readonly isWorse: LossCheck;
 }
 
 /** The host's side of training with workers. See RoundHost. */
@@ -43,11 +51,18 @@ export class Rounds {
   readonly #outer: OuterOptimizer;
   /** `change` and `steps` are those of the host's own training, without merges. */
   #open: { readonly tasks: readonly TaskSize[]; readonly change: Float32Array; steps: number } | undefined;
+  /** The rows of the last applied round as a multiple of the host's, and for how many more steps that counts. */
+  #lead = { trainers: 1, steps: 0 };
 
   constructor(options: RoundsOptions) {
     this.setup = options.setup;
     this.#options = options;
     this.#outer = new OuterOptimizer(options.layout);
+  }
+
+  /** Lets another validator count as one of the host's trainers. With an equal share, it would average the workers' gain away. */
+  weigh(sender: Sender = { relation: 'peer', trust: 1 }): Sender {
+    return this.#lead.steps > 0 ? { ...sender, trust: sender.trust / this.#lead.trainers } : sender;
   }
 
   open(plan: RoundPlan): Round | undefined {
@@ -65,8 +80,7 @@ export class Rounds {
 
     const steps = updates * localSteps;
     const sizes = shares.map((share) => taskSizeOf(share, steps, batchSize));
-    const optimizer = this.#options.optimizerState();
-    const start = writeStart({ age: own.age, validators: validators(), weights: own.flat, optimizer });
+    const start = writeStart({ age: own.age, validators: validators(), weights: own.flat, ...this.#options.state() });
     this.#open = { tasks: sizes, change: new Float32Array(layout.size), steps: 0 };
     const tasks = sizes.map((size) => {
       const seed = Math.floor(random() * 2 ** 32);
@@ -79,16 +93,17 @@ export class Rounds {
   /** Takes the host's own steps, and records them if a round is open. */
   train(train: Trainee['train'], weights: Float32Array, age: number): ReturnType<Trainee['train']> {
     const round = this.#open;
+    this.#lead.steps -= this.#options.localSteps;
     if (round === undefined) return train(weights, age);
     const before = weights.slice();
-    const trained = train(weights, age);
+    const trained = this.#options.asTask(() => train(weights, age));
     addDifference(round.change, weights, before);
     round.steps += trained.steps;
     return trained;
   }
 
   close(results: readonly TaskResult[]): RoundOutcome {
-    const { own, layout, batchSize, isNoWorse, advance } = this.#options;
+    const { own, layout, batchSize, isWorse, advance } = this.#options;
     const round = this.#open;
     this.#open = undefined;
     if (round === undefined || round.steps === 0) return { isApplied: false, refused: [] };
@@ -101,11 +116,13 @@ export class Rounds {
       if (typeof change === 'string') refused.push({ task, reason: change });
       else if (change !== undefined) mean.add({ ...size, change });
     }
-    const next = this.#outer.step(mean.flat, mean.rows / rows);
+    const next = this.#outer.step(mean.flat, 1 + (mean.rows / rows - 1) / this.#options.validators());
     addDifference(next, own.flat, round.change);
-    const isApplied = mean.rows > rows && allFinite(next) && isNoWorse(next, own.flat, rows);
-    if (isApplied) advance(next, this.#stepsOfEpoch(mean.rows - rows));
-    else this.clearMomentum();
+    const isApplied = mean.rows > rows && allFinite(next) && !isWorse(next, own.flat, rows);
+    if (isApplied) {
+      advance(next, this.#stepsOfEpoch(mean.rows - rows));
+      this.#lead = { trainers: mean.rows / rows, steps: LEAD_ROUNDS * round.steps };
+    } else this.clearMomentum();
     return { isApplied, refused };
   }
 

@@ -12,6 +12,8 @@ export interface TaskStart {
   readonly age: number;
   /** The size of the fleet, on which the learning rate can depend. */
   readonly validators: number;
+  /** The steps and rows before the fleet or its batches last changed, which shift the schedule of that rate. */
+  readonly past: { readonly age: number; readonly rows: number };
   readonly weights: Float32Array;
   /** See Trainer.state. */
   readonly optimizer: Uint8Array;
@@ -35,6 +37,7 @@ const copyOf = (bytes: Uint8Array): ArrayBuffer => new Uint8Array(bytes).buffer;
 const startSchema = z.strictObject({
   age: z.int().min(0),
   validators: z.int().min(1),
+  past: z.strictObject({ age: z.number().min(0), rows: z.number().min(0) }),
   weights: inUnitsOf(4),
   counters: bytesUpTo(COUNTER_BYTES),
   moments: inUnitsOf(2),
@@ -53,10 +56,17 @@ export const resultBytesOf = (weights: number): number => 2 * weights;
 export const maxRowsOf = (columns: number): number =>
   Math.floor((MAX_BATCHES_BYTES - HEADER_BYTES) / (4 * (columns + 2)));
 
-export function writeStart({ age, validators, weights, optimizer }: TaskStart): Uint8Array {
+export function writeStart({ age, validators, past, weights, optimizer }: TaskStart): Uint8Array {
   const counters = optimizer.subarray(0, COUNTER_BYTES);
   const moments = toBfloat16(new Float32Array(copyOf(optimizer.subarray(COUNTER_BYTES))));
-  return encode({ age, validators, weights: littleEndian(weights), counters, moments });
+  return encode({
+    age,
+    validators,
+    past: { age: past.age, rows: past.rows },
+    weights: littleEndian(weights),
+    counters,
+    moments,
+  });
 }
 
 /** @param size the number of weights @throws ModelError */

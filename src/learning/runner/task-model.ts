@@ -15,6 +15,7 @@ import { graphFor } from '../model/graph.ts';
 import { sizeOf } from '../model/job-size.ts';
 import { layoutOf } from '../model/weight-layout.ts';
 import { invalid, type Setup } from '../rounds/setup.ts';
+import type { TaskStart } from '../rounds/task-format.ts';
 import { MAX_TASK_SHARE } from '../rounds/types.ts';
 import { type Compiled, CompiledModel } from '../runtime/compiled-model.ts';
 import { chooseExecutor, loadOptionsOf } from '../runtime/executor.ts';
@@ -38,7 +39,8 @@ export interface TaskModel {
   readonly maxBatchSize: number;
   /** The longest row that its memory was planned for. */
   readonly maxRowLength: number;
-  setValidators?(validators: number): void;
+  /** Present if the learning rate depends on the fleet. */
+  follow?(start: TaskStart): void;
 }
 
 /** @throws BackendUnavailableError, ModelError, PretrainedError */
@@ -62,7 +64,9 @@ async function loadAdapter(setup: Setup, task: Task, options: TaskRunnerOptions)
   const { base, backend, log, memoryLimit, threads } = options;
   if (lora === undefined || adapter === undefined || base === undefined)
     throw invalid('setup', 'a pretrained model needs a base and the settings of LoRA');
-  const settings = loraSettingsOf(spec);
+  // See LoraModel.withoutMomentum.
+  const settings = { ...loraSettingsOf(spec), momentum: 0 };
+  const schedule = scheduleOf(spec.learning, settings, adapter.rows);
   const maxBatchSize = MAX_TASK_SHARE * settings.batchSize;
   const assemble = async <Example>(
     network: AdapterNetwork<Example>,
@@ -76,13 +80,14 @@ async function loadAdapter(setup: Setup, task: Task, options: TaskRunnerOptions)
       ...{ network, task, columns, exampleOf, settings, runtime: executor.name, random: seeded(1) },
       session: await loadAdapterSession(network, adapter.longest, load, options.onBatch),
       decaySteps: spec.learning.optimizer.decaySteps,
-      rateFactor: scheduleOf(spec.learning, settings, adapter.rows).factor,
+      rateFactor: schedule.factor,
     });
     return {
       ...{ compiled, maxBatchSize, backend: executor.name as TrainingBackend },
       // The last token of a decoder's row is only a label.
       maxRowLength: isText ? Math.min(columns, adapter.longest + 1) : columns,
-      setValidators(validators) {
+      follow({ validators, past }) {
+        schedule.follow(past);
         compiled.validators = validators;
       },
     };

@@ -64,7 +64,7 @@ export class TaskRunner {
   }
 
   #read(task: WorkerTask): Replayed {
-    const { compiled, setValidators } = this.#model;
+    const { compiled, follow } = this.#model;
     const { columns, classes, weights: size } = this.#setup;
     const start = readStart(task.start, size);
     const batches = this.#checked(readBatches(task.batches));
@@ -73,7 +73,7 @@ export class TaskRunner {
       if (!compiled.restore(optimizer)) throw invalid('task', 'the optimizer cannot have this state');
       compiled.write(weights);
       compiled.reseed(batches.seed);
-      setValidators?.(start.validators);
+      follow?.(start);
       let { age } = start;
       for (const { features, labels } of batchesOf(batches, columns, classes > 0)) {
         if (!Number.isFinite(compiled.step(features, labels, ++age))) return undefined;

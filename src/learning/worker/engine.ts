@@ -215,7 +215,8 @@ export class Engine {
     return this.#participant.message(way);
   }
 
-  merge(bytes: Uint8Array, sender?: Sender): MergeOutcome {
+  merge(bytes: Uint8Array, given?: Sender): MergeOutcome {
+    const sender = this.#rounds?.weigh(given) ?? given;
     this.#evaluation = undefined;
     if (sender?.isMeasured !== true) return this.#participant.merge(bytes, sender);
     const { own } = this.#participant;

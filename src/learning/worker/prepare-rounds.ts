@@ -1,17 +1,14 @@
-import { seeded, seedOf, shuffle } from '../../base/index.ts';
+import { seeded, seedOf } from '../../base/index.ts';
 import { Batches, ModelError } from '../../data/index.ts';
 import type { Participant } from '../exchange/participant.ts';
 import { Rounds } from '../rounds/rounds.ts';
 import { writeTaskSetup } from '../rounds/setup.ts';
 import { resultBytesOf } from '../rounds/task-format.ts';
 import type { EngineRows } from './engine-rows.ts';
-import { Evaluator } from './evaluator.ts';
+import { LoraModel } from './lora/lora-model.ts';
+import { NO_PAST } from './lora/schedule.ts';
+import { lossCheckOf } from './loss-check.ts';
 import type { Prepared } from './prepared.ts';
-
-/** The loss check evaluates two models on this share of the rows that the host has trained on, and so takes about that share of time. */
-const CHECKED_SHARE = 1 / 8;
-/** A row of a language model has many tokens. */
-const MIN_CHECKED_ROWS = { generation: 2, labelled: 32 } as const;
 
 /** Returns what creates the Rounds of an Engine. A Model without workers never calls it. That throws ModelError. */
 export function prepareRounds(
@@ -40,23 +37,16 @@ export function prepareRounds(
     const random = seeded(seedOf(`${uid}/${index}/${participant.own.age}/workers`));
     // The host's own part would be too small for many workers.
     const rows = new Batches(tables.shared, train, scaling, 1, random);
-    const evaluator = new Evaluator(compiled);
-    const positions = Int32Array.from({ length: validation.size }, (_, at) => at);
-    const fewest = MIN_CHECKED_ROWS[spec.task === 'generation' ? 'generation' : 'labelled'];
     return new Rounds({
       ...{ layout, columns, batchSize, localSteps, random, validators },
       setup: { bytes, needsBase: blueprint.adapter !== undefined, resultBytes: resultBytesOf(layout.size) },
       own: participant.own,
       advance: (weights, steps) => participant.advance(weights, steps),
-      optimizerState: () => compiled.state(),
+      state: () => ({ optimizer: compiled.state(), past: epochs?.past() ?? NO_PAST }),
+      asTask: (steps) => (compiled instanceof LoraModel ? compiled.withoutMomentum(steps) : steps()),
       lastAge: () => epochs?.lastAge(validators()) ?? Number.POSITIVE_INFINITY,
       nextRow: () => rows.next(),
-      isNoWorse(next, present, trained) {
-        const sample = validation.subset(
-          shuffle(positions, random).subarray(0, Math.max(fewest, trained * CHECKED_SHARE)),
-        );
-        return evaluator.evaluate(next, sample).loss <= evaluator.evaluate(present, sample).loss;
-      },
+      isWorse: lossCheckOf(compiled, validation, random),
     });
   };
 }

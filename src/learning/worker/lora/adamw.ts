@@ -18,7 +18,7 @@ export interface ParameterGroup {
 
 /** AdamW (Loshchilov and Hutter 2019) with gradient clipping. Its moments stay on the validator, and start again with it. */
 export class AdamW implements Restorable {
-  readonly #settings: AdamSettings;
+  #settings: AdamSettings;
   readonly #first: Float32Array;
   readonly #second: Float32Array;
   readonly #pow: (x: number, y: number) => number;
@@ -56,6 +56,18 @@ export class AdamW implements Restorable {
       }
     }
     return true;
+  }
+
+  withoutMomentum<T>(takeSteps: () => T): T {
+    const settings = this.#settings;
+    this.#settings = { ...settings, momentum: 0 };
+    try {
+      return takeSteps();
+    } finally {
+      this.#settings = settings;
+      // It has the last gradient, which was applied in full.
+      this.#first.fill(0);
+    }
   }
 
   state(into?: Uint8Array): Uint8Array {

@@ -119,6 +119,11 @@ export class LoraModel<Example> implements Compiled {
     return this.#descend(flat, weight, age, embeddingNorm) ? loss / weight : Number.NaN;
   }
 
+  /** For the tasks of a round. They all start from one state, so their mean would keep the noise in its momentum. See ADR 86. */
+  withoutMomentum<T>(takeSteps: () => T): T {
+    return this.#optimizer.withoutMomentum(takeSteps);
+  }
+
   logits(features: Float32Array): Float32Array {
     const outputs = this.#options.session.outputs(this.#examples(features, [], 'evaluated'), this.#tensors);
     return Float32Array.from(outputs.flatMap((row) => [...row]));

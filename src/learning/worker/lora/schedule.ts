@@ -8,11 +8,13 @@ export interface Schedule {
   /** The share of the full learning rate, after `age` steps. */
   factor(age: number, validators: number): number;
   /** Takes into account that earlier steps had another fleet or batch. */
-  follow(trained: TrainedRows | undefined): void;
+  follow(trained: Past | undefined): void;
+  /** What it follows. */
+  past(): Past;
 }
 
 type Past = Pick<TrainedRows, 'age' | 'rows'>;
-const NO_PAST: Past = { age: 0, rows: 0 };
+export const NO_PAST: Past = { age: 0, rows: 0 };
 
 /** @param rows the training rows, which the validators divide among them */
 export function scheduleOf(
@@ -36,6 +38,7 @@ export function scheduleOf(
       : past.age - ((1 - warmupSteps / past.age) * rowsOf(past)) / rowsPerStep(validators);
   return {
     lastAge: (validators) => lastAge(validators, known),
+    past: () => known,
     follow(trained) {
       known = trained ?? NO_PAST;
     },

@@ -59,6 +59,7 @@ describe('a worker takes the same steps as its host', () => {
     const learning = { epochs: 1, gradientAccumulationSteps: 2, optimizer: { schedule: 'linear' } };
     const host = await loraEngine('llama', cache, { learning }, { partition: { index: 0, of: 3 } });
     onTestFinished(() => host.dispose());
+    host.repartition({ index: 0, of: 3, trained: { age: 4, rows: 4, rowsPerStep: 6 } });
     expect(await distanceFromHost(host, 'llama')).toBeLessThan(0.01);
   });
 
