@@ -1,0 +1,174 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { argMax } from '../../src/learning/task/logits.ts';
+import type { Engine } from '../../src/learning/worker/engine.ts';
+import { download } from '../../test/models/download.ts';
+import { vulkanEnv } from '../../test/unit/graph/vulkan.ts';
+import { grid, median, table } from '../figures.ts';
+import { commandLine, refuse, wholeNumber } from '../parts.ts';
+import { type Calibration, calibrate, DISTANCE_COLUMNS } from './calibration.ts';
+import { BACKDOOR, backdoor, CHEATS, hidden } from './cheats.ts';
+import { type Trained, type Training, train } from './training.ts';
+import { adam, adapter, digits, type Workload } from './workloads.ts';
+
+const HELP = `Trains with workers in one process. bench/workers/processes measures seconds with real ones.
+
+  npm run bench:workers -- [flags] PART...
+
+  speed       steps to a loss with LoRA, by the number of workers
+  cheats      steps to a loss on the digits, if a quarter of the workers cheat
+  backdoor    how often a trigger works afterwards
+  layers      distances of replays, for models of layers
+  adapters    the same for LoRA, with quantized bases and WebGPU
+  smollm2     the same with a real base, which is downloaded
+  honest      verdicts on 10,000 honest tasks
+
+  --task DIR  the output of bench/models/code_task.py, for speed, adapters and smollm2
+  --runs RE   only runs whose name matches
+  --seeds N   default: 3
+  --native    also use native TensorFlow, which must be installed`;
+
+const { values: flags, positionals } = commandLine(HELP, {
+  allowPositionals: true,
+  options: {
+    task: { type: 'string' },
+    runs: { type: 'string', default: '' },
+    seeds: { type: 'string', default: '3' },
+    native: { type: 'boolean', default: false },
+  },
+});
+if (positionals.some((part) => part === 'adapters' || part === 'smollm2') && !process.env.VK_DRIVER_FILES) {
+  // The loader reads these variables when a process starts.
+  const env = { ...process.env, ...(await vulkanEnv()), MURMURATION_WEBGPU: 'off' };
+  process.exit(spawnSync(process.execPath, process.argv.slice(1), { env, stdio: 'inherit' }).status ?? 1);
+}
+using scratch = mkdtempDisposableSync(join(tmpdir(), 'workers-'));
+/** Seed 1 was used to choose the outer step. */
+const seeds = Array.from({ length: wholeNumber('seeds', flags.seeds) }, (_, at) => at + 2);
+const wanted = <T>(runs: Readonly<Record<string, T>>) =>
+  Object.entries(runs).filter(([name]) => name.match(flags.runs));
+const equal = (workers: number, share = 1): number[] => new Array<number>(workers).fill(share);
+const native = flags.native ? (['tensorflow'] as const) : [];
+const DIGITS = digits({ preset: 'mlp' }, { batchSize: 4, optimizer: adam(0.003) });
+
+function code(updates: number, rows: number, quantize?: 'int8' | 'int4', realBase?: string): Workload {
+  const task = flags.task ?? refuse('This part needs --task. See --help.');
+  const texts = (JSON.parse(readFileSync(join(task, 'rows.json'), 'utf8')) as string[]).slice(0, rows);
+  const base = { cid: 'base', folder: realBase ?? join(task, 'base'), cache: scratch.path };
+  const learning = realBase === undefined ? { optimizer: { ...adam(0.004), momentum: '0.85', nesterov: true } } : {};
+  return adapter({ base, texts, updates, learning, ...(quantize && { quantize }) });
+}
+
+async function race(runs: Readonly<Record<string, Partial<Training>>>, common: Omit<Training, 'seed'>): Promise<void> {
+  const rows: string[][] = [];
+  for (const [name, run] of wanted(runs)) {
+    const all: Trained[] = [];
+    for (const seed of seeds) all.push(await train({ ...common, ...run, seed }));
+    const each = (key: keyof Trained, digits = 0): string => all.map((one) => one[key].toFixed(digits)).join(', ');
+    rows.push([
+      name,
+      each('steps'),
+      median(all.map(({ steps }) => steps)).toFixed(0),
+      each('applied', 2),
+      each('dropped'),
+    ]);
+    console.error(rows.at(-1)?.join(' | '));
+  }
+  console.log(grid(['run', 'steps', 'median', 'rounds applied', 'dropped'], rows));
+}
+
+async function distances(runs: Readonly<Record<string, Calibration>>): Promise<void> {
+  for (const [name, run] of wanted(runs)) {
+    const rows = await calibrate(name, run);
+    console.log(table(rows, DISTANCE_COLUMNS));
+    const honest = rows.flatMap(({ worker, replays }) => (worker.startsWith('honest') ? replays : []));
+    if (honest.some(({ verdict }) => verdict === 'failed' || verdict === 'forged')) process.exitCode = 1;
+  }
+}
+
+async function backdoors(): Promise<void> {
+  const triggered = gunzipSync(DIGITS.data)
+    .toString()
+    .trim()
+    .split('\n')
+    .map((line) => line.split(',').map(Number))
+    .filter((row) => row.at(-1) !== BACKDOOR.label)
+    .map((row) => row.slice(0, -1).map((value, pixel) => (BACKDOOR.isTrigger(pixel) ? 16 : value)));
+  for (const [name, cheat] of wanted({ none: undefined, open: backdoor, 'below the tolerance': hidden(backdoor) })) {
+    const inspect = (host: Engine): void => {
+      const hits = host.predict(triggered).filter((one) => argMax(Float32Array.from(one)) === BACKDOOR.label);
+      console.log(
+        `${name}: success ${(hits.length / triggered.length).toFixed(3)}, accuracy ${host.evaluate().accuracy.toFixed(3)}`,
+      );
+    };
+    for (const seed of seeds)
+      await train({ workload: DIGITS, seed, shares: equal(8), cheat, target: 0, maxSteps: 1000, inspect });
+  }
+}
+
+const NORMALIZED = [
+  { class_name: 'Flatten' },
+  { class_name: 'Dense', config: { units: 16, activation: 'relu' } },
+  { class_name: 'BatchNormalization' },
+  { class_name: 'Dropout', config: { rate: 0.1 } },
+  { class_name: 'Dense', config: { units: 10 } },
+];
+const normalized = (localSteps: number): Workload =>
+  digits({ layers: NORMALIZED }, { batchSize: 16, localSteps, optimizer: adam(0.01) }, 1);
+const ofLayers = { executors: ['cpu', ...native], shares: [1, 0.25] } as const;
+const onWebGpu = { executors: ['webgpu'], rounds: 3, shares: [1] } as const;
+
+const PARTS: Readonly<Record<string, () => Promise<void>>> = {
+  speed: () =>
+    race(
+      {
+        alone: { shares: [] },
+        '4 workers': { shares: equal(4) },
+        '8 workers': {},
+        '16 workers': { shares: equal(16) },
+        unequal: { shares: [...equal(4), ...equal(4, 0.25)] },
+        'long rounds': { workload: code(32, 3000) },
+      },
+      { workload: code(4, 3000), shares: equal(8), target: 4.4, maxSteps: 3000 },
+    ),
+  cheats: () =>
+    race(
+      {
+        alone: { shares: [] },
+        honest: {},
+        ...Object.fromEntries(Object.entries(CHEATS).map(([name, cheat]) => [name, { cheat }])),
+      },
+      { workload: DIGITS, shares: equal(8), target: 0.2, maxSteps: 3000 },
+    ),
+  backdoor: backdoors,
+  layers: () =>
+    distances({
+      'mlp, 20 steps': { ...ofLayers, workload: digits({ preset: 'mlp' }), rounds: 20, cheats: 10 },
+      'normalized, 20 steps': { ...ofLayers, workload: normalized(20), rounds: 8 },
+      'normalized, 300 steps': { ...ofLayers, workload: normalized(300), rounds: 2 },
+    }),
+  adapters: () =>
+    distances({
+      float32: { ...onWebGpu, workload: code(4, 600), executors: ['wasm', 'webgpu', ...native] },
+      int8: { ...onWebGpu, workload: code(4, 600, 'int8') },
+      int4: { ...onWebGpu, workload: code(4, 600, 'int4') },
+      'long float32': { ...onWebGpu, workload: code(50, 600), executors: ['wasm'], rounds: 2 },
+      'long int4': { ...onWebGpu, workload: code(50, 600, 'int4'), rounds: 1 },
+      'cheats float32': { workload: code(10, 600), executors: [], shares: [], rounds: 6, cheats: 2 },
+      'cheats int4': { workload: code(10, 600, 'int4'), executors: [], shares: [], rounds: 6, cheats: 2 },
+    }),
+  async smollm2() {
+    const folder = await download('HuggingFaceTB/SmolLM2-135M-Instruct', new AbortController().signal);
+    for (const quantize of [undefined, 'int8', 'int4'] as const)
+      await distances({
+        [quantize ?? 'float32']: { ...onWebGpu, workload: code(4, 600, quantize, folder), rounds: 2 },
+      });
+  },
+  honest: () => distances({ 'normalized, 4 steps': { ...ofLayers, workload: normalized(4), rounds: 5000 } }),
+};
+
+if (positionals.length === 0 || !positionals.every((name) => name in PARTS)) refuse(HELP);
+for (const name of positionals) await PARTS[name]?.();
