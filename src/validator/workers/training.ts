@@ -88,7 +88,7 @@ export class HostedTraining {
   }
 
   #plan(updateMs: number): PlannedRound<{ readonly worker: Worker }> | undefined {
-    const { placed, book, stepsPerUpdate } = this.#options;
+    const { placed, book, stepsPerUpdate, log } = this.#options;
     const probation = this.#replays.pending.filter(({ task }) => task.isProbation);
     const candidates = placed()
       .filter(({ link }) => link?.isFree())
@@ -107,7 +107,10 @@ export class HostedTraining {
       replayLagMs: this.#replays.lagMs,
       probationReplays: probation.length,
     });
-    return planned.tasks.length > 0 ? planned : undefined;
+    if (planned.tasks.length === 0) return undefined;
+    const tasks = planned.tasks.map(({ share, candidate }) => ({ share, ...candidate.speed }));
+    log.debug({ updates: planned.updates, updateMs, tasks }, 'planned a round');
+    return planned;
   }
 
   #judge({ peer, task }: DueReplay, replay: Replay | undefined): void {
