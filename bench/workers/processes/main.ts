@@ -1,0 +1,141 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { grid } from '../../figures.ts';
+import { Context } from '../../models/context.ts';
+import { languageTask } from '../../models/language-task.ts';
+import { secondsToLoss } from '../../models/loss-curve.ts';
+import { learningOf } from '../../models/scaling-settings.ts';
+import { commandLine, refuse } from '../../parts.ts';
+import { type Run, run, type Scenario } from './run.ts';
+
+const ALONE = learningOf('tuned', { rate: 0.008, batchSize: 4 }, 32);
+/** Workers make the batch larger, so their host needs only a small one. */
+const HOST = learningOf('plain', { rate: 0.004, batchSize: 1 }, 8);
+/** Fourfold apart, with a mean of 1. */
+const UNEQUAL = [1.6, 0.4];
+
+/** `speeds` are repeated. `time` is the length of the run, as a part of that of the single validator. */
+const SCENARIOS: Readonly<Record<string, Scenario & { readonly time: number }>> = {
+  alone: { speeds: [], time: 1 },
+  equal: { speeds: [1], time: 0.5 },
+  unequal: { speeds: UNEQUAL, time: 0.5 },
+  slow: { speeds: [1], isSlow: true, time: 0.7 },
+  'slow-unequal': { speeds: UNEQUAL, isSlow: true, time: 0.7 },
+  silent: { speeds: [1], cheat: 'stays silent', time: 0.7 },
+  lazy: { speeds: [1], cheat: 'does not train', time: 0.7 },
+  backwards: { speeds: [1], cheat: 'pushes backwards', time: 0.7 },
+};
+
+const HELP = `Usage: npm run bench:workers-processes -- [flags]
+
+Measures how much sooner a validator with workers reaches the perplexity that it reaches alone. See docs/benchmarks/hosts.md.
+
+  --runs RUNS      comma-separated, or none to print the table (default: all): ${Object.keys(SCENARIOS).join(', ')}
+  --seeds SEEDS    comma-separated (default: 2,3,4)
+  --workers N      their number (default: 8)
+  --share N        the share of a core for each participant, and for replays (default: 0.16)
+  --cpu-seconds N  how long the single validator trains (default: 30)
+  --learning JSON  replaces fields of learning in the runs of this call
+  --out FOLDER     each result is written here at once, and the table includes earlier ones (default: in the temporary folder)
+  --models FOLDER  has the folder code-task, which is made if it is missing (default: --out)
+  --python FILE    an interpreter with torch and transformers, to make it (default: they are installed)`;
+
+const text = { type: 'string' } as const;
+const { values } = commandLine(HELP, {
+  options: {
+    runs: text,
+    workers: { ...text, default: '8' },
+    seeds: { ...text, default: '2,3,4' },
+    share: { ...text, default: '0.16' },
+    'cpu-seconds': { ...text, default: '30' },
+    learning: { ...text, default: '{}' },
+    out: text,
+    models: text,
+    python: text,
+  },
+});
+const positive = (given: string): number =>
+  Number(given) > 0 ? Number(given) : refuse(`${given} is not a number above 0.`);
+const [share, cpuSeconds, seeds] = [
+  positive(values.share),
+  positive(values['cpu-seconds']),
+  values.seeds.split(',').map(positive),
+];
+const workers = positive(values.workers);
+const keyOf = (name: string, seed: number): string => `${name}-${name === 'alone' ? 0 : workers}-workers-${seed}`;
+const runs = values.runs?.split(',');
+const unknown = runs?.find((name) => name !== 'none' && !(name in SCENARIOS));
+if (unknown !== undefined) refuse(`There is no run "${unknown}". See --help.`);
+
+const out = resolve(values.out ?? join(tmpdir(), 'murmuration-workers-results'));
+const scratch = mkdtempSync(join(tmpdir(), 'murmuration-workers-'));
+process.setMaxListeners(32);
+process.once('exit', () => rmSync(scratch, { recursive: true, force: true, maxRetries: 10 }));
+// Processes that are held back must be continued, which handlers of `exit` do.
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1));
+const log = (line: string): void => console.error(`[${(performance.now() / 1000).toFixed(0)} s] ${line}`);
+const context = new Context({
+  out,
+  scratch,
+  models: resolve(values.models ?? out),
+  python: values.python,
+  isTiny: false,
+  runs,
+  log,
+});
+
+const wanted = Object.entries(SCENARIOS).filter(([name]) => context.isWanted(name));
+if (wanted.length > 0) {
+  using task = await languageTask(context, 'code');
+  for (const seed of seeds)
+    for (const [name, scenario] of wanted) {
+      const learning = { ...(name === 'alone' ? ALONE : HOST), ...(JSON.parse(values.learning) as object) };
+      const speeds = Array.from({ length: workers }, () => scenario.speeds)
+        .flat()
+        .slice(0, workers);
+      const seconds = Math.round((scenario.time * cpuSeconds) / share);
+      await context.measure(keyOf(name, seed), () =>
+        run({ ...scenario, speeds, context, task, learning, seed, seconds, share }),
+      );
+    }
+}
+console.log(table());
+
+function table(): string {
+  const resultsOf = (name: string): readonly Run[] =>
+    seeds.flatMap((seed) => context.saved<Run>(keyOf(name, seed)) ?? []);
+  const mean = (all: readonly number[]): number => all.reduce((sum, one) => sum + one, 0) / all.length;
+  const target = Math.max(...resultsOf('alone').map(({ curve }) => Math.min(...curve.map(({ loss }) => loss))));
+  const secondsOf = (name: string): readonly number[] =>
+    resultsOf(name).map(({ curve }) => secondsToLoss(target, curve));
+  const lines = Object.keys(SCENARIOS)
+    .filter((name) => resultsOf(name).length > 0)
+    .map((name) => {
+      const total = (pick: (result: Run) => number | undefined): number =>
+        resultsOf(name).reduce((sum, one) => sum + (pick(one) ?? 0), 0);
+      const speedup = mean(secondsOf('alone')) / mean(secondsOf(name));
+      return [
+        name,
+        secondsOf(name)
+          .map((seconds) => (Number.isFinite(seconds) ? seconds.toFixed(0) : 'not reached'))
+          .join(', '),
+        speedup > 0 ? speedup.toFixed(2) : '',
+        (['host', 'replays', 'workers'] as const)
+          .map((part) => mean(resultsOf(name).map(({ used }) => used[part])).toFixed(2))
+          .join(', '),
+        `${total(({ counts }) => counts.accepted)}, ${total(({ counts }) => counts.late)}`,
+        `${total(({ dropped }) => dropped.cheating)}, ${total(({ dropped }) => dropped.honest)}`,
+      ];
+    });
+  const head = [
+    'run',
+    'seconds to the target',
+    'speedup',
+    'shares used: host, replays, workers',
+    'tasks: accepted, late',
+    'dropped: cheating, honest',
+  ];
+  if (!Number.isFinite(target)) return 'The run "alone" sets the target, and is missing.';
+  return `Target: a perplexity of ${Math.exp(target).toFixed(2)}.\n\n${grid(head, lines)}`;
+}
