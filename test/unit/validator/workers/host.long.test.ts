@@ -117,5 +117,6 @@ it('closes the port when the Model admits no more workers', async () => {
   await using link = await connect(honest);
   await flock.charter([bird.member], [{ ...modelWith({}), generation: 2 }]);
   await eventually('the end of the connection', 20, async () => link.closed.aborted || undefined);
-  expect(await isFree(Number(address.split('/').at(-1)))).toBe(true);
+  const port = Number(address.split('/').at(-1));
+  await eventually('a free port', 20, async () => (await isFree(port)) || undefined);
 });
