@@ -24,7 +24,7 @@ export function buildBases(
   const caches = path.resolve(options.stateDir, 'converted', options.name);
   const demandsOf = ({ pin, stored, uses, models }: SharedBase): readonly Demand[] => {
     const key = keyOf(pin);
-    const blocks = stored.saved?.manifest.chunks.map(String) ?? stored.neededBlocks() ?? [];
+    const blocks = stored.chunkNames ?? stored.neededBlocks() ?? [];
     const present = {
       files: volume.bytesIn(path.join(folders, key)),
       converted: volume.bytesIn(path.join(caches, key)),

@@ -14,8 +14,10 @@ import { downloadChunks, fetchChunks } from './get-chunks.ts';
 import type { OwnShare } from './own-share.ts';
 import { Retry } from './retry.ts';
 
-/** The volume is looked at this often. */
+/** The volume is looked at this often, */
 const WATCH_MS = 2_000;
+/** and less often once a large base is complete, since a look goes through all its chunks. */
+const WATCH_MS_PER_CHUNK = 2;
 /** The hub is asked after this many fetches in a row that have stalled. */
 const MAX_STALLS = 2;
 /** Chunks that wait for other validators may be in the way of a stage for this long. */
@@ -39,6 +41,7 @@ export class StoredBase {
   readonly #opening: Retry;
   /** The layers that can be read. */
   #opened: WantedLayers | undefined;
+  #chunkNames: readonly string[] | undefined;
   #isLoaded = false;
   #stalls = 0;
   #crampedSince: number | undefined;
@@ -77,16 +80,22 @@ export class StoredBase {
     return this.#crampedSince !== undefined && this.#context.world.monotonic() - this.#crampedSince > CRAMPED_MS;
   }
 
+  /** The CIDs of the chunks of {@link StoredBase.saved}, as text. */
+  get chunkNames(): readonly string[] | undefined {
+    this.#chunkNames ??= this.saved?.manifest.chunks.map(String);
+    return this.#chunkNames;
+  }
+
   /** The blocks that must not be deleted; undefined while that is not known. */
   neededBlocks(): readonly string[] | undefined {
     if (!this.#isLoaded) return undefined;
     // After damage to the manifest, any chunk may be the only copy of a part of this base.
     if (this.saved === undefined)
       return this.#context.held.wasSaved && !this.#search.knowsNamed ? undefined : this.#search.blocks;
-    const { cid, manifest, layout } = this.saved;
+    const { cid, layout } = this.saved;
     const needs = this.#context.needs();
     const chunks = wantedChunks(layout, needs.length === 0 ? 'all' : unionOf(needs));
-    return [cid, ...chunks.map((index) => manifest.chunks[index])].map(String);
+    return [cid, ...chunks.map((index) => this.chunkNames?.[index])].map(String);
   }
 
   holds(layers: WantedLayers): boolean {
@@ -108,7 +117,9 @@ export class StoredBase {
         for (;;) {
           const wanted = needs();
           if (wanted.length > 0 && (await this.#hold(base, wanted, signal))) continue;
-          for (let waited = 0; waited < WATCH_MS && deepEqual(wanted, needs()); waited += POLL_MS)
+          const chunks = this.holds(unionOf(wanted)) ? base.manifest.chunks.length : 0;
+          const pause = Math.max(WATCH_MS, WATCH_MS_PER_CHUNK * chunks);
+          for (let waited = 0; waited < pause && deepEqual(wanted, needs()); waited += POLL_MS)
             await world.sleep(POLL_MS, signal);
         }
       });
