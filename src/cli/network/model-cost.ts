@@ -1,5 +1,5 @@
 /** What a model of an agreement costs each validator, and what it makes them download. */
-import { DEFAULT_HUB, ModelSpec, type Pretrained, urlsOf } from '../../api/index.ts';
+import { DEFAULT_HUB, ModelSpec, urlsOf } from '../../api/index.ts';
 import { systemClock } from '../../base/index.ts';
 import { reasonOf } from '../../client/errors.ts';
 import { declaredEncoding, ModelError } from '../../data/index.ts';
@@ -32,7 +32,7 @@ export interface ModelCost {
 }
 
 /** The size of a pretrained model, or why it is not known. */
-export type MeasureBase = (pretrained: Pretrained) => Promise<ModelSize | string>;
+export type MeasureBase = (spec: ModelSpec) => Promise<ModelSize | string>;
 
 export async function costOf(model: AgreedModel, measureBase: MeasureBase): Promise<ModelCost> {
   const problems = modelProblems(model.spec);
@@ -41,7 +41,7 @@ export async function costOf(model: AgreedModel, measureBase: MeasureBase): Prom
   const { pretrained } = spec.architecture;
   const hub = pretrained && `${pretrained.endpoint ?? DEFAULT_HUB}/${pretrained.hub} at commit ${pretrained.revision}`;
   const downloads = [hub, ...urlsOf(spec).map(([, url]) => url)].filter((url) => url !== undefined);
-  if (pretrained !== undefined) return { problems, downloads, size: await measureBase(pretrained) };
+  if (pretrained !== undefined) return { problems, downloads, size: await measureBase(spec) };
   try {
     const weights = weightsOf(spec);
     if (weights === undefined) return { problems, downloads, size: 'it depends on files, and is at most 192 MiB' };
@@ -67,23 +67,21 @@ function weightsOf({ task, architecture, data }: ModelSpec): number | undefined 
 }
 
 /** Reads only the list of files and the headers of the weights. @throws PretrainedError */
-export async function sizeOfBase(
-  source: PretrainedSource,
-  lora: Pretrained['lora'],
-  signal: AbortSignal,
-): Promise<ModelSize> {
-  const { estimateMemory, filesBytes, readSourceHeader } = await import('../../pretrained/index.ts');
+export async function sizeOfBase(source: PretrainedSource, spec: ModelSpec, signal: AbortSignal): Promise<ModelSize> {
+  const { filesBytes, readSourceHeader } = await import('../../pretrained/index.ts');
+  const { layoutOfHeaders } = await import('../../downloads/index.ts');
+  const { modelMemory } = await import('../../validator/index.ts');
   const pin = await source.pin({ signal });
-  const files = pin.files.filter(({ path }) => path.endsWith('.safetensors'));
-  const headers = await Promise.all(files.map((file) => readSourceHeader(source, pin, file, signal)));
-  const { serving, training } = estimateMemory(headers.flat(), lora);
-  return { bytes: filesBytes(pin), memory: serving + training, ...(lora && { training }) };
+  const layout = await layoutOfHeaders(pin, (file) => readSourceHeader(source, pin, file, signal));
+  const { serving, training } = modelMemory({ spec, layout });
+  return { bytes: filesBytes(pin), memory: serving + training, ...(training > 0 && { training }) };
 }
 
 /** Asks the default hub only: nothing is sent to an address that another owner has chosen before the administrator agrees. */
 export const askHub =
   (io: Io): MeasureBase =>
-  async ({ hub = '', revision, lora, endpoint = DEFAULT_HUB }) => {
+  async (spec) => {
+    const { hub = '', revision, endpoint = DEFAULT_HUB } = spec.architecture.pretrained ?? {};
     if (endpoint !== DEFAULT_HUB) return `only ${DEFAULT_HUB} is asked before you agree`;
     const { hubSource } = await import('../../pretrained/index.ts');
     const { hubFetcher } = await import('../../downloads/index.ts');
@@ -92,7 +90,7 @@ export const askHub =
     const source = hubSource({ repository: hub, revision, token: async () => undefined, fetch, clock: systemClock });
     try {
       const signal = AbortSignal.any([io.signal, AbortSignal.timeout(HUB_TIMEOUT_MS)]);
-      return await sizeOfBase(source, lora, signal);
+      return await sizeOfBase(source, spec, signal);
     } catch (error) {
       io.signal.throwIfAborted();
       return reasonOf(error);

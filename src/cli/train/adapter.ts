@@ -1,15 +1,16 @@
 /** `train --adapter`: the base and the settings of LoRA follow from the adapter. */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { systemClock as clock } from '../../base/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
+import { userHubSource } from '../../client/hub.ts';
 import { hubFetcher } from '../../downloads/index.ts';
 import {
   checkBaseName,
   chooseAdapterFiles,
-  hubSource,
+  type HubFetch,
   namedBase,
   PretrainedError,
+  type PretrainedSource,
   pinAdapter,
 } from '../../pretrained/index.ts';
 import type { Io } from '../io.ts';
@@ -18,6 +19,9 @@ import type { LoraFlags } from './lora-flags.ts';
 type Flags = LoraFlags & { readonly base?: string };
 
 const MAX_ALPHA = 1024;
+
+export const adapterSource = (repository: string, env: Io['env'], fetch: HubFetch): PretrainedSource =>
+  userHubSource({ repository, flag: '--adapter', choose: chooseAdapterFiles }, env, fetch);
 
 /** Values for the flags that are not given. @throws CommandError */
 export async function adapterDefaults(repository: string, flags: Flags, { env, folder, signal }: Io): Promise<Flags> {
@@ -28,11 +32,8 @@ export async function adapterDefaults(repository: string, flags: Flags, { env, f
     );
   }
   await using fetcher = hubFetcher(env);
-  const fields = { repository: '--adapter', endpoint: 'HF_ENDPOINT', token: 'HF_TOKEN' };
-  const access = { endpoint: env.HF_ENDPOINT || undefined, token: async () => env.HF_TOKEN || undefined };
   try {
-    const source = hubSource({ repository, ...access, fields, fetch: fetcher.fetch, clock }, chooseAdapterFiles);
-    const { pin, config } = await pinAdapter(source, signal);
+    const { pin, config } = await pinAdapter(adapterSource(repository, env, fetcher.fetch), signal);
     const { base = namedBase(config), rank = pin.rank } = flags;
     if (base === undefined) throw usageError('The adapter names no base on the hub.', 'Name it with --base.');
     if (rank < pin.rank) throw usageError(`The adapter has the rank ${pin.rank}.`, 'Raise --rank, or leave it out.');

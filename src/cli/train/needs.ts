@@ -1,14 +1,17 @@
 /** The size of a pretrained model, for `train --dry-run` and for a new fleet. Only the list of its files and their headers are read. */
+
 import { conflictsOf, ModelSpec, type SizeEstimate } from '../../api/index.ts';
-import { parseQuantity, systemClock } from '../../base/index.ts';
+import { parseQuantity } from '../../base/index.ts';
 import { reasonOf } from '../../client/errors.ts';
+import { userHubSource } from '../../client/hub.ts';
 import { bytes } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { hubFetcher, layoutOfHeaders } from '../../downloads/index.ts';
 import { memoryText } from '../../pipeline/index.ts';
-import { checkSettings, filesBytes, hubSource, PretrainedError, readSourceHeader } from '../../pretrained/index.ts';
+import { checkSettings, filesBytes, PretrainedError, readSourceHeader } from '../../pretrained/index.ts';
 import { type EstimateOptions, estimateOf } from '../../validator/index.ts';
 import type { Io } from '../io.ts';
+import { adapterSource } from './adapter.ts';
 import { NEW_VALIDATOR } from './fleet.ts';
 import { detail } from './steps.ts';
 
@@ -54,14 +57,13 @@ function stagesText(spec: ModelSpec, { stages }: SizeEstimate): string {
 }
 
 /** @returns the reason if they cannot be read */
-async function readHeaders(spec: ModelSpec, io: Io): Promise<Pick<EstimateOptions, 'pin' | 'layout'> | string> {
-  const { hub: repository = '', revision, endpoint } = spec.architecture.pretrained ?? {};
+async function readHeaders(
+  spec: ModelSpec,
+  io: Io,
+): Promise<Pick<EstimateOptions, 'pin' | 'layout' | 'adapter'> | string> {
+  const { hub: repository = '', revision, adapter } = spec.architecture.pretrained ?? {};
   await using fetcher = hubFetcher(io.env);
-  const source = hubSource({
-    ...{ repository, revision, endpoint, fetch: fetcher.fetch, clock: systemClock },
-    token: async () => io.env.HF_TOKEN || undefined,
-    fields: { repository: '--base', endpoint: 'HF_ENDPOINT', token: 'HF_TOKEN' },
-  });
+  const source = userHubSource({ repository, revision, flag: '--base' }, io.env, fetcher.fetch);
   let deadline: AbortSignal | undefined;
   const inTime = (): AbortSignal => {
     deadline = AbortSignal.timeout(HUB_TIMEOUT_MS);
@@ -69,7 +71,9 @@ async function readHeaders(spec: ModelSpec, io: Io): Promise<Pick<EstimateOption
   };
   try {
     const pin = await source.pin({ signal: inTime(), check: (checkpoint) => checkSettings(checkpoint, spec) });
-    return { pin, layout: await layoutOfHeaders(pin, (file) => readSourceHeader(source, pin, file, inTime())) };
+    const layout = await layoutOfHeaders(pin, (file) => readSourceHeader(source, pin, file, inTime()));
+    if (adapter?.hub === undefined) return { pin, layout };
+    return { pin, layout, adapter: await adapterSource(adapter.hub, io.env, fetcher.fetch).pin({ signal: inTime() }) };
   } catch (error) {
     io.signal.throwIfAborted();
     if (deadline?.aborted)

@@ -1,5 +1,5 @@
 export { costsOf } from './costs.ts';
-export { adapterParameters, EMBEDDING_TABLE, estimateMemory, trainingMemory } from './memory.ts';
+export { adapterParameters, EMBEDDING_TABLE, trainingMemory } from './memory.ts';
 export {
   type AdapterNetwork,
   decoderNetwork,

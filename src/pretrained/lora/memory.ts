@@ -1,6 +1,6 @@
 import type { Lora } from '../../api/index.ts';
-import { type Executor, elementsOf, FLOAT_BYTES } from '../../graph/index.ts';
-import { memoryFor, type SafetensorsEntry } from '../checkpoint/index.ts';
+import { type Executor, FLOAT_BYTES } from '../../graph/index.ts';
+import type { SafetensorsEntry } from '../checkpoint/index.ts';
 import { type Costs, costsOfMatrices, LAYER_NUMBER } from './costs.ts';
 
 /** A micro-batch has more than one sequence only while its activations fit into this. */
@@ -62,20 +62,6 @@ export function adapterParameters(weights: readonly Weight[], lora: Lora | undef
     targetModules === undefined ? ATTENTION.test(name) : !EMBEDDING_TABLE.test(name);
   const sides = weights.flatMap(({ name, shape }) => (shape.length === 2 && isTarget(name) ? shape : []));
   return rank * sides.reduce((sum, side) => sum + side, 0);
-}
-
-/**
- * Estimates from the headers of a checkpoint what it adds to the memory of a validator, in bytes. Serving and training each load the
- * base in float32, whatever the type in its files. Without `lora`, `training` is 0.
- */
-export function estimateMemory(
-  weights: readonly Weight[],
-  lora: Lora | undefined,
-): { readonly serving: number; readonly training: number } {
-  const numbers = weights.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
-  const serving = memoryFor(FLOAT_BYTES.float32 * numbers) - memoryFor(0);
-  if (lora === undefined) return { serving, training: 0 };
-  return { serving, training: serving + trainingMemory(weights, lora) };
 }
 
 /** What training needs besides the base, in bytes, if a row is as long as the spec allows. With `freeBytes: 0`, the least that it needs. */

@@ -1,6 +1,13 @@
 /** What a pretrained model will need, from the headers of its files. It uses the sizes by which validators later admit it. Pure. */
-import { type LayerRange, type LayerSizes, MAX_STAGES, type ModelSpec, type SizeEstimate } from '../../api/index.ts';
-import { type BaseLayout, OUTPUT_HEAD, TOKEN_TABLE, type WantedLayers } from '../../downloads/index.ts';
+import {
+  type AdapterPin,
+  type LayerRange,
+  type LayerSizes,
+  MAX_STAGES,
+  type ModelSpec,
+  type SizeEstimate,
+} from '../../api/index.ts';
+import { type BaseLayout, layerOf, OUTPUT_HEAD, TOKEN_TABLE, type WantedLayers } from '../../downloads/index.ts';
 import { elementsOf, FLOAT_BYTES, formatOf, memoryBytesOf, type Quantization } from '../../graph/index.ts';
 import {
   divideLayers,
@@ -11,11 +18,12 @@ import {
   sharedLayersOf,
   stageBytes,
 } from '../../pipeline/index.ts';
-import { EMBEDDING_TABLE, memoryFor, type SizedFiles, trainingMemory } from '../../pretrained/index.ts';
+import { EMBEDDING_TABLE, filesBytes, memoryFor, type SizedFiles, trainingMemory } from '../../pretrained/index.ts';
 import { footprintOf } from '../pretrained/footprint.ts';
 import { neededSize } from '../volume/budget.ts';
 
-const IN_LAYER = /[:.](?:layers?|blocks?|h)\.\d{1,3}\./;
+/** An existing adapter is in memory as it was read, as it was fitted, and in the thread that computes. */
+const ADAPTER_COPIES = 3;
 /** GPT-2 stores its matrices with one row for each input. */
 const TRANSPOSED = /\.c_(?:attn|proj|fc)\./;
 
@@ -27,6 +35,10 @@ export interface EstimateOptions {
   readonly validator: { readonly memoryBytes: number; readonly storageBytes: number };
   /** The number of stages, once the operator has chosen it. */
   readonly stages?: number | undefined;
+  /** The files of `architecture.pretrained.adapter`. */
+  readonly adapter?: Pick<AdapterPin, 'files'> | undefined;
+  /** Present if a vLLM sidecar answers, which has resources of its own. */
+  readonly vllm?: { readonly isTrainedHere: boolean } | undefined;
 }
 
 type Weight = BaseLayout['pieces'][number];
@@ -43,7 +55,7 @@ export function estimateOf(options: EstimateOptions): SizeEstimate {
   const most = sizes === undefined ? 0 : Math.min(MAX_STAGES, sharedLayersOf(spec, sizes));
   const fewest = sizes && fittingStages(options, sizes);
   if (spec.pipeline === undefined || sizes === undefined || most === 0) {
-    const whole = needOf(wholeMemory(spec, layout), diskBytesOf(options, 'all'));
+    const whole = needOf(wholeMemory(options), diskBytesOf(options, 'all'));
     const fits = whole.memoryBytes <= validator.memoryBytes && whole.storageBytes <= validator.storageBytes;
     const stages = fits ? 1 : fewest && Math.max(2, fewest);
     return { ...whole, ...(stages && { stages }) };
@@ -52,7 +64,7 @@ export function estimateOf(options: EstimateOptions): SizeEstimate {
   const stages = divideLayers(spec, sizes, Math.min(most, wanted ?? most));
   const largest = (of: (layers: LayerRange) => number): number => Math.max(...stages.map(of));
   const need = needOf(
-    driverBytes([{ spec, sizes }]) + largest((layers) => stageBytes(spec, sizes, layers)),
+    driverBytes([{ spec, sizes }]) + adapterMemory(options) + largest((layers) => stageBytes(spec, sizes, layers)),
     largest((layers) => diskBytesOf(options, [layers, ...ownStagesOf(spec, sizes)])),
   );
   return { ...need, ...(wanted && { stages: stages.length }) };
@@ -61,7 +73,7 @@ export function estimateOf(options: EstimateOptions): SizeEstimate {
 /** What `inspectCheckpoint` finds after the download; undefined if the names of the tensors show no layers. */
 export function layerSizesOf(spec: Pick<ModelSpec, 'task'>, layout: BaseLayout): LayerSizes | undefined {
   const layers = layout.layerStarts.length;
-  const bytes = sumOf(matricesOf(layout), (one) => (IN_LAYER.test(one.name) ? float32Bytes(one) : 0));
+  const bytes = sumOf(matricesOf(layout), (one) => (layerOf(one.name) === undefined ? 0 : float32Bytes(one)));
   if (layers === 0 || bytes === 0) return undefined;
   const head = headOf(spec, layout);
   return { layers, layerBytes: Math.ceil(bytes / layers), headBytes: head === undefined ? 0 : float32Bytes(head) };
@@ -81,7 +93,20 @@ function fittingStages({ spec, layout, validator }: EstimateOptions, sizes: Laye
   return count !== undefined && count <= MAX_STAGES ? count : undefined;
 }
 
-function wholeMemory(spec: ModelSpec, layout: BaseLayout): number {
+const adapterBytes = ({ adapter }: Pick<EstimateOptions, 'adapter'>): number => (adapter ? filesBytes(adapter) : 0);
+const adapterMemory = (options: Pick<EstimateOptions, 'adapter'>): number => ADAPTER_COPIES * adapterBytes(options);
+
+function wholeMemory(options: EstimateOptions): number {
+  const { serving, training } = modelMemory(options);
+  return memoryFor(0) + serving + training;
+}
+
+/** What the whole model adds to the memory of a validator. Without `lora`, `training` is 0. */
+export function modelMemory(options: Pick<EstimateOptions, 'spec' | 'layout' | 'adapter' | 'vllm'>): {
+  readonly serving: number;
+  readonly training: number;
+} {
+  const { spec, layout, vllm } = options;
   const { quantize, lora } = spec.architecture.pretrained ?? {};
   const [matrices, head] = [matricesOf(layout), headOf(spec, layout)];
   const loaded = (as: Quantization | undefined): number =>
@@ -90,14 +115,21 @@ function wholeMemory(spec: ModelSpec, layout: BaseLayout): number {
       const format = formatOf(matrix, TRANSPOSED.test(matrix.name), as);
       return format === undefined ? float32Bytes(matrix) : memoryBytesOf(format, head !== undefined);
     });
-  if (lora === undefined) return memoryFor(loaded(quantize));
+  const served = vllm === undefined ? loaded(quantize) : 0;
+  const serving = memoryFor(served) - memoryFor(0) + adapterMemory(options);
+  if (lora === undefined || vllm?.isTrainedHere === false) return { serving, training: 0 };
   // Training and serving map the same files in float32. Quantized weights are served from a packed copy.
-  const trained = quantize === undefined ? 0 : loaded(lora.quantizedBase === true ? quantize : undefined);
-  return memoryFor(loaded(quantize) + trained) + trainingMemory(matrices, lora, { freeBytes: 0 });
+  const isShared = quantize === undefined && vllm === undefined;
+  const trained = isShared ? 0 : loaded(lora.quantizedBase === true ? quantize : undefined);
+  const weights = memoryFor(served + trained) - memoryFor(served);
+  return { serving, training: weights + trainingMemory(matrices, lora, { freeBytes: 0 }) };
 }
 
-const diskBytesOf = ({ spec, pin, layout }: EstimateOptions, layers: WantedLayers): number =>
-  sumOf(Object.values(footprintOf(pin, layout, [spec], undefined, layers)), Number);
+function diskBytesOf(options: EstimateOptions, layers: WantedLayers): number {
+  const { spec, pin, layout, vllm } = options;
+  const { converted, ...stored } = footprintOf(pin, layout, [spec], undefined, layers);
+  return sumOf(Object.values(stored), Number) + (vllm?.isTrainedHere === false ? 0 : converted) + adapterBytes(options);
+}
 
 const needOf = (memoryBytes: number, diskBytes: number): Need => ({
   memoryBytes: Math.ceil(memoryBytes),

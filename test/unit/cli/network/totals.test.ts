@@ -1,10 +1,13 @@
+import { ModelSpec } from '../../../../src/api/index.ts';
+// The review loads it late, which would count as the time of a test.
+import '../../../../src/validator/index.ts';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { checkedCosts } from '../../../../src/cli/network/approval.ts';
 import { sizeOfBase } from '../../../../src/cli/network/model-cost.ts';
 import { reviewLines } from '../../../../src/cli/network/review.ts';
 import { type Agreement, agreedSpecOf } from '../../../../src/joint/index.ts';
-import { claimSource, estimateMemory } from '../../../../src/pretrained/index.ts';
+import { claimSource } from '../../../../src/pretrained/index.ts';
 import { a, b, c, first, MODEL, next, SPEC } from '../../joint/owners.ts';
 
 const source = claimSource(join(import.meta.dirname, '../../pretrained/models'), { claimName: 'x', path: 'llama' });
@@ -14,7 +17,7 @@ const privately = (uid: string, epsilon: string) =>
   model(uid, 'ward', { data: { ...SPEC.data, ...PUBLIC_ROWS }, learning: { privacy: { epsilon, steps: 100 } } });
 
 async function review(agreement: Agreement, ...earlier: Agreement[]): Promise<string> {
-  const costs = await checkedCosts(agreement, ({ lora }) => sizeOfBase(source, lora, new AbortController().signal));
+  const costs = await checkedCosts(agreement, (spec) => sizeOfBase(source, spec, new AbortController().signal));
   return reviewLines({ agreement, earlier, authority: a.card.authority, costs }).join('\n');
 }
 
@@ -31,11 +34,12 @@ describe('the review before signing', () => {
     expect(text).toMatch(/together\n {2}cost +about 63\d MiB/);
   });
 
-  it('counts the activations of a deep model', () => {
-    const weights = Array.from({ length: 100 }, (_, at) => ({ name: `layers.${at}.attn.weight`, shape: [512, 512] }));
-    const { serving, training } = estimateMemory(weights, { rank: 8 } as never);
-    expect(serving).toBeCloseTo(1.3 * 100 * 2 ** 20);
-    expect(training).toBeGreaterThan(2e9);
+  it('counts less for a quantized model', async () => {
+    const memoryWith = async (quantize?: string): Promise<number> => {
+      const spec = ModelSpec.parse({ task: 'generation', architecture: { pretrained: { hub: 'a/b', quantize } } });
+      return (await sizeOfBase(source, spec, new AbortController().signal)).memory;
+    };
+    expect(await memoryWith('int8')).toBeLessThan(await memoryWith());
   });
 
   it('adds the epsilon of a restart, and of a model that was removed in between', async () => {

@@ -112,3 +112,24 @@ it('docs/pretrained/sizes.md has the computed sizes (update them with -u)', asyn
   expect(updated).toContain(rows.at(-1));
   await expect(updated).toMatchFileSnapshot(`../../../../${page}`);
 });
+
+describe('the estimate for 8 billion weights', async () => {
+  const options = { ...(await headersOf('8b')), spec: specOf({}), validator: validatorOf(16, 64) };
+
+  it('has no loaded or converted weights if vLLM answers, unless the validator trains', () => {
+    const served = estimateOf({ ...options, vllm: { isTrainedHere: false } });
+    expect([served.memoryBytes, served.diskBytes].map((bytes) => Math.round(bytes / GIB))).toEqual([0, 15]);
+    const trained = { ...options, spec: specOf({ lora: { rank: 8 } }) };
+    expect(estimateOf({ ...trained, vllm: { isTrainedHere: true } }).memoryBytes).toBeCloseTo(
+      estimateOf(trained).memoryBytes,
+      -1,
+    );
+  });
+
+  it('counts an existing adapter', () => {
+    const adapter = { files: [{ path: 'adapter_model.safetensors', bytes: GIB }] } as never;
+    const [plain, adapted] = [estimateOf(options), estimateOf({ ...options, adapter })];
+    expect(adapted.diskBytes - plain.diskBytes).toBe(GIB);
+    expect(adapted.memoryBytes - plain.memoryBytes).toBeGreaterThan(GIB);
+  });
+});
