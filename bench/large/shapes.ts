@@ -1,3 +1,7 @@
+import { KEY_VALUE_HEADS, type Shape } from '../../src/cli/gpu-check/llama-tensors.ts';
+
+export { type Shape, type TensorShape, tensorsOf } from '../../src/cli/gpu-check/llama-tensors.ts';
+
 /** The sizes of Llama 3, and a tiny one for tests. */
 export const SHAPES = {
   tiny: { hidden: 128, inner: 256, layers: 4, heads: 8, vocabulary: 49_152, isTied: false },
@@ -7,23 +11,6 @@ export const SHAPES = {
   '70b': { hidden: 8192, inner: 28_672, layers: 80, heads: 64, vocabulary: 128_256, isTied: false },
 } as const satisfies Record<string, Shape>;
 export type ShapeName = keyof typeof SHAPES;
-
-export interface Shape {
-  readonly hidden: number;
-  readonly inner: number;
-  readonly layers: number;
-  readonly heads: number;
-  readonly vocabulary: number;
-  /** Whether the head is the table of embeddings. */
-  readonly isTied: boolean;
-}
-
-export interface TensorShape {
-  readonly name: string;
-  readonly shape: readonly number[];
-}
-
-const KEY_VALUE_HEADS = 8;
 
 /** The content of config.json. */
 export const configOf = (shape: Shape): Readonly<Record<string, unknown>> => ({
@@ -44,27 +31,3 @@ export const configOf = (shape: Shape): Readonly<Record<string, unknown>> => ({
   eos_token_id: 2,
   torch_dtype: 'bfloat16',
 });
-
-/** In the order in which transformers divides them among files. */
-export function tensorsOf({ hidden, inner, layers, heads, vocabulary, isTied }: Shape): readonly TensorShape[] {
-  const keys = (KEY_VALUE_HEADS * hidden) / heads;
-  const layer = Object.entries({
-    'self_attn.q_proj': [hidden, hidden],
-    'self_attn.k_proj': [keys, hidden],
-    'self_attn.v_proj': [keys, hidden],
-    'self_attn.o_proj': [hidden, hidden],
-    'mlp.gate_proj': [inner, hidden],
-    'mlp.up_proj': [inner, hidden],
-    'mlp.down_proj': [hidden, inner],
-    input_layernorm: [hidden],
-    post_attention_layernorm: [hidden],
-  });
-  return [
-    { name: 'model.embed_tokens.weight', shape: [vocabulary, hidden] },
-    ...Array.from({ length: layers }, (_, at) =>
-      layer.map(([name, shape]) => ({ name: `model.layers.${at}.${name}.weight`, shape })),
-    ).flat(),
-    { name: 'model.norm.weight', shape: [hidden] },
-    ...(isTied ? [] : [{ name: 'lm_head.weight', shape: [vocabulary, hidden] }]),
-  ];
-}

@@ -12,6 +12,7 @@ import {
   openDecoder,
   openEncoder,
 } from '../../src/pretrained/index.ts';
+import { generate } from '../../test/unit/pretrained/generate.ts';
 import { grid, median, round } from '../figures.ts';
 import { ENVIRONMENT } from '../learning/processes/flower.ts';
 import type { Context } from './context.ts';
@@ -142,11 +143,11 @@ async function encoding(context: Context, name: ExecutorName, loaded: Disposable
 async function decoding(context: Context, name: ExecutorName, loaded: DisposableStack, now: Now): Promise<Measure> {
   const model = await openDecoder(await openCheckpoint(context.model('smollm2')), { isExact: name === 'exact' });
   // Without end tokens, every completion has the full length.
-  const decoder = await loadDecoder({ ...model, endTokens: [] }, await loadOptions(name, context.folder()));
+  const decoder = await loadDecoder(model, await loadOptions(name, context.folder()));
   loaded.defer(() => decoder.dispose());
   return () => {
     const sampling = { maxTokens: WORK.generated + 1, temperature: 0, seed: 1 };
-    const generation = decoder.generate([...tokensOf(0, WORK.prompt)], sampling);
+    const generation = generate({ ...model, endTokens: [] }, decoder, [...tokensOf(0, WORK.prompt)], sampling);
     while (generation.tokens.length === 0) generation.next();
     return rateOf(now, WORK.generated, () => {
       while (generation.tokens.length <= WORK.generated) generation.next();

@@ -21,6 +21,6 @@ export { encodeOnnx, ONNX_TYPES, type OnnxNode, type OnnxTensor, type OnnxValue 
 export { convertedBytes, removeConverted, removeUnfinished } from './onnxruntime/converted-weights.ts';
 export { loadOnnxRuntime } from './onnxruntime/executor.ts';
 export { formatOf, memoryBytesOf } from './onnxruntime/matrix-format.ts';
-export { elementsOf, FLOAT_BYTES, type FloatType, readFloats, type StoredTensor } from './stored-tensor.ts';
+export { elementsOf, FLOAT_BYTES, type FloatType, readFloats, type StoredTensor, toFloat32 } from './stored-tensor.ts';
 export { exactExecutor, tensorFlowExecutor } from './tensorflow/executor.ts';
 export { loadWebGpu } from './webgpu/executor.ts';

@@ -64,6 +64,12 @@ function read(file: StoredFile, tensor: StoredTensor, from: number, to: number, 
   const length = to - from;
   const bytes = memory?.subarray(0, length * FLOAT_BYTES[dtype]) ?? new Uint8Array(length * FLOAT_BYTES[dtype]);
   fill(file, tensor, from * FLOAT_BYTES[dtype], bytes);
+  return toFloat32(bytes, dtype);
+}
+
+/** @param bytes must begin at the start of their buffer. For float32, the result shares it */
+export function toFloat32(bytes: Uint8Array, dtype: FloatType): Float32Array {
+  const length = bytes.length / FLOAT_BYTES[dtype];
   if (dtype === 'float32') return new Float32Array(bytes.buffer, 0, length);
   if (dtype === 'float16') return new Float32Array(new Float16Array(bytes.buffer, 0, length));
   // A bfloat16 is the upper half of a float32.

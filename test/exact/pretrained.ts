@@ -8,7 +8,6 @@ import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
 import type { Task } from '../../src/learning/task/task.ts';
 import { taskOf } from '../../src/learning/task/tasks.ts';
 import { LoraModel } from '../../src/learning/worker/lora/lora-model.ts';
-import { sequenceReader } from '../../src/pretrained/decoder/load-decoder.ts';
 import {
   type AdapterNetwork,
   decoderNetwork,
@@ -22,6 +21,7 @@ import {
   openEncoder,
 } from '../../src/pretrained/index.ts';
 import { png } from '../unit/data/data-files.ts';
+import { generate, sequenceReader } from '../unit/pretrained/generate.ts';
 import type { Case } from './case.ts';
 
 /** They have different lengths, which fill no tile of a product. */
@@ -94,7 +94,7 @@ const decoderCase = (name: string, use: 'answers' | 'training'): Case => ({
     // Tokens alone would hide differences in the last bits.
     const read = sequenceReader(model.network, await options.executor.load(model.network.cachedGraph(), options), {});
     const decoder = await loadDecoder(model, options);
-    const generation = decoder.generate(prompt, { temperature: 0.9, topP: 0.9, seed: 1, maxTokens: 3 });
+    const generation = generate(model, decoder, prompt, { temperature: 0.9, topP: 0.9, seed: 1, maxTokens: 3 });
     while (generation.next().finishReason === undefined);
     return { answers: [read(prompt), read([7]), Int32Array.from(generation.tokens)] };
   },

@@ -4,6 +4,7 @@ import { seeded } from '../../base/index.ts';
 import type { NamedTensor } from '../../codec/index.ts';
 import { elementsOf } from '../../graph/index.ts';
 import { encodeSafetensors } from '../../pretrained/index.ts';
+import { KEY_VALUE_HEADS, tensorsOf } from './llama-tensors.ts';
 
 const [HIDDEN, INNER, HEADS, VOCABULARY] = [1024, 2816, 16, 512];
 /** With 12 million weights each. */
@@ -22,24 +23,14 @@ export function randomTensors(shapes: readonly Omit<NamedTensor, 'data'>[], scal
 
 /** Writes a Llama with random weights, so that the check needs no hub. */
 export async function writeRandomModel(folder: string): Promise<void> {
-  const ofLayer = Object.entries({
-    input_layernorm: [HIDDEN],
-    'self_attn.q_proj': [HIDDEN, HIDDEN],
-    'self_attn.k_proj': [HIDDEN / 2, HIDDEN],
-    'self_attn.v_proj': [HIDDEN / 2, HIDDEN],
-    'self_attn.o_proj': [HIDDEN, HIDDEN],
-    post_attention_layernorm: [HIDDEN],
-    'mlp.gate_proj': [INNER, HIDDEN],
-    'mlp.up_proj': [INNER, HIDDEN],
-    'mlp.down_proj': [HIDDEN, INNER],
+  const shapes = tensorsOf({
+    hidden: HIDDEN,
+    inner: INNER,
+    layers: LAYERS,
+    heads: HEADS,
+    vocabulary: VOCABULARY,
+    isTied: true,
   });
-  const shapes = [
-    { name: 'model.embed_tokens.weight', shape: [VOCABULARY, HIDDEN] },
-    { name: 'model.norm.weight', shape: [HIDDEN] },
-    ...Array.from({ length: LAYERS }).flatMap((_, layer) =>
-      ofLayer.map(([name, shape]) => ({ name: `model.layers.${layer}.${name}.weight`, shape })),
-    ),
-  ];
   const vocab = Object.fromEntries(Array.from({ length: VOCABULARY }, (_, id) => [`t${id}`, id]));
   const bytes = { type: 'ByteLevel', add_prefix_space: false, trim_offsets: true };
   const files = {
@@ -50,7 +41,7 @@ export async function writeRandomModel(folder: string): Promise<void> {
       intermediate_size: INNER,
       num_hidden_layers: LAYERS,
       num_attention_heads: HEADS,
-      num_key_value_heads: HEADS / 2,
+      num_key_value_heads: KEY_VALUE_HEADS,
       vocab_size: VOCABULARY,
       max_position_embeddings: 1024,
       rms_norm_eps: 1e-6,

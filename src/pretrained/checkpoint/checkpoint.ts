@@ -18,7 +18,7 @@ import {
 } from './files.ts';
 import { readSafetensorsHeader } from './safetensors.ts';
 
-const FLOAT_TYPES: Readonly<Record<string, FloatType>> = { F32: 'float32', F16: 'float16', BF16: 'bfloat16' };
+export const FLOAT_TYPES: Readonly<Record<string, FloatType>> = { F32: 'float32', F16: 'float16', BF16: 'bfloat16' };
 
 /** A folder as `save_pretrained` writes it. All its content is untrusted. Methods throw PretrainedError. */
 export interface Checkpoint {

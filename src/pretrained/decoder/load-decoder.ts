@@ -1,16 +1,14 @@
 import { totalmem } from 'node:os';
 import type { LayerRange, Lora } from '../../api/index.ts';
-import { FLOAT_BYTES, type Session } from '../../graph/index.ts';
+import { FLOAT_BYTES } from '../../graph/index.ts';
 import { type LoadModelOptions, loadSession } from '../checkpoint/index.ts';
-import type { Feeds } from './family.ts';
-import { startGeneration } from './generation.ts';
 import type { Network } from './network.ts';
 import { loadDeviceStepper } from './steps/device-stepper.ts';
 import { PagePool } from './steps/page-pool.ts';
 import { pagedStepper } from './steps/paged-stepper.ts';
 import { serialStepper } from './steps/serial-stepper.ts';
 import type { Stepper } from './steps/types.ts';
-import type { Decoder, DecoderModel, GenerationStep } from './types.ts';
+import type { Decoder, DecoderModel } from './types.ts';
 
 /** Loads the weights for generation. @throws PretrainedError, VolumeFullError */
 export async function loadDecoder(
@@ -29,20 +27,6 @@ export async function loadDecoder(
   return {
     ...stepper,
     cacheBytesPerToken: 2 * layers * heads.keys * heads.size * FLOAT_BYTES.float32,
-    generate(prompt, sampling, adapter) {
-      const cache = stepper.newCache();
-      const generation = startGeneration(model, prompt, sampling, (tokens) => {
-        const [logits] = stepper.step([{ cache, tokens, adapter, logits: 1 }]);
-        if (logits === undefined) throw new TypeError('the step has no result');
-        return logits;
-      });
-      const next = (): GenerationStep => {
-        const step = generation.next();
-        if (step.finishReason !== undefined) cache.free();
-        return step;
-      };
-      return { ...generation, next };
-    },
   };
 }
 
@@ -59,19 +43,4 @@ export async function loadStepper(
   const session = await loadSession(graph, { ...options, isGenerating: true });
   if (!isPaged) return serialStepper(network, session, () => network.emptyCache(layers));
   return pagedStepper(network, session, new PagePool(heads, layers.to - layers.from, totalmem()));
-}
-
-/** Starts a sequence. The function adds tokens to it, and returns the logits of the next one. */
-export function sequenceReader(
-  network: Network,
-  session: Session,
-  adapter: Feeds,
-): (tokens: readonly number[]) => Float32Array {
-  const cache = network.emptyCache();
-  return (tokens) => {
-    const outputs = session.run({ ...adapter, ...network.cachedFeeds(tokens, cache) });
-    if (outputs.logits === undefined) throw new TypeError('the output logits is missing');
-    cache.append(outputs, tokens.length);
-    return outputs.logits.data;
-  };
 }

@@ -1,6 +1,5 @@
 import type { Lora } from '../../api/index.ts';
 import type { Tokenization } from '../../base/index.ts';
-import type { NamedTensor } from '../../codec/index.ts';
 import type { GraphBuilder, Tensor, Value } from '../../graph/index.ts';
 import type { AdapterInput, Tokenizer } from '../checkpoint/index.ts';
 import type { Network } from './network.ts';
@@ -176,21 +175,8 @@ export interface GenerationStep {
   readonly finishReason?: 'stop' | 'length' | 'tool_calls' | undefined;
 }
 
-/** One completion in progress. Its cache is freed with its last step. */
-export interface Generation {
-  /** The tokens that were generated so far. */
-  readonly tokens: readonly number[];
-  /** Reads a bounded piece of the prompt, or generates one token. It blocks the thread meanwhile. */
-  next(): GenerationStep;
-}
-
 /** A decoder that is loaded. Several generations can take turns. */
 export interface Decoder extends Stepper {
   /** Bytes that the key-value cache needs for each token. */
   readonly cacheBytesPerToken: number;
-  /**
-   * @param adapter required if it was loaded with `lora`
-   * @throws BadInputError if the prompt is empty, has an unknown token, or does not fit into the context with `maxTokens`
-   */
-  generate(prompt: readonly number[], sampling: Sampling, adapter?: readonly NamedTensor[]): Generation;
 }

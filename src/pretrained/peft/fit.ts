@@ -55,17 +55,16 @@ export async function withWeights(
   });
 }
 
-/**
- * Writes an adapter into the matrices of a graph, so that they compute the same. Ranks and modules that it lacks stay as they are.
- * @param into each B must be zero
- * @throws PretrainedError if `lora` has no room for it
- */
-export function copyAdapter(adapter: readonly AdaptedModule[], into: readonly NamedTensor[], lora: Lora): void {
-  const matricesOf = matricesIn(into);
-  const { rank: width, alpha = 2 * width } = lora;
-  for (const { module, rank, a, b, scale } of adapter) {
-    const [down, up] = matricesOf(module);
-    if (down === undefined || up === undefined || rank > width) {
+/** Each module with its A and B in a graph. @throws PretrainedError if `lora` has no room for it */
+function withMatrices<T extends { readonly name: string }>(
+  adapter: readonly AdaptedModule[],
+  tensors: readonly T[],
+  lora: Lora,
+): readonly (AdaptedModule & { readonly down: T; readonly up: T })[] {
+  const matricesOf = matricesIn(tensors);
+  return adapter.map((adapted) => {
+    const [down, up] = matricesOf(adapted.module);
+    if (down === undefined || up === undefined || adapted.rank > lora.rank) {
       const needed = targetsOf(adapter);
       throw new PretrainedError(
         'PretrainedUnsupported',
@@ -73,6 +72,28 @@ export function copyAdapter(adapter: readonly AdaptedModule[], into: readonly Na
           `Create a Model with lora: {rank: ${needed.rank}, targetModules: [${needed.targetModules.join(', ')}]}.`,
       );
     }
+    return { ...adapted, down, up };
+  });
+}
+
+/** Throws what {@link adaptedTensors} would, without making the tensors. */
+export async function checkAdapter(
+  adapter: readonly AdaptedModule[],
+  checkpoint: Checkpoint,
+  lora: Lora,
+): Promise<void> {
+  await withWeights(adapter, checkpoint);
+  withMatrices(adapter, await inputsOf(checkpoint, lora), lora);
+}
+
+/**
+ * Writes an adapter into the matrices of a graph, so that they compute the same. Ranks and modules that it lacks stay as they are.
+ * @param into each B must be zero
+ * @throws PretrainedError if `lora` has no room for it
+ */
+export function copyAdapter(adapter: readonly AdaptedModule[], into: readonly NamedTensor[], lora: Lora): void {
+  const { rank: width, alpha = 2 * width } = lora;
+  for (const { rank, a, b, scale, down, up } of withMatrices(adapter, into, lora)) {
     const factor = scale / (alpha / width);
     down.data.set(a);
     for (let at = 0; at < b.length; at++)

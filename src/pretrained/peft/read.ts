@@ -1,8 +1,11 @@
 /** Reads the matrices of an adapter that peft has saved. */
+
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { MAX_LORA_RANK, type PinnedFile } from '../../api/index.ts';
 import { allFinite } from '../../codec/index.ts';
+import { toFloat32 } from '../../graph/index.ts';
+import { FLOAT_TYPES } from '../checkpoint/checkpoint.ts';
 import { parseSafetensorsHeader, type SafetensorsEntry } from '../checkpoint/index.ts';
 import { malformed } from '../errors.ts';
 import { digestMismatch, hasDigest, hashFor } from '../hub/digest.ts';
@@ -22,14 +25,13 @@ export type AdaptedModule = Pair<Float32Array> & { readonly scale: number };
 const MATRIX = /^(?:base_model\.model\.)?((?:\w{1,64}\.){0,11}\w{1,64})\.lora_([AB])\.weight$/;
 /** The head of an encoder. Its embeddings do not depend on it. */
 const HEAD = /(^|\.)(pooler|classifier|pre_classifier|head)\./;
-const FLOATS: readonly string[] = ['F32', 'F16', 'BF16'];
 
 /** Finds the matrices of each module in a header. @throws PretrainedError */
 export function pairsOf(entries: readonly SafetensorsEntry[]): readonly Pair<SafetensorsEntry>[] {
   const modules = new Map<string, Partial<Record<string, SafetensorsEntry>>>();
   for (const entry of entries.filter(({ name }) => !HEAD.test(name))) {
     const [, module, side = ''] = MATRIX.exec(entry.name) ?? [];
-    if (module === undefined || module === 'lm_head' || entry.shape.length !== 2 || !FLOATS.includes(entry.dtype))
+    if (module === undefined || module === 'lm_head' || entry.shape.length !== 2 || !(entry.dtype in FLOAT_TYPES))
       throw unsupportedAdapter(`the tensor ${JSON.stringify(entry.name.slice(0, 120))}`);
     modules.set(module, { ...modules.get(module), [side]: entry });
   }
@@ -69,13 +71,7 @@ export async function readAdapter({ folder, files }: AdapterFolder): Promise<rea
 }
 
 function floatsOf(file: Uint8Array, { name, dtype, offset, bytes }: SafetensorsEntry): Float32Array {
-  const { buffer } = new Uint8Array(file.subarray(offset, offset + bytes));
-  const floats =
-    dtype === 'F16'
-      ? new Float32Array(new Float16Array(buffer))
-      : new Float32Array(
-          dtype === 'F32' ? buffer : new Uint32Array(new Uint16Array(buffer)).map((x) => x << 16).buffer,
-        );
+  const floats = toFloat32(new Uint8Array(file.subarray(offset, offset + bytes)), FLOAT_TYPES[dtype] ?? 'float32');
   if (!allFinite(floats)) throw malformed(`The tensor ${name} of the adapter has numbers that are not finite`);
   return floats;
 }

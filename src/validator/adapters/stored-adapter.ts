@@ -3,7 +3,7 @@ import type { Logger } from 'pino';
 import type { AdapterPin, Lora } from '../../api/index.ts';
 import { type ProblemReport, RequestError } from '../../overlay/index.ts';
 import {
-  adaptedTensors,
+  checkAdapter,
   downloadFiles,
   openCheckpoint,
   PretrainedError,
@@ -72,7 +72,7 @@ export class StoredAdapter {
       this.isGranted = true;
       await this.#download();
       if (!this.isReady)
-        await adaptedTensors(await readAdapter({ ...pin, folder: this.folder }), await openCheckpoint(base), lora);
+        await checkAdapter(await readAdapter({ ...pin, folder: this.folder }), await openCheckpoint(base), lora);
       this.isReady = true;
       this.#retry.reset(SCRUB_MS);
     } catch (error) {

@@ -1,4 +1,5 @@
 /** Uses a result as its buyer would: with the pulled files and the base, and nothing from the network. */
+
 import { readFile } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
@@ -13,6 +14,7 @@ import {
   readSafetensorsHeader,
 } from '../../../src/pretrained/index.ts';
 import { complete } from '../../unit/pretrained/compare-decoder.ts';
+import { generate } from '../../unit/pretrained/generate.ts';
 
 export const readJson = async (folder: string, name: string) => JSON.parse(await readFile(join(folder, name), 'utf8'));
 
@@ -63,7 +65,7 @@ export async function answer(folder: string, base: string, content: string): Pro
   const prompt = model.chat([{ role: 'user', content }], { addGenerationPrompt: true });
   const decoder = await loadDecoder(model, { ...loadOptions(folder), lora: { rank, alpha } });
   try {
-    return complete(decoder.generate(prompt, { temperature: 0, seed: 0, maxTokens: 16 }, adapter)).text;
+    return complete(generate(model, decoder, prompt, { temperature: 0, seed: 0, maxTokens: 16 }, adapter)).text;
   } finally {
     decoder.dispose();
   }

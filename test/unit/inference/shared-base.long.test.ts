@@ -6,6 +6,7 @@ import type { BaseUse } from '../../../src/inference/types.ts';
 import { loadDecoder, openCheckpoint, openDecoder } from '../../../src/pretrained/index.ts';
 import { EXECUTORS, scratchFolder } from '../graph/executors.ts';
 import { complete } from '../pretrained/compare-decoder.ts';
+import { generate } from '../pretrained/generate.ts';
 import { tinyFolder } from '../pretrained/recorded-encoders.ts';
 
 const cache = scratchFolder();
@@ -39,7 +40,7 @@ it.each(EXECUTORS)(
       };
       await runner.using(use, work, () => Promise.reject(new Error('there is no pipeline')));
       const alone = await loadDecoder(model, { executor, cache, memoryLimit, lora });
-      expect(text).toBe(complete(alone.generate(request.prompt.tokens, request.sampling, adapter)).text);
+      expect(text).toBe(complete(generate(model, alone, request.prompt.tokens, request.sampling, adapter)).text);
       return text;
     });
     expect(new Set(await Promise.all(answers)).size).toBe(2);

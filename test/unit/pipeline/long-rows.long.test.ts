@@ -38,7 +38,6 @@ it('a stage has room for the inputs of its layers until the backward pass', () =
 it.runIf(FULL)('the activations reach the thread of a holder, and come back', async () => {
   const fleet = await Fleet.create();
   onTestFinished(() => fleet.stop());
-  const [driver, holder] = await fleet.flock(2);
   const run = async ({ call }: { call?: { input: Float32Array } }) => ({
     result: [call?.input],
     milliseconds: 1,
@@ -53,7 +52,7 @@ it.runIf(FULL)('the activations reach the thread of a holder, and come back', as
     onComputed: ignore,
   });
   await host.sync(plan);
-  for (const { overlay } of [driver!, holder!]) answerStageCalls(overlay, host, () => true);
+  const [driver, holder] = await fleet.flock(2, (overlay) => answerStageCalls(overlay, host, () => true));
   const [input, adapter] = [new Float32Array(NUMBERS).fill(3), new Float32Array(5e6)];
   const call = { kind: 'forward', isTraining: true, sequences: 1, input, adapter } as const;
   // The first call takes a stream, and opens the direct channel for the second.

@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { elementsOf } from '../../../src/graph/index.ts';
 import { encodeThrough } from '../../../src/inference/runners/pipeline-runner.ts';
 import type { EncoderBatch, TrainingPass, TrainingResult } from '../../../src/pipeline/index.ts';
-import { sequenceReader } from '../../../src/pretrained/decoder/load-decoder.ts';
 import {
   decoderNetwork,
   loadAdapterSession,
@@ -13,6 +12,7 @@ import {
   pipelineSession,
 } from '../../../src/pretrained/index.ts';
 import { EXECUTORS, scratchFolder } from '../graph/executors.ts';
+import { sequenceReader } from '../pretrained/generate.ts';
 import { tinyFolder } from '../pretrained/recorded-encoders.ts';
 import { deepLlama } from './deep-model.ts';
 import { Staged } from './holders.ts';

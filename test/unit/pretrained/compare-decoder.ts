@@ -1,11 +1,11 @@
 import {
   type ChatMessage,
-  type Generation,
   type LoadModelOptions,
   loadDecoder,
   openCheckpoint,
   openDecoder,
 } from '../../../src/pretrained/index.ts';
+import { type Generation, generate } from './generate.ts';
 
 /** A text or a conversation, its tokens, and how transformers continues it greedily. */
 export interface DecoderCase {
@@ -44,7 +44,7 @@ export async function compareDecoder(folder: string, record: DecoderRecord, opti
           ? model.tokenizer.encode(expected.text!, { addSpecialTokens: true })
           : model.chat(expected.messages, { addGenerationPrompt: true });
       const sampling = { temperature: 0, seed: 0, maxTokens: record.maxTokens };
-      const { tokens, text } = complete(decoder.generate(prompt, sampling));
+      const { tokens, text } = complete(generate(model, decoder, prompt, sampling));
       const actual = { prompt, tokens, completion: text };
       return (['prompt', 'tokens', 'completion'] as const)
         .filter((field) => String(actual[field]) !== String(expected[field]))

@@ -2,7 +2,6 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { GraphBuilder, gradientsOf, loadOnnxRuntime } from '../../../src/graph/index.ts';
-import { sequenceReader } from '../../../src/pretrained/decoder/load-decoder.ts';
 import {
   adapterFeeds,
   DECODER_FAMILIES,
@@ -13,6 +12,7 @@ import {
 } from '../../../src/pretrained/index.ts';
 import { EXECUTORS, scratchFolder } from '../graph/executors.ts';
 import { compareDecoder, complete, type DecoderCase, type DecoderRecord } from './compare-decoder.ts';
+import { generate, sequenceReader } from './generate.ts';
 
 /** Numbers are float32 in base64. Logits are those after the prompt; variants and the adapter have the third prompt. */
 interface TinyRecord extends DecoderRecord {
@@ -107,7 +107,9 @@ describe.each(EXECUTORS)('on %s', (executorName, load) => {
       const logits = await cachedLogits(model, long.prompt, { lora, feeds: adapterFeeds(adapter) });
       expect(distance(logits, expected)).toBeLessThan(1e-4);
       const decoder = await loadDecoder(model, { executor: await load(), cache, memoryLimit, lora });
-      const { tokens } = complete(decoder.generate(long.prompt, { temperature: 0, seed: 0, maxTokens: 1 }, adapter));
+      const { tokens } = complete(
+        generate(model, decoder, long.prompt, { temperature: 0, seed: 0, maxTokens: 1 }, adapter),
+      );
       decoder.dispose();
       expect(tokens).toEqual([expected.indexOf(Math.max(...expected))]);
     });

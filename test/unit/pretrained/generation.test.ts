@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { seeded } from '../../../src/base/index.ts';
 import { BadInputError } from '../../../src/data/index.ts';
-import { startGeneration } from '../../../src/pretrained/decoder/generation.ts';
 import { Sampler } from '../../../src/pretrained/decoder/sampler.ts';
 import { TextStream } from '../../../src/pretrained/decoder/text-stream.ts';
 import type { Sampling } from '../../../src/pretrained/index.ts';
 import { complete } from './compare-decoder.ts';
+import { startGeneration } from './generate.ts';
 
 const greedy = { temperature: 0, seed: 0 };
 const bytesOf = (text: string) => [...Buffer.from(text)];
