@@ -3,10 +3,9 @@ import { access, constants, mkdir } from 'node:fs/promises';
 import { availableParallelism, cpus, totalmem } from 'node:os';
 import { join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { decodeText, errorMessage, systemClock } from '../../../base/index.ts';
+import { canonicalQuantity, decodeText, errorMessage, systemClock } from '../../../base/index.ts';
 import { failed, fileReason, usageError } from '../../../client/errors.ts';
 import { cacheFolder, compiledFolder, releaseVersion } from '../../../client/folders.ts';
-import { bytes } from '../../../client/numbers.ts';
 import { realDisk } from '../../../disk/index.ts';
 import { webGpuModeOf } from '../../../learning/index.ts';
 import {
@@ -57,7 +56,7 @@ export async function workerRun(flags: WorkerRunFlags, io: Io): Promise<void> {
       onEvent({ kind: 'problem', message: `The counts cannot be saved in ${folder}: ${fileReason(error)}.` });
     });
   io.note(`Worker ${name} of model ${model}, invited until ${until.toISOString()}. Stop it with Ctrl-C.`);
-  io.note(`Limits: ${limits.cpus} CPU, ${bytes(limits.memory)} of memory, ${bytes(limits.disk)} in ${folder}.`);
+  io.note(`Limits: ${limits.cpus} CPU, ${size(limits.memory)} of memory, ${size(limits.disk)} in ${folder}.`);
   if (contribution.total.computeMs > 0) io.note(contributionText(contribution.total));
   using _ = setInterval(save, SAVE_MS);
   try {
@@ -72,6 +71,9 @@ export async function workerRun(flags: WorkerRunFlags, io: Io): Promise<void> {
     else io.out.write(`${contributionText(total)}\n`);
   }
 }
+
+/** As flags write it. */
+const size = (bytes: number): string | undefined => canonicalQuantity(`${Math.floor(bytes / 2 ** 20)}Mi`);
 
 async function readInvitation(file: string, io: Io): Promise<WorkerInvitation> {
   const reading =
