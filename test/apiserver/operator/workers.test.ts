@@ -37,10 +37,14 @@ async function murmur(line: string): Promise<string> {
 
 const overlay = () => stage.overlays.of(`${stage.namespace}/default`)!;
 const chartered = () => overlay().charter!.models[0]!;
-const report = (workers: WorkersReport) =>
-  overlay().report('flock-0', {
-    models: [{ uid: chartered().uid, age: 70, loss: 1, accuracy: 1, divergence: 0, version: null, workers }],
-  });
+
+/** From now on, each report of the validator has this. */
+function report(workers: WorkersReport): void {
+  stage.kubelet.onRunning = () =>
+    overlay().report('flock-0', {
+      models: [{ uid: chartered().uid, age: 70, loss: 1, accuracy: 1, divergence: 0, version: null, workers }],
+    });
+}
 
 it.each([
   ['', /^1: .*all training rows.*add --enable/s],
@@ -110,8 +114,8 @@ it('says why the host cannot use another worker', async () => {
     problem: 'Raise its memory.',
   };
   report(workers);
+  await stage.until('the status says so', async () => (await murmur('status')).includes('CannotHost'));
   expect(await murmur('worker invite digits --out d.json')).toMatch(/^1: .*flock-0: Raise its memory/s);
-  expect(await murmur('status')).toContain('CannotHost');
 });
 
 it('takes a revoked worker out of the charter, also then', async () => {
