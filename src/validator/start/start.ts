@@ -2,6 +2,7 @@ import { worldWith } from '../world.ts';
 import type { ValidatorOptions } from './options.ts';
 import { runServices } from './run-services.ts';
 import { buildServices, ROLES, type Role } from './services.ts';
+import { makeStateFolder } from './volume.ts';
 
 /** A running validator. */
 export interface RunningValidator {
@@ -34,7 +35,8 @@ export async function startValidator(
     }
   };
   try {
-    const { context, services } = await buildServices(options, worldWith(options.world), role, opened);
+    const stateDir = await makeStateFolder(options.stateDir);
+    const { context, services } = await buildServices({ ...options, stateDir }, worldWith(options.world), role, opened);
     await runServices(services, { sleep: context.world.sleep, log }, opened);
     const { peerId, addresses } = context.overlay;
     const url = services.http.url();

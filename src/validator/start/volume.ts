@@ -1,4 +1,4 @@
-import { mkdir, readFile } from 'node:fs/promises';
+import { mkdir, readFile, realpath } from 'node:fs/promises';
 import path from 'node:path';
 import type { Clock } from '../../base/index.ts';
 import { ChunkStore } from '../../chunks/index.ts';
@@ -44,6 +44,18 @@ function clockOf({ now, monotonic, sleep }: World): Clock {
   };
 }
 
+/**
+ * Creates the state folder, and returns its real path. Converted weights are named after the path of their base, and each pod of the
+ * embedded cluster has another link to its volume.
+ * @throws StartError
+ */
+export function makeStateFolder(stateDir: string): Promise<string> {
+  return step(`open the state folder ${stateDir}`, VOLUME_FIX, async () => {
+    await mkdir(stateDir, { recursive: true });
+    return realpath(stateDir);
+  });
+}
+
 /** Reads the identity key and opens the state folder. What has to be closed is left in `opened`. @throws StartError */
 export async function openState(
   { identity, stateDir, log }: Pick<ValidatorOptions, 'identity' | 'stateDir' | 'log'>,
@@ -59,7 +71,6 @@ export async function openState(
     log.warn({ file, err: error }, 'cannot be read and is ignored');
   const reputationFile = path.join(stateDir, 'reputation.json');
   return step(`open the state folder ${stateDir}`, VOLUME_FIX, async () => {
-    await mkdir(stateDir, { recursive: true });
     const { totalBytes } = await world.disk.space(stateDir);
     const chunks = await ChunkStore.open(path.join(stateDir, 'chunks'), {
       fs: world.disk,
