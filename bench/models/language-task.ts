@@ -88,7 +88,11 @@ function code(context: Context): Material {
   };
 }
 
-const MATERIALS = { code, reference } as const;
+function codeForGpt2(context: Context): Material {
+  return { base: context.model('distilgpt2'), lora: LORA, rows: code(context).rows, heldOutRows: 48 };
+}
+
+const MATERIALS = { code, 'code-gpt2': codeForGpt2, reference } as const;
 export type TaskName = keyof typeof MATERIALS;
 
 export async function languageTask(context: Context, name: TaskName): Promise<LanguageTask> {

@@ -7,6 +7,7 @@ import { Context } from './context.ts';
 import { DOWNLOAD_RUNS, download } from './download.ts';
 import { MEMORY_RUNS, memory } from './memory.ts';
 import { SCALING_RUNS, scaling } from './scaling.ts';
+import { TASKS } from './scaling-settings.ts';
 import { EXACT_RUNS, exact, SPEED_RUNS, speed } from './speed.ts';
 
 const RUNS = {
@@ -32,9 +33,9 @@ ${listed(RUNS)}
   --banking77 FOLDER   banking77: has train.csv and test.csv
   --embeddings FOLDER  banking77: has minilm-train.f32 and minilm-test.f32 for the peers; missing ones are computed (default: --out)
   --seconds N          banking77: how long a fleet trains (default 45)
-  --task NAME          scaling: code, with a small base, or reference, with distilgpt2 (default code)
-  --seeds SEEDS        scaling: comma-separated (default: 2,3,4 for code, 1 for reference)
-  --minutes N          scaling: how long one validator trains (default: 40 s of CPU for code, 240 s for reference)
+  --task NAME          scaling: code, with a small base, or code-gpt2 or reference, with distilgpt2 (default code)
+  --seeds SEEDS        scaling: comma-separated (default: 2,3,4, but 1 for reference)
+  --minutes N          scaling: how long one validator trains (default: 40 s of CPU for code, else 240 s)
   --share N            scaling: the share of a core for each participant (default 0.4)`;
 
 const text = { type: 'string' } as const;
@@ -60,10 +61,9 @@ const positive = (flag: 'seconds' | 'minutes' | 'share'): number =>
   Number(values[flag]) > 0 ? Number(values[flag]) : refuse(`--${flag} ${values[flag]}: give a number above 0.`);
 const [seconds, share] = [positive('seconds'), positive('share')];
 const minutes = values.minutes === undefined ? undefined : positive('minutes');
-const task =
-  values.task === 'code' || values.task === 'reference'
-    ? values.task
-    : refuse(`--task ${values.task}: give code or reference.`);
+const task = Object.hasOwn(TASKS, values.task)
+  ? (values.task as keyof typeof TASKS)
+  : refuse(`There is no task "${values.task}". See --help.`);
 const seeds = values.seeds
   ?.split(',')
   .map((seed) => (/^\d{1,9}$/.test(seed) ? Number(seed) : refuse(`--seeds ${seed}: give whole numbers.`)));

@@ -34,17 +34,19 @@ export interface TaskSettings {
   /** For one validator, which sets the target. */
   readonly cpuSeconds: number;
   readonly seeds: readonly number[];
-  /** The rows between two exchanges. Default: two steps. */
+  /** The rows of a round for the tuned validator, which needs no exchanges. Default: two steps, as in fleets. */
   readonly roundRows?: number;
   /** For fleets and Flower. The search for one validator starts there. */
   readonly tuning: (size: number) => Tuning;
 }
 
+const loraDefaults = (size: number): Tuning => ({ rate: 0.002 * size, batchSize: 1 });
+
 export const TASKS: Readonly<Record<TaskName, TaskSettings>> = {
-  // A row takes about as long as a message, so rounds are longer than by default. The settings were chosen with seed 1.
-  code: { cpuSeconds: 40, seeds: [2, 3, 4], roundRows: 32, tuning: (size) => ({ rate: 0.003 * size, batchSize: 4 }) },
-  // These are the defaults of LoRA.
-  reference: { cpuSeconds: 240, seeds: [1], tuning: (size) => ({ rate: 0.002 * size, batchSize: 1 }) },
+  // These were chosen with seed 1. A row takes only milliseconds, so batches are larger than by default.
+  code: { cpuSeconds: 40, seeds: [2, 3, 4], roundRows: 32, tuning: (size) => ({ rate: 0.007 * size, batchSize: 4 }) },
+  'code-gpt2': { cpuSeconds: 240, seeds: [2, 3, 4], tuning: loraDefaults },
+  reference: { cpuSeconds: 240, seeds: [1], tuning: loraDefaults },
 };
 
 export function learningOf(kind: Run['kind'], { rate, batchSize }: Tuning, roundRows = 2 * batchSize): object {

@@ -11,7 +11,7 @@ export const SCALING_RUNS = ['grid', ...RUNS.map(({ name }) => name)];
 const USABLE = 0.85;
 const MAX_TRIAL_SECONDS = 30;
 /** The participants of a run together get at most this many times the time of one validator. */
-const MAX_WORK = { synchronous: 1.5, other: 2.5 } as const;
+const MAX_WORK = { tuned: 1, synchronous: 1.5, train: 3, plain: 4, flower: 4 } as const;
 
 export interface ScalingOptions {
   readonly task: TaskName;
@@ -63,8 +63,9 @@ function optionsOf(series: Series, { kind, size, link }: Run, seed: number): Run
   const tuned = context.saved<Tuning>(keyOf(name, 'grid')) ?? tuning(1);
   // The rate of Adam grows with the square root of the batch.
   const together = { rate: tuned.rate * Math.sqrt(size), batchSize: tuned.batchSize * size };
-  const learning = learningOf(kind, kind === 'tuned' || kind === 'synchronous' ? together : tuning(size), roundRows);
-  const work = kind === 'flower' ? size : MAX_WORK[kind === 'synchronous' ? kind : 'other'];
+  const isTuned = kind === 'tuned' || kind === 'synchronous';
+  const learning = isTuned ? learningOf(kind, together, roundRows) : learningOf(kind, tuning(size));
+  const work = MAX_WORK[kind];
   return { ...series, ...(link && { link }), size, seed, learning, seconds: seconds * Math.min(1, work / size) };
 }
 

@@ -1,6 +1,7 @@
 import { shuffle } from '../../../base/index.ts';
 import { isAdapterTensor } from '../../../pretrained/index.ts';
 import { BudgetGuard } from '../../exchange/budget-guard.ts';
+import type { LearnableModelSpec } from '../../spec.ts';
 import type { Oversight } from '../oversight.ts';
 import type { EvaluationPlan } from './evaluation-plan.ts';
 import type { LoraModel } from './lora-model.ts';
@@ -16,8 +17,14 @@ const TRAINING_COST = 2;
 const DORMANT_STEPS = 2;
 
 /** Evaluates as little as possible, because a step of a pretrained model takes seconds. */
-export function loraOversight<Example>(model: LoraModel<Example>, plan: EvaluationPlan, isIid: boolean): Oversight {
+export function loraOversight<Example>(
+  model: LoraModel<Example>,
+  plan: EvaluationPlan,
+  spec: LearnableModelSpec,
+): Oversight {
   const { layout, task, tokens } = model;
+  // A pooled adapter moves the weights less. With other partitions, harm to the rows of others would not show in the training loss.
+  const mayBeCalm = spec.learning.merge === 'pooled' && spec.data.partition === 'iid';
   return {
     referenceRows: plan.referenceRows,
     validationGap: plan.validationGap,
@@ -59,7 +66,7 @@ export function loraOversight<Example>(model: LoraModel<Example>, plan: Evaluati
             const before = weights.slice();
             model.validators = validators();
             const result = train(weights, age);
-            if (result.steps > 0) guard.trained(before, weights, isIid ? result.loss : undefined);
+            if (result.steps > 0) guard.trained(before, weights, mayBeCalm ? result.loss : undefined);
             return result;
           },
         },

@@ -181,7 +181,7 @@ async function assemble<Example>(
       compiled,
       input,
       ...(!kind.session && { blueprint: { spec, adapter: { longest: tables.longest, rows: split.train.length } } }),
-      oversight: loraOversight(compiled, plan, spec.data.partition === 'iid'),
+      oversight: loraOversight(compiled, plan, spec),
       ...(spec.learning.epochs && { epochs: schedule }),
     };
   } catch (error) {
