@@ -45,7 +45,7 @@ if (positionals.some((part) => part === 'adapters' || part === 'smollm2') && !pr
   const env = { ...process.env, ...(await vulkanEnv()), MURMURATION_WEBGPU: 'off' };
   process.exit(spawnSync(process.execPath, process.argv.slice(1), { env, stdio: 'inherit' }).status ?? 1);
 }
-using scratch = mkdtempDisposableSync(join(tmpdir(), 'workers-'));
+using scratch = mkdtempDisposableSync(join(tmpdir(), 'bench-workers-'));
 /** Seed 1 was used to choose the outer step. */
 const seeds = Array.from({ length: wholeNumber('seeds', flags.seeds) }, (_, at) => at + 2);
 const wanted = <T>(runs: Readonly<Record<string, T>>) =>

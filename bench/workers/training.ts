@@ -50,8 +50,8 @@ export async function train({ workload, seed, shares, cheat, target, maxSteps, i
   for (; host.age < maxSteps && steps === Infinity; round++) {
     if (workers.some(({ until }) => until === round)) host.clearMomentum();
     const present = workers.filter(({ until }) => round < until);
-    const { tasks = [] } =
-      host.openRound({ updates: workload.updates, shares: present.map(({ share }) => share) }) ?? {};
+    const plan = { updates: workload.updates, shares: present.map(({ share }) => share) };
+    const tasks = present.length === 0 ? [] : (host.openRound(plan)?.tasks ?? []);
     for (let nth = 0; nth < workload.updates; nth++) host.update();
     const results = present.flatMap((worker, at): TaskResult[] => {
       const [task, other] = [tasks[at], tasks.at(at - 1)] as [WorkerTask, WorkerTask];

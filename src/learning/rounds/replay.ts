@@ -5,6 +5,8 @@ import { isStatistic } from './outer-step.ts';
 import type { Replay } from './types.ts';
 
 export const TOLERANCE = 0.15;
+/** With a quantized base, onnxruntime rounds activations too, and so differs more from WebGPU. */
+const QUANTIZED_TOLERANCE = 0.3;
 const FORGED = 0.5;
 /** The relative noise in the first weights with which stability is tested. It stands for the rounding of another executor. */
 const NOISE = 1e-3;
@@ -16,6 +18,7 @@ const RESOLUTION = 1e-5;
 
 export interface Replayed {
   readonly layout: Layout;
+  readonly isQuantized?: boolean | undefined;
   /** The first weights of the task. */
   readonly weights: Float32Array;
   /** Computes the task from any weights. Undefined if it diverges. */
@@ -27,7 +30,7 @@ export function judge(claimed: Float32Array, task: Replayed): Replay {
   const replayed = task.changeFrom(task.weights);
   if (replayed === undefined) return { verdict: 'unstable', distance: Number.NaN };
   const distance = distanceOf(claimed, replayed, task);
-  if (distance <= TOLERANCE) return { verdict: 'passed', distance };
+  if (distance <= (task.isQuantized ? QUANTIZED_TOLERANCE : TOLERANCE)) return { verdict: 'passed', distance };
   const random = seeded(1);
   for (let nth = 0; nth < NOISY_REPLAYS; nth++) {
     const noisy = task.changeFrom(task.weights.map((weight) => weight * (1 + NOISE * (2 * random() - 1))));

@@ -7,15 +7,8 @@ import type { Layout } from '../model/weight-layout.ts';
 import type { Sender } from '../types.ts';
 import { MeanChange, OuterOptimizer } from './outer-step.ts';
 import { maxRowsOf, readResult, type TaskStart, writeBatches, writeStart } from './task-format.ts';
-import { packRows, type TaskSize, taskSizeOf } from './task-rows.ts';
-import {
-  MAX_TASK_SHARE,
-  type Round,
-  type RoundOutcome,
-  type RoundPlan,
-  type TaskResult,
-  type TaskSetup,
-} from './types.ts';
+import { fitPlan, packRows, type TaskSize, taskSizeOf } from './task-rows.ts';
+import type { Round, RoundOutcome, RoundPlan, TaskResult, TaskSetup } from './types.ts';
 
 /** After this many rounds without an outer step, the host is a validator like any other. */
 const LEAD_ROUNDS = 4;
@@ -72,10 +65,10 @@ export class Rounds {
     this.#open = undefined;
     const room = maxRowsOf(columns) / (batchSize * localSteps);
     if (room < 1) throw new ModelError('An update is too large for a task. Lower learning.batchSize or localSteps.');
-    const shares = plan.shares.map((share) => Math.min(share, MAX_TASK_SHARE, room));
+    const { shares, updates: fitting } = fitPlan(plan, room);
     const speed = 1 + shares.reduce((sum, share) => sum + share, 0) / validators();
     const left = Math.ceil((lastAge() - own.age) / localSteps / speed);
-    const updates = Math.min(plan.updates, left, Math.floor(room / Math.max(...shares, 1)));
+    const updates = Math.min(fitting, left);
     if (updates < 1) return undefined;
 
     const steps = updates * localSteps;

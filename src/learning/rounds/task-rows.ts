@@ -1,11 +1,22 @@
 /** The rows of a task: how many it gets, and how they are packed and divided among its steps. */
 import type { Examples } from '../../data/index.ts';
 import type { TaskBatches } from './task-format.ts';
-import { MAX_TASK_SHARE } from './types.ts';
+import { MAX_TASK_SHARE, type RoundPlan } from './types.ts';
 
 export interface TaskSize {
   readonly steps: number;
   readonly rows: number;
+}
+
+/**
+ * Shortens a round, and then its tasks, since the host keeps all their rows in memory.
+ * @param room for all tasks together, in updates of the host
+ */
+export function fitPlan(plan: RoundPlan, room: number): RoundPlan {
+  const shares = plan.shares.map((share) => Math.min(share, MAX_TASK_SHARE));
+  const fitting = room / shares.reduce((sum, share) => sum + share, 0);
+  if (fitting < 1) return { updates: 1, shares: shares.map((share) => share * fitting) };
+  return { updates: Math.min(plan.updates, Math.floor(fitting)), shares };
 }
 
 /** A task has the host's steps with other batch sizes. If batches would be too noisy for the learning rate, it has fewer steps. */

@@ -84,7 +84,8 @@ export class TaskRunner {
       for (let i = 0; i < size; i++) change[i] = (change[i] as number) - (weights[i] as number);
       return change;
     };
-    return { layout: compiled.layout, weights: start.weights, changeFrom };
+    const isQuantized = this.#setup.spec.architecture.pretrained?.lora?.quantizedBase;
+    return { layout: compiled.layout, isQuantized, weights: start.weights, changeFrom };
   }
 
   #checked(batches: TaskBatches): TaskBatches {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { layoutOf } from '../../../../src/learning/model/weight-layout.ts';
 import { MeanChange, OuterOptimizer } from '../../../../src/learning/rounds/outer-step.ts';
 import { readResult, readStart, writeResult } from '../../../../src/learning/rounds/task-format.ts';
-import { taskSizeOf } from '../../../../src/learning/rounds/task-rows.ts';
+import { fitPlan, taskSizeOf } from '../../../../src/learning/rounds/task-rows.ts';
 import type { Engine } from '../../../../src/learning/worker/engine.ts';
 import { messageOf } from '../fleet.ts';
 import { digitsHost, playRound, runnerOf, taskOf } from './hosts.ts';
@@ -96,4 +96,11 @@ it.each([
   [1e-6, 32, { steps: 1, rows: 8 }],
 ])('a share of %d with batches of %d gets %o', (share, batchSize, size) => {
   expect(taskSizeOf(share, 8, batchSize)).toEqual(size);
+});
+
+it('all tasks of a round share one limit on their rows', () => {
+  const plan = { updates: 100, shares: [4, 3, 1] };
+  expect(fitPlan(plan, 800)).toEqual(plan);
+  expect(fitPlan(plan, 100)).toEqual({ ...plan, updates: 12 });
+  expect(fitPlan(plan, 4)).toEqual({ updates: 1, shares: [2, 1.5, 0.5] });
 });

@@ -18,6 +18,11 @@ describe('a replay', () => {
     expect(judge(Float32Array.of(share, 100), task).verdict).toBe(verdict);
   });
 
+  it('tolerates more with a quantized base', () => {
+    const verdictOf = (share: number) => judge(Float32Array.of(share, 100), { ...task, isQuantized: true }).verdict;
+    expect([0.8, 0.6].map(verdictOf)).toEqual(['passed', 'failed']);
+  });
+
   it.each([
     ['amplifies noise', (weights: Float32Array) => weights.map((weight) => 1 + 1e5 * (weight - 1))],
     ['diverges', () => undefined],
