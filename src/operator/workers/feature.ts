@@ -78,12 +78,14 @@ function hostsOf(stores: Stores, model: Model, { reports, now }: Dependencies): 
     const [peerId, received] = [node.status?.peerId, reports.received(networkIdOf(node), name)];
     if (peerId === undefined || !trains(selectable(node), model.spec) || isConvicted(node) || isDistrusted(received))
       return [];
+    const said = received && modelReport(received, modelUid(model));
     return {
       node: name,
       peerId,
       isReady: deletionTimestamp === undefined && !isOutOfService(node),
       isReporting: isFresh(received, now()),
-      report: received && modelReport(received, modelUid(model))?.workers,
+      report: said?.workers,
+      failure: said?.problem?.message,
     };
   });
 }

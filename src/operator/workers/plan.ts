@@ -27,6 +27,7 @@ export function chooseHost({ hosts, entries, service, listening, now }: WorkersW
   const merits: readonly ((host: Host) => number | boolean)[] = [
     ({ isReady }) => isReady,
     ({ isReporting }) => isReporting || !listening,
+    ({ failure }) => failure === undefined,
     ({ report }) => report?.problem === undefined,
     ({ peerId }) => valid.filter((entry) => entry.hosts.includes(peerId)).length,
     ({ node }) => node === service?.spec?.selector?.[LABELS.node],

@@ -38,11 +38,11 @@ export function workersStatus(world: WorkersWorld): WorkersStatus {
   const { model, entries, hosts, service, now } = world;
   const before = model.status?.workers;
   const host = chooseHost(world);
-  const peers = entries
+  const invited = entries
     .toSorted((a, b) => Number(isExpired(a, now)) - Number(isExpired(b, now)))
     .slice(0, MAX_WORKERS)
-    .map((entry) => workerStatus(entry, world, host))
-    .sort((a, b) => compareNames(a.name, b.name));
+    .map((entry) => workerStatus(entry, world, host));
+  const peers = [...beingRevoked(world), ...invited].slice(0, MAX_WORKERS).sort((a, b) => compareNames(a.name, b.name));
   const reports = hosts.map(({ report }) => report);
   const recent = isWaiting(world)
     ? [before]
@@ -62,6 +62,15 @@ export function workersStatus(world: WorkersWorld): WorkersStatus {
     replays: total('replays', reports, before),
     peers,
   };
+}
+
+/** A worker without a ConfigMap gets tasks until the charter has changed, and `murmur worker revoke` waits for that. */
+function beingRevoked({ model, entries, chartered, hosts, listening }: WorkersWorld): readonly WorkerStatus[] {
+  const isCharterUnknown = chartered === undefined && !listening && hosts.length > 0;
+  return (model.status?.workers?.peers ?? []).filter(({ peerId }) => {
+    const isSame = (one: { readonly peerId: string }): boolean => one.peerId === peerId;
+    return !entries.some(isSame) && (isCharterUnknown || chartered?.workers?.some(isSame));
+  });
 }
 
 function workerStatus(entry: Entry, world: WorkersWorld, host: Host | undefined): WorkerStatus {
@@ -122,8 +131,8 @@ export function workersCondition(world: WorkersWorld, refusal: Refusal | undefin
   if (!hasValidationRows(spec, servingPolicyOf(spec)))
     return falseCondition(type, REASONS.CannotHost, 'Workers need validation rows. Set serving.version to best.');
   if (!host?.isReady) return falseCondition(type, REASONS.Pending, 'No validator that trains the model is ready.');
-  if (host.report?.problem !== undefined)
-    return falseCondition(type, REASONS.CannotHost, `${host.node}: ${host.report.problem}`);
+  const problem = host.failure ?? host.report?.problem;
+  if (problem !== undefined) return falseCondition(type, REASONS.CannotHost, `${host.node}: ${problem}`);
   if (spec.learning.workers?.service?.type === 'LoadBalancer' && addressesOf(world).length === 0)
     return falseCondition(
       type,

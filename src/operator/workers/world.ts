@@ -12,6 +12,8 @@ export interface Host {
   /** Whether its last report is recent. */
   readonly isReporting: boolean;
   readonly report: WorkersReport | undefined;
+  /** What is wrong with its own training of the Model. */
+  readonly failure?: string | undefined;
 }
 
 /** Everything known about the workers of one Model at one moment. */

@@ -42,7 +42,7 @@ const chartered = () => overlay().charter!.models[0]!;
 function report(workers: WorkersReport): void {
   stage.kubelet.onRunning = () =>
     overlay().report('flock-0', {
-      models: [{ uid: chartered().uid, age: 70, loss: 1, accuracy: 1, divergence: 0, version: null, workers }],
+      models: [{ uid: chartered().uid, age: 70, loss: 1, accuracy: 1, divergence: 0, workers }],
     });
 }
 
@@ -90,7 +90,7 @@ it('takes an invitation back if its file cannot be written', async () => {
 it('tells all validators and the owner of a dropped worker', async () => {
   const laptop = () => chartered().workers!.find(({ name }) => name === 'laptop')!;
   const key = workerKey(laptop().peerId);
-  const peer = { key, state: 'dropped', reason: 'replay', tasks: 7, rows: 70 } as const;
+  const peer = { key, state: 'dropped', reason: 'replay', tasks: 7, rows: 70, late: 0, replays: 4 } as const;
   const workers = { connected: 0, working: 0, tasks: 7, rows: 70, replays: 4, dropped: [key], peers: [peer] };
   report(workers);
   await stage.until('the charter says so', async () => laptop().dropped);

@@ -50,7 +50,7 @@ const host = (node: string, change: Partial<Host> = {}): Host => ({
 });
 const report: WorkersReport = {
   ...{ connected: 1, working: 1, tasks: 5, rows: 50, replays: 3, dropped: [] },
-  peers: [{ key: workerKey(idOf('ann')), state: 'working', tasks: 5, rows: 50 }],
+  peers: [{ key: workerKey(idOf('ann')), state: 'working', tasks: 5, rows: 50, late: 0, replays: 3 }],
 };
 
 function charterOf(entries: readonly Entry[], { spec } = modelWith({})) {
@@ -101,6 +101,7 @@ describe('the Service', () => {
     ['is not ready', { isReady: false }, 'a'],
     ['is silent', { isReporting: false }, 'a'],
     ['has a problem', { report: { ...report, problem: 'no memory' } }, 'a'],
+    ['cannot train', { failure: 'no data' }, 'a'],
     ['has a new key', { peerId: idOf('new') }, 'a'],
   ])('moves only if it has to: its host %s', (_, change, node) => {
     const seen = world({ service, hosts: [host('a'), host('b', change)] });
@@ -144,6 +145,11 @@ describe('the status', () => {
     const next = workersStatus(world({ model, ...change }));
     expect(next).toMatchObject({ connected: 0, tasks: 5, peers: [{ state, tasks: 5 }] });
     expect(workerEvents({ workers }, { workers: next }).map(({ reason }) => reason)).toEqual(events);
+  });
+
+  it('has a revoked worker for as long as the charter has it', () => {
+    expect(workersStatus(world({ model, entries: [] })).peers).toEqual(workers.peers);
+    expect(workersStatus(world({ model, entries: [], chartered: charterOf([]) })).peers).toEqual([]);
   });
 
   it('does not change when the operator restarts', () => {
