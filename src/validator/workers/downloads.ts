@@ -8,15 +8,23 @@ import { noteGarbage } from '../../pretrained/index.ts';
 const BYTES_PER_MS = 32 * 1024;
 const MIN_BYTES = 256 * 1024;
 
-/** Returns a function that waits until a download has its turn. */
-export function downloadThrottle(clock: Clock): (bytes: number, signal: AbortSignal) => Promise<void> {
+/** Reads a download when it has its turn, one at a time. */
+export type Throttle = (
+  read: () => Promise<Uint8Array | undefined>,
+  signal: AbortSignal,
+) => Promise<Uint8Array | undefined>;
+
+export function downloadThrottle(clock: Clock): Throttle {
   let freeAt = 0;
   let last: Promise<unknown> = Promise.resolve();
-  return (bytes, signal) => {
-    // Time is booked only when a turn comes, so cancelled requests delay nobody.
+  return (read, signal) => {
+    // A request that is cancelled before its turn reads nothing, and delays nobody.
     const turn = last.then(async () => {
       await sleep(clock, Math.max(0, freeAt - clock.monotonic()), signal);
-      freeAt = clock.monotonic() + Math.max(bytes, MIN_BYTES) / BYTES_PER_MS;
+      const startedAt = clock.monotonic();
+      const bytes = await read();
+      freeAt = startedAt + Math.max(bytes?.byteLength ?? 0, MIN_BYTES) / BYTES_PER_MS;
+      return bytes;
     });
     last = turn.catch(() => undefined);
     return turn;

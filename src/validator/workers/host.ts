@@ -1,5 +1,5 @@
 import { shortErrorMessage } from '../../base/index.ts';
-import type { Updated } from '../../learning/index.ts';
+import { LearnerStoppedError, type Updated } from '../../learning/index.ts';
 import type { CharterModel, CharterWorker } from '../../membership/index.ts';
 import type { Refusal, WorkerSession } from '../../overlay/index.ts';
 import { refusalOf, refusals } from './admission.ts';
@@ -12,6 +12,8 @@ import { Worker } from './worker.ts';
 
 const second = 1000;
 const RETRY_MS = 30 * second;
+/** A host that cannot use its workers disconnects them this often, since the Service may lead to another one by now. */
+const REDIAL_MS = 20 * second;
 /** The replayer holds a second copy of the model. It is closed when no worker has been connected for this long. */
 const UNUSED_MS = 60 * second;
 /** Workers hear that the Model is not being trained when an update is overdue by this much. */
@@ -32,8 +34,6 @@ export interface HostOptions<L>
 /** The workers of one Model on this validator: who may join, who has a place, and who is dropped. */
 export class Host<L> {
   readonly book: WorkerBook;
-  /** Why workers get no tasks. */
-  problem: string | undefined;
   readonly #options: HostOptions<L>;
   readonly #workers = new Map<string, Worker>();
   readonly #queue = new Set<Worker>();
@@ -43,7 +43,8 @@ export class Host<L> {
   #training: HostedTraining | undefined;
   /** Starts and ends of trainings, one after the other. Never rejects. */
   #changes: Promise<unknown> = Promise.resolve();
-  #retryAt = 0;
+  #failure: { readonly learner: L; readonly message: string; readonly retryAt: number } | undefined;
+  #redialAt = 0;
   #usedAt = Number.NEGATIVE_INFINITY;
   /** Infinite during an update. */
   #updatedAt = Number.NEGATIVE_INFINITY;
@@ -53,6 +54,11 @@ export class Host<L> {
     this.#options = options;
     this.#model = model;
     this.follow(model);
+  }
+
+  /** Why workers get no tasks. */
+  get problem(): string | undefined {
+    return this.#failure?.message;
   }
 
   /** See Rounds.delaysUpdate. */
@@ -73,6 +79,7 @@ export class Host<L> {
     }
     this.book.keepOnly(new Set(this.#invited.keys()));
     this.#followLearner();
+    this.#releaseIfUnable();
   }
 
   /** @throws Refusal */
@@ -172,20 +179,35 @@ export class Host<L> {
     this.#options.onDropped();
   }
 
+  #releaseIfUnable(): void {
+    const now = this.#options.clock.monotonic();
+    const idle = this.#attempt === undefined ? [...this.#workers.values()].flatMap(({ link }) => link ?? []) : [];
+    if (idle.length > 0 && now < this.#redialAt) return;
+    for (const link of idle) link.close();
+    this.#redialAt = now + REDIAL_MS;
+  }
+
   #followLearner(): void {
     const now = this.#options.clock.monotonic();
     if (this.#training?.hasReplays || [...this.#workers.values()].some(({ link }) => link)) this.#usedAt = now;
-    const learner = now - this.#usedAt < UNUSED_MS && now >= this.#retryAt ? this.#options.learner() : undefined;
+    const wanted = now - this.#usedAt < UNUSED_MS ? this.#options.learner() : undefined;
+    if (wanted !== this.#failure?.learner) this.#failure = undefined;
+    const learner = now >= (this.#failure?.retryAt ?? 0) ? wanted : undefined;
     if (learner === this.#attempt?.learner) return;
     this.#endTraining();
     if (learner === undefined) return;
     const stop = new AbortController();
     const onError = (error: unknown): void => {
       if (stop.signal.aborted) return;
-      this.#options.log.warn({ err: error }, 'cannot give tasks to workers, and trains without them');
-      this.problem = shortErrorMessage(error);
-      this.#retryAt = this.#options.clock.monotonic() + RETRY_MS;
       this.#endTraining();
+      // The thread for replays ends with the same error, and that is a problem.
+      if (error instanceof LearnerStoppedError && learner !== this.#options.learner()) return;
+      this.#options.log.warn({ err: error }, 'cannot give tasks to workers, and trains without them');
+      this.#failure = {
+        learner,
+        message: shortErrorMessage(error),
+        retryAt: this.#options.clock.monotonic() + RETRY_MS,
+      };
     };
     this.#attempt = { learner, stop };
     this.#changes = this.#changes.then(() => this.#startTraining(learner, stop.signal, onError)).catch(onError);
@@ -194,7 +216,7 @@ export class Host<L> {
   async #startTraining(learner: L, signal: AbortSignal, onError: (error: unknown) => void): Promise<void> {
     const prepared = await this.#options.prepare(learner, signal);
     if (signal.aborted) return void (await prepared.replayer.close());
-    this.problem = undefined;
+    this.#failure = undefined;
     this.#training = new HostedTraining({
       ...this.#options,
       ...prepared,

@@ -19,7 +19,7 @@ const LAG = { fewer: 2, none: 6 } as const;
 const GRACE = { min: 0.25, max: 1 } as const;
 
 export interface Speed {
-  /** For one update with as many rows as the host's. */
+  /** To receive and compute one update with as many rows as the host's. */
   readonly updateMs: number;
   /** The rest of the time from a task to its result. */
   readonly transferMs: number;
@@ -85,10 +85,19 @@ export function planRound<C extends Candidate>(inputs: RoundInputs<C>): PlannedR
 export const graceMs = (ownMs: number, arrived: number, missing: number): number =>
   ownMs * clamp(missing / (1 + arrived), GRACE);
 
-/** @param work share times updates @param computeMs as the worker says. A lie changes its own tasks, and the median of transfers */
-export function nextSpeed(last: Speed | undefined, work: number, elapsedMs: number, computeMs: number): Speed {
-  const computed = clamp(computeMs, { min: 1, max: elapsedMs });
-  const now = { updateMs: computed / work, transferMs: Math.max(0, elapsedMs - computed) };
+export interface TaskTimes {
+  /** Share times updates. */
+  readonly work: number;
+  readonly elapsedMs: number;
+  /** As the worker says. A lie changes its own tasks, and the median of transfers. */
+  readonly computeMs: number;
+  /** The part of the moved bytes that were rows. Longer rounds would not make up for their time. */
+  readonly rowsPart: number;
+}
+
+export function nextSpeed(last: Speed | undefined, { work, elapsedMs, computeMs, rowsPart }: TaskTimes): Speed {
+  const transferMs = Math.max(0, elapsedMs - computeMs) * (1 - rowsPart);
+  const now = { updateMs: Math.max(1, elapsedMs - transferMs) / work, transferMs };
   const moved = (key: keyof Speed): number => 0.7 * now[key] + 0.3 * (last ?? now)[key];
   return { updateMs: moved('updateMs'), transferMs: moved('transferMs') };
 }

@@ -11,6 +11,7 @@ import {
 } from '../../overlay/index.ts';
 import { Wakeup } from '../wakeup.ts';
 import { refusals } from './admission.ts';
+import type { Throttle } from './downloads.ts';
 import { nextSpeed } from './plan.ts';
 import type { IssuedTask, Worker, WorkerLink } from './worker.ts';
 
@@ -37,8 +38,7 @@ export interface SessionHost {
   setup(): Setup | undefined;
   waitReason(): WaitReason;
   block(cid: CID): Promise<Uint8Array | undefined>;
-  /** Waits until a download may be sent. */
-  throttle(bytes: number, signal: AbortSignal): Promise<void>;
+  readonly throttle: Throttle;
   moved(kind: 'setup' | 'task' | 'result', bytes: number): void;
   ended(task: IssuedTask, outcome: ResultOutcome | 'lost', result?: Uint8Array): void;
   malformed(): void;
@@ -79,7 +79,7 @@ export class Session implements WorkerSession, WorkerLink {
       for (;;) {
         const next = this.#assignment(loaded);
         const left = due - this.#host.clock.monotonic();
-        if (next.kind === 'setup') await this.#download(next.bytes.byteLength, signal);
+        if (next.kind === 'setup') await this.#download(async () => next.bytes, signal);
         if (next.kind !== 'wait' || left <= 0 || (next.reason !== 'busy' && next.reason !== this.#told)) {
           this.#told = next.kind === 'wait' ? next.reason : undefined;
           return next;
@@ -107,7 +107,13 @@ export class Session implements WorkerSession, WorkerLink {
       host.malformed();
       throw refusals.dropped('malformed');
     }
-    worker.speed = nextSpeed(worker.speed, task.share * task.updates, this.#heardAt - task.issuedAt, computeMs);
+    const { start, batches } = task.inputs;
+    worker.speed = nextSpeed(worker.speed, {
+      work: task.share * task.updates,
+      elapsedMs: this.#heardAt - task.issuedAt,
+      computeMs,
+      rowsPart: batches.byteLength / (batches.byteLength + start.byteLength + bytes.byteLength),
+    });
     const outcome = task.isProbation ? 'probation' : task.settle(bytes) ? 'accepted' : 'late';
     this.#end(task, outcome, bytes);
     return outcome;
@@ -115,8 +121,7 @@ export class Session implements WorkerSession, WorkerLink {
 
   async chunk(cid: CID, signal: AbortSignal): Promise<Uint8Array> {
     this.#admit();
-    const bytes = await this.#host.block(cid);
-    await this.#download(bytes?.byteLength ?? 0, signal);
+    const bytes = await this.#download(() => this.#host.block(cid), signal);
     if (bytes === undefined) throw new Refusal('not-here', 'The host has no such block of the base.');
     return bytes;
   }
@@ -177,9 +182,10 @@ export class Session implements WorkerSession, WorkerLink {
     return { kind: 'task', id: ++this.#lastId, start, batches, timeoutMs: task.timeoutMs };
   }
 
-  async #download(bytes: number, signal: AbortSignal): Promise<void> {
-    await this.#host.throttle(bytes, signal);
-    this.#host.moved('setup', bytes);
+  async #download(...request: Parameters<Throttle>): ReturnType<Throttle> {
+    const bytes = await this.#host.throttle(...request);
+    this.#host.moved('setup', bytes?.byteLength ?? 0);
+    return bytes;
   }
 
   #giveUp(): void {

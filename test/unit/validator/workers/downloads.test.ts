@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { cidOf, RAW } from '../../../../src/chunks/index.ts';
 import type { KnownBase } from '../../../../src/downloads/index.ts';
 import { blockOfBase, downloadThrottle } from '../../../../src/validator/workers/downloads.ts';
@@ -12,12 +12,12 @@ it('gives workers the chunks of the base, and no other block of the store', asyn
   expect(await blockOfBase(base, upload!, store)).toBeUndefined();
 });
 
-it('spaces downloads, and cancelled ones delay nobody', async () => {
+it('spaces downloads, and cancelled ones read nothing and delay nobody', async () => {
   const time = new VirtualTime();
   const throttle = downloadThrottle(time);
+  const read = vi.fn(async () => new Uint8Array(2 ** 20));
   const [wanted, cancelled] = [new AbortController().signal, AbortSignal.abort()];
-  await time.until(
-    Promise.allSettled([wanted, cancelled, cancelled, wanted].map((signal) => throttle(2 ** 20, signal))),
-  );
+  await time.until(Promise.allSettled([wanted, cancelled, cancelled, wanted].map((signal) => throttle(read, signal))));
   expect(time.now()).toBe(32);
+  expect(read).toHaveBeenCalledTimes(2);
 });

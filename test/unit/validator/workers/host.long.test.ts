@@ -49,6 +49,7 @@ async function start(): Promise<void> {
   await flock.start(bird, {}, (options) => startValidator({ ...options, release: '1.0.0' }));
   const answers = () => connect(expired).catch(({ code }) => code || undefined);
   await eventually('the port for workers', 20, answers);
+  await eventually('the learner', 60, async () => (await flock.status('a')).models[0]?.age || undefined);
 }
 
 /** Works until so many results are accepted. */

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { nextSpeed } from '../../../../src/validator/workers/plan.ts';
 import { RESULTS, Simulation } from './simulation.ts';
 
 /** A host whose workers have passed their probation, as far as they have a place. */
@@ -51,6 +52,11 @@ describe('rounds', () => {
     await simulation.train(40);
     expect(first.outcomes.slice(-4)).toEqual(['accepted', 'late', 'late', 'late']);
     expect([simulation.stateOf(first), simulation.merged.includes(RESULTS.lazy)]).toEqual(['waiting', false]);
+  });
+
+  it('do not grow for the time in which rows are sent', () => {
+    const speed = nextSpeed(undefined, { work: 10, elapsedMs: 5000, computeMs: 1000, rowsPart: 0.75 });
+    expect(speed).toEqual({ updateMs: 400, transferMs: 1000 });
   });
 
   it('go on with the next learner', async () => {
@@ -112,8 +118,11 @@ describe('replays', () => {
       [],
     ]);
     simulation.verdictOf = verdictOf;
-    await simulation.train(25);
-    expect([simulation.stateOf(worker), simulation.host.problem]).toEqual(['working', undefined]);
+    await simulation.train(5);
+    expect(simulation.stateOf(worker)).toBe('away');
+    const [next] = await simulation.add(1);
+    await simulation.train(20);
+    expect([simulation.stateOf(next), simulation.host.problem]).toEqual(['working', undefined]);
   });
 
   it('free their memory a minute after the last worker has left', async () => {
@@ -125,6 +134,24 @@ describe('replays', () => {
 });
 
 describe('a host', () => {
+  it('lets its workers dial again while it has no learner', async () => {
+    const { simulation, first } = await working(1);
+    simulation.learner = undefined;
+    await simulation.train(22);
+    expect(simulation.stateOf(first)).toBe('away');
+  });
+
+  it('forgets a problem with the next learner, also without workers', async () => {
+    const simulation = new Simulation();
+    simulation.verdictOf = () => expect.fail('broken');
+    await simulation.add(1);
+    await simulation.train(25);
+    expect(simulation.host.problem).toBe('broken');
+    simulation.learner = {};
+    simulation.follow();
+    expect(simulation.host.problem).toBeUndefined();
+  });
+
   it.each([
     ['of another size', { result: Uint8Array.of(1, 1) }],
     ['that is not finite', { result: RESULTS.notFinite }],

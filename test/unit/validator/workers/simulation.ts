@@ -46,7 +46,7 @@ export class Simulation {
   readonly plans: RoundPlan[] = [];
   readonly merged: Uint8Array[] = [];
   invited: CharterWorker[] = [];
-  learner: object = {};
+  learner: object | undefined = {};
   replaySlowness = 1;
   verdictOf = (result: Uint8Array): Replay['verdict'] => (result === RESULTS.honest ? 'passed' : 'forged');
   openReplayers = 0;
@@ -130,7 +130,7 @@ export class Simulation {
   }
 
   #prepare(): Prepared {
-    const bytes = Uint8Array.of(7);
+    const bytes = new Uint8Array(1000);
     this.openReplayers++;
     return {
       stepsPerUpdate: 100,
