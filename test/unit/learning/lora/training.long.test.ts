@@ -76,6 +76,20 @@ describe('LoRA of a language model', () => {
     expect(honest.frame()).toEqual(own);
   });
 
+  it('evaluates fewer adapters only with pooled merges within one owner', async () => {
+    const evaluated = async (merge: string, from = {}): Promise<number> => {
+      const engine = await start('llama', { learning: { ...learning, merge, batchSize: 8 } });
+      const gains = Array.from({ length: 20 }, () => {
+        engine.update();
+        return engine.merge(engine.message()!, { relation: 'peer', trust: 1, peer: 'a', ...from }).gain;
+      });
+      return gains.filter(Number.isFinite).length;
+    };
+    const calm = await evaluated('pooled');
+    expect(await evaluated('ageWeighted')).toBeGreaterThan(calm);
+    expect(await evaluated('pooled', { foreign: { provenAge: 0 } })).toBeGreaterThan(calm);
+  });
+
   it('validates only for versions, and all validators measure the same loss', async () => {
     const changes = { learning: { ...learning, batchSize: 6 }, versions: { everyAge: 10 } };
     const [a, b] = [await start('gpt2', changes), await start('gpt2', changes, { partition: { index: 1, of: 2 } })];
