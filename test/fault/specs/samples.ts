@@ -437,6 +437,7 @@ export const SAMPLES = withVllmSamples({
   'Model.learning.epochs': { valid: [1], alongside: withChats },
   'Model.learning.gradientAccumulationSteps': { valid: [4], alongside: withChats },
   'Model.learning.optimizer.warmupSteps': { valid: [10], alongside: withChats },
+  'Model.learning.optimizer.nesterov': { valid: [true, false], alongside: withChats },
   'Model.learning.optimizer.schedule': { valid: ['cosine'], alongside: withChats },
   'Model.learning.optimizer.decaySteps': { valid: [2000] },
   'Model.learning.merge': { valid: ['mean'], nonsense: ['limited'], alongside: { 'learning.mergeLimit': undefined } },
