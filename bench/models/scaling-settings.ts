@@ -57,7 +57,7 @@ export function learningOf(kind: Run['kind'], { rate, batchSize }: Tuning, round
     batchSize,
     localSteps: Math.ceil(roundRows / batchSize),
     explicit: ['batchSize', 'localSteps'],
-    optimizer: { ...chosen?.optimizer, name: 'adam', learningRate: String(rate) },
+    optimizer: { ...chosen?.optimizer, name: 'adam', learningRate: rate.toFixed(6) },
   };
 }
 

@@ -126,6 +126,8 @@ it.each([
   ['learning.epochs', 1],
   ['learning.gradientAccumulationSteps', 2],
   ['learning.optimizer.warmupSteps', 2],
+  ['learning.optimizer.nesterov', true],
+  ['learning.merge', 'pooled'],
 ])('does not let release 0.3.0 ignore %s', (path, value) => {
   expect(requiredAfter('0.3.0', withValue(loraSpec(), path, value))).toContain(path);
 });
