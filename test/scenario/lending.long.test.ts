@@ -107,7 +107,7 @@ test.runIf(FULL)('a worker outlasts a copy of its invitation, sleep, and the los
   await home.client.delete(Pod, { namespace: 'default', name });
   await lender.says(`Connected to ${name === 'flock-0' ? 'flock-1' : 'flock-0'}`, 120);
   await lender.says('Contributed', 60);
-  const { code, err } = await lender.stop('SIGTERM');
+  const { code } = await lender.stop('SIGTERM');
   expect(code).toBe(0);
   expect(await workers()).toMatchObject({ dropped: 0 });
 });
