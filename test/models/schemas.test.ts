@@ -36,7 +36,9 @@ describe.runIf(FULL && (await hubIsReachable(TITLE)))(TITLE, () => {
     const client = async (): Promise<void> => {
       for (const [job, { schema }] of waiting) {
         const request = { prompt, format: { schema }, sampling: { temperature: 1, seed: job, maxTokens: 64 } };
-        await jobs.handle({ kind: 'start', job, weights: 0, work: { kind: 'generate', request } });
+        // On a busy machine, a request can wait too long for its grammar. OpenAI's clients retry that too.
+        do await jobs.handle({ kind: 'start', job, weights: 0, work: { kind: 'generate', request } });
+        while (answers[job]!.end.includes('Try again later') && !signal.aborted);
       }
     };
     await Promise.all(Array.from({ length: CLIENTS }, client));
