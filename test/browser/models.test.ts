@@ -78,7 +78,7 @@ it('shows the residuals of a regression', async () => {
   const card = cardOf('spans');
   await card.click('.evaluation summary');
   expect(await card.use('.residuals', "querySelectorAll('circle').length")).toBe(15);
-  expect(await card.text('.panel')).toMatch(/80 % of the residuals are from -\d/);
+  expect(await card.text('.evaluation .panel')).toMatch(/80 % of the residuals are from -\d/);
 });
 
 it('predicts the class of a row, after it has said what is wrong with it', async () => {

@@ -5,7 +5,7 @@ import { count, plural } from './format.ts';
 import { tableOf } from './table.ts';
 
 export function makeWorkers(): Panel {
-  const [summary, body] = [el('summary'), el('div', { class: 'panel' })];
+  const [summary, body] = [el('summary'), el('div', { class: 'panel', tabindex: 0 })];
   const element = el('details', { class: 'workers', open: '' }, summary, body);
   let shown = '';
   return {
