@@ -120,9 +120,11 @@ export function modelMemory(options: Pick<EstimateOptions, 'spec' | 'layout' | '
   if (lora === undefined || vllm?.isTrainedHere === false) return { serving, training: 0 };
   // Training and serving map the same files in float32. Quantized weights are served from a packed copy.
   const isShared = quantize === undefined && vllm === undefined;
-  const trained = isShared ? 0 : loaded(lora.quantizedBase === true ? quantize : undefined);
-  const weights = memoryFor(served + trained) - memoryFor(served);
-  return { serving, training: weights + trainingMemory(matrices, lora, { freeBytes: 0 }) };
+  const trained = loaded(lora.quantizedBase === true ? quantize : undefined);
+  const weights = isShared ? 0 : memoryFor(served + trained) - memoryFor(served);
+  const step = trainingMemory(matrices, lora, { freeBytes: 0 });
+  const replays = spec.learning.workers === undefined ? 0 : memoryFor(trained) - memoryFor(0) + step;
+  return { serving, training: weights + step + replays };
 }
 
 function diskBytesOf(options: EstimateOptions, layers: WantedLayers): number {

@@ -3,6 +3,7 @@ import { errorMessage } from '../../base/index.ts';
 import { type Learner, MAX_BATCHES_BYTES, startTaskThread } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import { MAX_WORK_BYTES, workDigest } from '../../overlay/index.ts';
+import { memoryFor } from '../../pretrained/index.ts';
 import { usedBytes } from '../../threads/index.ts';
 import type { Bases, SharedBase } from '../pretrained/bases.ts';
 import type { ValidatorContext } from '../start/context.ts';
@@ -21,20 +22,21 @@ export async function prepareLearner(
   const { bytes, needsBase, resultBytes } = await learner.taskSetup();
   const base = needsBase ? await bases.ready(model, signal) : undefined;
   const pin = sharedBaseOf(bases, model.uid)?.pin;
-  const memoryLimit = Math.max(0, world.memoryLimit - usedBytes());
+  const freeBytes = Math.max(0, world.memoryLimit - usedBytes());
   const replayer = await startTaskThread(
     {
       setup: bytes,
       base,
       backend,
-      memoryLimit,
+      // Loading a base counts the memory of the process, which is in use already.
+      memoryLimit: freeBytes + (needsBase ? memoryFor(0) : 0),
       log: (level, message, fields) => log[level]({ ...fields, model: model.name }, message),
     },
     signal,
   ).catch((cause: unknown) => {
     // Its own message takes the free memory for the limit, or is meant for a lender.
     if (!errorMessage(cause).includes('memory')) throw cause;
-    const free = `${Math.floor(memoryLimit / 2 ** 20)}Mi`;
+    const free = `${Math.floor(freeBytes / 2 ** 20)}Mi`;
     throw new Error(
       `Replays need a second copy of the model, but only ${free} are free. Raise resources.limits.memory of the validators.`,
       { cause },

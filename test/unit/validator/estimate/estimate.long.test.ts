@@ -126,6 +126,12 @@ describe('the estimate for 8 billion weights', async () => {
     );
   });
 
+  it('counts the copy that replays the tasks of workers', () => {
+    const memoryOf = (learning: object): number =>
+      estimateOf({ ...options, spec: specOf({ lora: { rank: 8 } }, { learning }) }).memoryBytes;
+    expect(memoryOf({ workers: { admit: 'Invited' } }) / memoryOf({})).toBeCloseTo(2, 1);
+  });
+
   it('counts an existing adapter', () => {
     const adapter = { files: [{ path: 'adapter_model.safetensors', bytes: GIB }] } as never;
     const [plain, adapted] = [estimateOf(options), estimateOf({ ...options, adapter })];
