@@ -28,7 +28,14 @@ export function startLender(
   words: readonly string[],
   { env, input, through = [], main = MAIN }: LenderOptions,
 ): Lender {
-  const [program = '', ...rest] = [...through, process.execPath, main, 'worker', 'run', ...words];
+  return lenderOf([...through, process.execPath, main, 'worker', 'run', ...words], { env, ...(input && { input }) });
+}
+
+/** Starts any command that runs a worker. */
+export function lenderOf(
+  [program = '', ...rest]: readonly string[],
+  { env, input }: Pick<LenderOptions, 'env' | 'input'>,
+): Lender {
   const child = spawn(program, rest, { env });
   child.stdin.end(input);
   const output = { out: '', err: '' };
