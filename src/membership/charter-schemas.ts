@@ -139,6 +139,7 @@ export const modelsSchema = z
       trained: TrainedRows.exactOptional(),
       factorsFrom: count.exactOptional(),
       workers: z.array(worker).max(MAX_WORKERS).readonly().exactOptional(),
+      workersHost: z.string().max(253).exactOptional(),
       privacy: z
         .object({
           terms: z.string().max(128),

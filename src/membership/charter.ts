@@ -100,6 +100,8 @@ export interface CharterModel {
   readonly privacy?: PrivacyLedger;
   /** With `learning.workers`: those that this owner has invited. Absent if there are none. */
   readonly workers?: readonly CharterWorker[];
+  /** The name of the only validator that admits them. Absent: all do. */
+  readonly workersHost?: string;
 }
 
 /** A peer that may compute tasks of one model. It is no member. */

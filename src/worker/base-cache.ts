@@ -17,7 +17,7 @@ import {
 } from '../downloads/index.ts';
 import { convertedBytes, removeUnfinished } from '../graph/index.ts';
 import type { BaseModel } from '../learning/index.ts';
-import { checkPin, EMBEDDING_TABLE } from '../pretrained/index.ts';
+import { checkPin, EMBEDDING_TABLE, noteGarbage } from '../pretrained/index.ts';
 import { type CacheOptions, reserve } from './cache-space.ts';
 
 /** As many as a host allows. */
@@ -115,6 +115,7 @@ async function fill(folder: string, { manifest, layout }: KnownBase, options: Ba
         const chunk = await options.fetch(cid);
         if (chunk.length !== found.length) throw mismatch();
         await writeChunk(folder, extents, chunk);
+        noteGarbage(chunk.length);
         hasChanged = true;
         options.onProgress(done + found.length, layout.bytes);
       }

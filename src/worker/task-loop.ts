@@ -95,6 +95,7 @@ export class TaskLoop implements AsyncDisposable {
     const { spec, weights } = readTaskSetup(setup.bytes);
     const { pretrained } = spec.architecture;
     this.#base = pretrained && setup.base && (await this.#openBase({ ...setup.base, pretrained }, link));
+    onEvent({ kind: 'loading' });
     this.#process = await startProcess({
       ...{ limits, env, clock, signal, onEvent },
       setup: setup.bytes,

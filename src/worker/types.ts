@@ -16,8 +16,9 @@ export interface WorkerLimits {
 export type WorkerEvent =
   | { readonly kind: 'connected'; readonly host: string; readonly address: string }
   | { readonly kind: 'download'; readonly bytes: number; readonly total: number }
+  | { readonly kind: 'loading' }
   | { readonly kind: 'loaded'; readonly weights: number; readonly backend: string }
-  | { readonly kind: 'waiting'; readonly reason: 'full' | 'idle' | 'finished' }
+  | { readonly kind: 'waiting'; readonly reason: 'full' | 'idle' | 'unable' | 'finished' }
   | { readonly kind: 'task'; readonly outcome: ResultOutcome; readonly rows: number; readonly ms: number }
   /** The worker goes on. */
   | { readonly kind: 'problem'; readonly message: string };

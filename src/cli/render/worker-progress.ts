@@ -10,6 +10,7 @@ const MAX_TOPICS = 64;
 const WAITING = {
   full: 'All places for workers are taken. Waiting for one.',
   idle: 'The model is not being trained now. Waiting.',
+  unable: 'The host cannot use workers now. Its owner sees why in the condition WorkersReady. Waiting.',
   finished: 'Training has finished. The worker ends unless it resumes within 30 s.',
 } as const;
 
@@ -51,6 +52,8 @@ export class WorkerProgress {
         return `Connected to ${event.host} at ${event.address}.`;
       case 'download':
         return `Downloading the base: ${bytes(event.bytes)} of ${bytes(event.total)}.`;
+      case 'loading':
+        return 'Loading the model.';
       case 'loaded': {
         const note = this.#wantsGpu && !event.backend.includes('gpu') ? ' The GPU is not used for this model.' : '';
         return `Training ${plural(event.weights, 'weight')} on ${event.backend}.${note}`;

@@ -4,8 +4,16 @@ import type { CharterModel, CharterWorker } from '../../membership/index.ts';
 import type { CharterPart } from '../network/part.ts';
 import { type Entry, isExpired } from './entries.ts';
 
-/** The spec in the charter decides. In a joint network, that is the agreed one. @param now unix ms */
-export function workersPart(entries: readonly Entry[], now: number): CharterPart {
+/**
+ * The spec in the charter decides. In a joint network, that is the agreed one.
+ * @param hostOf the validator behind the Service of a Model's workers
+ * @param now unix ms
+ */
+export function workersPart(
+  entries: readonly Entry[],
+  hostOf: (model: string) => string | undefined,
+  now: number,
+): CharterPart {
   const current = entries.filter((entry) => !isExpired(entry, now));
   return {
     content(content) {
@@ -15,13 +23,13 @@ export function workersPart(entries: readonly Entry[], now: number): CharterPart
       const admitted = current
         .filter(({ modelUid, peerId }) => open.has(modelUid) && !members.has(peerId))
         .slice(0, MAX_WORKERS);
-      return { ...content, models: content.models.map((model) => withWorkers(model, admitted)) };
+      return { ...content, models: content.models.map((model) => withWorkers(model, admitted, hostOf(model.name))) };
     },
     requeueAfterMs: current.reduce((least, { notAfter }) => Math.min(least, Date.parse(notAfter) - now), Infinity),
   };
 }
 
-function withWorkers(model: CharterModel, admitted: readonly Entry[]): CharterModel {
+function withWorkers(model: CharterModel, admitted: readonly Entry[], workersHost: string | undefined): CharterModel {
   const { spec, uid } = model;
   if (spec.learning.workers === undefined) return model;
   // Only the operator needs these.
@@ -30,7 +38,7 @@ function withWorkers(model: CharterModel, admitted: readonly Entry[]): CharterMo
   return {
     ...model,
     spec: { ...spec, learning: { ...spec.learning, workers: settings } },
-    ...(workers.length > 0 && { workers }),
+    ...(workers.length > 0 && { workers, ...(workersHost && { workersHost }) }),
   };
 }
 

@@ -10,7 +10,7 @@ import { isDistrusted, isFresh, modelReport } from '../network/received-report.t
 import { isConvicted } from '../network/weights.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
 import { perform } from '../reconcile/perform.ts';
-import { labelled, lookup } from '../watch/watched.ts';
+import { labelled, lookup, watched } from '../watch/watched.ts';
 import { workersPart } from './charter.ts';
 import { entriesIn, watchedEntries } from './entries.ts';
 import { workerEvents } from './events.ts';
@@ -25,9 +25,14 @@ export function workersFeature(deps: Dependencies): Feature {
   return {
     register(_, { network, model }) {
       network.watches(ConfigMap, labelledNetwork, watchedEntries);
+      network.watches(Service, labelledNetwork, watched.services);
       model.watches(ConfigMap, labelled(LABELS.model), watchedEntries);
     },
-    charter: async (stores, network) => [workersPart(entriesIn(stores, keyText(network)), deps.now())],
+    async charter(stores, network) {
+      const hostOf = (model: string): string | undefined =>
+        stores.of(Service).get({ ...network, name: workersServiceName(model) })?.spec?.selector?.[LABELS.node];
+      return [workersPart(entriesIn(stores, keyText(network)), hostOf, deps.now())];
+    },
     model: {
       part: (_, model, context) => reconcileWorkers(context, model, deps),
       importantFields: ({ workers }) =>

@@ -80,7 +80,7 @@ export const assignment = z.discriminatedUnion('kind', [
   /** `busy`: the next round has not begun. `full`: all places are taken. `idle`: the Model is not being trained now. */
   z.object({
     kind: z.literal('wait'),
-    reason: z.enum(['busy', 'full', 'idle', 'finished']),
+    reason: z.enum(['busy', 'full', 'idle', 'unable', 'finished']),
     retryMs: count.max(600 * second),
   }),
 ]);

@@ -11,7 +11,7 @@ const refusal = (code: WorkerRefusal, message: string): Refusal => new Refusal(c
 
 export const refusals = {
   notInvited: () => refusal('not-invited', 'The invitation was revoked, or has not reached this host yet.'),
-  notHost: () => refusal('not-host', 'This validator does not train the Model now.'),
+  notHost: () => refusal('not-host', 'This validator is not the host of the Model now.'),
   duplicate: () =>
     refusal('duplicate', 'Another worker is connected with this invitation. Each computer needs its own.'),
   release: (host: string, worker: string) =>

@@ -150,7 +150,10 @@ export class Host<L> {
   }
 
   #refusalOf(peer: string): Refusal | undefined {
-    return refusalOf(this.#invited.get(peer), this.book.of(peer).dropped, this.#options.clock.now());
+    const { name, clock } = this.#options;
+    const refusal = refusalOf(this.#invited.get(peer), this.book.of(peer).dropped, clock.now());
+    // Connections outlast a move of the Service, and would split the workers between two hosts.
+    return refusal ?? ((this.#model.workersHost ?? name) === name ? undefined : refusals.notHost());
   }
 
   #placed(): readonly Worker[] {
@@ -165,7 +168,7 @@ export class Host<L> {
   #waitReason(worker: Worker): WaitReason {
     const { clock, isDone } = this.#options;
     if (clock.monotonic() - this.#updatedAt > this.#maxGapMs + IDLE_MS) return isDone() ? 'finished' : 'idle';
-    if (this.problem !== undefined) return 'idle';
+    if (this.problem !== undefined) return 'unable';
     return this.#queue.has(worker) && !this.#placed().includes(worker) ? 'full' : 'busy';
   }
 
@@ -191,7 +194,8 @@ export class Host<L> {
     const now = this.#options.clock.monotonic();
     if (this.#training?.hasReplays || [...this.#workers.values()].some(({ link }) => link)) this.#usedAt = now;
     const wanted = now - this.#usedAt < UNUSED_MS ? this.#options.learner() : undefined;
-    if (wanted !== this.#failure?.learner) this.#failure = undefined;
+    // A failure outlasts the workers. Otherwise the operator would send them back here.
+    if (this.#options.learner() !== this.#failure?.learner) this.#failure = undefined;
     const learner = now >= (this.#failure?.retryAt ?? 0) ? wanted : undefined;
     if (learner === this.#attempt?.learner) return;
     this.#endTraining();

@@ -115,7 +115,7 @@ describe('a worker', () => {
     expect(played).toMatchObject({ loads: 2, error: undefined });
     expect(played.closedAt[0]).toBeLessThan(7 * minute);
     expect(played.results).toBeGreaterThan(10);
-    expect(played.lines.length).toBeLessThan(16);
+    expect(played.lines.length).toBeLessThan(18);
   });
 
   it('stops dialing when its invitation expires', async () => {

@@ -53,11 +53,12 @@ const report: WorkersReport = {
   peers: [{ key: workerKey(idOf('ann')), state: 'working', tasks: 5, rows: 50, late: 0, replays: 3 }],
 };
 
-function charterOf(entries: readonly Entry[], { spec } = modelWith({})) {
+function contentOf(entries: readonly Entry[], { spec } = modelWith({})) {
   const models = [{ uid: 'uid', name: 'digits', generation: 1, probeSeed: 0, spec }];
   const content = { models, members: [{ peerId: idOf('a') } as Member], placements: [] };
-  return workersPart(entries, now).content!(content, { recorded: [], newest: [] }).models[0]!;
+  return workersPart(entries, () => 'b', now).content!(content, { recorded: [], newest: [] });
 }
+const charterOf = (...given: Parameters<typeof contentOf>) => contentOf(...given).models[0]!;
 
 const world = (change: Partial<WorkersWorld> = {}): WorkersWorld => ({
   ...{ model: modelWith({}), now, listening: true, service: undefined, hosts: [host('a'), host('b')] },
@@ -70,15 +71,21 @@ describe('the charter', () => {
   it('has no expired worker, none of an earlier Model, and no member as a worker', () => {
     const entries = [entry('ann'), entry('ben', { notAfter: PAST }), entry('cy', { modelUid: 'old' }), entry('a')];
     expect(charterOf(entries).workers?.map(({ name }) => name)).toEqual(['ann']);
-    expect(workersPart(entries, now).requeueAfterMs).toBe(60_000);
+    expect(workersPart(entries, () => 'b', now).requeueAfterMs).toBe(60_000);
+  });
+
+  it('names the host of invited workers', () => {
+    expect([charterOf([entry('ann')]).workersHost, charterOf([]).workersHost]).toEqual(['b', undefined]);
   });
 
   it('has none unless its spec admits them', () => {
     expect(charterOf([entry('ann')], modelWith()).workers).toBeUndefined();
   });
 
-  it('has 256 of a thousand', () => {
-    expect(charterOf(Array.from({ length: 1000 }, (_, at) => entry(`w${at}`))).workers).toHaveLength(256);
+  it('has 256 of a thousand, and the same members, who alone make up voting sets', () => {
+    const { models, members } = contentOf(Array.from({ length: 1000 }, (_, at) => entry(`w${at}`)));
+    expect(models[0]?.workers).toHaveLength(256);
+    expect(members).toEqual(contentOf([]).members);
   });
 
   it('ignores malformed ConfigMaps, and a copy of a dropped one', () => {

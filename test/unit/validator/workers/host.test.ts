@@ -141,12 +141,20 @@ describe('a host', () => {
     expect(simulation.stateOf(first)).toBe('away');
   });
 
-  it('forgets a problem with the next learner, also without workers', async () => {
+  it('sends its workers away when the charter names another host', async () => {
+    const { simulation, first } = await working(1);
+    simulation.workersHost = 'other';
+    await simulation.train(3);
+    expect([first.refusal, simulation.stateOf(first)]).toEqual(['not-host', 'away']);
+    expect(() => simulation.host.join(first.peer, 'copy', () => undefined)).toThrow('not the host');
+  });
+
+  it('keeps a problem after its workers have left, until the next learner', async () => {
     const simulation = new Simulation();
-    simulation.verdictOf = () => expect.fail('broken');
-    await simulation.add(1);
-    await simulation.train(25);
-    expect(simulation.host.problem).toBe('broken');
+    simulation.prepareError = new Error('broken');
+    const [worker] = await simulation.add(1);
+    await simulation.train(120);
+    expect([simulation.host.problem, worker.lastWait]).toEqual(['broken', 'unable']);
     simulation.learner = {};
     simulation.follow();
     expect(simulation.host.problem).toBeUndefined();

@@ -46,7 +46,9 @@ export class Simulation {
   readonly plans: RoundPlan[] = [];
   readonly merged: Uint8Array[] = [];
   invited: CharterWorker[] = [];
+  workersHost = 'host';
   learner: object | undefined = {};
+  prepareError: Error | undefined;
   replaySlowness = 1;
   verdictOf = (result: Uint8Array): Replay['verdict'] => (result === RESULTS.honest ? 'passed' : 'forged');
   openReplayers = 0;
@@ -74,7 +76,7 @@ export class Simulation {
   }
 
   follow(): void {
-    this.host.follow({ ...this.#model, workers: this.invited });
+    this.host.follow({ ...this.#model, workers: this.invited, workersHost: this.workersHost });
   }
 
   /** Invites workers, and lets them join. */
@@ -130,6 +132,7 @@ export class Simulation {
   }
 
   #prepare(): Prepared {
+    if (this.prepareError !== undefined) throw this.prepareError;
     const bytes = new Uint8Array(1000);
     this.openReplayers++;
     return {
