@@ -1,7 +1,7 @@
 import { type Layout, normOf, type Slot } from '../model/weight-layout.ts';
 import type { TaskSize } from './task-rows.ts';
 
-const MAX_MOMENTUM = 0.8;
+const MAX_MOMENTUM = 0.85;
 
 /** How a task has moved the weights. */
 export interface Contribution extends TaskSize {
@@ -54,13 +54,14 @@ export class OuterOptimizer {
   }
 
   /**
-   * The momentum lengthens steps by the square root of the growth, which is how much their noise has fallen.
+   * The momentum lengthens steps by the growth, as in the linear scaling rule (Goyal et al. 2017). Adam's square root does not apply,
+   * since each task has normalized its own steps.
    * @param growth the factor by which the workers multiply the rows of the fleet
    * @returns the change of the weights
    */
   step(mean: Float32Array, growth: number): Float32Array {
     const [velocity, change] = [this.#velocity, mean.slice()];
-    const momentum = Math.min(MAX_MOMENTUM, 1 - 1 / Math.sqrt(growth));
+    const momentum = Math.min(MAX_MOMENTUM, 1 - 1 / growth);
     for (const { offset, length } of this.#layout.slots.filter((slot) => !isStatistic(slot))) {
       for (let i = offset; i < offset + length; i++) {
         velocity[i] = momentum * (velocity[i] as number) + (mean[i] as number);

@@ -10,7 +10,7 @@ const CHECKED_SHARE = 1 / 16;
 /** A row of a language model has many tokens. */
 const MIN_ROWS = { generation: 3, labelled: 32 } as const;
 
-/** It draws other rows each time. Few rows are noisy, so a loss counts as higher only beyond one standard error. */
+/** It draws other rows each time. Few rows are noisy, so a loss counts as higher only beyond two standard errors. */
 export function lossCheckOf(compiled: Compiled, validation: Sample, random: Random): LossCheck {
   const { task } = compiled;
   const evaluator = new Evaluator(compiled);
@@ -30,6 +30,6 @@ export function lossCheckOf(compiled: Compiled, validation: Sample, random: Rand
     const total = rises.reduce((sum, rise) => sum + rise, 0);
     const squares = rises.reduce((sum, rise) => sum + (rise - total / rises.length) ** 2, 0);
     // NaN counts as higher.
-    return !(total <= Math.sqrt(squares));
+    return !(total <= 2 * Math.sqrt((squares * rises.length) / Math.max(1, rises.length - 1)));
   };
 }
