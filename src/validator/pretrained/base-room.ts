@@ -5,6 +5,9 @@ import { covers, unionOf } from './base-needs.ts';
 
 type Budgeted = Pick<Volume, 'measure' | 'budget' | 'limitChunks'>;
 
+const ABSENT_PEERS =
+  'Other validators do not download their shares, so this one would hold them too. See kubectl get vn, and repair those first.';
+
 /** The room of one base on the volume. The budget reads its fields. */
 export class BaseRoom {
   /** Known before the weights are downloaded. */
@@ -15,6 +18,8 @@ export class BaseRoom {
   isGranted = false;
   /** Why the last request got no room. */
   refusal: string | undefined;
+  /** Whether the share includes parts of validators that have failed. */
+  #standsIn = false;
   readonly #key: string;
   readonly #volume: Budgeted;
 
@@ -25,12 +30,13 @@ export class BaseRoom {
   }
 
   /** Gets room for a base that is not stored yet. @throws NoRoomError */
-  async reserve(layout: BaseLayout, layers: WantedLayers, shareBytes = 0): Promise<void> {
+  async reserve(layout: BaseLayout, layers: WantedLayers, shareBytes = 0, standsIn = false): Promise<void> {
     await this.#volume.measure();
     // Nothing is awaited from here on, so two bases cannot get the same room.
     this.layout = layout;
     this.layers = layers;
     this.shareBytes = shareBytes;
+    this.#standsIn = standsIn;
     this.refusal = this.#refusal();
     this.isGranted = this.refusal === undefined;
     this.#volume.limitChunks();
@@ -49,6 +55,7 @@ export class BaseRoom {
     this.layout = layout;
     this.layers = layers;
     this.shareBytes = 0;
+    this.#standsIn = false;
     this.isGranted = true;
   }
 
@@ -68,6 +75,7 @@ export class BaseRoom {
   }
 
   #refusal(): string | undefined {
-    return refusalOf(this.#volume.budget(), this.#key);
+    const refusal = refusalOf(this.#volume.budget(), this.#key);
+    return refusal && this.#standsIn && this.layers !== 'all' ? `${ABSENT_PEERS} ${refusal}` : refusal;
   }
 }

@@ -162,7 +162,9 @@ export class SharedDownload {
 
   async #download(indexes: readonly number[], signal: AbortSignal): Promise<void> {
     const { share, room, store, needs, world } = this.#context;
-    await room.reserve(this.#layout, unionOf(needs()), (share.chunks.size + indexes.length) * this.#layout.chunkBytes);
+    const chunks = share.chunks.size + indexes.length;
+    const standsIn = chunks > Math.ceil(this.#length / this.#order().length);
+    await room.reserve(this.#layout, unionOf(needs()), chunks * this.#layout.chunkBytes, standsIn);
     let savedAt = world.monotonic();
     const put = async (index: number, bytes: Uint8Array): Promise<void> => {
       const onHashed = (cid: CID): void => void share.chunks.set(index, cid);

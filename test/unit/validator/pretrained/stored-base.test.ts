@@ -145,6 +145,24 @@ describe('a shared download', () => {
     expect(await cidLater(await fleet.start(0, [[]]))).toBe(BASE);
   });
 
+  it('names absent validators as the cause if their shares do not fit, and goes on when they return', async () => {
+    const { fleet, cidLater } = await stage(2);
+    await fleet.join(1);
+    const keeper = await fleet.start(0, [[]]);
+    const { stored, share, budget } = keeper;
+    await until(() => share.chunks.size === 2);
+    const demand = { kind: 'base', key: 'key', present: NO_FOOTPRINT, models: 1, isGranted: true } as const;
+    budget.addDemands(() => [{ ...demand, peak: { ...NO_FOOTPRINT, chunks: 40 * stored.room.shareBytes } }]);
+    budget.size = 2 ** 20;
+    const { message } = await until(() => {
+      fleet.now += 5_000;
+      return stored.problem;
+    });
+    expect(message).toMatch(/^Other validators do not download their shares.* storage.size/);
+    await fleet.start(1);
+    expect(await cidLater(keeper)).toBe(BASE);
+  });
+
   it('goes on after a restart', async () => {
     const { fleet, cidOn } = await stage(2);
     await fleet.join(1);
