@@ -82,7 +82,7 @@ export async function banking77(context: Context, options: Banking77Options): Pr
       const zeros = (...shape: number[]) => ({ shape, values: new Array(shape.reduce((a, b) => a * b)).fill(0) });
       const start = [zeros(embeddings.length / all.length, classes.length), zeros(classes.length)];
       const training = { ...given, ...stepSizeOf(optimizer), localSteps, batchSize, start, evaluatedRounds: [rounds] };
-      const signal = AbortSignal.timeout(1000 * (SETUP_SECONDS + seconds));
+      const signal = AbortSignal.timeout(1000 * Math.ceil(SETUP_SECONDS + seconds));
       const found = await runFlower({ interpreter: context.python, given: training, folder, signal });
       return { accuracies: found.map(({ accuracy }) => accuracy), detail: `${rounds * localSteps} steps each` };
     });
@@ -114,7 +114,7 @@ async function trainFleet(context: Context, queries: Queries, division: Division
   const ownData = (validator: number): string => join(own, `${validator}.csv`);
   write(join(data, 'shared.csv'), division.shared);
   for (const [validator, rows] of division.parts.entries()) write(ownData(validator), rows);
-  const signal = AbortSignal.timeout(1000 * (SETUP_SECONDS + seconds));
+  const signal = AbortSignal.timeout(1000 * Math.ceil(SETUP_SECONDS + seconds));
   const claims = { base: context.model('minilm'), data };
   const model = modelOf(SPEC);
   await using fleet = await startFleet(context, { validators: VALIDATORS, model, claims, ownData, signal });

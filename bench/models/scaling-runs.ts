@@ -50,7 +50,7 @@ function speedOf(options: RunOptions, rounds: Trained['adapters']): number {
 /** Starts a fleet. @returns a function that trains it, and records the adapter of its first validator */
 export async function prepareFleet(options: RunOptions, stack: AsyncDisposableStack): Promise<() => Promise<Trained>> {
   const { context, task, learning, seed, seconds, share, size, link } = options;
-  const signal = AbortSignal.timeout(1000 * (SETUP_SECONDS + seconds));
+  const signal = AbortSignal.timeout(1000 * Math.ceil(SETUP_SECONDS + seconds));
   const fleet = stack.use(
     await startFleet(context, {
       validators: size,
@@ -119,7 +119,7 @@ export async function trainFlower(options: RunOptions): Promise<Trained> {
   const rounds = await runFlower<{ readonly seconds: number; readonly file: string }>({
     interpreter: context.python,
     scripts: join(import.meta.dirname, 'flower'),
-    signal: AbortSignal.timeout(1000 * (SETUP_SECONDS + seconds)),
+    signal: AbortSignal.timeout(1000 * Math.ceil(SETUP_SECONDS + seconds)),
     given,
     folder,
     onStarted,

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { grid } from '../../figures.ts';
+import { grid, median } from '../../figures.ts';
 import { Context } from '../../models/context.ts';
 import { languageTask } from '../../models/language-task.ts';
 import { secondsToLoss } from '../../models/loss-curve.ts';
@@ -9,17 +9,17 @@ import { learningOf } from '../../models/scaling-settings.ts';
 import { commandLine, refuse } from '../../parts.ts';
 import { type Run, run, type Scenario } from './run.ts';
 
-const ALONE = learningOf('tuned', { rate: 0.008, batchSize: 4 }, 32);
+const ALONE = learningOf('tuned', { rate: 0.007, batchSize: 4 }, 32);
 /** Workers make the batch larger, so their host needs only a small one. */
-const HOST = learningOf('plain', { rate: 0.004, batchSize: 1 }, 8);
+const HOST = learningOf('tuned', { rate: 0.006, batchSize: 2 }, 16);
 /** Fourfold apart, with a mean of 1. */
 const UNEQUAL = [1.6, 0.4];
 
 /** `speeds` are repeated. `time` is the length of the run, as a part of that of the single validator. */
 const SCENARIOS: Readonly<Record<string, Scenario & { readonly time: number }>> = {
   alone: { speeds: [], time: 1 },
-  equal: { speeds: [1], time: 0.5 },
-  unequal: { speeds: UNEQUAL, time: 0.5 },
+  equal: { speeds: [1], time: 0.6 },
+  unequal: { speeds: UNEQUAL, time: 0.6 },
   slow: { speeds: [1], isSlow: true, time: 0.7 },
   'slow-unequal': { speeds: UNEQUAL, isSlow: true, time: 0.7 },
   silent: { speeds: [1], cheat: 'stays silent', time: 0.7 },
@@ -34,8 +34,8 @@ Measures how much sooner a validator with workers reaches the perplexity that it
   --runs RUNS      comma-separated, or none to print the table (default: all): ${Object.keys(SCENARIOS).join(', ')}
   --seeds SEEDS    comma-separated (default: 2,3,4)
   --workers N      their number (default: 8)
-  --share N        the share of a core for each participant, and for replays (default: 0.16)
-  --cpu-seconds N  how long the single validator trains (default: 30)
+  --share N        the share of a core for each participant, and for replays (default: 0.18)
+  --cpu-seconds N  how long the single validator trains (default: 60)
   --learning JSON  replaces fields of learning in the runs of this call
   --out FOLDER     each result is written here at once, and the table includes earlier ones (default: in the temporary folder)
   --models FOLDER  has the folder code-task, which is made if it is missing (default: --out)
@@ -47,8 +47,8 @@ const { values } = commandLine(HELP, {
     runs: text,
     workers: { ...text, default: '8' },
     seeds: { ...text, default: '2,3,4' },
-    share: { ...text, default: '0.16' },
-    'cpu-seconds': { ...text, default: '30' },
+    share: { ...text, default: '0.18' },
+    'cpu-seconds': { ...text, default: '60' },
     learning: { ...text, default: '{}' },
     out: text,
     models: text,
@@ -106,19 +106,26 @@ function table(): string {
   const resultsOf = (name: string): readonly Run[] =>
     seeds.flatMap((seed) => context.saved<Run>(keyOf(name, seed)) ?? []);
   const mean = (all: readonly number[]): number => all.reduce((sum, one) => sum + one, 0) / all.length;
-  const target = Math.max(...resultsOf('alone').map(({ curve }) => Math.min(...curve.map(({ loss }) => loss))));
-  const secondsOf = (name: string): readonly number[] =>
-    resultsOf(name).map(({ curve }) => secondsToLoss(target, curve));
+  const targets = seeds.flatMap((seed) => {
+    const best = context.saved<Run>(keyOf('alone', seed))?.curve.toSorted((a, b) => a.loss - b.loss)[0];
+    return best ? { seed, ...best } : [];
+  });
+  if (targets.length === 0) return 'The run "alone" sets the target, and is missing.';
+  const racesOf = (name: string): readonly { readonly seconds: number; readonly alone: number }[] =>
+    targets.flatMap(({ seed, loss, seconds: alone }) => {
+      const result = context.saved<Run>(keyOf(name, seed));
+      return result ? { seconds: secondsToLoss(loss, result.curve), alone } : [];
+    });
   const lines = Object.keys(SCENARIOS)
     .filter((name) => resultsOf(name).length > 0)
     .map((name) => {
       const total = (pick: (result: Run) => number | undefined): number =>
         resultsOf(name).reduce((sum, one) => sum + (pick(one) ?? 0), 0);
-      const speedup = mean(secondsOf('alone')) / mean(secondsOf(name));
+      const speedup = median(racesOf(name).map(({ seconds, alone }) => alone / seconds));
       return [
         name,
-        secondsOf(name)
-          .map((seconds) => (Number.isFinite(seconds) ? seconds.toFixed(0) : 'not reached'))
+        racesOf(name)
+          .map(({ seconds }) => (Number.isFinite(seconds) ? seconds.toFixed(0) : 'not reached'))
           .join(', '),
         speedup > 0 ? speedup.toFixed(2) : '',
         (['host', 'replays', 'workers'] as const)
@@ -136,6 +143,5 @@ function table(): string {
     'tasks: accepted, late',
     'dropped: cheating, honest',
   ];
-  if (!Number.isFinite(target)) return 'The run "alone" sets the target, and is missing.';
-  return `Target: a perplexity of ${Math.exp(target).toFixed(2)}.\n\n${grid(head, lines)}`;
+  return `Target perplexity by seed: ${targets.map(({ loss }) => Math.exp(loss).toFixed(2)).join(', ')}.\n\n${grid(head, lines)}`;
 }

@@ -10,10 +10,9 @@ import type { RunningValidator } from '../../learning/processes/fleet.ts';
 import { monotonicMs } from '../../learning/processes/messages.ts';
 import { LIKE_IMAGE } from '../../learning/processes/process.ts';
 import { uidOf } from '../../learning/processes/runs.ts';
-import type { Context } from '../../models/context.ts';
 import { CpuQuota } from '../../models/cpu-quota.ts';
-import type { LanguageTask } from '../../models/language-task.ts';
 import type { LossPoint } from '../../models/loss-curve.ts';
+import type { RunOptions } from '../../models/scaling-runs.ts';
 import { modelOf, reported, startFleet } from '../../models/stage.ts';
 import { samplesOf, sum } from '../../operator/parse-metrics.ts';
 import type { PeerConfig } from './peer.ts';
@@ -31,15 +30,6 @@ export interface Scenario {
   readonly cheat?: string;
 }
 
-export interface RunOptions extends Scenario {
-  readonly context: Context;
-  readonly task: LanguageTask;
-  readonly learning: object;
-  readonly seed: number;
-  readonly seconds: number;
-  readonly share: number;
-}
-
 export interface Run {
   readonly curve: readonly LossPoint[];
   /** The parts of their shares that were used. */
@@ -50,7 +40,7 @@ export interface Run {
 }
 
 /** Trains one validator with workers. The time begins when all have loaded the model, and includes their probation. */
-export async function run(options: RunOptions): Promise<Run> {
+export async function run(options: Scenario & Omit<RunOptions, 'size' | 'link'>): Promise<Run> {
   const { context, task, speeds, seconds, share, isSlow = false } = options;
   await using stack = new AsyncDisposableStack();
   const signal = AbortSignal.timeout(1000 * (SETUP_SECONDS + seconds));
