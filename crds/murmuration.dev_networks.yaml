@@ -220,7 +220,7 @@ spec:
                           description: Secret with the private key in hex under account.key, or with a keystore there and its password.
                       required:
                         - secretRef
-                      description: Account from which the operator sends transactions and posts bonds. It cannot move deposits or pay.
+                      description: Account from which the operator sends transactions, posts bonds and pays workers. It cannot move the deposits or pay of validators.
                     withdrawalAddress:
                       description: Account that may deposit for our stake keys. It owns the deposits and gets the pay.
                       type: string
@@ -301,6 +301,39 @@ spec:
                         - maxWeights
                         - maxJobs
                         - hosts
+                    workers:
+                      description: "Pays the workers of Models with admit: Enlisted, from the gas account."
+                      type: object
+                      properties:
+                        contract:
+                          type: string
+                          maxLength: 42
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^0x[0-9a-fA-F]{40}$')
+                              message: 'chain.workers.contract must be an address: "0x" and 40 hex digits, in quotes.'
+                          description: Address of the contract Workers.
+                        price:
+                          type: string
+                          maxLength: 49
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[0-9]{1,30}(\.[0-9]{1,18})?$')
+                              message: chain.workers.price must be a number of tokens in quotes, such as "12.5".
+                          description: Pay for 1000 accepted rows, in tokens. A deposit is at least 100 prices.
+                        budget:
+                          type: string
+                          maxLength: 49
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[0-9]{1,30}(\.[0-9]{1,18})?$')
+                              message: chain.workers.budget must be a number of tokens in quotes, such as "12.5".
+                          description: The most that all workers earn in one period, in tokens.
+                      required:
+                        - contract
+                        - price
+                        - budget
+                      x-kubernetes-validations:
+                        - rule: self.price.matches('[1-9]')
+                          message: chain.workers.price must be above 0, since it sets the deposit.
+                          fieldPath: .price
                   required:
                     - chainId
                     - contracts

@@ -55,6 +55,25 @@ export const Accepts = z.object({
 });
 export type Accepts = z.output<typeof Accepts>;
 
+/** What enlisted workers are paid. */
+const Hiring = withRules(
+  z.object({
+    contract: address('chain.workers.contract').describe('Address of the contract Workers.'),
+    price: tokens('chain.workers.price').describe(
+      'Pay for 1000 accepted rows, in tokens. A deposit is at least 100 prices.',
+    ),
+    budget: tokens('chain.workers.budget').describe('The most that all workers earn in one period, in tokens.'),
+  }),
+  [
+    {
+      cel: `self.price.matches('[1-9]')`,
+      says: 'chain.workers.price must be above 0, since it sets the deposit.',
+      at: '.price',
+      holds: ({ price }) => /[1-9]/.test(price),
+    },
+  ],
+);
+
 const contract = (name: string) =>
   address(`contracts.${name.toLowerCase()}`).describe(`Address of the contract ${name}.`);
 
@@ -82,7 +101,9 @@ export const ChainSpec = withRules(
           `Secret with the private key in hex under ${CHAIN_SECRET_KEYS.account}, or with a keystore there and its ${CHAIN_SECRET_KEYS.password}.`,
         ),
       })
-      .describe('Account from which the operator sends transactions and posts bonds. It cannot move deposits or pay.'),
+      .describe(
+        'Account from which the operator sends transactions, posts bonds and pays workers. It cannot move the deposits or pay of validators.',
+      ),
     withdrawalAddress: address('chain.withdrawalAddress')
       .optional()
       .describe('Account that may deposit for our stake keys. It owns the deposits and gets the pay.'),
@@ -96,6 +117,7 @@ export const ChainSpec = withRules(
         `Largest bond that the gas account posts for one key and one job or result, in tokens. Default: ${DEFAULT_MAX_BOND_UNITS} units of the deployment, or a tenth of its smallest fixed deposit.`,
       ),
     accepts: Accepts.optional().describe('Which jobs the network takes. Default: none.'),
+    workers: Hiring.optional().describe('Pays the workers of Models with admit: Enlisted, from the gas account.'),
   }),
   [exactlyOne(['rpc', 'rpcSecretRef'], 'chain must have exactly one of rpc and rpcSecretRef.')],
 );

@@ -87,3 +87,4 @@ export * from './user-entry.ts';
 export * from './validator-fleet.ts';
 export * from './validator-node.ts';
 export * from './worker-entry.ts';
+export * from './worker-pay.ts';

@@ -106,6 +106,7 @@ const hex = (digits: number, what: string) => {
 export const chainAddressText = hex(40, 'an address');
 const word = hex(64, '32 bytes of hex');
 const amount = z.string().regex(/^(0|[1-9][0-9]{0,77})$/, 'is not a whole amount');
+export const amountText = amount;
 const perKey = <T extends z.ZodType>(item: T) => z.array(item).max(MAX_CHARTER_KEYS).readonly();
 
 const job = z.object({

@@ -11,7 +11,7 @@ import {
   setFieldsOf,
   TrainedRows,
 } from '../api/index.ts';
-import { SETTLEMENT_MODEL } from './chain-charter.ts';
+import { amountText, chainAddressText, SETTLEMENT_MODEL } from './chain-charter.ts';
 import {
   type CharterModel,
   MAX_CHARTER_MODELS,
@@ -110,6 +110,7 @@ const worker = z.object({
   name: nameText.max(63),
   notAfter: count,
   dropped: z.literal(true).exactOptional(),
+  deposit: z.object({ key: chainAddressText, owner: chainAddressText, amount: amountText }).exactOptional(),
 });
 
 const keyDigest = z.string().regex(/^[0-9a-f]{64}$/);

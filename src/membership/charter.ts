@@ -98,7 +98,7 @@ export interface CharterModel {
   readonly factorsFrom?: number;
   /** Present if the spec has `learning.privacy`. */
   readonly privacy?: PrivacyLedger;
-  /** With `learning.workers`: those that this owner has invited. Absent if there are none. */
+  /** With `learning.workers`: those that this owner has invited, then the enlisted ones, oldest first. Absent if there are none. */
   readonly workers?: readonly CharterWorker[];
   /** The name of the only validator that admits them. Absent: all do. */
   readonly workersHost?: string;
@@ -112,6 +112,8 @@ export interface CharterWorker {
   readonly notAfter: number;
   /** Set once a host has reported that it dropped the worker. No host admits it again. */
   readonly dropped?: true;
+  /** Set if it has enlisted: the name of its deposit in the contract, its wallet, and the amount in the token's smallest unit. */
+  readonly deposit?: { readonly key: `0x${string}`; readonly owner: `0x${string}`; readonly amount: string };
 }
 
 /** The spent steps of DP-SGD of this owner's validators. Steps are numbered from 0. */

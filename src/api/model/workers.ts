@@ -2,12 +2,16 @@ import { z } from 'zod';
 import { address, service } from '../exposure.ts';
 import { fieldAt, has, integer, type Rule } from '../rules.ts';
 
-/** Maximum number of invited workers of all Models of a network, since the size of a charter is limited. */
+/** Maximum number of workers of all Models of a network, since the size of a charter is limited. */
 export const MAX_WORKERS = 256;
 
 export const workers = z.object({
   // No default: in a joint network, the local fields alone must not admit workers.
-  admit: z.enum(['Invited']).describe('Who may work. Invited: those with a file of murmur worker invite.'),
+  admit: z
+    .enum(['Invited', 'Enlisted'])
+    .describe(
+      'Who may work. Invited: those with a file of murmur worker invite. Enlisted: also anybody with a deposit, so the weights and training rows become public.',
+    ),
   max: integer(1, MAX_WORKERS).default(16).describe('Number of workers that compute at the same time. Others wait.'),
   service: service.optional().describe('Exposes the Service for workers. Default: only the cluster can reach it.'),
   address: address('learning.workers.address', 'fleet.example.org:30404')

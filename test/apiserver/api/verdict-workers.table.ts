@@ -15,7 +15,7 @@ const withWorkers = (title: string, spec: object, says?: string): Case => ({
 
 export const WORKER_CASES: readonly Case[] = [
   { ...withWorkers('that are added later', {}), before: { data } },
-  withWorkers('that enlist', { learning: { workers: { admit: 'Enlisted' } } }, 'Invited'),
+  withWorkers('of an unknown kind', { learning: { workers: { admit: 'Anybody' } } }, 'Invited'),
   withWorkers('and no port', { learning: { workers: { ...workers, address: 'a.example' } } }, 'a host and a port'),
   withWorkers(
     'and no data',

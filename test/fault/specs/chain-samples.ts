@@ -10,6 +10,7 @@ const chain = {
   gasAccount: { secretRef: { name: 'missing' } },
 };
 const joint = { chain };
+const hiring = { chain: { ...chain, workers: { contract: ADDRESS, price: '1', budget: '10' } } };
 const alone = {
   owner: undefined,
   chain: { ...chain, accepts: { minPrice: '1', maxWeights: 1000, maxJobs: 1, hosts: [] } },
@@ -36,6 +37,9 @@ export const CHAIN_SAMPLES: Readonly<Record<string, Sample>> = {
   'Network.chain.withdrawalAddress': address,
   'Network.chain.slashing': { valid: ['Submit'], alongside: joint },
   'Network.chain.maxBond': { ...tokens, alongside: joint },
+  'Network.chain.workers.contract': { ...address, alongside: hiring },
+  'Network.chain.workers.price': { valid: ['0.5'], nonsense: ['0.0', '-1'], alongside: hiring },
+  'Network.chain.workers.budget': { ...tokens, alongside: hiring },
   'Network.chain.accepts.minPay': tokens,
   'Network.chain.accepts.minPrice': tokens,
   'Network.chain.accepts.minGainPrice': tokens,

@@ -1358,7 +1358,8 @@ spec:
                           type: string
                           enum:
                             - Invited
-                          description: "Who may work. Invited: those with a file of murmur worker invite."
+                            - Enlisted
+                          description: "Who may work. Invited: those with a file of murmur worker invite. Enlisted: also anybody with a deposit, so the weights and training rows become public."
                         max:
                           default: 16
                           description: Number of workers that compute at the same time. Others wait.
