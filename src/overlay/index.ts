@@ -15,6 +15,7 @@ export * from './requests/request-error.ts';
 export * from './types.ts';
 export * from './workers/host-link.ts';
 export * from './workers/listener.ts';
+export * from './workers/payroll.ts';
 export {
   type Assignment,
   type JoinRequest,

@@ -77,10 +77,10 @@ export const assignment = z.discriminatedUnion('kind', [
   }),
   /** A result is of no use after `timeoutMs`. */
   z.object({ kind: z.literal('task'), id: count, start: work, batches: work, timeoutMs: count }),
-  /** `busy`: the next round has not begun. `full`: all places are taken. `idle`: the Model is not being trained now. */
+  /** `busy`: the next round has not begun. `full`: all places are taken. `idle`: the Model is not being trained now. `unfunded`: no task could be paid. */
   z.object({
     kind: z.literal('wait'),
-    reason: z.enum(['busy', 'full', 'idle', 'unable', 'finished']),
+    reason: z.enum(['busy', 'full', 'idle', 'unable', 'unfunded', 'finished']),
     retryMs: count.max(600 * second),
   }),
 ]);

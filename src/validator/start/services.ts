@@ -134,7 +134,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     privacy: buildPrivacy(context, tasks, versions),
     backup: learning && buildBackup(context, core),
     users,
-    workers: learning && buildWorkers(context, { ...core, isDone: learning.isDone }),
+    workers: learning && (await buildWorkers(context, { ...core, isDone: learning.isDone })),
     audits,
     settlement: learning && voting && followChain(context, { ...core, learning, voting, accusations, settling }),
   };

@@ -29,5 +29,7 @@ export function refusalOf(
   if (invited === undefined) return refusals.notInvited();
   if (invited.dropped || dropped !== undefined) return refusals.dropped(dropped);
   const end = invited.notAfter * 1000;
+  // The operator renews the entry of a deposit, so its end is not final.
+  if (invited.deposit !== undefined && now >= end) return refusals.notHost();
   return now < end ? undefined : refusal('expired', `The invitation expired at ${new Date(end).toISOString()}.`);
 }

@@ -10,10 +10,12 @@ import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import { Wakeup } from '../wakeup.ts';
 import { refusals } from './admission.ts';
+import { answerPayroll } from './answer-payroll.ts';
 import { WorkerBook } from './book.ts';
 import { blockOfBase, downloadThrottle } from './downloads.ts';
 import { Host } from './host.ts';
 import { workerMetrics } from './metrics.ts';
+import { Payroll } from './payroll.ts';
 import { WorkerPort, workersAddress } from './port.ts';
 import { prepareLearner, sharedBaseOf } from './prepare.ts';
 import { WORKER_STATES, workersReportOf } from './report.ts';
@@ -26,7 +28,10 @@ export interface WorkersLinks {
 }
 
 /** Makes this validator a host for the Models with `learning.workers` that it trains. */
-export function buildWorkers(context: ValidatorContext, { tasks, bases, isDone, onNews }: WorkersLinks): Service {
+export async function buildWorkers(
+  context: ValidatorContext,
+  { tasks, bases, isDone, onNews }: WorkersLinks,
+): Promise<Service> {
   const { options, state, overlay, roster, problems, world, log } = context;
   const metrics = workerMetrics(context.metrics.registry);
   const clock: Clock = { ...systemClock, now: world.now };
@@ -37,6 +42,17 @@ export function buildWorkers(context: ValidatorContext, { tasks, bases, isDone, 
     overlay.charter?.models.filter(({ spec }) => spec.learning.workers) ?? [];
   const modelOf = (peer: string): CharterModel | undefined =>
     models().find(({ workers }) => workers?.some(({ peerId }) => peerId === peer));
+
+  const payroll = await Payroll.open(path.join(options.stateDir, 'payroll.json'), world.disk, clock, log);
+  const savePay = (): Promise<boolean> => problems.writing('payroll', () => payroll.save());
+  answerPayroll(overlay, payroll, () =>
+    models().flatMap(({ uid, workers = [] }) => {
+      const states = hosts.get(uid)?.states();
+      return workers.flatMap(({ peerId, deposit }) =>
+        deposit && (states?.get(peerId) ?? 'away') !== 'away' ? deposit.key : [],
+      );
+    }),
+  );
 
   const join = (peer: string, { release, session }: JoinRequest, disconnect: () => void): WorkerSession => {
     try {
@@ -73,6 +89,7 @@ export function buildWorkers(context: ValidatorContext, { tasks, bases, isDone, 
       isDone: () => isDone(model.uid),
       block: (cid) => blockOfBase(sharedBaseOf(bases, model.uid)?.stored.verified, cid, state.chunks),
       throttle,
+      payroll,
       onDropped() {
         unsaved.wake();
         onNews();
@@ -120,8 +137,9 @@ export function buildWorkers(context: ValidatorContext, { tasks, bases, isDone, 
         wakeup: unsaved,
         run: () => Promise.all([...hosts.values()].map(save)),
       },
+      { what: 'save the pay of workers', everyMs: 1000, run: savePay },
     ],
-    stop: () => follow([]),
+    stop: () => follow([]).then(savePay),
   };
 }
 

@@ -4,6 +4,9 @@ import type { CharterModel, CharterWorker } from '../../membership/index.ts';
 import type { Refusal, WorkerSession } from '../../overlay/index.ts';
 import { refusalOf, refusals } from './admission.ts';
 import type { DropReason, WorkerBook } from './book.ts';
+import { PaidTasks } from './paid-tasks.ts';
+import type { Payroll } from './payroll.ts';
+import { placesOf } from './places.ts';
 import { PROBATION_TASKS } from './plan.ts';
 import type { WorkerState } from './report.ts';
 import { Session, type SessionHost, type WaitReason } from './session.ts';
@@ -27,6 +30,7 @@ export interface HostOptions<L>
   /** Undefined while the model is not loaded. */
   readonly learner: () => L | undefined;
   readonly prepare: (learner: L, signal: AbortSignal) => Promise<Prepared>;
+  readonly payroll: Payroll;
   readonly isDone: () => boolean;
   readonly onDropped: () => void;
 }
@@ -37,6 +41,7 @@ export class Host<L> {
   readonly #options: HostOptions<L>;
   readonly #workers = new Map<string, Worker>();
   readonly #queue = new Set<Worker>();
+  readonly #paid: PaidTasks;
   #model: CharterModel;
   #invited: ReadonlyMap<string, CharterWorker> = new Map();
   #attempt: { readonly learner: L; readonly stop: AbortController } | undefined;
@@ -53,6 +58,13 @@ export class Host<L> {
     this.book = options.book;
     this.#options = options;
     this.#model = model;
+    this.#paid = new PaidTasks({
+      model: model.uid,
+      payroll: options.payroll,
+      depositOf: (peer) => this.#invited.get(peer)?.deposit,
+      isDropped: (peer) => this.book.of(peer).dropped !== undefined,
+      isReplaying: (task) => this.#training?.isReplaying(task) === true,
+    });
     this.follow(model);
   }
 
@@ -75,8 +87,12 @@ export class Host<L> {
       else {
         link?.close();
         this.#workers.delete(peer);
+        this.#paid.roundEnded(peer);
       }
     }
+    // A round that a pause has left open must not hold back pay.
+    if (this.#isIdle) this.#paid.roundEnded();
+    else this.#paid.credit();
     this.book.keepOnly(new Set(this.#invited.keys()));
     this.#followLearner();
     this.#releaseIfUnable();
@@ -104,7 +120,9 @@ export class Host<L> {
       waitReason: () => this.#waitReason(worker),
       moved: (kind, bytes) => metrics.bytes.inc({ model, kind }, bytes),
       malformed: () => this.#drop(peer, 'malformed'),
+      reserve: (task) => this.#paid.reserve(peer, task),
       ended: (task, outcome, result) => {
+        this.#paid.ended(task, outcome === 'accepted');
         metrics.tasks.inc({ model, outcome });
         if (outcome === 'late') book.add(peer, 'late');
         else if (result !== undefined) this.#training?.sample({ peer, task, result });
@@ -157,7 +175,7 @@ export class Host<L> {
   }
 
   #placed(): readonly Worker[] {
-    return [...this.#queue].slice(0, this.#model.spec.learning.workers?.max ?? 0);
+    return placesOf(this.#queue, this.#model);
   }
 
   /** The longest wait of the exchange loop. */
@@ -165,10 +183,14 @@ export class Host<L> {
     return 1.5 * this.#model.spec.learning.waitMilliseconds;
   }
 
+  get #isIdle(): boolean {
+    return this.#options.clock.monotonic() - this.#updatedAt > this.#maxGapMs + IDLE_MS;
+  }
+
   #waitReason(worker: Worker): WaitReason {
-    const { clock, isDone } = this.#options;
-    if (clock.monotonic() - this.#updatedAt > this.#maxGapMs + IDLE_MS) return isDone() ? 'finished' : 'idle';
+    if (this.#isIdle) return this.#options.isDone() ? 'finished' : 'idle';
     if (this.problem !== undefined) return 'unable';
+    if (this.#training && !this.#paid.affords(worker.peer, this.#training.batchSize)) return 'unfunded';
     return this.#queue.has(worker) && !this.#placed().includes(worker) ? 'full' : 'busy';
   }
 
@@ -227,6 +249,8 @@ export class Host<L> {
       model: this.#model.name,
       maxGapMs: this.#maxGapMs,
       placed: () => this.#placed(),
+      fit: (round) => this.#paid.fit(round, prepared),
+      onMerged: () => this.#paid.roundEnded(),
       isAdmitted: ({ peer }) => this.#refusalOf(peer) === undefined,
       drop: (peer, reason, details) => this.#drop(peer, reason, details),
       onError,
@@ -239,6 +263,7 @@ export class Host<L> {
     this.#attempt = undefined;
     this.#changes = Promise.allSettled([this.#changes, this.#training?.close()]);
     this.#training = undefined;
+    this.#paid.roundEnded();
     for (const { link } of this.#workers.values()) link?.reset();
   }
 }

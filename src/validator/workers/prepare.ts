@@ -52,6 +52,7 @@ export async function prepareLearner(
     bytes,
     ...(base && pin && { base: { cid: base.cid, pin } }),
   } as const;
-  const { localSteps } = spec.architecture.pretrained?.lora === undefined ? spec.learning : loraSettingsOf(spec);
-  return { learner, replayer, setup: { message, resultBytes }, stepsPerUpdate: localSteps };
+  const { localSteps, batchSize } =
+    spec.architecture.pretrained?.lora === undefined ? spec.learning : loraSettingsOf(spec);
+  return { learner, replayer, setup: { message, resultBytes }, stepsPerUpdate: localSteps, batchSize };
 }

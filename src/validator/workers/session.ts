@@ -40,6 +40,8 @@ export interface SessionHost {
   block(cid: CID): Promise<Uint8Array | undefined>;
   readonly throttle: Throttle;
   moved(kind: 'setup' | 'task' | 'result', bytes: number): void;
+  /** @returns false if the task could not be paid */
+  reserve(task: IssuedTask): boolean;
   ended(task: IssuedTask, outcome: ResultOutcome | 'lost', result?: Uint8Array): void;
   malformed(): void;
   disconnect(): void;
@@ -138,6 +140,10 @@ export class Session implements WorkerSession, WorkerLink {
   }
 
   give(task: IssuedTask): void {
+    if (!this.#host.reserve(task)) {
+      task.settle();
+      return;
+    }
     this.#task = task;
     this.#worker.givenAt = task.issuedAt;
     this.#wakeup.wake();

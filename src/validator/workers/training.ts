@@ -7,7 +7,7 @@ import { type PlannedRound, PROBATION_TASKS, planRound } from './plan.ts';
 import { type DueReplay, type Replayer, Replays } from './replays.ts';
 import { Rounds } from './rounds.ts';
 import type { Setup } from './session.ts';
-import type { Worker } from './worker.ts';
+import type { IssuedTask, Worker } from './worker.ts';
 
 const REPLAY_PROBABILITY = 0.1;
 /** An unstable task proves nothing, and shorter ones are more stable. These factors change the longest round after a replay. */
@@ -19,7 +19,10 @@ export interface Prepared {
   readonly setup: Setup;
   readonly replayer: Replayer;
   readonly stepsPerUpdate: number;
+  readonly batchSize: number;
 }
+
+type Placed = { readonly worker: Worker };
 
 export interface HostedTrainingOptions extends Prepared {
   /** The name of the Model. */
@@ -29,6 +32,10 @@ export interface HostedTrainingOptions extends Prepared {
   /** The workers that have a place, in order. */
   readonly placed: () => readonly Worker[];
   readonly isAdmitted: (worker: Worker) => boolean;
+  /** Shrinks or removes the tasks that could not be paid. */
+  readonly fit: (round: PlannedRound<Placed>) => PlannedRound<Placed>;
+  /** The results of a round were merged, and the workers of malformed ones dropped. */
+  readonly onMerged: () => void;
   readonly drop: (peer: string, reason: DropReason, details?: object) => void;
   /** Rounds or replays have failed. The caller closes the training. */
   readonly onError: (error: unknown) => void;
@@ -42,6 +49,7 @@ export interface HostedTrainingOptions extends Prepared {
 /** The rounds of one learner, and the replays that check them. */
 export class HostedTraining {
   readonly setup: Setup;
+  readonly batchSize: number;
   readonly rounds: Rounds;
   readonly #options: HostedTrainingOptions;
   readonly #replays: Replays;
@@ -52,6 +60,7 @@ export class HostedTraining {
     const { model, placed, drop, metrics } = options;
     this.#options = options;
     this.setup = options.setup;
+    this.batchSize = options.batchSize;
     this.#replays = new Replays(options.replayer, { ...options, onVerdict: (due, replay) => this.#judge(due, replay) });
     this.rounds = new Rounds({
       ...options,
@@ -62,12 +71,17 @@ export class HostedTraining {
       onMerged(isApplied, malformed) {
         metrics.rounds.inc({ model, outcome: isApplied ? 'applied' : 'discarded' });
         for (const { peer } of malformed) drop(peer, 'malformed');
+        options.onMerged();
       },
     });
   }
 
   get hasReplays(): boolean {
     return this.#replays.pending.length > 0;
+  }
+
+  isReplaying(task: IssuedTask): boolean {
+    return this.#replays.pending.some((due) => due.task === task);
   }
 
   /** Decides whether a result is replayed. That is drawn only now, when the worker can no longer change it. */
@@ -87,7 +101,7 @@ export class HostedTraining {
     return this.#replays.close();
   }
 
-  #plan(updateMs: number): PlannedRound<{ readonly worker: Worker }> | undefined {
+  #plan(updateMs: number): PlannedRound<Placed> | undefined {
     const { placed, book, stepsPerUpdate, log } = this.#options;
     const probation = this.#replays.pending.filter(({ task }) => task.isProbation);
     const candidates = placed()
@@ -99,7 +113,7 @@ export class HostedTraining {
         passed: book.of(worker.peer).passed,
         pending: probation.filter(({ peer }) => peer === worker.peer).length,
       }));
-    const planned = planRound({
+    const wanted = planRound({
       candidates,
       updateMs,
       stepsPerUpdate,
@@ -107,8 +121,9 @@ export class HostedTraining {
       replayLagMs: this.#replays.lagMs,
       probationReplays: probation.length,
     });
+    const planned = this.#options.fit(wanted);
     if (planned.tasks.length === 0) return undefined;
-    const tasks = planned.tasks.map(({ share, candidate }) => ({ share, ...candidate.speed }));
+    const tasks = planned.tasks.map(({ share, candidate }) => ({ share, ...candidate.worker.speed }));
     log.debug({ updates: planned.updates, updateMs, tasks }, 'planned a round');
     return planned;
   }

@@ -38,6 +38,8 @@ export class Worker {
   speed: Speed | undefined;
   /** When it got its last task. */
   givenAt = 0;
+  /** When it got the task that last cost it its place. */
+  demotedAt = -1;
   #missed: readonly boolean[] = [];
   #missedInARow = 0;
 
@@ -56,6 +58,7 @@ export class Worker {
     const missed = [...this.#missed, isMissed].slice(-MISSES.of);
     const keepsPlace = missed.filter(Boolean).length < MISSES.max;
     this.#missed = keepsPlace ? missed : [];
+    if (!keepsPlace) this.demotedAt = this.givenAt;
     return keepsPlace;
   }
 }

@@ -14,6 +14,7 @@ import { signWork } from '../../../../src/overlay/workers/protocol.ts';
 import { WorkerBook } from '../../../../src/validator/workers/book.ts';
 import { Host } from '../../../../src/validator/workers/host.ts';
 import { workerMetrics } from '../../../../src/validator/workers/metrics.ts';
+import { Payroll } from '../../../../src/validator/workers/payroll.ts';
 import type { Prepared } from '../../../../src/validator/workers/training.ts';
 import { VirtualTime } from '../../chunks/swarm/simulation.ts';
 import { digits } from '../flock.ts';
@@ -42,6 +43,7 @@ export interface Simulated extends Behaviour {
 
 export class Simulation {
   readonly time = new VirtualTime();
+  readonly payroll = new Payroll(async () => undefined, this.time);
   readonly host: Host<object>;
   readonly plans: RoundPlan[] = [];
   readonly merged: Uint8Array[] = [];
@@ -62,6 +64,7 @@ export class Simulation {
       name: 'host',
       self: 'host',
       book: new WorkerBook(async () => undefined),
+      payroll: this.payroll,
       learner: () => this.learner,
       prepare: async () => this.#prepare(),
       isDone: () => this.isDone,
@@ -73,6 +76,10 @@ export class Simulation {
       metrics: workerMetrics(new Registry()),
       log: pino({ level: 'silent' }),
     });
+  }
+
+  get uid(): string {
+    return this.#model.uid;
   }
 
   follow(): void {
@@ -137,6 +144,7 @@ export class Simulation {
     this.openReplayers++;
     return {
       stepsPerUpdate: 100,
+      batchSize: 1,
       setup: { message: { kind: 'setup', bytes, digest: workDigest(bytes) }, resultBytes: 1 },
       replayer: {
         replay: async ({ batches }, result) => {
