@@ -7,7 +7,7 @@ import { writeOrCheck } from './generated-file.ts';
 const MAX_CODE_BYTES = 24_576;
 const MAX_CREATION_BYTES = 40_000;
 /** Governance creates Rules and Timelock, so they need no bytecode of their own. */
-const DEPLOYED = ['Governance', 'Stakes', 'Jobs', 'Storage', 'TestToken'];
+const DEPLOYED = ['Governance', 'Stakes', 'Jobs', 'Storage', 'Workers', 'TestToken'];
 const NAMES = [...DEPLOYED, 'Rules', 'Timelock'];
 
 interface Compiled {

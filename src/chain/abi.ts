@@ -12,11 +12,12 @@ import { rulesAbi } from './compiled/rules.ts';
 import { stakesAbi } from './compiled/stakes.ts';
 import { storageAbi } from './compiled/storage.ts';
 import { testtokenAbi } from './compiled/testtoken.ts';
-import type { Address, Hex } from './types.ts';
+import { workersAbi } from './compiled/workers.ts';
+import type { Address, Hex, Spender } from './types.ts';
 
 // The ABIs are used without their literal types, which are slow to check. Schemas give decoded values their types instead.
 
-export type Contract = 'stakes' | 'jobs' | 'storage' | 'governance' | 'rules' | 'token';
+export type Contract = 'stakes' | 'jobs' | 'storage' | 'governance' | 'rules' | 'token' | 'workers';
 export type Addresses = Readonly<Record<Contract, Address>>;
 
 export const ABIS: Readonly<Record<Contract, Abi>> = {
@@ -26,7 +27,12 @@ export const ABIS: Readonly<Record<Contract, Abi>> = {
   governance: governanceAbi,
   rules: rulesAbi,
   token: testtokenAbi,
+  workers: workersAbi,
 };
+
+const isAddress = (spender: Spender): spender is Address => spender.startsWith('0x');
+export const addressOfSpender = (addresses: Addresses, spender: Spender): Address =>
+  isAddress(spender) ? spender : addresses[spender];
 
 /** The values of the contracts' enums, in their order. */
 export const ORDERS = ['HighestPrice', 'Oldest', 'LargestBudget'] as const;

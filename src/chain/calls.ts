@@ -1,7 +1,27 @@
 import { createHash } from 'node:crypto';
+import type { WorkerPlace } from '../membership/index.ts';
 import type { Evidence } from '../trust/index.ts';
 import { addressOfKey } from './keys.ts';
-import type { Address, CertifiedStatement, Hex, Holder, JobTerms, RuleChange } from './types.ts';
+import type { Address, CertifiedStatement, Hex, Holder, JobTerms, RuleChange, Spender, Statement } from './types.ts';
+
+/** A call of Workers, whose address is `contract`. `key` is a `workerKey`, and `model` a `modelDigest`. */
+export type WorkersCall = Readonly<
+  { contract: Address } & /** Here, `key` is a stake key for which the sender acts. */
+  (
+    | { do: 'offerWork'; key: Address; price: bigint; budget: bigint; place: WorkerPlace }
+    | { do: 'closeOffer'; model: Hex }
+    /** `price` must be that of the offer. `proof` is from `signEnlistment`, with the sender as owner. */
+    | { do: 'enlist'; model: Hex; price: bigint; amount: bigint; peerId: string; proof: Uint8Array }
+    /** `total` is all pay since the deposit was made. */
+    | { do: 'payWorker'; key: Address; total: bigint }
+    /** Gives notice, as owner or employer. */
+    | { do: 'releaseWorker'; key: Address }
+    | { do: 'withdrawWorker'; key: Address }
+    /** Sends the withdrawn deposits of the sender. */
+    | { do: 'payOutWorker'; to: Address }
+    | { do: 'slashWorker'; key: Address; statement: Statement }
+  )
+>;
 
 /** A call of a contract. `job` is the id of a job, and `key` the address of a stake key. */
 export type Call = Readonly<
@@ -32,7 +52,7 @@ export type Call = Readonly<
   /** `funds` are budget and fee together. `salt` is any 32 bytes that the buyer has not used; `maxFee` is in basis points. */
   | { do: 'submit'; salt: Hex; terms: JobTerms; maxFee: number; funds: bigint; peerId: string; spec: Uint8Array }
   | { do: 'cancel'; job: number }
-  | { do: 'approve'; contract: Holder; amount: bigint }
+  | { do: 'approve'; contract: Spender; amount: bigint }
   /** Only the test token has it. */
   | { do: 'mint'; to: Address; amount: bigint }
   | { do: 'offer'; job: number; holders: number; periods: number; funds: bigint }
@@ -46,7 +66,11 @@ export type Call = Readonly<
   | { do: 'vote'; proposal: bigint; support: 'for' | 'against' | 'abstain' }
   | { do: 'queue'; proposal: bigint }
   | { do: 'execute'; proposal: bigint }
+  | WorkersCall
 >;
+
+export const isWorkersCall = (call: Call): call is WorkersCall =>
+  call.do !== 'approve' && 'contract' in call && call.contract.startsWith('0x');
 
 /** Names the purpose of a call, such as `collect/3/0x…`. Two calls with one name are never under way together. */
 export function callId(call: Call): string {
@@ -78,6 +102,14 @@ function subjectOf(call: Call): readonly (string | number | bigint)[] {
       return [call.contract, call.amount];
     case 'mint':
       return [call.to.toLowerCase(), call.amount];
+    case 'offerWork':
+      return [call.place.modelUid];
+    case 'closeOffer':
+      return [call.model];
+    case 'enlist':
+      return [call.peerId];
+    case 'payWorker':
+      return [call.key.toLowerCase(), call.total];
     default:
       return [
         ...('proposal' in call ? [call.proposal] : []),

@@ -17,6 +17,7 @@ import type {
   Statement,
   TimelockControl,
 } from './types.ts';
+import type { WorkersView } from './workers.ts';
 
 export interface ReadOptions {
   /** The default is `finalized`. */
@@ -31,6 +32,16 @@ export interface ViewOptions extends ReadOptions {
   readonly jobs?: readonly number[] | undefined;
   /** Further accounts for `owed`. */
   readonly accounts?: readonly Address[] | undefined;
+}
+
+/** Which deposits of workers are read. */
+export interface WorkersOptions extends ReadOptions {
+  /** The active ones for these `modelDigest`s. */
+  readonly models?: readonly Hex[] | undefined;
+  /** These, in any state. */
+  readonly keys?: readonly Address[] | undefined;
+  /** The active and leaving ones of this account. */
+  readonly owner?: Address | undefined;
 }
 
 export interface JobOptions extends ReadOptions {
@@ -59,6 +70,8 @@ export interface Chain {
   jobWithSalt(buyer: Address, salt: Hex): Promise<number | undefined>;
   /** Checks that the transactions of a file created these contracts from our bytecode. @returns the founders */
   verify(file: DeploymentFile): Promise<readonly Member[]>;
+  /** Throws with the reason `WrongContracts` if the contract is no Workers of this deployment. */
+  workers(contract: Address, options?: WorkersOptions): Promise<WorkersView>;
   /** What governance can spend, at the latest block. */
   fees(): Promise<bigint>;
   /** At the latest block. Only in 0.3.0 can there be anything to find. */
@@ -185,14 +198,19 @@ export interface DeployOptions extends AccountOptions {
   readonly founders: readonly Member[];
 }
 
+export interface DeployWorkersOptions extends AccountOptions, Pick<DeployOptions, 'record'> {
+  readonly stakes: Address;
+}
+
 /** What can be known before a deployment. */
 export interface ChainFacts {
   readonly chainId: number;
   readonly token: ChainView['token'];
   /** Of the account, in wei. */
   readonly balance: bigint;
-  /** An upper estimate for the four contracts, in wei. */
+  /** An upper estimate for all contracts, and for Workers alone, in wei. */
   readonly deploymentFee: bigint;
+  readonly workersFee: bigint;
 }
 
 export interface Encodings {

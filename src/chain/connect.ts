@@ -8,6 +8,7 @@ import { readSetup } from './read/setup.ts';
 import { readUnspent } from './read/spending.ts';
 import { readTimelockControl } from './read/timelock.ts';
 import { Views } from './read/views.ts';
+import { readWorkers } from './read/workers.ts';
 import { hexNumber, quantity } from './rpc/blocks.ts';
 import { Endpoint } from './rpc/endpoint.ts';
 import { contentOf } from './send/requests.ts';
@@ -29,6 +30,7 @@ export async function connectChain(options: ConnectOptions): Promise<Chain> {
     deployment: setup.deployment,
     view: (how = {}) => views.view(how),
     job: (id, how = {}) => views.job(id, how),
+    workers: async (contract, how = {}) => readWorkers((await views.reader(how)).withWorkers(contract), setup, how),
 
     async probe() {
       await probeChain(endpoint.open(), setup);

@@ -1,10 +1,11 @@
 import { ABIS, encodeValues } from './abi.ts';
-import type { AccountOptions, ChainFacts, DeployOptions } from './chain.ts';
+import type { AccountOptions, ChainFacts, DeployOptions, DeployWorkersOptions } from './chain.ts';
 import { governanceBytecode } from './compiled/governance.ts';
 import { jobsBytecode } from './compiled/jobs.ts';
 import { stakesBytecode } from './compiled/stakes.ts';
 import { storageBytecode } from './compiled/storage.ts';
 import { testtokenBytecode } from './compiled/testtoken.ts';
+import { workersBytecode } from './compiled/workers.ts';
 import { ChainError } from './errors.ts';
 import { addressOfAccount } from './keys.ts';
 import { probeChain } from './probe.ts';
@@ -14,7 +15,7 @@ import { amount } from './read/records.ts';
 import { ifMissing, readToken } from './read/setup.ts';
 import { blockAt, count, quantity } from './rpc/blocks.ts';
 import { Endpoint, type Rpc } from './rpc/endpoint.ts';
-import { addressSchema } from './schemas.ts';
+import { addressSchema, hashSchema } from './schemas.ts';
 import {
   broadcast,
   DEFAULT_CEILING,
@@ -27,10 +28,11 @@ import {
   withMargin,
 } from './send/transactions.ts';
 import { waitFor } from './send/wait-for.ts';
-import type { Address, DeploymentFile, Hex } from './types.ts';
+import type { Address, DeploymentFile, Hex, WorkersDeployment } from './types.ts';
 
-/** An upper estimate for the four contracts, and for each founder. */
+/** An upper estimate for the first four contracts, for Workers, and for each founder. */
 const DEPLOYMENT_GAS = 20_000_000n;
+const WORKERS_GAS = 3_500_000n;
 const FOUNDER_GAS = 30_000n;
 
 export const BYTECODES = {
@@ -38,6 +40,7 @@ export const BYTECODES = {
   stakes: stakesBytecode,
   jobs: jobsBytecode,
   storage: storageBytecode,
+  workers: workersBytecode,
   token: testtokenBytecode,
 } as const;
 
@@ -86,13 +89,17 @@ async function creator(options: AccountOptions & Pick<DeployOptions, 'record'>) 
     transactions.push(hash);
     return createdBy(from, nonce);
   };
-  return { rpc, from, chainId, first, transactions, create };
+  const createWorkers = async (stakes: Address): Promise<WorkersDeployment> => ({
+    contract: await create('workers', stakes),
+    transaction: hashSchema.parse(transactions.at(-1)),
+  });
+  return { rpc, from, chainId, first, transactions, create, createWorkers };
 }
 
 /** A reader of a single contract. */
 async function readerOf(rpc: Rpc, address: Address): Promise<Reader> {
   const all = { stakes: address, jobs: address, storage: address, governance: address, rules: address, token: address };
-  return new Reader(rpc, all, await blockAt(rpc, 'latest'));
+  return new Reader(rpc, { ...all, workers: address }, await blockAt(rpc, 'latest'));
 }
 
 async function factsOf(rpc: Rpc, from: Address, address: Address, founders: number): Promise<ChainFacts> {
@@ -106,8 +113,9 @@ async function factsOf(rpc: Rpc, from: Address, address: Address, founders: numb
   ]);
   if (held === undefined)
     throw new ChainError('WrongContracts', `chain ${chainId} has no ERC-20 token at ${address}; check the address`);
-  const gas = DEPLOYMENT_GAS + FOUNDER_GAS * BigInt(founders);
-  return { chainId, token, balance, deploymentFee: gas * (reader.block.baseFee + tip) };
+  const gas = DEPLOYMENT_GAS + WORKERS_GAS + FOUNDER_GAS * BigInt(founders);
+  const price = reader.block.baseFee + tip;
+  return { chainId, token, balance, deploymentFee: gas * price, workersFee: WORKERS_GAS * price };
 }
 
 export const inspectChain = (options: AccountOptions & { token: Address }): Promise<ChainFacts> =>
@@ -133,7 +141,7 @@ export async function deployContracts(options: DeployOptions): Promise<Deploymen
   const problem = problemOf(options);
   if (problem !== undefined)
     throw new ChainError('Reverted', `the contracts cannot be deployed: ${problem}`, 'BadSetup');
-  const { rpc, from, chainId, first, transactions, create } = await creator(options);
+  const { rpc, from, chainId, first, transactions, create, createWorkers } = await creator(options);
   const { balance, deploymentFee, ...facts } = await factsOf(rpc, from, token, founders.length);
   await probeChain(rpc, { periodSeconds, token: facts.token });
   if (options.record?.progress === undefined && balance < deploymentFee) throw noGas(from, balance, deploymentFee);
@@ -142,8 +150,12 @@ export async function deployContracts(options: DeployOptions): Promise<Deploymen
   const stakes = await create('stakes', token, rules, network, unit, founders, options.hasFixedDeposits ?? false);
   const jobs = await create('jobs', stakes);
   const storage = await create('storage', jobs);
-  return { v: 1, chainId, contracts: { stakes, jobs, storage, governance }, network, endpoints: [], transactions };
+  const market = { chainId, contracts: { stakes, jobs, storage, governance }, network, endpoints: [] };
+  return { v: 1, ...market, transactions: [...transactions], workers: await createWorkers(stakes) };
 }
+
+export const deployWorkers = async (options: DeployWorkersOptions): Promise<WorkersDeployment> =>
+  (await creator(options)).createWorkers(options.stakes);
 
 export const deployTestToken = async (options: AccountOptions): Promise<Address> =>
   (await creator(options)).create('token');

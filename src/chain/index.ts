@@ -13,3 +13,4 @@ export * from './limits.ts';
 export * from './load.ts';
 export * from './schemas.ts';
 export type * from './types.ts';
+export * from './workers.ts';

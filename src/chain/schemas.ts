@@ -23,4 +23,5 @@ export const deploymentFileSchema: z.ZodType<DeploymentFile> = z.object({
   network: z.string().min(1).max(128),
   endpoints: z.array(z.string().max(512)).max(256),
   transactions: z.array(hashSchema).max(16),
+  workers: z.object({ contract: addressSchema, transaction: hashSchema }).optional(),
 });

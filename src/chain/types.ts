@@ -20,10 +20,20 @@ export interface DeploymentFile extends Deployment {
   readonly endpoints: readonly string[];
   /** The transactions that created Governance, Stakes, Jobs and Storage. */
   readonly transactions: readonly Hex[];
+  /** Files of 0.3.0 lack it. */
+  readonly workers?: WorkersDeployment | undefined;
+}
+
+/** The contract Workers, and the transaction that created it. */
+export interface WorkersDeployment {
+  readonly contract: Address;
+  readonly transaction: Hex;
 }
 
 /** The contracts that hold tokens. */
 export type Holder = 'stakes' | 'jobs' | 'storage';
+/** A contract that may take tokens. Workers is named by its address, since a deployment can get it later. */
+export type Spender = Holder | Address;
 export type JobOrder = 'HighestPrice' | 'Oldest' | 'LargestBudget';
 
 /** `first` and `verdict` are in basis points. */

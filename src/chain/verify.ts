@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { ABIS, decodeValues } from './abi.ts';
+import { workersBytecode } from './compiled/workers.ts';
 import { ChainError } from './errors.ts';
 import { creationInput } from './read/creations.ts';
 import type { Reader } from './read/reader.ts';
@@ -33,6 +34,11 @@ export async function verifyDeployment(
     return given;
   };
   const [, stakes = '0x'] = await Promise.all(ORDER.map((name, at) => argumentsOf(name, file.transactions[at])));
+  if (file.workers !== undefined) {
+    const input = await creationInput(reader.withWorkers(file.workers.contract), 'workers', file.workers.transaction);
+    if (input !== `${workersBytecode}${reader.addresses.stakes.slice(2).padStart(64, '0')}`)
+      throw wrong('its contract for workers has other code than this release of murmur, or belongs to another market');
+  }
   const inputs = ABIS.stakes.find((it) => it.type === 'constructor')?.inputs ?? [];
   try {
     // Up to the founders, all releases have the same arguments.

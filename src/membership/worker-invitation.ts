@@ -49,6 +49,10 @@ const fields = z.object({
   identity: z.base64().transform((text) => new Uint8Array(Buffer.from(text, 'base64'))),
 });
 
+/** The public part of an invitation: which Model, and where its host is. An offer of work has it too. */
+export type WorkerPlace = Omit<WorkerInvitation, 'name' | 'until' | 'identity'>;
+export const workerPlaceSchema: z.ZodType<WorkerPlace> = fields.omit({ name: true, until: true, identity: true });
+
 /** The text of the file. It is secret. */
 export function workerInvitationText({ identity, ...plain }: WorkerInvitation): string {
   const json = { apiVersion: VERSION, kind: KIND, ...plain, identity: Buffer.from(identity).toString('base64') };

@@ -11,7 +11,7 @@ import * as record from './records.ts';
 
 const MAX_LOG_REQUESTS = 5000;
 
-type Deployed = keyof Deployment['contracts'];
+type Deployed = keyof Deployment['contracts'] | 'workers';
 
 const transactionSchema = z
   .object({

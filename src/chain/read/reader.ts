@@ -1,16 +1,17 @@
 import { z } from 'zod';
 import { type Addresses, type Contract, decodeEvent, decodeResult, encodeCall, eventTopic } from '../abi.ts';
+import { lowerCase } from '../deployment.ts';
 import { batched, chunksOf } from '../rpc/batches.ts';
 import { type Block, bytes, type Filter, hexNumber, logsIn, topicOf } from '../rpc/blocks.ts';
 import type { Rpc } from '../rpc/endpoint.ts';
-import type { Hex } from '../types.ts';
+import type { Address, Hex } from '../types.ts';
 
 /** So many views stay far below the gas that endpoints allow for a call. */
 const VIEWS_PER_CALL = 100;
 const CALLS_AT_ONCE = 20;
 
 /**
- * Reads the contracts at one block. Views of Stakes, Jobs and Storage that are asked for together are joined by the `multicall` that each of
+ * Reads the contracts at one block. Views of Stakes, Jobs, Storage and Workers that are asked for together are joined by the `multicall` that each of
  * them has, since endpoints count every request of a batch.
  */
 export class Reader {
@@ -18,13 +19,14 @@ export class Reader {
   readonly addresses: Addresses;
   readonly block: Block;
   readonly #joined: Partial<Record<Contract, (data: Hex) => Promise<Hex>>> = {};
+  readonly #withWorkers = new Map<Address, Reader>();
   #isClosed = false;
 
   constructor(rpc: Rpc, addresses: Addresses, block: Block) {
     this.rpc = rpc;
     this.addresses = addresses;
     this.block = block;
-    for (const contract of ['stakes', 'jobs', 'storage'] as const)
+    for (const contract of ['stakes', 'jobs', 'storage', 'workers'] as const)
       this.#joined[contract] = batched<Hex, Hex>(
         () => VIEWS_PER_CALL * CALLS_AT_ONCE,
         async (all) =>
@@ -35,6 +37,14 @@ export class Reader {
   async read<T>(contract: Contract, name: string, args: readonly unknown[], schema: z.ZodType<T>): Promise<T> {
     const data = encodeCall(contract, name, args);
     return this.#decode(contract, name, await (this.#joined[contract]?.(data) ?? this.#call(contract, data)), schema);
+  }
+
+  /** A reader of the same block that knows the address of Workers. It is shared, so that its views are joined too. */
+  withWorkers(contract: Address): Reader {
+    const workers = lowerCase(contract);
+    const reader = this.#withWorkers.get(workers) ?? new Reader(this.rpc, { ...this.addresses, workers }, this.block);
+    this.#withWorkers.set(workers, reader);
+    return reader;
   }
 
   /** Makes the reads fail that are still under way. */

@@ -22,6 +22,7 @@ export interface Setup
     'network' | 'contractsRelease' | 'genesis' | 'periodSeconds' | 'unit' | 'hasFixedDeposits' | 'token'
   > {
   readonly deployment: Deployment;
+  /** That of Workers is zero: see `Reader.withWorkers`. */
   readonly addresses: Addresses;
   /** The block that created the last contract. */
   readonly deployedIn: number;
@@ -69,7 +70,11 @@ export async function readSetup(rpc: Rpc, given: Deployment): Promise<Setup> {
         throw wrong(`chain ${chainId} has no contract at ${address}, the address of ${name}`);
     }),
   );
-  const reader = new Reader(rpc, { ...contracts, rules: ZERO_ADDRESS, token: ZERO_ADDRESS }, block);
+  const reader = new Reader(
+    rpc,
+    { ...contracts, rules: ZERO_ADDRESS, token: ZERO_ADDRESS, workers: ZERO_ADDRESS },
+    block,
+  );
   const read = async <T>(contract: Contract, name: string, schema: z.ZodType<T>): Promise<T> => {
     const value = await reader.read(contract, name, [], schema).catch(ifMissing(undefined));
     if (value === undefined) throw wrong(`the contract at ${reader.addresses[contract]} is not that of ${contract}`);
@@ -99,7 +104,7 @@ export async function readSetup(rpc: Rpc, given: Deployment): Promise<Setup> {
   const contractsRelease = RELEASES.get(version);
   if (contractsRelease === undefined)
     throw new ChainError('WrongContracts', 'the contracts are of an unknown release; upgrade murmur');
-  const addresses = { ...contracts, rules, token };
+  const addresses = { ...contracts, rules, token, workers: ZERO_ADDRESS };
   const [facts, hasFixedDeposits] = await Promise.all([
     readToken(new Reader(rpc, addresses, block)),
     contractsRelease !== '0.3.0' && read('stakes', 'hasFixedDeposits', z.boolean()),

@@ -1,13 +1,16 @@
-import type { Call } from '../calls.ts';
+import { addressOfSpender } from '../abi.ts';
+import { type Call, isWorkersCall } from '../calls.ts';
 import { addressOfKey } from '../keys.ts';
 import { readPays } from '../read/job.ts';
 import type { Reader } from '../read/reader.ts';
 import * as record from '../read/records.ts';
 import { periodAt, type Setup } from '../read/setup.ts';
 import type { Address } from '../types.ts';
+import { isWorkersCallDone } from './worker-requests.ts';
 
 /** Whether a call would change nothing. The contracts accept most such calls, and each would cost gas. */
 export async function isDone(reader: Reader, setup: Setup, from: Address, call: Call): Promise<boolean> {
+  if (isWorkersCall(call)) return isWorkersCallDone(reader.withWorkers(call.contract), from, call);
   const depositOf = (key: Address) => reader.read('stakes', 'depositOf', [key], record.deposit);
   const jobOf = (id: number) => reader.read('jobs', 'jobOf', [id], record.job);
   const bondOf = (id: number, key: Address) => reader.read('jobs', 'bondOf', [id, key], record.bond);
@@ -46,10 +49,10 @@ export async function isDone(reader: Reader, setup: Setup, from: Address, call: 
       const { end } = await jobOf(call.job);
       return end !== 0 && end <= periodAt(setup, reader.block.time) + 1;
     }
-    case 'approve':
-      return (
-        (await reader.read('token', 'allowance', [from, setup.addresses[call.contract]], record.amount)) === call.amount
-      );
+    case 'approve': {
+      const spender = addressOfSpender(setup.addresses, call.contract);
+      return (await reader.read('token', 'allowance', [from, spender], record.amount)) === call.amount;
+    }
     case 'reclaim':
       return (await reader.read('storage', 'offerOf', [call.job], record.offer)).vacant === 0;
     case 'hold':

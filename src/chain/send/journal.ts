@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { jsonIfValid } from '../../codec/index.ts';
-import { hashSchema } from '../schemas.ts';
+import { addressSchema, hashSchema } from '../schemas.ts';
 
 const amount = z
   .string()
@@ -23,7 +23,7 @@ const entrySchema = z.object({
   /** When its fees were chosen: wall clock in ms, and the latest block. */
   sentAt: z.number(),
   sentIn: z.number(),
-  spends: z.object({ contract: z.enum(['stakes', 'jobs', 'storage']), amount }).optional(),
+  spends: z.object({ contract: z.enum(['stakes', 'jobs', 'storage']).or(addressSchema), amount }).optional(),
 });
 export type Entry = Readonly<z.infer<typeof entrySchema>>;
 

@@ -1,5 +1,6 @@
-import { BASES, type Contract, encodeCall } from '../abi.ts';
-import type { Call } from '../calls.ts';
+import { addressOfSpender, BASES, type Contract, encodeCall } from '../abi.ts';
+import { type Call, isWorkersCall } from '../calls.ts';
+import { lowerCase } from '../deployment.ts';
 import { certificateValue, compactSignature, evidenceValue, payProof, payTree, statementValue } from '../encodings.ts';
 import { ChainError } from '../errors.ts';
 import { addressOfKey, depositDigest, toHex } from '../keys.ts';
@@ -13,19 +14,25 @@ import { payOutFees, transferCall } from '../read/spending.ts';
 import { bytes, hexNumber } from '../rpc/blocks.ts';
 import { Refusal } from '../rpc/endpoint.ts';
 import { addressSchema } from '../schemas.ts';
-import type { Address, Hex, Holder } from '../types.ts';
+import type { Address, Hex, Holder, Spender } from '../types.ts';
 import { refused, revertOf } from './reverts.ts';
+import { encodeWorkersCall } from './worker-requests.ts';
 
 /** A call as the chain takes it. */
 export interface Request {
   readonly to: Address;
   readonly data: Hex;
   /** The tokens that it takes from the sender. */
-  readonly spends?: { readonly contract: Holder; readonly amount: bigint };
+  readonly spends?: { readonly contract: Spender; readonly amount: bigint };
 }
 
 /** Encodes a call, and reads what it needs from the chain. */
 export async function requestOf(reader: Reader, setup: Setup, from: Address, call: Call): Promise<Request> {
+  if (isWorkersCall(call)) {
+    const contract = lowerCase(call.contract);
+    const { data, amount } = await encodeWorkersCall(reader.withWorkers(contract), call);
+    return { to: contract, data, ...(amount > 0n ? { spends: { contract, amount } } : {}) };
+  }
   const { addresses, deployment } = setup;
   const to = (contract: Contract, ...args: readonly unknown[]): Request => ({
     to: addresses[contract],
@@ -83,7 +90,7 @@ export async function requestOf(reader: Reader, setup: Setup, from: Address, cal
       return paying('jobs', call.funds, call.salt, terms, call.funds, call.peerId, toHex(call.spec));
     }
     case 'approve':
-      return to('token', addresses[call.contract], call.amount);
+      return to('token', addressOfSpender(addresses, call.contract), call.amount);
     case 'mint':
       return to('token', call.to, call.amount);
     case 'offer':

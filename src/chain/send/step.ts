@@ -2,7 +2,7 @@ import { type Call, callId } from '../calls.ts';
 import type { Outcome } from '../chain.ts';
 import type { ChainError } from '../errors.ts';
 import { chunksOf, range } from '../rpc/batches.ts';
-import type { Holder } from '../types.ts';
+import type { Spender } from '../types.ts';
 import type { AccountState } from './account.ts';
 import type { Entry } from './journal.ts';
 import type { Request } from './requests.ts';
@@ -75,7 +75,7 @@ export class Step {
 
   /** Starts calls in their order, as far as nonces, gas and tokens go. */
   async start(calls: readonly Call[], evenIfDone: boolean): Promise<void> {
-    const unapproved = new Map<Holder, { amount: bigint; ids: string[] }>();
+    const unapproved = new Map<Spender, { amount: bigint; ids: string[] }>();
     for (const some of chunksOf(calls, MAX_UNMINED)) {
       if (!this.#hasRoom()) break;
       const tried = some.map(async (call) => ({ call, trial: await tryCall(this.#in, call, evenIfDone) }));
@@ -145,7 +145,7 @@ export class Step {
   }
 
   /** Approves what the waiting calls need, and no more. */
-  async #approve(contract: Holder, amount: bigint): Promise<ChainError | undefined> {
+  async #approve(contract: Spender, amount: bigint): Promise<ChainError | undefined> {
     const call = { do: 'approve', contract, amount } as const;
     const last = [...this.entries.values()]
       .filter((it) => it.spends?.contract === contract || it.id.startsWith(`approve/${contract}/`))

@@ -1,4 +1,5 @@
 import { errorMessage } from '../../base/index.ts';
+import { addressOfSpender } from '../abi.ts';
 import { formatAmount } from '../amounts.ts';
 import type { Call } from '../calls.ts';
 import { ChainError } from '../errors.ts';
@@ -6,7 +7,7 @@ import type { Reader } from '../read/reader.ts';
 import * as record from '../read/records.ts';
 import { ifMissing, type Setup } from '../read/setup.ts';
 import { Refusal } from '../rpc/endpoint.ts';
-import type { Address, Holder } from '../types.ts';
+import type { Address, Spender } from '../types.ts';
 import { isDone } from './is-done.ts';
 import { type Request, requestOf } from './requests.ts';
 import { mayBeToken } from './reverts.ts';
@@ -27,9 +28,9 @@ export interface TrialContext {
 }
 
 /** A token without allowances limits nothing. */
-export const readAllowance = (reader: Reader, from: Address, contract: Holder): Promise<bigint> =>
+export const readAllowance = (reader: Reader, from: Address, contract: Spender): Promise<bigint> =>
   reader
-    .read('token', 'allowance', [from, reader.addresses[contract]], record.amount)
+    .read('token', 'allowance', [from, addressOfSpender(reader.addresses, contract)], record.amount)
     .catch(ifMissing(2n ** 256n - 1n));
 
 async function tryRequest({ reader, setup, from }: TrialContext, what: string, request: Request): Promise<Trial> {

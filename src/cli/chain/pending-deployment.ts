@@ -13,7 +13,7 @@ const recordSchema = z.object({
   /** Digest of all that must be the same to go on. */
   settings: z.string(),
   network: z.string(),
-  progress: z.object({ nonce: z.int().min(0), hashes: z.array(z.array(hashSchema)).max(4) }),
+  progress: z.object({ nonce: z.int().min(0), hashes: z.array(z.array(hashSchema)).max(5) }),
 });
 
 export interface PendingDeployment {

@@ -77,7 +77,7 @@ export async function chainDeploy(flags: DeployFlags, io: Io): Promise<void> {
     ];
     await agree({ title, rows, warnings }, flags.yes, io);
     const record = { progress: pending.progress, save: pending.saver(network) };
-    const made = await inTime(4 * flags.timeout, io, (signal) =>
+    const made = await inTime(5 * flags.timeout, io, (signal) =>
       deployContracts({ rpc, account, network, signal, record, ...settings }),
     );
     const whole = { ...made, endpoints: founding.endpoints };
