@@ -65,7 +65,7 @@ export function parseWorkerInvitation(text: string): WorkerInvitation {
   if (json.kind === 'Invitation')
     throw new WorkerInvitationError('This invitation is for a user. Ask for one of murmur worker invite.');
   if (json.kind !== KIND)
-    throw new WorkerInvitationError('This is not an invitation. Use the whole file that murmur worker invite wrote.');
+    throw new WorkerInvitationError('This is not an invitation. Use the whole file of murmur worker invite or enlist.');
   if (json.apiVersion !== VERSION)
     throw new WorkerInvitationError('This invitation is of another release. Install the release that the fleet runs.');
   const { data, error } = fields.safeParse(json);

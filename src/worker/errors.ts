@@ -14,7 +14,13 @@ export class TaskError extends WorkerError {
   override readonly name = 'TaskError';
 }
 
+/** When thrown, an enlisted worker has no more work, usually because training has ended. */
+export class OfferClosedError extends WorkerError {
+  override readonly name = 'OfferClosedError';
+}
+
 export const TELL_OWNER = "Send this message to the Model's owner.";
+export const LEAVE = 'To get the deposit back, run murmur worker leave.';
 
 /** Bytes as a value for --memory or --disk, rounded up. */
 export const mebibytes = (bytes: number): string => `${Math.ceil(bytes / 2 ** 20)}Mi`;

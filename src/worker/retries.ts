@@ -5,7 +5,7 @@ import { ModelError } from '../data/index.ts';
 import { shown } from '../joint/index.ts';
 import { RequestError, type WorkerRefusal } from '../overlay/index.ts';
 import { PretrainedError } from '../pretrained/index.ts';
-import { TaskError, TELL_OWNER, WorkerError } from './errors.ts';
+import { LEAVE, TaskError, TELL_OWNER, WorkerError } from './errors.ts';
 
 const second = 1000;
 /** In a row, without a result between them. */
@@ -50,6 +50,26 @@ const RULES: Readonly<Record<Exclude<WorkerRefusal, 'not-host'> | 'unknown-host'
   },
 };
 
+const endless = (message: string): Rule => ({
+  message: () => message,
+  fix: LEAVE,
+  patienceMs: Number.POSITIVE_INFINITY,
+});
+
+/** The chain says when an enlistment is over. A host refuses too while its operator is away, or has not read the deposit. */
+const ENLISTED_RULES: typeof RULES = {
+  expired: endless("The host's operator has not renewed the admission."),
+  'not-invited': endless('The host does not admit this worker now.'),
+  'unknown-host': endless('The peer at the address is not a validator that the offer names.'),
+  dropped: { ...RULES.dropped, fix: `If you have used a GPU, test it with murmur check-gpu. ${LEAVE}` },
+  release: { ...RULES.release, fix: 'Run the release of the host. The deposit and the cache stay valid.' },
+  duplicate: {
+    ...RULES.duplicate,
+    message: () => 'Another worker is running with this file.',
+    fix: 'Stop it, or enlist once for each worker. If it is not yours, run murmur worker leave at once.',
+  },
+};
+
 export interface Retry {
   readonly message: string;
   /** Whether to try the next address. A copied invitation must not look for a host that has not seen the original. */
@@ -59,7 +79,12 @@ export interface Retry {
 export class Retries {
   /** The lasting refusal of each address. */
   readonly #refusals = new Map<string, { readonly code: string; readonly since: number }>();
+  readonly #rules: typeof RULES;
   #failedTasks = 0;
+
+  constructor(isEnlisted: boolean) {
+    this.#rules = isEnlisted ? ENLISTED_RULES : RULES;
+  }
 
   onConnected(): void {
     this.#refusals.clear();
@@ -86,9 +111,10 @@ export class Retries {
       const what = error.kind === 'refused' ? `The host at ${address} refuses` : `No connection to ${address}`;
       return { message: `${what}: ${detail.replace(/\.$/, '')}. Trying again.`, moves: true };
     }
-    const { message, fix, patienceMs } = RULES[code as keyof typeof RULES];
+    const { message, fix, patienceMs } = this.#rules[code as keyof typeof RULES];
     if (now - since >= patienceMs) throw new WorkerError(message(detail), fix);
-    return { message: `${message(detail)} Trying again for ${patienceMs / second} s.`, moves: code !== 'duplicate' };
+    const limit = Number.isFinite(patienceMs) ? ` for ${patienceMs / second} s` : '';
+    return { message: `${message(detail)} Trying again${limit}.`, moves: code !== 'duplicate' };
   }
 }
 

@@ -10,18 +10,18 @@ import type { WorkerOptions } from './types.ts';
 const BACKOFF = { baseMs: 500, maxMs: 15_000, resetAfterMs: 60_000 } as const;
 
 /**
- * Works until the signal is aborted or training has finished. It dials only the addresses of the invitation, each in turn.
+ * Works until the signal is aborted or training has finished. It dials only the addresses of the invitation or the offer, each in turn.
  *
  * Guarantees: no outage ends it before the invitation expires, and its child process has ended when it settles.
  * @throws WorkerError
  */
 export async function runWorker(options: WorkerOptions): Promise<void> {
   const { invitation, release, clock, random, signal, onEvent, connect = connectToHost } = options;
-  const { identity, hosts, addresses, until } = invitation;
+  const { identity, until } = invitation;
   // It is not stored: a copied disk, or a second start on this machine, would take turns with this process for ever.
   const session = randomUUID();
   const backoff = new Backoff({ clock, random, ...BACKOFF });
-  const retries = new Retries();
+  const retries = new Retries(options.offered !== undefined);
   await using loop = new TaskLoop(options, () => {
     retries.onResult();
     backoff.forget();
@@ -29,6 +29,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   for (let index = 0; !signal.aborted; ) {
     if (until.getTime() <= clock.now())
       throw new WorkerError(`The invitation expired at ${until.toISOString()}.`, ASK_AGAIN);
+    const { hosts, addresses } = options.offered?.() ?? invitation;
     const address = addresses[index % addresses.length] ?? '';
     const attempt = deadline(clock, [signal]);
     try {

@@ -1,6 +1,6 @@
 import type { Clock, Random } from '../base/index.ts';
 import type { BaseModel, WorkerTask } from '../learning/index.ts';
-import type { WorkerInvitation } from '../membership/index.ts';
+import type { WorkerInvitation, WorkerPlace } from '../membership/index.ts';
 import type { connectToHost, ResultOutcome } from '../overlay/index.ts';
 
 export interface WorkerLimits {
@@ -41,6 +41,8 @@ export interface TaskProcess {
 
 export interface WorkerOptions {
   readonly invitation: WorkerInvitation;
+  /** For an enlisted worker: the addresses and hosts that its offer names now. */
+  readonly offered?: () => WorkerPlace;
   /** Such as `0.4.0`. */
   readonly release: string;
   /** For cached bases. Workers may share it. */

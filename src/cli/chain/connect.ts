@@ -35,7 +35,22 @@ export async function withChain<T>(
   io: Io,
   act: (connected: ConnectedChain) => Promise<T>,
 ): Promise<T> {
-  const found = await findDeployment(flags, io);
+  return connectTo(await findDeployment(flags, io), io, act);
+}
+
+/** Like {@link withChain}, for a deployment that another kind of file names. */
+export async function withDeployment<T>(
+  { chainId, contracts }: Deployment,
+  flags: ChainFlags,
+  io: Io,
+  act: (connected: ConnectedChain) => Promise<T>,
+): Promise<T> {
+  return connectTo({ deployment: { chainId, contracts }, rpc: neededRpc(flags, io), where: '' }, io, act);
+}
+
+type Found = Omit<ConnectedChain, 'chain' | 'host'>;
+
+function connectTo<T>(found: Found, io: Io, act: (connected: ConnectedChain) => Promise<T>): Promise<T> {
   const host = hostOf(found.rpc);
   return explained(host, async () => {
     let hasWarned = false;
@@ -49,7 +64,7 @@ export async function withChain<T>(
   });
 }
 
-async function findDeployment(flags: ChainFlags, io: Io): Promise<Omit<ConnectedChain, 'chain' | 'host'>> {
+async function findDeployment(flags: ChainFlags, io: Io): Promise<Found> {
   if (flags.chain !== undefined) {
     const file = await readDeployment(flags.chain, io);
     const deployment = { chainId: file.chainId, contracts: file.contracts };

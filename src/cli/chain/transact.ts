@@ -1,5 +1,5 @@
 /** Shows what transactions will do, asks, and sends them. */
-import type { Call, Deployment, Receipt } from '../../chain/index.ts';
+import type { Address, Call, Deployment, Receipt } from '../../chain/index.ts';
 import { failed, timedOut } from '../../client/errors.ts';
 import { duration } from '../../client/numbers.ts';
 import { printable } from '../../joint/index.ts';
@@ -21,9 +21,11 @@ export interface Review {
 }
 
 export interface Plan extends Review {
-  readonly contract: keyof Deployment['contracts'];
+  readonly contract: keyof Deployment['contracts'] | { readonly workers: Address };
   /** They are sent one after the other. */
   readonly calls: readonly Call[];
+  /** Runs once the user has agreed. If it throws, nothing is sent. */
+  readonly beforeSending?: () => Promise<void>;
 }
 
 export interface Sending {
@@ -49,21 +51,27 @@ export async function agree({ title, rows, warnings = [] }: Review, yes: boolean
 export async function transact({ connected, wallet, flags }: Sending, plan: Plan, io: Io): Promise<Receipt[]> {
   const { chain, deployment, file, host } = connected;
   // Only these calls give tokens to a contract.
-  const paysIn = plan.calls.some((call) => ['deposit', 'topUp', 'submit', 'offer', 'challenge'].includes(call.do));
+  const paysIn = plan.calls.some((call) =>
+    ['deposit', 'topUp', 'submit', 'offer', 'challenge', 'enlist'].includes(call.do),
+  );
   if (paysIn) await chain.probe();
   if (paysIn && file !== undefined) await chain.verify(file);
   const estimates = await Promise.all(plan.calls.map((call) => chain.simulate(call, wallet.address)));
   const fee = estimates.reduce((sum, one) => sum + one.fee, 0n);
   const { gas: balance } = await chain.balances(wallet.address);
   checkGas(wallet, balance, fee);
+  const { contract } = plan;
+  const [name, address] =
+    typeof contract === 'string' ? [contract, deployment.contracts[contract]] : ['workers', contract.workers];
   const rows: Rows = [
     ['chain', `${deployment.chainId}, through ${host}`],
-    ['contract', `${deployment.contracts[plan.contract]} (${plan.contract})`],
+    ['contract', `${address} (${name})`],
     ['account', wallet.address],
     ...plan.rows,
     ['gas', `about ${ether(fee)}`],
   ];
   await agree({ ...plan, rows }, flags.yes, io);
+  await plan.beforeSending?.();
   const sender = chain.sender({ account: wallet.account });
   const receipts: Receipt[] = [];
   for (const call of plan.calls) {

@@ -20,6 +20,7 @@ export function addChain(program: Command, io: Io): void {
   addWallet(chain, io);
   addTrialChain(chain, io);
   addDeploy(chain, io);
+  addDeployWorkers(chain, io);
   addConnect(chain, io);
 }
 
@@ -48,6 +49,20 @@ function addDeploy(chain: Command, io: Io): void {
     ['murmur chain deploy --token 0x… --wallet owner.json --out market.json', 'with periods of a day'],
     ['murmur chain deploy --token 0x… --wallet owner.json --out market.json --fee 1', 'with a fee of 1 %'],
   ]).action(async (flags) => (await import('../commands/chain/deploy.ts')).chainDeploy(flags, io));
+}
+
+function addDeployWorkers(chain: Command, io: Io): void {
+  const deploy = chain
+    .command('deploy-workers')
+    .description('Add the contract for enlisted workers to a deployment of release 0.3.0, and to its file.')
+    .argument('<file>', 'file of `murmur chain deploy`')
+    .option('--rpc <url>', `${RPC_HELP})`);
+  withExamples(withOutput(withCluster(withWalletFlags(deploy))), [
+    ['murmur chain deploy-workers market.json --wallet owner.json', 'the other contracts stay as they are'],
+    ['murmur chain deploy-workers market.json --wallet owner.json --yes', 'without asking'],
+  ]).action(async (file, flags) =>
+    (await import('../commands/chain/deploy-workers.ts')).chainDeployWorkers(file, flags, io),
+  );
 }
 
 function addConnect(chain: Command, io: Io): void {

@@ -2,6 +2,7 @@
 import { type Command, Option } from 'commander';
 import { readDuration, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
+import { addWorkerDeposits } from './worker-deposit-commands.ts';
 import { addWorkerRun } from './worker-run-command.ts';
 
 const minute = 60_000;
@@ -39,6 +40,7 @@ export function addWorker(program: Command, io: Io): void {
     (await import('../commands/worker/invite.ts')).workerInvite({ ...flags, model }, io),
   );
   addWorkerRun(worker, io);
+  addWorkerDeposits(worker, io);
   const list = worker
     .command('list')
     .description('Show invited workers, their states and what they have computed.')

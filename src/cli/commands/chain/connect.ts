@@ -104,6 +104,8 @@ function chainSpecOf(
   }
   const accepts = policyOf(flags, present?.accepts, view.token);
   const maxBond = flags.maxBond === undefined ? present?.maxBond : maxBondOf(flags.maxBond, view);
+  // A contract for workers belongs to one deployment, and its prices to one token.
+  const workers = present && deepEqual(deploymentOf(present), deploymentOf(file)) ? present.workers : undefined;
   const isInSecret = rpc === undefined ? present?.rpc === undefined : mayHaveKey(rpc);
   const rpcSecretRef = present?.rpcSecretRef ?? { name: `${name}-rpc` };
   return {
@@ -114,6 +116,7 @@ function chainSpecOf(
     slashing: flags.slashing ?? present?.slashing ?? 'Report',
     ...(maxBond && { maxBond }),
     ...(accepts && { accepts }),
+    ...(workers && { workers }),
   };
 }
 
@@ -169,6 +172,9 @@ async function checkChange(
     : [
         `This replaces the deployment ${present.contracts.stakes}. Keep its file, to withdraw your deposits there.`,
         LEAVING_RISK,
+        ...(present.workers
+          ? ['Enlisted workers get no more pay, not even for past work. You must hire them again.']
+          : []),
       ];
 }
 

@@ -16,66 +16,72 @@ import {
 } from '../../../membership/index.ts';
 import {
   ContributionFile,
-  runWorker,
+  OfferClosedError,
   WorkerError,
   type WorkerEvent,
   type WorkerLimits,
+  type WorkFile,
 } from '../../../worker/index.ts';
-import type { OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { printJson } from '../../render/json.ts';
 import { contributionText, WorkerProgress } from '../../render/worker-progress.ts';
+import { type EngagementFlags, enlisted, invited } from '../../worker/engagement.ts';
+import { workFileIn } from '../../worker/work-file.ts';
 
 const DEFAULT_DISK_BYTES = 20 * 2 ** 30;
 const MAX_INVITATION_BYTES = 64 * 1024;
 /** A crash loses the counts of this time. */
 const SAVE_MS = 10_000;
 
-export interface WorkerRunFlags extends Partial<WorkerLimits>, OutputFlags {
+export interface WorkerRunFlags extends Partial<WorkerLimits>, EngagementFlags {
   readonly file: string;
   readonly gpu?: boolean;
 }
 
 /** Lends this computer, and prints what it has contributed, also if it ends with an error. */
 export async function workerRun(flags: WorkerRunFlags, io: Io): Promise<void> {
-  const invitation = await readInvitation(flags.file, io);
-  const { network, model, name, until } = invitation;
-  const peerId = parseIdentity(invitation.identity).peerId.toString();
+  const file = await readWorkerFile(flags.file, io);
+  const peerId = parseIdentity(file.identity).peerId.toString();
   const limits = limitsOf(flags);
   const env = { ...io.env, MURMURATION_WEBGPU: gpuModeOf(flags, io), NODE_COMPILE_CACHE: compiledFolder(io.env) };
   const folder = resolve(io.folder, cacheFolder(io.env), 'worker');
   const contribution = await openContribution(folder, peerId);
+  const note = (line: string): void => io.note(`${new Date(io.now()).toTimeString().slice(0, 8)} ${line}`);
+  const engagement =
+    'owner' in file ? await enlisted(file, { store: contribution, note }, flags, io) : invited(file, flags);
   const progress = new WorkerProgress(env.MURMURATION_WEBGPU !== 'off');
   const onEvent = (event: WorkerEvent): void => {
     if (event.kind === 'task') contribution.add(event);
     const line = progress.lineFor(event, contribution.total, systemClock.monotonic());
-    if (line !== undefined) io.note(`${new Date(io.now()).toTimeString().slice(0, 8)} ${line}`);
+    if (line !== undefined)
+      note(event.kind === 'task' && event.outcome !== 'probation' ? engagement.withPay(line) : line);
   };
   const save = (): Promise<void> =>
     contribution.save().catch((error: unknown) => {
       onEvent({ kind: 'problem', message: `The counts cannot be saved in ${folder}: ${fileReason(error)}.` });
     });
-  io.note(`Worker ${name} of model ${model}, invited until ${until.toISOString()}. Stop it with Ctrl-C.`);
+  io.note(`${engagement.title} Stop it with Ctrl-C.`);
   io.note(`Limits: ${limits.cpus} CPU, ${size(limits.memory)} of memory, ${size(limits.disk)} in ${folder}.`);
   if (contribution.total.computeMs > 0) io.note(contributionText(contribution.total));
   using _ = setInterval(save, SAVE_MS);
   try {
     const world = { clock: systemClock, random: Math.random, signal: io.signal };
-    await runWorker({ ...world, invitation, limits, env, folder, onEvent, release: releaseVersion() });
+    await engagement.run({ ...world, limits, env, folder, onEvent, release: releaseVersion() });
   } catch (error) {
+    if (error instanceof OfferClosedError) return note(`${error.message} ${error.fix}`);
     throw error instanceof WorkerError ? failed(error.message, error.fix) : error;
   } finally {
     await save();
     const { total } = contribution;
-    if (flags.output === 'json') printJson(io.out, 'WorkerContribution', { network, model, name, peerId, ...total });
-    else io.out.write(`${contributionText(total)}\n`);
+    if (flags.output === 'json') printJson(io.out, 'WorkerContribution', { ...engagement.summary(), peerId, ...total });
+    else io.out.write(`${engagement.withPay(contributionText(total))}\n`);
   }
 }
 
 /** As flags write it. */
 const size = (bytes: number): string | undefined => canonicalQuantity(`${Math.floor(bytes / 2 ** 20)}Mi`);
 
-async function readInvitation(file: string, io: Io): Promise<WorkerInvitation> {
+async function readWorkerFile(file: string, io: Io): Promise<WorkerInvitation | WorkFile> {
   const reading =
     file === '-'
       ? io.readInput()
@@ -83,11 +89,11 @@ async function readInvitation(file: string, io: Io): Promise<WorkerInvitation> {
   const content = await reading.catch((error: unknown) => {
     throw usageError(
       `The file ${file} cannot be read: ${fileReason(error)}.`,
-      'Name the file that murmur worker invite wrote, or pass it in: murmur worker run - < FILE',
+      'Name the file that murmur worker invite or enlist wrote, or pass it in: murmur worker run - < FILE',
     );
   });
   try {
-    return parseWorkerInvitation(content);
+    return workFileIn(content) ?? parseWorkerInvitation(content);
   } catch (error) {
     throw error instanceof WorkerInvitationError ? usageError(error.message) : error;
   }
