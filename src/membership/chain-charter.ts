@@ -10,6 +10,7 @@ export const SETTLEMENT_MODEL = 'settlement';
 
 export const MAX_CHARTER_KEYS = 2000;
 export const MAX_CHARTER_JOBS = 256;
+export const MAX_ACCUSED = 256;
 
 export interface CharterKey {
   /** Address of the stake key. */
@@ -67,6 +68,13 @@ export interface CharterJob {
   readonly result?: { readonly version: Hex; readonly height: number };
 }
 
+/** The deposit of a worker against which a validator reports evidence. */
+export interface AccusedDeposit {
+  readonly key: Hex;
+  /** False once it is burned or withdrawn. */
+  readonly isAtStake: boolean;
+}
+
 export interface ChainCharter {
   readonly chainId: number;
   readonly stakes: Hex;
@@ -92,6 +100,7 @@ export interface ChainCharter {
   readonly hosts: readonly string[];
   /** The most weights that the model of a job may train. */
   readonly maxWeights?: number;
+  readonly accused?: readonly AccusedDeposit[];
 }
 
 /** The job that a model is trained for. */
@@ -166,4 +175,9 @@ export const chainCharterSchema: z.ZodType<ChainCharter> = z.object({
   work: z.array(job).max(MAX_CHARTER_JOBS).readonly(),
   hosts: z.array(z.string().max(260)).max(64).readonly(),
   maxWeights: count.exactOptional(),
+  accused: z
+    .array(z.object({ key: chainAddressText, isAtStake: z.boolean() }))
+    .max(MAX_ACCUSED)
+    .readonly()
+    .exactOptional(),
 });

@@ -21,9 +21,17 @@ export {
   type JoinRequest,
   MAX_WORK_BYTES,
   type ResultOutcome,
+  type SetupParts,
   type SignedResult,
+  setupDigest,
   verifyWork,
   type WorkerRefusal,
   workDigest,
 } from './workers/protocol.ts';
-export { MAX_REPORTED_WORKERS, type WorkersReport, workerKey } from './workers/report.ts';
+export {
+  type ForgeryReport,
+  MAX_REPORTED_FORGERIES,
+  MAX_REPORTED_WORKERS,
+  type WorkersReport,
+  workerKey,
+} from './workers/report.ts';

@@ -1,8 +1,9 @@
-import type { Attestation, JobReport } from '../chain/index.ts';
+import type { Address, Attestation, JobReport } from '../chain/index.ts';
 import type { CharterJob } from '../membership/index.ts';
 import { Credits } from './credits.ts';
 import { isNeeded, membersOf, offenceOf, reportableJobs, verdictDigest, verdictsOf, versionsOf } from './draft.ts';
 import type { Draft, Facts } from './facts.ts';
+import { forgersOf, isOutside } from './forgers.ts';
 import { accountOf, type JobAccount, quoteOf, totalOf, workIn } from './job-account.ts';
 import { periodsFrom } from './periods.ts';
 import { callBytes, MAX_CALL_BYTES } from './size.ts';
@@ -31,7 +32,7 @@ export function objectionTo(draft: Draft, facts: Facts, options: CheckOptions): 
   const isFinal = ({ job }: Attestation): boolean =>
     isApproved && facts.chain.work.some(({ id, isClosed }) => id === job && isClosed);
   const [first] = [
-    ...wrongKeys(draft, facts),
+    ...wrongKeys(draft, facts, isApproved),
     ...wrongVersions(draft, (version) => isFinal(version) || isChecked(version)),
     ...wrongJobs(draft, facts, isApproved),
     ...(isApproved ? [] : omissions(draft, facts)),
@@ -39,13 +40,16 @@ export function objectionTo(draft: Draft, facts: Facts, options: CheckOptions): 
   return first;
 }
 
-function* wrongKeys({ members, verdicts }: Draft, facts: Facts): Iterable<string> {
+function* wrongKeys({ members, verdicts }: Draft, facts: Facts, isApproved: boolean): Iterable<string> {
   const { keys, network } = facts.chain;
   for (const { key, limit } of members)
     if (keys.find((one) => one.key === key)?.wanted !== limit)
       yield `the charter does not give ${key} the limit ${limit}`;
+  const forgers = new Set(forgersOf(facts));
+  // The quorum that has approved a verdict on a worker had the sheets for it, even if one was withdrawn since.
+  const isForger = (key: Address): boolean => forgers.has(key) || (isApproved && isOutside(facts, key));
   for (const { key, evidence } of verdicts)
-    if (offenceOf(facts, key) === undefined || evidence !== verdictDigest(network, key))
+    if ((offenceOf(facts, key) === undefined && !isForger(key)) || evidence !== verdictDigest(network, key))
       yield `no quorum has convicted ${key}`;
 }
 

@@ -4,6 +4,7 @@ import type { CharterJob } from '../membership/index.ts';
 import { Credits } from './credits.ts';
 import { assignedOf } from './deferred-pay.ts';
 import { byKey, type Draft, type Facts, whoSays } from './facts.ts';
+import { forgersOf } from './forgers.ts';
 import { accountOf, totalOf, workIn } from './job-account.ts';
 import { periodsFrom } from './periods.ts';
 import { callBytes, MAX_CALL_BYTES } from './size.ts';
@@ -19,8 +20,18 @@ export const verdictDigest = (network: string, key: Address): Hex =>
 export const reportableJobs = ({ chain, electorate }: Facts): readonly CharterJob[] =>
   chain.work.filter(({ isClosed, start }) => !isClosed && start <= electorate.period).sort((a, b) => a.id - b.id);
 
-/** The statement that a voter would propose. */
-export function draftOf(facts: Facts): Draft {
+/** The statement that a voter would propose. Verdicts on workers take only the room that is left. */
+export function draftOf(facts: Facts, withForgers = true): Draft {
+  let draft = draftForValidators(facts);
+  for (const key of withForgers ? forgersOf(facts) : []) {
+    const verdict = { key, offence: 'FalseClaim', evidence: verdictDigest(facts.chain.network, key) } as const;
+    const next = { ...draft, verdicts: [...draft.verdicts, verdict].sort(byKey) };
+    if (callBytes(next, facts.electorate.keys.length) <= MAX_CALL_BYTES) draft = next;
+  }
+  return draft;
+}
+
+function draftForValidators(facts: Facts): Draft {
   const credits = new Credits(facts);
   const reports = reportableJobs(facts).flatMap((job) => {
     const { report } = accountOf(facts, credits, job);

@@ -9,6 +9,7 @@ export { draftOf, isNeeded } from './draft.ts';
 export * from './electorate.ts';
 export type { Draft, Facts } from './facts.ts';
 export * from './fetch-statements.ts';
+export { triesForgers } from './forgers.ts';
 export * from './ledger.ts';
 export * from './messages.ts';
 export * from './next-step.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { chainAddressText, count, MAX_CHARTER_JOBS } from '../membership/index.ts';
+import { chainAddressText, count, MAX_ACCUSED, MAX_CHARTER_JOBS } from '../membership/index.ts';
 import { KEPT_PERIODS } from './periods.ts';
 import { memberSchema, perKey } from './statement-schemas.ts';
 
@@ -36,6 +36,8 @@ export const sheetSchema = z.object({
     .readonly(),
   /** The keys against which the author has checked evidence. */
   convicted: perKey(z.object({ key: chainAddressText, offence: z.enum(['FalseClaim', 'ForgedAnswer', 'DoubleVote']) })),
+  /** The deposits of workers whose forged results the author has replayed. Release 0.3.0 neither sends nor reads this. */
+  forgers: z.array(chainAddressText).max(MAX_ACCUSED).readonly().exactOptional(),
   /** The limits in its charter that differ from those on the chain. */
   members: perKey(memberSchema),
   /** The jobs whose models have reached their target. */

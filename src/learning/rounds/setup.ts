@@ -1,7 +1,7 @@
 /** What a worker needs to build the model of its host without the data. */
 import { z } from 'zod';
 import { ModelSpec, TASK_NAMES } from '../../api/index.ts';
-import { errorMessage } from '../../base/index.ts';
+import { deepEqual, errorMessage } from '../../base/index.ts';
 import { encodingSchema, ModelError } from '../../data/index.ts';
 import { MAX_SETUP_BYTES } from './types.ts';
 
@@ -65,6 +65,19 @@ export function readTaskSetup(bytes: Uint8Array): Setup {
   if ((architecture.from ?? learning.privacy ?? learning.audit) !== undefined)
     throw invalid('setup', 'it has architecture.from, learning.privacy or learning.audit');
   return setup;
+}
+
+/**
+ * Whether two setups are of one Model, with the same optimizer. Their bytes may differ, since a learner keeps running when settings such as
+ * its target change.
+ * @throws ModelError
+ */
+export function isSameTraining(one: Uint8Array, other: Uint8Array): boolean {
+  const [a, b] = [one, other].map(readTaskSetup).map(({ spec: { learning, ...spec }, ...setup }) => {
+    const { optimizer, batchSize, gradientAccumulationSteps } = learning;
+    return { ...setup, ...spec, optimizer, batchSize, gradientAccumulationSteps };
+  });
+  return deepEqual(a, b);
 }
 
 export const invalid = (what: 'setup' | 'task', why: string): ModelError =>

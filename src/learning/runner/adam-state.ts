@@ -19,3 +19,10 @@ export function convertAdamState(state: Uint8Array, bytes: number): Uint8Array {
     : [Math.min(MAX_STEPS, Math.round(Math.log(power) / Math.log(BETAS[1])) - 1)];
   return Buffer.concat([encodeState({ counters, arrays: [] }), state.subarray((isSimd ? 1 : 2) * COUNTER_BYTES)]);
 }
+
+/**
+ * A state for TensorFlow.js whose powers are those of one step. With others, a host could make that runtime differ from SIMD, and so
+ * make an honest worker look like a forger.
+ */
+export const withMatchingPowers = (state: Uint8Array): Uint8Array =>
+  convertAdamState(convertAdamState(state, state.length - COUNTER_BYTES), state.length);

@@ -21,6 +21,7 @@ import { type Compiled, CompiledModel } from '../runtime/compiled-model.ts';
 import { chooseExecutor, loadOptionsOf } from '../runtime/executor.ts';
 import { loadBackend } from '../runtime/tensorflow/backend.ts';
 import { buildModel } from '../runtime/tensorflow/build-model.ts';
+import { tensorFlowRuntime } from '../runtime/tensorflow/tensorflow-trainer.ts';
 import type { Task } from '../task/task.ts';
 import { taskOf } from '../task/tasks.ts';
 import type { TrainingBackend } from '../types.ts';
@@ -39,6 +40,8 @@ export interface TaskModel {
   readonly maxBatchSize: number;
   /** The longest row that its memory was planned for. */
   readonly maxRowLength: number;
+  /** Whether its optimizer is the Adam of TensorFlow.js. */
+  readonly hasPowers?: boolean;
   /** Present if the learning rate depends on the fleet. */
   follow?(start: TaskStart): void;
 }
@@ -55,7 +58,8 @@ export async function loadTaskModel(setup: Setup, options: TaskRunnerOptions): P
   const model = await buildModel(backend, architecture, setup, task, 0);
   const spec = { architecture, learning: { ...learning, batchSize } };
   const compiled = new CompiledModel(backend, model, spec, setup.columns, task);
-  return { compiled, backend: backend.name, maxBatchSize: batchSize, maxRowLength: setup.columns };
+  const hasPowers = learning.optimizer.name === 'adam' && compiled.runtime === tensorFlowRuntime.name;
+  return { compiled, hasPowers, backend: backend.name, maxBatchSize: batchSize, maxRowLength: setup.columns };
 }
 
 async function loadAdapter(setup: Setup, task: Task, options: TaskRunnerOptions): Promise<TaskModel> {

@@ -1,5 +1,5 @@
 import { TrainingDivergedError } from '../errors.ts';
-import { judge, type Replayed } from '../rounds/replay.ts';
+import { judge, judgeEvidence, type Replayed } from '../rounds/replay.ts';
 import { invalid, readTaskSetup, type Setup } from '../rounds/setup.ts';
 import {
   maxStartBytesOf,
@@ -12,7 +12,7 @@ import {
 import { batchesOf } from '../rounds/task-rows.ts';
 import type { Replay, WorkerTask } from '../rounds/types.ts';
 import type { TrainingBackend } from '../types.ts';
-import { convertAdamState } from './adam-state.ts';
+import { convertAdamState, withMatchingPowers } from './adam-state.ts';
 import { loadTaskModel, type TaskModel } from './task-model.ts';
 import type { TaskRunnerOptions } from './task-thread.ts';
 
@@ -48,7 +48,9 @@ export class TaskRunner {
   compute(task: WorkerTask): Uint8Array {
     const { weights, changeFrom } = this.#read(task);
     const change = changeFrom(weights);
-    if (change !== undefined) return writeResult(change);
+    const result = change && writeResult(change);
+    // Rounding can overflow, and a signed result that is not finite is evidence against its worker.
+    if (result !== undefined && typeof readResult(result, weights.length) !== 'string') return result;
     throw new TrainingDivergedError(
       `A task of model ${this.#setup.name} has diverged. If that recurs, its owner should lower the learning rate.`,
     );
@@ -59,23 +61,31 @@ export class TaskRunner {
     return typeof claimed === 'string' ? { verdict: 'forged', distance: Number.NaN } : judge(claimed, this.#read(task));
   }
 
+  /** @throws ModelError */
+  examine(task: WorkerTask, result: Uint8Array, seed: number): Replay {
+    const claimed = readResult(result, this.#setup.weights);
+    return judgeEvidence(typeof claimed === 'string' ? undefined : claimed, this.#read(task), seed);
+  }
+
   close(): void {
     this.#model.compiled.dispose();
   }
 
   #read(task: WorkerTask): Replayed {
-    const { compiled, follow } = this.#model;
-    const { columns, classes, weights: size } = this.#setup;
+    const { compiled, follow, hasPowers } = this.#model;
+    const { spec, columns, classes, weights: size } = this.#setup;
     const start = readStart(task.start, size);
     const batches = this.#checked(readBatches(task.batches));
-    const optimizer = convertAdamState(start.optimizer, this.#stateBytes);
-    const changeFrom = (weights: Float32Array): Float32Array | undefined => {
+    const state = convertAdamState(start.optimizer, this.#stateBytes);
+    const optimizer = hasPowers ? withMatchingPowers(state) : state;
+    const changeFrom: Replayed['changeFrom'] = (weights, shake) => {
       if (!compiled.restore(optimizer)) throw invalid('task', 'the optimizer cannot have this state');
       compiled.write(weights);
       compiled.reseed(batches.seed);
       follow?.(start);
       let { age } = start;
-      for (const { features, labels } of batchesOf(batches, columns, classes > 0)) {
+      const rows = shake && spec.task === 'regression' ? { ...batches, labels: batches.labels.map(shake) } : batches;
+      for (const { features, labels } of batchesOf(rows, columns, classes > 0)) {
         if (!Number.isFinite(compiled.step(features, labels, ++age))) return undefined;
         this.#onBatch?.();
       }
@@ -84,7 +94,7 @@ export class TaskRunner {
       for (let i = 0; i < size; i++) change[i] = (change[i] as number) - (weights[i] as number);
       return change;
     };
-    const isQuantized = this.#setup.spec.architecture.pretrained?.lora?.quantizedBase;
+    const isQuantized = spec.architecture.pretrained?.lora?.quantizedBase;
     return { layout: compiled.layout, isQuantized, weights: start.weights, changeFrom };
   }
 

@@ -35,12 +35,15 @@ export interface TaskThread {
   compute(task: WorkerTask): Promise<Uint8Array>;
   /** Never rejects because of the result. */
   replay(task: WorkerTask, result: Uint8Array): Promise<Replay>;
+  /** A stricter replay, for evidence. Rejects with ModelError if the task is invalid. @param seed of its noise */
+  examine(task: WorkerTask, result: Uint8Array, seed: number): Promise<Replay>;
   close(): Promise<void>;
 }
 
 export type TaskCommand =
   | { readonly kind: 'start'; readonly options: Omit<TaskRunnerOptions, 'log' | 'onBatch'> }
   | { readonly kind: 'compute'; readonly task: WorkerTask }
+  | { readonly kind: 'examine'; readonly task: WorkerTask; readonly result: Uint8Array; readonly seed: number }
   | { readonly kind: 'replay'; readonly task: WorkerTask; readonly result: Uint8Array };
 
 /** Without `log`, it is a sign of life. */
@@ -70,6 +73,7 @@ export async function startTaskThread(
       ...(await untilAborted(call<Pick<TaskThread, 'backend' | 'maxStartBytes'>>({ kind: 'start', options }), signal)),
       compute: (task) => call({ kind: 'compute', task }),
       replay: (task, result) => call({ kind: 'replay', task, result }),
+      examine: (task, result, seed) => call({ kind: 'examine', task, result, seed }),
       close: () => thread.close(),
     };
   } catch (error) {

@@ -21,6 +21,7 @@ serve(async (command: TaskCommand) => {
     return { backend: runner.backend, maxStartBytes: runner.maxStartBytes };
   }
   try {
+    if (command.kind === 'examine') return runner.examine(command.task, command.result, command.seed);
     return command.kind === 'compute' ? runner.compute(command.task) : runner.replay(command.task, command.result);
   } finally {
     collectGarbage(runner.maxStartBytes);

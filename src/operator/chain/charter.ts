@@ -40,13 +40,14 @@ export function chainPart(world: ChainCharterWorld): CharterPart {
 
 /** `Charter.chain`. A new block alone does not change it. */
 export function chainCharterOf(world: ChainCharterWorld): ChainCharter | undefined {
-  const { live, recorded, policy } = world.use;
+  const { live, recorded, policy, accused = recorded?.accused ?? [] } = world.use;
   const facts = live === undefined ? recorded : factsOf(live);
   if (facts === undefined || policy === undefined) return recorded;
-  const { withdrawal: _, ...rest } = facts;
+  const { withdrawal: _, accused: _before, ...rest } = facts;
   const next: ChainCharter = {
     ...rest,
     ...(policy.withdrawal && { withdrawal: policy.withdrawal }),
+    ...(accused.length > 0 && { accused }),
     keys: withWanted(facts.keys, world),
     work: world.work ?? recorded?.work ?? [],
     hosts: policy.accepts?.hosts ?? [],

@@ -14,6 +14,7 @@ import {
   type Sender,
 } from '../../chain/index.ts';
 import type { Client, EventRecorder, Existing } from '../../kube/index.ts';
+import type { AccusedDeposit } from '../../membership/index.ts';
 import type { Network } from '../kinds.ts';
 import { type BondRecord, lossText, NO_BONDS, readBonds, withCalls, withView } from './bonds.ts';
 import { type Earnings, NO_EARNINGS, readEarnings, withPay } from './earnings.ts';
@@ -45,6 +46,7 @@ export interface Followed {
   readonly pending: number;
   readonly earnings: Earnings;
   readonly bonds?: BondRecord | undefined;
+  readonly accused?: readonly AccusedDeposit[] | undefined;
 }
 
 /** One round of sending. */
@@ -68,6 +70,8 @@ export interface Duties {
   /** The keys whose pay is ours. */
   ours(view: ChainView): ReadonlySet<Address>;
   calls(round: Round): Promise<readonly Call[]>;
+  /** The deposits of workers that the last round has found accused. */
+  accused?(): Followed['accused'];
 }
 
 export interface FollowerTools {
@@ -214,6 +218,7 @@ export class ChainFollower {
     const { gas: balance, token: tokens } = await chain.balances(address);
     this.#set({ gas: { address, balance, tokens } });
     const wanted = await duties.calls({ chain, view, account: address, outcomes: this.#outcomes, signal, log });
+    this.#set({ accused: duties.accused?.() });
     // Few transactions can be pending, and a late answer costs a bond.
     const calls = wanted
       .filter((call) => call.do !== 'hold' || this.#state.unsupported === undefined)

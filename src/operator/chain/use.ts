@@ -15,7 +15,7 @@ export interface UseWorld {
   readonly terms: Terms | undefined;
   /** The last charter. */
   readonly last: Pick<Charter, 'chain' | 'joint'> | undefined;
-  readonly followed: Pick<Followed, 'deployment' | 'view'> | undefined;
+  readonly followed: Pick<Followed, 'deployment' | 'view' | 'accused'> | undefined;
   /** Names of the Models that have versions under the name in that charter. */
   readonly versioned: () => readonly string[];
   /** Our validators that have a stake key. */
@@ -30,6 +30,8 @@ export interface ChainUse {
   readonly recorded?: ChainCharter | undefined;
   /** The policy and the withdrawal address, while the deployment in use is the one that is asked for. */
   readonly policy?: { readonly accepts: Accepts | undefined; readonly withdrawal: Address | undefined };
+  /** Undefined: those of the recorded charter stay. */
+  readonly accused?: Followed['accused'];
   /** The Network is gone, and the name of its deployment only stays for the versions that carry it. */
   readonly isAbandoned?: boolean;
   /** The last charter is lost, and only the chain can tell which name the versions carry. No charter is written until then. */
@@ -67,7 +69,7 @@ function withOneOwner(world: UseWorld): ChainUse {
   if (spent !== undefined) return { recorded, refusal: spent };
   const keepsName = recorded?.network === view?.network;
   if (isAbout(recorded, deployment) && recorded.network === (view ?? recorded).network)
-    return { ...liveOf(deployment, view, recorded), recorded, policy };
+    return { ...liveOf(deployment, view, recorded), recorded, policy, accused: view && world.followed?.accused };
   if (view === undefined) return { recorded, isNameUnknown: last === undefined && versioned().length > 0 };
   if (!digestText.safeParse(view.network).success) {
     const message = 'The name of the deployment is not 64 hex digits. Make another with murmur chain deploy.';

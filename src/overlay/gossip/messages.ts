@@ -15,7 +15,7 @@ import { MAX_COMMITMENT_BYTES } from '../../audit/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../../codec/index.ts';
 import { cidText, count, holderText, MAX_OWNERS, nameText, peerIdText, uidText } from '../../membership/index.ts';
 import { MAX_GOSSIP_BYTES } from '../limits.ts';
-import { workersReport } from '../workers/report.ts';
+import { forgeriesReport, workersReport } from '../workers/report.ts';
 import { auditReportSchema } from './audit-reports.ts';
 import { convictionsSchema } from './convictions.ts';
 import type { Report } from './report-types.ts';
@@ -148,6 +148,7 @@ const report = z.object({
     .exactOptional(),
   evidence: z.array(bytesUpTo(reportLimits.evidenceBytes)).max(reportLimits.evidence).exactOptional(),
   convictions: convictionsSchema.exactOptional(),
+  forgeries: forgeriesReport.exactOptional(),
   consent: z
     .object({ owner: z.templateLiteral(['0x', z.string().regex(/^[0-9a-f]{40}$/)]), signature: bytesUpTo(64) })
     .exactOptional(),

@@ -10,7 +10,7 @@ import type {
   Unaudited,
 } from '../../api/index.ts';
 import type { Credit } from '../../audit/index.ts';
-import type { WorkersReport } from '../workers/report.ts';
+import type { ForgeryReport, WorkersReport } from '../workers/report.ts';
 import type { AuditReport } from './audit-reports.ts';
 import type { ConvictionReport } from './convictions.ts';
 
@@ -233,6 +233,7 @@ export interface Report {
   /** Encoded evidence of double votes by members. Receivers verify it; it may be different in each report. */
   readonly evidence?: readonly Uint8Array[];
   readonly convictions?: readonly ConvictionReport[];
+  readonly forgeries?: readonly ForgeryReport[];
   /** Present if the charter names a withdrawal address. Receivers verify it: it may be for an earlier charter. */
   readonly consent?: ConsentReport;
   /** The gap in its history for which the sender's signer has stopped. */

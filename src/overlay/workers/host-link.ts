@@ -22,6 +22,7 @@ import {
   type ResultOutcome,
   resultReply,
   SMALL_MESSAGE,
+  setupDigest,
   signWork,
   TRANSFER_TIMEOUT_MS,
   WORKER_PROTOCOLS,
@@ -133,8 +134,10 @@ async function join(
       submittedAt = Number.POSITIVE_INFINITY;
       const reply = await ask('task', encode(setup === undefined ? {} : { setup }), maxBytes);
       const next = decodeChecked(reply, assignment, { what: 'a task', maxBytes });
-      if (next.kind === 'setup' && next.digest !== workDigest(next.bytes))
+      if (next.kind === 'setup' && next.digest !== setupDigest(next))
         throw new MalformedError('a setup', 'it does not match its digest');
+      if (next.kind === 'setup' && (next.release ?? release) !== release)
+        throw new MalformedError('a setup', 'it is for another release');
       startedAt = clock.monotonic() - restMs;
       return next;
     },

@@ -74,6 +74,7 @@ export const assignment = z.discriminatedUnion('kind', [
     digest,
     bytes: work,
     base: z.object({ cid: BaseVersion.shape.cid, pin: PretrainedPin }).exactOptional(),
+    release: joinRequest.shape.release.exactOptional(),
   }),
   /** A result is of no use after `timeoutMs`. */
   z.object({ kind: z.literal('task'), id: count, start: work, batches: work, timeoutMs: count }),
@@ -96,6 +97,17 @@ export type ResultOutcome = z.output<typeof resultReply>['outcome'];
 
 /** SHA-256 in hex. */
 export const workDigest = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
+
+/** All that a result depends on besides its task. */
+export interface SetupParts {
+  readonly bytes: Uint8Array;
+  readonly base?: { readonly cid: string } | undefined;
+  readonly release?: string | undefined;
+}
+
+/** It covers base and release, or a host could give a worker other ones than those with which validators replay its result. */
+export const setupDigest = ({ bytes, base, release = '' }: SetupParts): string =>
+  workDigest(encode({ bytes, base: base?.cid ?? '', release }));
 
 /** What a worker signs: the peer id of its host, the number of the task, and four digests. */
 export interface WorkStatement {

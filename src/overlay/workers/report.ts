@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { count } from '../../membership/index.ts';
+import { chainAddressText, count, uidText } from '../../membership/index.ts';
 
 export const MAX_REPORTED_WORKERS = 64;
 const KEY_LENGTH = 10;
@@ -40,3 +40,13 @@ export const workersReport = z.object({
 
 /** What a host says about the workers of one Model. */
 export type WorkersReport = z.output<typeof workersReport>;
+
+/** More take turns. */
+export const MAX_REPORTED_FORGERIES = 4;
+
+export const forgeriesReport = z
+  .array(z.object({ id: z.string().regex(/^[0-9a-f]{64}$/), key: chainAddressText, model: uidText, bytes: count }))
+  .max(MAX_REPORTED_FORGERIES);
+
+/** Evidence against an enlisted worker that the sender has examined: its SHA-256 and size, the deposit, and the uid of the Model. */
+export type ForgeryReport = Readonly<z.output<typeof forgeriesReport>[number]>;

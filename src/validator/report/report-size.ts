@@ -83,8 +83,8 @@ function smallerThan(report: Report): Report | undefined {
   if (committed.length > 0) return withoutCommitment(report, committed[report.at % committed.length]);
   if (audits.length > 0) return { ...report, audits: [] };
   if (held.length > 0) return { ...report, held: held.slice(0, -1) };
-  if ((report.evidence ?? report.convictions) !== undefined) {
-    const { evidence, convictions, ...rest } = report;
+  if ((report.evidence ?? report.convictions ?? report.forgeries) !== undefined) {
+    const { evidence, convictions, forgeries, ...rest } = report;
     return rest;
   }
   if (models.some(({ backup }) => backup !== undefined))

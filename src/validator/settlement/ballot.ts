@@ -17,6 +17,7 @@ import {
   type StatementVotes,
   type Step,
   signMessage,
+  triesForgers,
 } from '../../settlement/index.ts';
 import type { Vote } from '../../trust/index.ts';
 import type { Attestations } from './attestations.ts';
@@ -91,7 +92,7 @@ export class Ballot {
     const { versions, isComplete } = attestations.offer();
     if (this.rules === undefined) return;
     const facts = { ...this.#facts(chain, versions), rules: this.rules };
-    const draft = draftOf(facts);
+    const draft = draftOf(facts, triesForgers(turn));
     this.isIdle = isComplete && !isNeeded(facts, draft);
     if (awaitsResult(facts, draft, turn)) return;
     const accepts = (proposed: Proposed, isApproved: boolean) => this.#accepts(proposed, facts, isApproved);

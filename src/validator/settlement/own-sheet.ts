@@ -41,6 +41,7 @@ export function ownSheet(context: ValidatorContext, parts: SettlementParts, opti
       const offence = parts.accusations.against(voter)?.reason ?? (state.evidence.has(voter.stakeKey) && 'DoubleVote');
       return offence === false ? [] : [{ key: voter.key, offence }];
     }),
+    forgers: parts.forgeries.convicted(),
     members: chain.keys
       .filter(({ limit, wanted }) => limit !== wanted)
       .map(({ key, wanted }) => ({ key, limit: wanted })),

@@ -37,6 +37,7 @@ import { buildVoting } from '../versions/build-voting.ts';
 import type { Versions } from '../versions/versions.ts';
 import { watchVolume } from '../volume/watch-volume.ts';
 import { buildWorkers } from '../workers/build-workers.ts';
+import { buildForgeries } from '../workers/forgery/build-forgeries.ts';
 import type { World } from '../world.ts';
 import { buildNetwork } from './build-network.ts';
 import { openContext, type ValidatorContext } from './context.ts';
@@ -88,6 +89,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
   const evidence = await buildEvidence(context, tasks, onNews);
   const { accusations } = evidence;
   const audits = await buildAudits(context, { ...core, accusations, settling });
+  const forgeries = learning && (await buildForgeries(context, core));
   const users = await buildUsers(context, tasks);
   const vllm = vllmOf(context, bases);
   const serving: Serving = buildServing(context, {
@@ -134,9 +136,14 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     privacy: buildPrivacy(context, tasks, versions),
     backup: learning && buildBackup(context, core),
     users,
-    workers: learning && (await buildWorkers(context, { ...core, isDone: learning.isDone })),
+    forgeries,
+    workers: learning && forgeries && (await buildWorkers(context, { ...core, forgeries, isDone: learning.isDone })),
     audits,
-    settlement: learning && voting && followChain(context, { ...core, learning, voting, accusations, settling }),
+    settlement:
+      learning &&
+      voting &&
+      forgeries &&
+      followChain(context, { ...core, learning, voting, accusations, forgeries, settling }),
   };
   return { context, services: list };
 }

@@ -17,6 +17,7 @@ const CONTENTS = [
   'users',
   'audits',
   'accusations',
+  'forgeries',
 ] as const;
 
 type Chunks = Pick<ChunkStore, 'usedBytes' | 'linkedBytes' | 'allocatedBytes' | 'maxBytes'>;

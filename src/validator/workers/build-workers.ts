@@ -13,6 +13,7 @@ import { refusals } from './admission.ts';
 import { answerPayroll } from './answer-payroll.ts';
 import { WorkerBook } from './book.ts';
 import { blockOfBase, downloadThrottle } from './downloads.ts';
+import type { Forgeries } from './forgery/build-forgeries.ts';
 import { Host } from './host.ts';
 import { workerMetrics } from './metrics.ts';
 import { Payroll } from './payroll.ts';
@@ -23,6 +24,7 @@ import { WORKER_STATES, workersReportOf } from './report.ts';
 export interface WorkersLinks {
   readonly tasks: Tasks;
   readonly bases: Bases;
+  readonly forgeries: Forgeries;
   readonly isDone: (uid: string) => boolean;
   readonly onNews: () => void;
 }
@@ -30,7 +32,7 @@ export interface WorkersLinks {
 /** Makes this validator a host for the Models with `learning.workers` that it trains. */
 export async function buildWorkers(
   context: ValidatorContext,
-  { tasks, bases, isDone, onNews }: WorkersLinks,
+  { tasks, bases, forgeries, isDone, onNews }: WorkersLinks,
 ): Promise<Service> {
   const { options, state, overlay, roster, problems, world, log } = context;
   const metrics = workerMetrics(context.metrics.registry);
@@ -83,7 +85,8 @@ export async function buildWorkers(
       name: options.name,
       self: overlay.peerId,
       book: await WorkerBook.open(path.join(state.checkpoints(model.uid), 'workers.json'), world.disk, log),
-      learner: () => tasks.get(model.uid)?.learner,
+      learner: () => (forgeries.needsMemory() ? undefined : tasks.get(model.uid)?.learner),
+      keep: forgeries.keep,
       prepare: (learner, signal) =>
         prepareLearner(context, { model: tasks.get(model.uid)?.model ?? model, learner, bases }, signal),
       isDone: () => isDone(model.uid),
@@ -110,6 +113,7 @@ export async function buildWorkers(
     for (const model of trained) if (!hosts.has(model.uid)) hosts.set(model.uid, await openHost(model));
     if (wanted.length > 0) await port.open();
   };
+  forgeries.onFailed((model, worker) => hosts.get(model)?.drop(worker, 'replay'));
   overlay.onCharter(() => changed.wake());
 
   const describe = ({ uid }: CharterModel): Pick<ModelReport, 'workers'> => {

@@ -4,6 +4,7 @@ import type { CharterModel, CharterWorker } from '../../membership/index.ts';
 import type { Refusal, WorkerSession } from '../../overlay/index.ts';
 import { refusalOf, refusals } from './admission.ts';
 import type { DropReason, WorkerBook } from './book.ts';
+import type { Forgeries } from './forgery/build-forgeries.ts';
 import { PaidTasks } from './paid-tasks.ts';
 import type { Payroll } from './payroll.ts';
 import { placesOf } from './places.ts';
@@ -31,6 +32,7 @@ export interface HostOptions<L>
   readonly learner: () => L | undefined;
   readonly prepare: (learner: L, signal: AbortSignal) => Promise<Prepared>;
   readonly payroll: Payroll;
+  readonly keep: Forgeries['keep'];
   readonly isDone: () => boolean;
   readonly onDropped: () => void;
 }
@@ -100,7 +102,7 @@ export class Host<L> {
 
   /** @throws Refusal */
   join(peer: string, session: string, disconnect: () => void): WorkerSession {
-    const { name, book, metrics, log } = this.#options;
+    const { name, book, keep, metrics, log } = this.#options;
     const refusal = this.#refusalOf(peer);
     if (refusal !== undefined) throw refusal;
     const worker = this.#workers.get(peer) ?? new Worker(peer);
@@ -119,13 +121,16 @@ export class Host<L> {
       setup: () => this.#training?.setup,
       waitReason: () => this.#waitReason(worker),
       moved: (kind, bytes) => metrics.bytes.inc({ model, kind }, bytes),
-      malformed: () => this.#drop(peer, 'malformed'),
+      malformed: () => this.drop(peer, 'malformed'),
       reserve: (task) => this.#paid.reserve(peer, task),
       ended: (task, outcome, result) => {
         this.#paid.ended(task, outcome === 'accepted');
         metrics.tasks.inc({ model, outcome });
         if (outcome === 'late') book.add(peer, 'late');
-        else if (result !== undefined) this.#training?.sample({ peer, task, result });
+        else if (result !== undefined)
+          this.#training?.sample({ peer, task, result: result.bytes }, ({ message: setup }) =>
+            keep({ model: this.#model.uid, worker: this.#invited.get(peer), setup, task: task.inputs, result }),
+          );
         if (outcome !== 'accepted') return;
         book.add(peer, 'tasks');
         book.add(peer, 'rows', task.rows);
@@ -195,7 +200,7 @@ export class Host<L> {
   }
 
   /** The connection stays until the next {@link follow}, so that the worker hears why. */
-  #drop(peer: string, reason: DropReason, details: object = {}): void {
+  drop(peer: string, reason: DropReason, details: object = {}): void {
     if (this.book.of(peer).dropped !== undefined) return;
     this.book.set(peer, { dropped: reason });
     this.#workers.get(peer)?.link?.reset();
@@ -252,7 +257,7 @@ export class Host<L> {
       fit: (round) => this.#paid.fit(round, prepared),
       onMerged: () => this.#paid.roundEnded(),
       isAdmitted: ({ peer }) => this.#refusalOf(peer) === undefined,
-      drop: (peer, reason, details) => this.#drop(peer, reason, details),
+      drop: (peer, reason, details) => this.drop(peer, reason, details),
       onError,
     });
     for (const { link } of this.#workers.values()) link?.reset();

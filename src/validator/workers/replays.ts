@@ -17,6 +17,8 @@ export interface DueReplay {
   readonly peer: string;
   readonly task: IssuedTask;
   readonly result: Uint8Array;
+  /** Called when it leaves the queue; without a verdict if it was not replayed. */
+  readonly onEnd?: ((verdict?: Replay['verdict']) => void) | undefined;
 }
 
 export interface ReplaysOptions {
@@ -60,12 +62,16 @@ export class Replays {
 
   /** Spares the replays of a worker that is dropped. */
   forget(peer: string): void {
+    for (const due of this.#waiting) if (due.peer === peer) due.onEnd?.();
     this.#waiting = this.#waiting.filter((due) => due.peer !== peer);
   }
 
   async close(): Promise<void> {
     this.#closed.abort();
-    for (const due of this.pending) this.#options.onVerdict(due, undefined);
+    for (const due of this.pending) {
+      due.onEnd?.();
+      this.#options.onVerdict(due, undefined);
+    }
     await this.#replayer.close();
   }
 
@@ -76,6 +82,7 @@ export class Replays {
       const { signal, done } = deadline(clock, [this.#closed.signal], PATIENCE * task.timeoutMs);
       const replay = await untilAborted(this.#replayer.replay(task.inputs, result), signal).finally(done);
       this.#closed.signal.throwIfAborted();
+      this.#current.onEnd?.(replay.verdict);
       onVerdict(this.#current, replay);
     }
   }

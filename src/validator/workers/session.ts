@@ -42,7 +42,7 @@ export interface SessionHost {
   moved(kind: 'setup' | 'task' | 'result', bytes: number): void;
   /** @returns false if the task could not be paid */
   reserve(task: IssuedTask): boolean;
-  ended(task: IssuedTask, outcome: ResultOutcome | 'lost', result?: Uint8Array): void;
+  ended(task: IssuedTask, outcome: ResultOutcome | 'lost', result?: SignedResult): void;
   malformed(): void;
   disconnect(): void;
 }
@@ -99,7 +99,8 @@ export class Session implements WorkerSession, WorkerLink {
     return this.#resultBytes;
   }
 
-  async submit({ id, bytes, signature, computeMs }: SignedResult): Promise<ResultOutcome> {
+  async submit(result: SignedResult): Promise<ResultOutcome> {
+    const { id, bytes, signature, computeMs } = result;
     this.#admit();
     const [host, worker, task, sent] = [this.#host, this.#worker, this.#task, this.#sent];
     host.moved('result', bytes.byteLength);
@@ -117,7 +118,7 @@ export class Session implements WorkerSession, WorkerLink {
       rowsPart: batches.byteLength / (batches.byteLength + start.byteLength + bytes.byteLength),
     });
     const outcome = task.isProbation ? 'probation' : task.settle(bytes) ? 'accepted' : 'late';
-    this.#end(task, outcome, bytes);
+    this.#end(task, outcome, result);
     return outcome;
   }
 
@@ -202,7 +203,7 @@ export class Session implements WorkerSession, WorkerLink {
     this.#end(this.#task, 'lost');
   }
 
-  #end(task: IssuedTask, outcome: ResultOutcome | 'lost', result?: Uint8Array): void {
+  #end(task: IssuedTask, outcome: ResultOutcome | 'lost', result?: SignedResult): void {
     this.#task = undefined;
     this.#sent = undefined;
     if (!this.#worker.ended(outcome === 'late' || outcome === 'lost')) this.#host.queue.delete(this.#worker);

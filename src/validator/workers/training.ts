@@ -85,8 +85,9 @@ export class HostedTraining {
   }
 
   /** Decides whether a result is replayed. That is drawn only now, when the worker can no longer change it. */
-  sample(due: DueReplay): void {
-    if (due.task.isProbation || this.#options.secret() < REPLAY_PROBABILITY) this.#replays.add(due);
+  sample(due: DueReplay, keep: (setup: Setup) => DueReplay['onEnd']): void {
+    if (due.task.isProbation || this.#options.secret() < REPLAY_PROBABILITY)
+      this.#replays.add({ ...due, onEnd: keep(this.setup) });
   }
 
   dropped(peer: string): void {

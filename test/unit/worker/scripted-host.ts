@@ -6,7 +6,7 @@ import { onTestFinished } from 'vitest';
 import { systemClock } from '../../../src/base/index.ts';
 import type { Engine } from '../../../src/learning/worker/engine.ts';
 import { generateIdentity, workerInvitationText } from '../../../src/membership/index.ts';
-import { listenForWorkers, type WorkerSession, workDigest } from '../../../src/overlay/index.ts';
+import { listenForWorkers, setupDigest, type WorkerSession } from '../../../src/overlay/index.ts';
 import { loraEngine } from '../learning/lora/engines.ts';
 import { runnerOf, taskOf } from '../learning/rounds/hosts.ts';
 import { invitationOf, type ServedBase, scratch, servedBase } from './fixtures.ts';
@@ -27,7 +27,7 @@ export async function scriptedHost(
   base?: ServedBase,
 ): Promise<ScriptedHost> {
   const { bytes, resultBytes } = engine.taskSetup();
-  const digest = workDigest(bytes);
+  const digest = setupDigest({ bytes, base });
   const task = taskOf(engine);
   const results: Uint8Array[] = [];
   const session: WorkerSession = {

@@ -171,6 +171,17 @@ describe('a host', () => {
     expect([first.refusal, simulation.host.book.of(first.peer).dropped]).toEqual(['dropped', 'malformed']);
   });
 
+  it('hands on the results that it has not replayed when it drops their worker, or stops', async () => {
+    const simulation = new Simulation();
+    simulation.replaySlowness = 200;
+    const [first] = await simulation.add(1, { result: RESULTS.lazy });
+    await simulation.train(8);
+    simulation.host.drop(first.peer, 'malformed');
+    await simulation.host.close();
+    expect(first.outcomes.length).toBeGreaterThan(1);
+    expect(simulation.kept).toEqual(first.outcomes.map(() => undefined));
+  });
+
   it.each([
     ['not-invited', { peerId: 'other' }],
     ['expired', { notAfter: 11 }],

@@ -46,6 +46,8 @@ export class Simulation {
   readonly payroll = new Payroll(async () => undefined, this.time);
   readonly host: Host<object>;
   readonly plans: RoundPlan[] = [];
+  /** How each sampled result has left the queue of replays. */
+  readonly kept: (Replay['verdict'] | undefined)[] = [];
   readonly merged: Uint8Array[] = [];
   invited: CharterWorker[] = [];
   workersHost = 'host';
@@ -70,6 +72,7 @@ export class Simulation {
       isDone: () => this.isDone,
       block: async () => undefined,
       throttle: async () => undefined,
+      keep: () => (verdict) => void this.kept.push(verdict),
       onDropped: () => undefined,
       secret: seeded(1),
       clock: this.time,
