@@ -3897,6 +3897,15 @@ spec:
                 - rule: "!(has(self.learning) && has(self.learning.workers)) || !(has(self.serving) && has(self.serving.version)) || self.serving.version != 'latest' || has(self.learning.earlyStopping) || (has(self.data) && has(self.data.split) && has(self.data.split.validationRows))"
                   message: "learning.workers needs validation rows to check results: set serving.version to best, or set data.split.validationRows."
                   fieldPath: .learning.workers
+                - rule: "!(has(self.learning) && has(self.learning.workers)) || self.learning.workers.admit != 'Enlisted' || !(has(self.learning) && has(self.learning.validatorSelector))"
+                  message: "learning.workers cannot be Enlisted with learning.validatorSelector, since a quorum must be able to replay a forgery: remove it, or set admit to Invited."
+                  fieldPath: .learning.workers
+                - rule: "!(has(self.learning) && has(self.learning.workers)) || self.learning.workers.admit != 'Enlisted' || !(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora) && has(self.architecture.pretrained.lora.quantizedBase)) || !self.architecture.pretrained.lora.quantizedBase"
+                  message: "learning.workers cannot be Enlisted with lora.quantizedBase, on which honest results differ too much: remove it, or set admit to Invited."
+                  fieldPath: .learning.workers
+                - rule: "!(has(self.learning) && has(self.learning.workers)) || self.learning.workers.admit != 'Enlisted' || !(has(self.learning) && has(self.learning.batchSize)) || self.learning.batchSize <= 4000"
+                  message: "learning.workers cannot be Enlisted with batches that are too large for a deposit: set learning.batchSize to at most 4000."
+                  fieldPath: .learning.workers
                 - rule: "!(has(self.serving) && has(self.serving.receipts) && self.serving.receipts == 'always') || !has(self.serving.version) || self.serving.version != 'latest'"
                   message: "serving.receipts always cannot be used with serving.version latest, since only certified versions give receipts: set serving.version to best."
                   fieldPath: .serving.receipts
@@ -4531,7 +4540,7 @@ spec:
                     invited:
                       type: integer
                       minimum: 0
-                      description: Number of invitations that are neither expired nor dropped.
+                      description: Number of invitations and deposits that have not ended.
                       format: int64
                     connected:
                       type: integer
@@ -4546,7 +4555,7 @@ spec:
                     dropped:
                       type: integer
                       minimum: 0
-                      description: Number of invitations whose workers were dropped.
+                      description: Number of listed workers that were dropped or slashed.
                       format: int64
                     tasks:
                       type: integer
@@ -4572,7 +4581,7 @@ spec:
                           name:
                             type: string
                             maxLength: 63
-                            description: Name of its invitation.
+                            description: Name of its invitation, or the start of the key of its deposit.
                           peerId:
                             type: string
                             maxLength: 64
@@ -4589,15 +4598,17 @@ spec:
                               - dropped
                               - expired
                               - outdated
-                            description: "pending: not in the charter. away: not connected. loading: it gets the model. waiting: it has no place. probation: its results are only checked. outdated: its invitation does not name the host."
+                              - left
+                              - slashed
+                            description: "pending: not in the charter. away: not connected. loading: it gets the model. waiting: it has no place. probation: its results are only checked. outdated: its invitation does not name the host. left: its deposit has had notice. slashed: its deposit is burnt."
                           reason:
-                            description: Why it was dropped.
+                            description: Why it was dropped, or is not admitted.
                             type: string
                             maxLength: 128
                           until:
                             type: string
                             format: date-time
-                            description: When its invitation expires.
+                            description: When its invitation expires. The operator renews that of an enlisted worker.
                           tasks:
                             type: integer
                             minimum: 0
@@ -4608,6 +4619,36 @@ spec:
                             minimum: 0
                             description: Training rows in these.
                             format: int64
+                          deposit:
+                            description: Present if it has enlisted. Amounts are in tokens.
+                            type: object
+                            properties:
+                              key:
+                                type: string
+                                maxLength: 42
+                                description: Its key in the contract Workers.
+                              owner:
+                                type: string
+                                maxLength: 42
+                                description: The wallet that gets the pay.
+                              amount:
+                                type: string
+                                maxLength: 100
+                                description: What was deposited.
+                              earned:
+                                type: string
+                                maxLength: 100
+                                description: What it has earned so far.
+                              paid:
+                                type: string
+                                maxLength: 100
+                                description: What it was paid, in the last finalized block.
+                            required:
+                              - key
+                              - owner
+                              - amount
+                              - earned
+                              - paid
                         required:
                           - name
                           - peerId
@@ -4615,7 +4656,31 @@ spec:
                           - until
                           - tasks
                           - rows
-                      description: One entry for each invitation.
+                      description: One entry for each invitation and deposit.
+                    pay:
+                      description: "With admit: Enlisted. Amounts are in tokens."
+                      type: object
+                      properties:
+                        price:
+                          description: The price of its offer on the chain. Absent while none is open.
+                          type: string
+                          maxLength: 100
+                        budget:
+                          type: string
+                          maxLength: 100
+                          description: The budget of a period.
+                        spent:
+                          type: string
+                          maxLength: 100
+                          description: What the workers of all Models of the network have earned in this period.
+                        owed:
+                          type: string
+                          maxLength: 100
+                          description: What they have earned and not been paid yet.
+                      required:
+                        - budget
+                        - spent
+                        - owed
                   required:
                     - addresses
                     - invited

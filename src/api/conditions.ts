@@ -309,6 +309,12 @@ export const REASONS = {
   BackupExists: 'BackupExists',
   /** Validators cannot give tasks to workers, and train without them. */
   CannotHost: 'CannotHost',
+  /** Strangers cannot enlist: the terms, an address, the chain or the deposits of the validators are missing. */
+  CannotHire: 'CannotHire',
+  /** The gas account has too few tokens for the pay of enlisted workers. */
+  CannotPay: 'CannotPay',
+  /** The offer to enlisted workers is not in a finalized block yet. */
+  OfferPending: 'OfferPending',
   /** Training has stopped at a plateau, since learning.earlyStopping is set. */
   EarlyStopped: 'EarlyStopped',
   /** Training has ended after learning.epochs, and its result is certified. */

@@ -17,6 +17,8 @@ export type WorkerEntryData = {
   readonly hosts: string;
   /** Written by the operator: why a host has dropped the worker. */
   readonly dropped?: string;
+  /** With the key of a deposit, this is no invitation: the operator gives notice to that enlisted worker, and then deletes it. */
+  readonly revokes?: string;
 };
 
 export const WORKER_NAME = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;

@@ -58,6 +58,11 @@ function problemsOf(given: unknown, spec: ModelSpec, place: keyof typeof PLACES)
         !isWebUrl(url) && `${path} cannot be s3:// or hf:// in ${within}: use the https:// URL of a public file.`,
     ),
     ...conflictsOf(place, spec).map(({ says }) => says),
+    ...(place === 'agreement' && spec.learning.workers?.admit === 'Enlisted'
+      ? [
+          'learning.workers.admit cannot be Enlisted in a joint network, whose other owners replay no forgeries: set it to Invited.',
+        ]
+      : []),
     ...UNAGREED_FIELDS.filter(isSet).map((path) => `${path} is not part of ${partOf}: remove it.`),
     roundTrip(spec) === undefined && UNENCODABLE,
     spec.learning.strategy !== 'gossip' && `learning.strategy must be gossip in ${within}.`,

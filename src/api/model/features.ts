@@ -146,6 +146,8 @@ export const PAIRS: readonly Pair[] = [
     is: 'refused',
     says: 'learning.workers cannot be used in a job, whose validators are paid for their own work: remove it.',
   },
+  { of: ['workers', 'agreement'], is: 'limited', says: 'Workers must be Invited.' },
+  { of: ['workers', 'trainers'], is: 'limited', says: 'Workers must be Invited.' },
   { of: ['audits', 'privacy'], is: 'limited', says: 'Nothing is audited, since no other validator has the rows.' },
   { of: ['pace', 'audits'], is: 'limited', says: 'The pace stays fixed, since auditors need a known rate of updates.' },
   {

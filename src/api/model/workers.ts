@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { address, service } from '../exposure.ts';
 import { fieldAt, has, integer, type Rule } from '../rules.ts';
+import { ROWS_PER_PRICE } from '../worker-pay.ts';
 
 /** Maximum number of workers of all Models of a network, since the size of a charter is limited. */
 export const MAX_WORKERS = 256;
@@ -32,6 +33,17 @@ const isSet = (spec: object, path: string): boolean => fieldAt(spec, path) !== u
 const excludes = (path: string, why: string): Rule<object> =>
   needs(`!${has(path)}`, (spec) => !isSet(spec, path), `cannot be used with ${path}, ${why}: remove one of them.`);
 
+const enlistedNeed = (cel: string, holds: (spec: object) => boolean, says: string): Rule<object> =>
+  needs(
+    `self.learning.workers.admit != 'Enlisted' || ${cel}`,
+    (spec) => fieldAt(spec, 'learning.workers.admit') !== 'Enlisted' || holds(spec),
+    `cannot be Enlisted with ${says}`,
+  );
+
+const QUANTIZED = 'architecture.pretrained.lora.quantizedBase';
+/** The smallest task has a quarter of a batch, and must not pay more than one price. */
+const MAX_PAID_BATCH = 4 * ROWS_PER_PRICE;
+
 /** Rules of a Model's spec about workers. features.ts has the features that exclude them. */
 export const workerRules: readonly Rule<object>[] = [
   needs(has('data'), (spec) => isSet(spec, 'data'), 'needs data, since workers only train: set data, or remove it.'),
@@ -55,23 +67,66 @@ export const workerRules: readonly Rule<object>[] = [
       isSet(spec, 'data.split.validationRows'),
     'needs validation rows to check results: set serving.version to best, or set data.split.validationRows.',
   ),
+  enlistedNeed(
+    `!${has('learning.validatorSelector')}`,
+    (spec) => !isSet(spec, 'learning.validatorSelector'),
+    'learning.validatorSelector, since a quorum must be able to replay a forgery: remove it, or set admit to Invited.',
+  ),
+  enlistedNeed(
+    `!${has(QUANTIZED)} || !self.${QUANTIZED}`,
+    (spec) => fieldAt(spec, QUANTIZED) !== true,
+    'lora.quantizedBase, on which honest results differ too much: remove it, or set admit to Invited.',
+  ),
+  enlistedNeed(
+    `!${has('learning.batchSize')} || self.learning.batchSize <= ${MAX_PAID_BATCH}`,
+    (spec) => Number(fieldAt(spec, 'learning.batchSize') ?? 0) <= MAX_PAID_BATCH,
+    `batches that are too large for a deposit: set learning.batchSize to at most ${MAX_PAID_BATCH}.`,
+  ),
 ];
 
 const count = z.int().min(0);
 
+const tokens = z.string().max(100);
+
 const workerStatus = z.object({
-  name: z.string().max(63).describe('Name of its invitation.'),
+  name: z.string().max(63).describe('Name of its invitation, or the start of the key of its deposit.'),
   peerId: z.string().max(64).describe('Its peer id.'),
   state: z
-    .enum(['pending', 'away', 'loading', 'waiting', 'probation', 'working', 'dropped', 'expired', 'outdated'])
+    .enum([
+      'pending',
+      'away',
+      'loading',
+      'waiting',
+      'probation',
+      'working',
+      'dropped',
+      'expired',
+      'outdated',
+      'left',
+      'slashed',
+    ])
     .describe(
       'pending: not in the charter. away: not connected. loading: it gets the model. waiting: it has no place. probation: its ' +
-        'results are only checked. outdated: its invitation does not name the host.',
+        'results are only checked. outdated: its invitation does not name the host. left: its deposit has had notice. slashed: its deposit is burnt.',
     ),
-  reason: z.string().max(128).optional().describe('Why it was dropped.'),
-  until: z.string().max(64).meta({ format: 'date-time' }).describe('When its invitation expires.'),
+  reason: z.string().max(128).optional().describe('Why it was dropped, or is not admitted.'),
+  until: z
+    .string()
+    .max(64)
+    .meta({ format: 'date-time' })
+    .describe('When its invitation expires. The operator renews that of an enlisted worker.'),
   tasks: count.describe('Number of its results that were accepted.'),
   rows: count.describe('Training rows in these.'),
+  deposit: z
+    .object({
+      key: z.string().max(42).describe('Its key in the contract Workers.'),
+      owner: z.string().max(42).describe('The wallet that gets the pay.'),
+      amount: tokens.describe('What was deposited.'),
+      earned: tokens.describe('What it has earned so far.'),
+      paid: tokens.describe('What it was paid, in the last finalized block.'),
+    })
+    .optional()
+    .describe('Present if it has enlisted. Amounts are in tokens.'),
 });
 export type WorkerStatus = z.output<typeof workerStatus>;
 
@@ -79,13 +134,22 @@ export const workersStatus = z.object({
   host: z.string().max(63).optional().describe('The ValidatorNode to which the Service leads.'),
   addresses: z.array(z.string().max(512)).max(8).describe('Multiaddrs of the Service outside the cluster, if known.'),
   nodePort: count.optional().describe('Its port on the nodes.'),
-  invited: count.describe('Number of invitations that are neither expired nor dropped.'),
+  invited: count.describe('Number of invitations and deposits that have not ended.'),
   connected: count.describe('Number of workers that are connected.'),
   working: count.describe('Number of those that have a place and have passed their probation.'),
-  dropped: count.describe('Number of invitations whose workers were dropped.'),
+  dropped: count.describe('Number of listed workers that were dropped or slashed.'),
   tasks: count.describe('Number of accepted results, also of revoked workers.'),
   rows: count.describe('Training rows in these.'),
   replays: count.describe('Number of tasks that hosts have replayed.'),
-  peers: z.array(workerStatus).max(MAX_WORKERS).describe('One entry for each invitation.'),
+  peers: z.array(workerStatus).max(MAX_WORKERS).describe('One entry for each invitation and deposit.'),
+  pay: z
+    .object({
+      price: tokens.optional().describe('The price of its offer on the chain. Absent while none is open.'),
+      budget: tokens.describe('The budget of a period.'),
+      spent: tokens.describe('What the workers of all Models of the network have earned in this period.'),
+      owed: tokens.describe('What they have earned and not been paid yet.'),
+    })
+    .optional()
+    .describe('With admit: Enlisted. Amounts are in tokens.'),
 });
 export type WorkersStatus = z.output<typeof workersStatus>;

@@ -189,7 +189,16 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
   Improving: { reasons: [REASONS.NoVersion, REASONS.Plateau] },
   HeldOut: { reasons: [REASONS.NeverTrainedOn, REASONS.SplitKept, ...LEAKS] },
   BackedUp: { reasons: [REASONS.Pending, REASONS.BackupFailed, REASONS.BackupExists] },
-  WorkersReady: { reasons: [REASONS.Pending, REASONS.CannotHost, ...REFUSALS] },
+  WorkersReady: {
+    reasons: [
+      REASONS.Pending,
+      REASONS.CannotHost,
+      REASONS.CannotHire,
+      REASONS.CannotPay,
+      REASONS.OfferPending,
+      ...REFUSALS,
+    ],
+  },
   Audited: {
     reasons: [
       REASONS.Pending,

@@ -3,6 +3,7 @@ import { type Command, Option } from 'commander';
 import { readDuration, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { addWorkerDeposits } from './worker-deposit-commands.ts';
+import { addWorkerHire } from './worker-hire-command.ts';
 import { addWorkerRun } from './worker-run-command.ts';
 
 const minute = 60_000;
@@ -39,11 +40,12 @@ export function addWorker(program: Command, io: Io): void {
   ]).action(async (model, flags) =>
     (await import('../commands/worker/invite.ts')).workerInvite({ ...flags, model }, io),
   );
+  addWorkerHire(worker, io);
   addWorkerRun(worker, io);
   addWorkerDeposits(worker, io);
   const list = worker
     .command('list')
-    .description('Show invited workers, their states and what they have computed.')
+    .description('Show workers, their states, and what they have computed and earned.')
     .argument('[model]', 'name of the Model (default: all)');
   withExamples(withOutput(withCluster(list)), [
     ['murmur worker list', 'of all Models'],
@@ -51,7 +53,7 @@ export function addWorker(program: Command, io: Io): void {
   ]).action(async (model, flags) => (await import('../commands/worker/list.ts')).workerList({ ...flags, model }, io));
   const revoke = worker
     .command('revoke')
-    .description('End an invitation, and disconnect its worker.')
+    .description('Disconnect a worker: end its invitation, or give notice to its deposit.')
     .argument('<model>', 'name of the Model')
     .argument('<name>', 'name of the worker');
   withExamples(withOutput(withCluster(revoke)), [

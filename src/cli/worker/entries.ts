@@ -5,10 +5,12 @@ import {
   MAX_WORKERS,
   MODEL_CONDITIONS,
   type Model,
+  type ModelWorkers,
   WORKER_ENTRY_LABELS,
   type WorkerEntryData,
   workerEntryName,
 } from '../../api/index.ts';
+import { deepEqual } from '../../base/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
 import { failed, timedOut, usageError } from '../../client/errors.ts';
@@ -43,7 +45,7 @@ export async function createEntry(
   const { valid = [], expired = [] } = Object.groupBy(await listEntries(connection, model), (entry) =>
     Date.parse(entry.data?.notAfter ?? '') > now ? 'valid' : 'expired',
   );
-  if (valid.length >= MAX_WORKERS)
+  if (valid.length >= MAX_WORKERS && data.revokes === undefined)
     throw failed(
       `Network ${model.spec.network} has ${MAX_WORKERS} invitations, which is the limit.`,
       `Revoke one of those in: murmur worker list ${where}`,
@@ -93,4 +95,19 @@ export async function awaitModel<T>(
         problem?.message ?? `Check that it runs, with this release: murmur doctor ${where}`,
       );
   }
+}
+
+export async function setWorkers({ client }: Connection, model: Model, wanted: ModelWorkers, io: Io): Promise<void> {
+  const { name, uid } = model.metadata;
+  if (deepEqual(model.spec.learning.workers, wanted)) return;
+  const spec = { learning: { workers: { ...wanted, address: wanted.address ?? null } } };
+  const written = await client.patch(
+    listedKinds.models,
+    keyOf(model),
+    { metadata: { uid }, spec },
+    { fieldManager: 'murmur' },
+  );
+  if (written.spec.learning.workers === undefined)
+    throw failed('The CRDs of this cluster do not know learning.workers.', 'Upgrade Murmuration there first.');
+  io.note(`Model ${name} now has learning.workers: ${JSON.stringify(written.spec.learning.workers)}`);
 }

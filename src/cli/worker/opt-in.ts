@@ -3,6 +3,7 @@ import {
   ANNOTATIONS,
   agreedUidOf,
   conflictsOf,
+  HOST_PORT,
   type Model,
   ModelSpec,
   type ModelWorkers,
@@ -12,6 +13,7 @@ import {
 } from '../../api/index.ts';
 import { defined } from '../../base/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
+import { multiaddrsOf } from '../../membership/index.ts';
 import { serviceOf } from '../network/seat-specs.ts';
 
 export interface OptInFlags {
@@ -93,4 +95,13 @@ function exposed(
       'Add --address NODE:30404',
     );
   return { admit, max, service, ...defined({ address }) };
+}
+
+/** @throws CommandError */
+export function checkAddress(address: string | undefined): void {
+  if (address !== undefined && !(address.length <= 240 && HOST_PORT.test(address) && multiaddrsOf(address).length > 0))
+    throw usageError(
+      `"${address}" is not a host and a port.`,
+      'Write --address fleet.example.org:30404, in lower case.',
+    );
 }

@@ -59,6 +59,7 @@ export function dutiesOf(stores: Stores, deps: ChainDependencies, key: ObjectKey
       maxBond: context.spec.maxBond,
       minStoragePay: context.use.policy?.accepts?.minStoragePay,
     })),
+    ...(await Promise.all(deps.chains.callers.map((calls) => calls(key, context, context.spec)))).flat(),
   ];
   return {
     keys: async () => {

@@ -1,4 +1,4 @@
-import type { ValidatorNodeStatus } from '../../api/index.ts';
+import { enlistedName, type ValidatorNodeStatus } from '../../api/index.ts';
 import { addressOfKey, type ChainView, formatAmount, type Outcome } from '../../chain/index.ts';
 import type { EventNote } from '../../kube/index.ts';
 
@@ -24,6 +24,16 @@ export function outcomeEvent({ id, call, state, hash, error }: Outcome, view: Ch
       const owed = view.owed.find(({ contract, account }) => contract === call.contract && account === call.account);
       return sent('PaidOut', `Paid ${formatAmount(owed?.amount ?? 0n, view.token.decimals)} tokens to ${call.account}`);
     }
+    case 'offerWork':
+      return sent(
+        'WorkOffered',
+        `Offered ${formatAmount(call.price, view.token.decimals)} tokens for 1000 rows of Model ${call.place.model}`,
+      );
+    case 'payWorker':
+      return sent(
+        'WorkerPaid',
+        `Brought the pay of worker ${enlistedName(call.key)} to ${formatAmount(call.total, view.token.decimals)} tokens`,
+      );
     default:
       return undefined;
   }

@@ -1,10 +1,11 @@
 import { once } from 'node:events';
+import type { ChainSpec } from '../../api/index.ts';
 import { deepEqual } from '../../base/index.ts';
-import { deploymentOf } from '../../chain/index.ts';
+import { type Call, deploymentOf } from '../../chain/index.ts';
 import { type Existing, keyOf, keyText, type ObjectKey, Wakeups } from '../../kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import type { Network } from '../kinds.ts';
-import { ChainFollower, type Duties, type Followed, type FollowerTools } from './follower.ts';
+import { ChainFollower, type Duties, type Followed, type FollowerTools, type Round } from './follower.ts';
 
 export interface ChainDependencies extends Dependencies {
   readonly chains: ChainFollowers;
@@ -23,6 +24,8 @@ export class ChainFollowers {
   readonly changes = new Wakeups();
   /** The same, unless only the block, the balance or a problem has changed. */
   readonly news = new Wakeups();
+  /** The calls of other features, in each round of a deployment that is in use. */
+  readonly callers: ((network: ObjectKey, round: Round, spec: ChainSpec) => Promise<readonly Call[]>)[] = [];
   readonly #options: FollowerTools;
   /** By `namespace/network`. */
   readonly #running = new Map<string, Running>();

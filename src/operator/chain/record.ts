@@ -11,10 +11,10 @@ export class RecordTakenError extends Error {
   override readonly name = 'RecordTakenError';
 }
 
-type Part = 'journal' | 'earnings' | 'bonds';
+type Part = 'journal' | 'earnings' | 'bonds' | 'workers';
 
 /**
- * The ConfigMap `<network>-chain`, with the journal of transactions, the earnings and the bonds. Each part is stored with what it is about,
+ * The ConfigMap `<network>-chain`, with the journal of transactions, the earnings, the bonds and the pay of workers. Each part is stored with what it is about,
  * so that one of another deployment or account is not used.
  */
 export class ChainRecord {
@@ -46,6 +46,10 @@ export class ChainRecord {
 
   get bonds(): Journal {
     return this.#part('bonds', this.#deployment);
+  }
+
+  get workers(): Journal {
+    return this.#part('workers', this.#deployment);
   }
 
   #part(part: Part, about: string): Journal {

@@ -18,7 +18,7 @@ export function operatorFeatures(deps: Dependencies, tools: Omit<FollowerTools, 
     jointFeature(withChains),
     chainFeature(withChains),
     privacyFeature(deps),
-    workersFeature(deps),
+    workersFeature(withChains, tools.client),
     configMapsFeature(deps.overlays, tools),
   ];
 }

@@ -11,6 +11,7 @@ const schema = z.object({
   notAfter: z.iso.datetime({ offset: true }).refine((text) => Date.parse(text) > 0),
   hosts: z.string().max(1024),
   dropped: z.string().min(1).max(128).exactOptional(),
+  revokes: z.string().max(42).exactOptional(),
 }) satisfies z.ZodType<WorkerEntryData>;
 
 export interface Entry extends WorkerEntryData {
@@ -40,9 +41,15 @@ export function entriesOf(configMaps: readonly Existing<ConfigMap>[]): readonly 
   return [...entries.values()];
 }
 
-/** @param network `namespace/network` */
-export const entriesIn = (stores: Stores, network: string): readonly Entry[] =>
+const allIn = (stores: Stores, network: string): readonly Entry[] =>
   entriesOf(stores.of(ConfigMap, watchedEntries.selector).byIndex('network', network));
 
+/** The invitations. @param network `namespace/network` */
+export const entriesIn = (stores: Stores, network: string): readonly Entry[] =>
+  allIn(stores, network).filter(({ revokes }) => revokes === undefined);
+
+export const revocationsIn = (stores: Stores, network: string): readonly Entry[] =>
+  allIn(stores, network).filter(({ revokes }) => revokes !== undefined);
+
 /** @param now unix ms */
-export const isExpired = ({ notAfter }: Entry, now: number): boolean => Date.parse(notAfter) <= now;
+export const isExpired = ({ notAfter }: Pick<Entry, 'notAfter'>, now: number): boolean => Date.parse(notAfter) <= now;

@@ -8,16 +8,20 @@ export function workerEvents(before: ModelStatus | undefined, { workers }: Model
   const notes: EventNote[] = [];
   const add = (type: EventNote['type'], reason: string, note: string) =>
     notes.push({ type, reason, action: 'Observe', note });
-  for (const { name, peerId, state, reason, until, tasks } of workers.peers) {
-    const was = earlier.find((one) => one.peerId === peerId);
-    if (was === undefined) add('Normal', 'WorkerInvited', `Worker ${name} is invited until ${until}.`);
+  for (const { name, peerId, state, reason, until, tasks, deposit } of workers.peers) {
+    const was = earlier.find((one) => one.peerId === peerId && one.name === name);
+    if (was === undefined && deposit)
+      add('Normal', 'WorkerEnlisted', `Worker ${name} has deposited ${deposit.amount} tokens.`);
+    else if (was === undefined) add('Normal', 'WorkerInvited', `Worker ${name} is invited until ${until}.`);
     if (tasks > 0 && !was?.tasks) add('Normal', 'WorkerJoined', `The first result of worker ${name} was accepted.`);
     if (state === was?.state) continue;
     if (state === 'dropped') add('Warning', 'WorkerDropped', `Worker ${name} was dropped: ${reason}.`);
+    if (state === 'slashed') add('Warning', 'WorkerSlashed', `The deposit of worker ${name} was burnt.`);
+    if (state === 'left') add('Normal', 'WorkerLeft', `Worker ${name} has given notice, or was given it.`);
     if (state === 'expired') add('Normal', 'WorkerExpired', `The invitation of worker ${name} has expired.`);
   }
-  for (const { name, peerId } of earlier) {
-    if (!workers.peers.some((one) => one.peerId === peerId))
+  for (const { name, peerId, deposit } of earlier) {
+    if (deposit === undefined && !workers.peers.some((one) => one.peerId === peerId))
       add('Normal', 'WorkerRevoked', `The invitation of worker ${name} was revoked.`);
   }
   if (host !== undefined && workers.host !== undefined && workers.host !== host)

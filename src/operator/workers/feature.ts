@@ -1,29 +1,33 @@
-import { LABELS, modelUid, selectable, trains, workersServiceName } from '../../api/index.ts';
-import { ConfigMap, type Existing, keyText, type ReconcileContext, Service, type Stores } from '../../kube/index.ts';
+import { LABELS, modelUid, workersServiceName } from '../../api/index.ts';
+import { ConfigMap, type Existing, keyText, type ReconcileContext, Service } from '../../kube/index.ts';
+import type { FollowerTools } from '../chain/follower.ts';
+import type { ChainDependencies } from '../chain/followers.ts';
 import type { Dependencies } from '../dependencies.ts';
 import type { Feature } from '../feature.ts';
 import { Model } from '../kinds.ts';
-import { isOutOfService } from '../model/learners.ts';
 import type { ModelPart } from '../model/part.ts';
 import { labelledNetwork, networkIdOf } from '../network/network-key.ts';
-import { isDistrusted, isFresh, modelReport } from '../network/received-report.ts';
-import { isConvicted } from '../network/weights.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
 import { perform } from '../reconcile/perform.ts';
 import { labelled, lookup, watched } from '../watch/watched.ts';
 import { workersPart } from './charter.ts';
-import { entriesIn, watchedEntries } from './entries.ts';
+import { entriesIn, revocationsIn, watchedEntries } from './entries.ts';
 import { workerEvents } from './events.ts';
+import { Employers } from './hiring/employers.ts';
+import { hostsOf } from './hosts.ts';
 import { workerMetrics } from './metrics.ts';
 import { planWorkers } from './plan.ts';
 import { workersCondition, workersStatus } from './status.ts';
-import type { Host, WorkersWorld } from './world.ts';
+import type { WorkersWorld } from './world.ts';
 
-/** Workers: admits the invited ones by the charter, gives them an address, and shows what they do. */
-export function workersFeature(deps: Dependencies): Feature {
+/** Workers: admits invited and enlisted ones by the charter, gives them an address, pays them, and shows what they do. */
+export function workersFeature(deps: ChainDependencies, client: FollowerTools['client']): Feature {
+  const employers = new Employers(deps, client);
   deps.metrics.addModelSeries(workerMetrics(deps.metrics.gauges));
   return {
-    register(_, { network, model }) {
+    register(manager, { network, model }) {
+      deps.chains.callers.push((...round) => employers.calls(manager.caches, ...round));
+      deps.chains.changes.subscribe((key) => employers.wake(manager.caches, key));
       network.watches(ConfigMap, labelledNetwork, watchedEntries);
       network.watches(Service, labelledNetwork, watched.services);
       model.watches(ConfigMap, labelled(LABELS.model), watchedEntries);
@@ -31,15 +35,16 @@ export function workersFeature(deps: Dependencies): Feature {
     async charter(stores, network) {
       const hostOf = (model: string): string | undefined =>
         stores.of(Service).get({ ...network, name: workersServiceName(model) })?.spec?.selector?.[LABELS.node];
-      return [workersPart(entriesIn(stores, keyText(network)), hostOf, deps.now())];
+      return [workersPart(entriesIn(stores, keyText(network)), hostOf, deps.now(), employers.stateOf(stores, network))];
     },
     model: {
-      part: (_, model, context) => reconcileWorkers(context, model, deps),
+      part: (_, model, context) => reconcileWorkers(context, model, deps, employers),
       importantFields: ({ workers }) =>
         workers && [
           workers.host,
           workers.addresses,
           workers.nodePort,
+          workers.pay?.price,
           workers.peers.map(({ peerId, state }) => [peerId, state]),
         ],
       events: workerEvents,
@@ -51,6 +56,7 @@ async function reconcileWorkers(
   context: ReconcileContext,
   model: Existing<Model>,
   deps: Dependencies,
+  employers: Employers,
 ): Promise<ModelPart> {
   const { stores, client } = context;
   const key = { namespace: context.key.namespace, name: workersServiceName(model.metadata.name) };
@@ -64,6 +70,11 @@ async function reconcileWorkers(
     service: cached ?? (await client.find(Service, key)),
     now: deps.now(),
     entries: entriesIn(stores, network).filter((entry) => entry.modelUid === uid),
+    revocations: revocationsIn(stores, network).filter((entry) => entry.modelUid === uid),
+    hired:
+      model.spec.learning.workers?.admit === 'Enlisted'
+        ? employers.stateOf(stores, { ...key, name: model.spec.network })
+        : undefined,
     hosts: hostsOf(stores, model, deps),
     chartered: deps.reports.of(network)?.charter.models.find((one) => one.uid === uid),
     listening: deps.reports.isListening(network),
@@ -75,22 +86,4 @@ async function reconcileWorkers(
   return isWanted
     ? { status: { workers: workersStatus(world) }, condition: () => workersCondition(world, refusal) }
     : {};
-}
-
-function hostsOf(stores: Stores, model: Model, { reports, now }: Dependencies): readonly Host[] {
-  return lookup.nodesOf(stores, model.metadata.namespace ?? '', model.spec.network).flatMap((node) => {
-    const { name, deletionTimestamp } = node.metadata;
-    const [peerId, received] = [node.status?.peerId, reports.received(networkIdOf(node), name)];
-    if (peerId === undefined || !trains(selectable(node), model.spec) || isConvicted(node) || isDistrusted(received))
-      return [];
-    const said = received && modelReport(received, modelUid(model));
-    return {
-      node: name,
-      peerId,
-      isReady: deletionTimestamp === undefined && !isOutOfService(node),
-      isReporting: isFresh(received, now()),
-      report: said?.workers,
-      failure: said?.problem?.message,
-    };
-  });
 }

@@ -7,7 +7,14 @@ export function workerMetrics(gauges: Gauges): ModelSeries {
     help: 'Workers of a model with learning.workers, by state: invited, connected, working or dropped.',
     labels: [...OF_MODEL, 'state'],
   });
+  const pay = gauges.add({
+    name: 'murmuration_model_worker_tokens',
+    help: "Tokens for the enlisted workers of a model's network, by kind: budget, spent (in this period) or owed.",
+    labels: [...OF_MODEL, 'kind'],
+  });
   return (show, labels, { status }) => {
+    for (const kind of ['budget', 'spent', 'owed'] as const)
+      show(pay, { ...labels, kind }, status?.workers?.pay && Number(status.workers.pay[kind]));
     for (const state of ['invited', 'connected', 'working', 'dropped'] as const)
       show(workers, { ...labels, state }, status?.workers?.[state]);
   };

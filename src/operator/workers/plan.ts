@@ -16,7 +16,11 @@ const WHY_DROPPED: Readonly<Record<string, string>> = {
   malformed: 'a result was malformed',
 };
 
-export const planWorkers = (world: WorkersWorld): readonly Action[] => [...planService(world), ...planDrops(world)];
+export const planWorkers = (world: WorkersWorld): readonly Action[] => [
+  ...planService(world),
+  ...planDrops(world),
+  ...planRevocations(world),
+];
 
 /**
  * All workers get one host, so that their results form one mean and one address is enough. Among the healthy validators, it is
@@ -80,17 +84,32 @@ function buildService(model: WorkersWorld['model'], { service }: ModelWorkers, n
   };
 }
 
-/** In the ConfigMap, a drop outlasts the volumes of all validators. */
-function planDrops({ entries, hosts }: WorkersWorld): readonly Action[] {
+/** Why one of these hosts has dropped a peer, if one has. */
+export function dropsOf(hosts: readonly Host[]): (peerId: string) => string | undefined {
   const reports = hosts.flatMap(({ report }) => report ?? []);
   const keys = new Set(reports.flatMap(({ dropped }) => dropped));
+  return (peerId) => {
+    if (!keys.has(workerKey(peerId))) return undefined;
+    const found = reports.flatMap(({ peers }) => peers).find(({ key, reason }) => reason && key === workerKey(peerId));
+    return WHY_DROPPED[found?.reason ?? ''] ?? 'a result failed a check';
+  };
+}
+
+/** Notice is final, so the ConfigMap that asked for it can go. */
+const planRevocations = ({ revocations = [], hired }: WorkersWorld): readonly Action[] =>
+  revocations
+    .filter(({ revokes }) =>
+      hired?.hiring?.view.deposits.some(({ key, state }) => key === revokes && state !== 'Active'),
+    )
+    .map(({ metadata }) => deletion(ConfigMap, { apiVersion: 'v1', kind: 'ConfigMap', metadata }));
+
+/** In the ConfigMap, a drop outlasts the volumes of all validators. */
+function planDrops({ entries, hosts }: WorkersWorld): readonly Action[] {
+  const whyDropped = dropsOf(hosts);
   return entries
-    .filter(({ dropped, peerId }) => dropped === undefined && keys.has(workerKey(peerId)))
+    .filter(({ dropped, peerId }) => dropped === undefined && whyDropped(peerId) !== undefined)
     .map(({ peerId, metadata: { name, namespace = '', resourceVersion } }) => {
-      const found = reports
-        .flatMap(({ peers }) => peers)
-        .find(({ key, reason }) => reason && key === workerKey(peerId));
-      const dropped = WHY_DROPPED[found?.reason ?? ''] ?? 'a result failed a check';
+      const dropped = whyDropped(peerId);
       // Not a later invitation of the same name.
       const patch = { metadata: { resourceVersion }, data: { dropped } };
       return { do: 'patch', kind: ConfigMap, key: { namespace, name }, patch };

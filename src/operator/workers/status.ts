@@ -3,6 +3,7 @@ import {
   hasValidationRows,
   MAX_WORKERS,
   MODEL_CONDITIONS,
+  modelUid,
   PORTS,
   REASONS,
   servingPolicyOf,
@@ -11,16 +12,20 @@ import {
   workersServiceName,
 } from '../../api/index.ts';
 import { compareNames, defined } from '../../base/index.ts';
+import { formatAmount } from '../../chain/index.ts';
 import { multiaddrOf, multiaddrsOf } from '../../membership/index.ts';
 import { workerKey } from '../../overlay/index.ts';
 import { effectiveSpec } from '../model/default-version.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { type Entry, isExpired } from './entries.ts';
+import { enlistedOf } from './hiring/enlisted.ts';
+import { hiringProblem, payStatus } from './hiring/status.ts';
 import { chooseHost, isServiceForeign } from './plan.ts';
 import type { Host, WorkersWorld } from './world.ts';
 
 const CONNECTED: readonly WorkerStatus['state'][] = ['working', 'probation', 'waiting', 'loading'];
+const ENDED: readonly WorkerStatus['state'][] = ['dropped', 'expired', 'left', 'slashed'];
 
 type Counts<Name extends string> = Readonly<Record<Name, number>> | undefined;
 
@@ -42,7 +47,10 @@ export function workersStatus(world: WorkersWorld): WorkersStatus {
     .toSorted((a, b) => Number(isExpired(a, now)) - Number(isExpired(b, now)))
     .slice(0, MAX_WORKERS)
     .map((entry) => workerStatus(entry, world, host));
-  const peers = [...beingRevoked(world), ...invited].slice(0, MAX_WORKERS).sort((a, b) => compareNames(a.name, b.name));
+  const peers = [...beingRevoked(world), ...invited, ...enlistedStatus(world)]
+    .sort((a, b) => Number(ENDED.includes(a.state)) - Number(ENDED.includes(b.state)))
+    .slice(0, MAX_WORKERS)
+    .sort((a, b) => compareNames(a.name, b.name));
   const reports = hosts.map(({ report }) => report);
   const recent = isWaiting(world)
     ? [before]
@@ -50,13 +58,14 @@ export function workersStatus(world: WorkersWorld): WorkersStatus {
   return {
     ...defined({
       host: host?.node,
+      pay: payStatus(world),
       nodePort: isServiceForeign(world) ? undefined : service?.spec?.ports?.[0]?.nodePort,
     }),
     addresses: [...addressesOf(world)],
-    invited: peers.filter(({ state }) => state !== 'dropped' && state !== 'expired').length,
+    invited: peers.filter(({ state }) => !ENDED.includes(state)).length,
     connected: total('connected', recent),
     working: total('working', recent),
-    dropped: peers.filter(({ state }) => state === 'dropped').length,
+    dropped: peers.filter(({ state }) => state === 'dropped' || state === 'slashed').length,
     tasks: total('tasks', reports, before),
     rows: total('rows', reports, before),
     replays: total('replays', reports, before),
@@ -67,13 +76,44 @@ export function workersStatus(world: WorkersWorld): WorkersStatus {
 /** A worker without a ConfigMap gets tasks until the charter has changed, and `murmur worker revoke` waits for that. */
 function beingRevoked({ model, entries, chartered, hosts, listening }: WorkersWorld): readonly WorkerStatus[] {
   const isCharterUnknown = chartered === undefined && !listening && hosts.length > 0;
-  return (model.status?.workers?.peers ?? []).filter(({ peerId }) => {
+  return (model.status?.workers?.peers ?? []).filter(({ peerId, deposit }) => {
     const isSame = (one: { readonly peerId: string }): boolean => one.peerId === peerId;
-    return !entries.some(isSame) && (isCharterUnknown || chartered?.workers?.some(isSame));
+    return deposit === undefined && !entries.some(isSame) && (isCharterUnknown || chartered?.workers?.some(isSame));
   });
 }
 
-function workerStatus(entry: Entry, world: WorkersWorld, host: Host | undefined): WorkerStatus {
+function enlistedStatus(world: WorkersWorld): readonly WorkerStatus[] {
+  const { hired, model, chartered } = world;
+  if (hired === undefined) return [];
+  if (hired.hiring === undefined) return model.status?.workers?.peers.filter(({ deposit }) => deposit) ?? [];
+  const { decimals } = hired.hiring.view.token;
+  const tokens = (amount: bigint): string => formatAmount(amount, decimals);
+  return enlistedOf(hired.hiring)
+    .filter((one) => one.modelUid === modelUid(model))
+    .map(({ worker, deposit: { key, owner, amount, paid }, account, out }) => {
+      const entry = {
+        name: worker.name,
+        peerId: worker.peerId,
+        notAfter: new Date(worker.notAfter * 1000).toISOString(),
+        hosts: '',
+      };
+      // A peer may have several deposits, of which the charter has one.
+      const isLeftOut = chartered !== undefined && !chartered.workers?.some(({ deposit }) => deposit?.key === key);
+      const status = workerStatus(entry, world, undefined);
+      return {
+        ...status,
+        state: isLeftOut || status.state === 'expired' ? 'pending' : status.state,
+        ...out,
+        deposit: { key, owner, amount: tokens(amount), earned: tokens(account.earned), paid: tokens(paid) },
+      };
+    });
+}
+
+function workerStatus(
+  entry: Omit<Entry, 'metadata' | 'modelUid'>,
+  world: WorkersWorld,
+  host: Host | undefined,
+): WorkerStatus {
   const { name, peerId, notAfter, dropped } = entry;
   const { model, hosts, chartered, now } = world;
   const before = model.status?.workers?.peers.find((one) => one.peerId === peerId);
@@ -139,5 +179,7 @@ export function workersCondition(world: WorkersWorld, refusal: Refusal | undefin
       REASONS.Pending,
       `Service ${name} has no external address. Wait for its load balancer, or set learning.workers.address.`,
     );
+  const unhired = hiringProblem(world, addressesOf(world));
+  if (unhired !== undefined) return falseCondition(type, unhired.reason, unhired.message);
   return trueCondition(type, REASONS.Reconciled, `Service ${name} leads workers to ${host.node}.`);
 }

@@ -3,6 +3,7 @@ import type { CharterModel } from '../../membership/index.ts';
 import type { WorkersReport } from '../../overlay/index.ts';
 import type { Model } from '../kinds.ts';
 import type { Entry } from './entries.ts';
+import type { HiringState } from './hiring/world.ts';
 
 /** A validator that trains the Model, and whose reports count. */
 export interface Host {
@@ -22,6 +23,9 @@ export interface WorkersWorld {
   /** Unix ms. */
   readonly now: number;
   readonly entries: readonly Entry[];
+  readonly revocations?: readonly Entry[];
+  /** Undefined unless the Model admits enlisted workers, and its Network hires them. */
+  readonly hired?: HiringState | undefined;
   readonly hosts: readonly Host[];
   /** It may belong to something else. */
   readonly service: Existing<Service> | undefined;

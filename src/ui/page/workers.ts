@@ -14,21 +14,25 @@ export function makeWorkers(): Panel {
       element.hidden = workers === undefined;
       if (workers === undefined || shown === JSON.stringify(workers)) return;
       shown = JSON.stringify(workers);
-      const { connected, invited, tasks, replays, peers } = workers;
+      const { connected, invited, tasks, replays, peers, pay } = workers;
       setText(
         summary,
-        `Workers: ${connected} of ${invited} connected, ${plural(tasks, 'task')}, ${plural(replays, 'replay')}`,
+        `Workers: ${connected} of ${invited} connected, ${plural(tasks, 'task')}, ${plural(replays, 'replay')}${pay ? `, ${pay.spent} of ${pay.budget} tokens spent in this period` : ''}`,
       );
       const rows = peers.map((one) => [
         one.name,
         one.reason === undefined ? one.state : `${one.state}: ${one.reason}`,
         count(one.tasks),
         count(one.rows),
-        one.until.slice(0, 10),
+        one.deposit ? '-' : one.until.slice(0, 10),
+        ...(pay ? [one.deposit?.amount, one.deposit?.earned, one.deposit?.paid].map((tokens) => tokens ?? '-') : []),
       ]);
       body.replaceChildren(
         rows.length > 0
-          ? tableOf(['Worker', 'State', 'Tasks', 'Rows', 'Invited until'], rows)
+          ? tableOf(
+              ['Worker', 'State', 'Tasks', 'Rows', 'Invited until', ...(pay ? ['Deposit', 'Earned', 'Paid'] : [])],
+              rows,
+            )
           : el('p', {}, 'To invite one: ', el('code', {}, `murmur worker invite ${name} --out laptop.json`)),
       );
     },

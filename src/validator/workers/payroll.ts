@@ -19,6 +19,7 @@ export type Release = (isEarned: boolean) => void;
  * What enlisted workers have earned on this validator, and may still earn. It outlasts their Models.
  *
  * Guarantee: pay is added to a total once, and that is on disk before the operator hears of it. So an answer can be lost or repeated.
+ * Caveat: the pay in a lost answer is lost too if the worker then earns on another host before this one is asked again.
  */
 export class Payroll {
   readonly #write: (bytes: Uint8Array) => Promise<unknown>;

@@ -2,6 +2,7 @@ import type { Case } from './verdict.table.ts';
 
 const data = { source: { builtin: 'digits' } };
 const workers = { admit: 'Invited' };
+const enlisted = { admit: 'Enlisted' };
 const serving = { version: 'latest' };
 const pretrained = { hub: 'birds/songs' };
 const texts = { source: { configMap: { name: 'songs' } }, text: ['text'] };
@@ -16,6 +17,13 @@ const withWorkers = (title: string, spec: object, says?: string): Case => ({
 export const WORKER_CASES: readonly Case[] = [
   { ...withWorkers('that are added later', {}), before: { data } },
   withWorkers('of an unknown kind', { learning: { workers: { admit: 'Anybody' } } }, 'Invited'),
+  withWorkers('that enlist', { learning: { workers: enlisted } }),
+  withWorkers('that enlist for huge batches', { learning: { workers: enlisted, batchSize: 4001 } }, 'at most 4000'),
+  withWorkers(
+    'that enlist with some validators',
+    { learning: { workers: enlisted, validatorSelector: { matchLabels: { a: 'b' } } } },
+    'a quorum',
+  ),
   withWorkers('and no port', { learning: { workers: { ...workers, address: 'a.example' } } }, 'a host and a port'),
   withWorkers(
     'and no data',

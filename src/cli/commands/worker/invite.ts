@@ -2,10 +2,8 @@ import { existsSync } from 'node:fs';
 import { parse, resolve } from 'node:path';
 import {
   findCondition,
-  HOST_PORT,
   MODEL_CONDITIONS,
   type Model,
-  type ModelWorkers,
   modelUid,
   PORTS,
   REASONS,
@@ -14,13 +12,12 @@ import {
   WORKER_NAME,
   workersServiceName,
 } from '../../../api/index.ts';
-import { compareNames, deepEqual } from '../../../base/index.ts';
+import { compareNames } from '../../../base/index.ts';
 import { chooseModel } from '../../../client/cluster/choose.ts';
 import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
-import { type Listed, listedKinds, listFleets } from '../../../client/cluster/list.ts';
+import { type Listed, listFleets } from '../../../client/cluster/list.ts';
 import { failed, reasonOf, usageError } from '../../../client/errors.ts';
 import { quoted } from '../../../client/repeated-flags.ts';
-import { keyOf } from '../../../kube/index.ts';
 import {
   generateIdentity,
   MAX_WORKER_HOSTS,
@@ -33,8 +30,8 @@ import type { ClusterFlags, OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { writeKeyFile } from '../../keys/key-file.ts';
 import { printJson } from '../../render/json.ts';
-import { awaitModel, createEntry, deleteEntry } from '../../worker/entries.ts';
-import { disclosureOf, type OptInFlags, workersFor } from '../../worker/opt-in.ts';
+import { awaitModel, createEntry, deleteEntry, setWorkers } from '../../worker/entries.ts';
+import { checkAddress, disclosureOf, type OptInFlags, workersFor } from '../../worker/opt-in.ts';
 
 export interface WorkerInviteFlags extends OptInFlags, ClusterFlags, OutputFlags {
   readonly model: string;
@@ -47,6 +44,8 @@ export interface WorkerInviteFlags extends OptInFlags, ClusterFlags, OutputFlags
 }
 
 const MAX_DAYS = 3650;
+/** These concern only enlisted workers. */
+const HIRING: readonly string[] = [REASONS.CannotHire, REASONS.CannotPay, REASONS.OfferPending];
 const ENDED: readonly string[] = [REASONS.TargetReached, REASONS.EarlyStopped, REASONS.EpochsCompleted];
 
 /** Admits a new key as a worker, and writes the file with it. A failure leaves no invitation behind. */
@@ -99,11 +98,7 @@ function checkFlags({ name, address, out, for: duration }: WorkerInviteFlags, io
       `"${name}" is not a valid name.`,
       'Use at most 63 lower-case letters, digits and hyphens, such as jane-laptop.',
     );
-  if (address !== undefined && !(address.length <= 240 && HOST_PORT.test(address) && multiaddrsOf(address).length > 0))
-    throw usageError(
-      `"${address}" is not a host and a port.`,
-      'Write --address fleet.example.org:30404, in lower case.',
-    );
+  checkAddress(address);
   if (duration > MAX_DAYS * 86_400_000) throw usageError('--for is too long.', `Use at most ${MAX_DAYS}d.`);
   if (out !== '-' && existsSync(resolve(io.folder, out)))
     throw usageError(`${out} exists already.`, 'Choose another --out: each computer needs a file of its own.');
@@ -132,21 +127,6 @@ function hostsOf({ metadata, spec, status }: Model, { nodes }: Listed, { where }
   );
 }
 
-async function setWorkers({ client }: Connection, model: Model, wanted: ModelWorkers, io: Io): Promise<void> {
-  const { name, uid } = model.metadata;
-  if (deepEqual(model.spec.learning.workers, wanted)) return;
-  const spec = { learning: { workers: { ...wanted, address: wanted.address ?? null } } };
-  const written = await client.patch(
-    listedKinds.models,
-    keyOf(model),
-    { metadata: { uid }, spec },
-    { fieldManager: 'murmur' },
-  );
-  if (written.spec.learning.workers === undefined)
-    throw failed('The CRDs of this cluster do not know learning.workers.', 'Upgrade Murmuration there first.');
-  io.note(`Model ${name} now has learning.workers: ${JSON.stringify(written.spec.learning.workers)}`);
-}
-
 /** Undefined until the charter has the worker, and the Service an address. */
 function admission(model: Model, peerId: string, { address }: OptInFlags, { embedded }: Connection) {
   const { peers = [], addresses: known = [], nodePort } = model.status?.workers ?? {};
@@ -154,9 +134,10 @@ function admission(model: Model, peerId: string, { address }: OptInFlags, { embe
   if (state === 'expired')
     throw usageError('The invitation expired before it was written.', 'Choose a longer time with --for.');
   const ready = findCondition(model, MODEL_CONDITIONS.WorkersReady);
-  if (ready?.status === 'False' && ready.reason !== REASONS.Pending)
+  const isReady = ready?.status === 'True' || HIRING.includes(ready?.reason ?? '');
+  if (!isReady && ready?.status === 'False' && ready.reason !== REASONS.Pending)
     throw failed(`Model ${model.metadata.name} cannot take workers now.`, ready.message);
-  if (state === 'pending' || ready?.status !== 'True') return undefined;
+  if (state === 'pending' || !isReady) return undefined;
   if (embedded !== undefined && nodePort === undefined) return undefined;
   if (address !== undefined) return { model, addresses: multiaddrsOf(address) };
   if (known.length > 0) return { model, addresses: known };

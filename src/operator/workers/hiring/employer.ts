@@ -1,0 +1,129 @@
+import { type ChainSpec, REASONS, ROWS_PER_PRICE } from '../../../api/index.ts';
+import { errorMessage, type Log } from '../../../base/index.ts';
+import {
+  type Address,
+  type Call,
+  type Chain,
+  type Journal,
+  lowerCase,
+  parseAmount,
+  type WorkTerms,
+} from '../../../chain/index.ts';
+import { jsonIfValid } from '../../../codec/index.ts';
+import { type Problem, problemOf } from '../../chain/problem.ts';
+import { Allowances, type PayingHost } from './allowances.ts';
+import { hiringCalls } from './calls.ts';
+import { inPeriod, type Ledger, ledgerSchema, owedOf, withDeposits } from './ledger.ts';
+import type { Hiring, HiringState } from './world.ts';
+
+/** Amounts have 128 bits in the contract, and a deposit is a hundred prices. */
+const MAX_AMOUNT = 2n ** 120n;
+
+export interface HiringRound extends Pick<Hiring, 'network' | 'models' | 'existing' | 'revoked'> {
+  readonly spec: ChainSpec['workers'];
+  readonly chain: Pick<Chain, 'workers' | 'balances'>;
+  readonly employer: Omit<Hiring['employer'], 'tokens'>;
+  readonly validators: readonly PayingHost[];
+  readonly whyDropped: (peerId: string) => string | undefined;
+  readonly signal: AbortSignal;
+  readonly log: Log;
+}
+
+/**
+ * Hires the workers of one Network.
+ *
+ * Guarantees:
+ * - A total is in the record before it is paid, and each period adds at most its budget to the totals.
+ * - A failure here does not hold up the network's other transactions.
+ * - A contract that the spec no longer names is served until its debts are paid and its offers closed.
+ */
+export class Employer {
+  state: HiringState = {};
+  readonly #record: Journal;
+  readonly #allowances = new Allowances();
+  #saved: { readonly ledger: Ledger | undefined } | undefined;
+  /** Nothing is left to do in the contract of the ledger, which the spec no longer names. */
+  #isDone = false;
+
+  constructor(record: Journal) {
+    this.#record = record;
+  }
+
+  async calls(round: HiringRound): Promise<readonly Call[]> {
+    try {
+      return await this.#step(round);
+    } catch (error) {
+      round.signal.throwIfAborted();
+      const problem = problemOf(error);
+      if (problem.reason !== this.state.problem?.reason)
+        round.log.warn({ err: errorMessage(error) }, 'workers cannot be hired');
+      this.state = { ...this.state, problem };
+      return [];
+    }
+  }
+
+  async #step(round: HiringRound): Promise<readonly Call[]> {
+    const { spec, chain, network, models, existing, revoked, signal, log } = round;
+    this.#saved ??= { ledger: await this.#load(log) };
+    const named = spec && lowerCase(spec.contract);
+    const contract = this.#isDone ? named : (this.#saved.ledger?.contract ?? named);
+    if (contract === undefined) {
+      this.state = {};
+      return [];
+    }
+    const known = this.#saved.ledger?.contract === contract ? this.#saved.ledger : undefined;
+    const keys = Object.keys(known?.accounts ?? {}).map(lowerCase);
+    const view = await chain.workers(contract, { models: models.map(({ digest }) => digest), keys, signal });
+    // Read after the view, so that a payment between the two seems to cost twice, and not nothing.
+    const employer = { ...round.employer, tokens: (await chain.balances(round.employer.address)).token };
+    const { terms, problem } = termsOf(spec, contract, view.token.decimals);
+    const budget = terms?.budget ?? 0n;
+    const last = known ?? { contract, period: view.period, budget, accounts: {} };
+    const opened = withDeposits(inPeriod(last, last.period, budget), view.deposits, round.whyDropped);
+    const world: Hiring = { network, view, ledger: opened, terms, models, existing, revoked, employer };
+    const ledger = inPeriod(await this.#allowances.renew(world, round.validators, log), view.period, budget);
+    if (known === undefined || textOf(ledger) !== textOf(known)) await this.#record.save(textOf(ledger));
+    this.#saved = { ledger };
+    const hiring = { ...world, ledger };
+    const calls = hiringCalls(hiring);
+    this.state = { hiring, problem };
+    this.#isDone =
+      contract !== named && calls.length === 0 && this.#allowances.isSettled && owedOf(ledger, view.deposits) === 0n;
+    return calls;
+  }
+
+  async #load(log: Log): Promise<Ledger | undefined> {
+    const text = await this.#record.load();
+    if (text === undefined) return undefined;
+    const ledger = jsonIfValid(Buffer.from(text), ledgerSchema);
+    if (ledger === undefined)
+      log.warn({}, 'the ledger of workers cannot be read; starting from the totals of their hosts');
+    return ledger;
+  }
+}
+
+const textOf = (ledger: Ledger): string => JSON.stringify(ledgerSchema.encode(ledger));
+
+function termsOf(
+  spec: ChainSpec['workers'],
+  contract: Address,
+  decimals: number,
+): { readonly terms?: WorkTerms; readonly problem?: Problem } {
+  const refused = (message: string) => ({ problem: { reason: REASONS.CannotHire, message } });
+  if (spec === undefined || lowerCase(spec.contract) !== contract)
+    return refused(
+      `The workers of the earlier contract ${contract} are paid first. Keep tokens in the gas account, and wait a period.`,
+    );
+  try {
+    const [price, budget] = [parseAmount(spec.price, decimals), parseAmount(spec.budget, decimals)];
+    if (price > MAX_AMOUNT || budget > MAX_AMOUNT)
+      return refused('spec.chain.workers has more tokens than the contract can count. Lower price and budget.');
+    // Otherwise small tasks would be rounded to nothing.
+    if (price < ROWS_PER_PRICE)
+      return refused("spec.chain.workers.price pays less than the token's smallest unit for a row. Raise it.");
+    return { terms: { price, budget } };
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    return refused(`Correct spec.chain.workers: ${error.message}.`);
+  }
+}

@@ -1,0 +1,155 @@
+import {
+  type ChainSpec,
+  findCondition,
+  LABELS,
+  MODEL_CONDITIONS,
+  modelUid,
+  REASONS,
+  workersServiceName,
+} from '../../../api/index.ts';
+import { deepEqual } from '../../../base/index.ts';
+import { type Call, deploymentOf, modelDigest } from '../../../chain/index.ts';
+import { decodeChecked, encode } from '../../../codec/index.ts';
+import { keyOf, keyText, type ObjectKey, Service, type Stores } from '../../../kube/index.ts';
+import { MAX_WORKER_HOSTS } from '../../../membership/index.ts';
+import {
+  PAYROLL_MESSAGE,
+  PAYROLL_PROTOCOL,
+  PAYROLL_TIMEOUT_MS,
+  payrollReply,
+  payrollRequest,
+} from '../../../overlay/index.ts';
+import type { FollowerTools, Round } from '../../chain/follower.ts';
+import type { ChainDependencies } from '../../chain/followers.ts';
+import { ChainRecord } from '../../chain/record.ts';
+import { type Reporting, reporting } from '../../chain/reporting.ts';
+import type { Model } from '../../kinds.ts';
+import { networkKey } from '../../network/network-key.ts';
+import { isDistrusted } from '../../network/received-report.ts';
+import { isConvicted } from '../../network/weights.ts';
+import { lookup } from '../../watch/watched.ts';
+import { revocationsIn } from '../entries.ts';
+import { hostsOf } from '../hosts.ts';
+import { dropsOf } from '../plan.ts';
+import type { PayingHost } from './allowances.ts';
+import { Employer, type HiringRound } from './employer.ts';
+import type { HiringModel, HiringState } from './world.ts';
+
+const FINISHED: readonly string[] = [REASONS.TargetReached, REASONS.EarlyStopped, REASONS.EpochsCompleted];
+
+/** Gives the follower of each Network an Employer, and connects that to the caches and the validators. */
+export class Employers {
+  readonly #deps: ChainDependencies;
+  readonly #client: FollowerTools['client'];
+  /** By `namespace/network`. Each ends with its follower. */
+  readonly #running = new Map<string, Employer>();
+
+  constructor(deps: ChainDependencies, client: FollowerTools['client']) {
+    this.#deps = deps;
+    this.#client = client;
+  }
+
+  /** Undefined if the Network does not hire. */
+  stateOf(stores: Stores, key: ObjectKey): HiringState | undefined {
+    const { chain, owner } = lookup.network(stores, key.namespace, key.name)?.spec ?? {};
+    if (chain?.workers === undefined || owner !== undefined) return undefined;
+    const { hiring, problem } = this.#running.get(keyText(key))?.state ?? {};
+    const followed = this.#deps.chains.stateOf(keyText(key));
+    return { hiring, problem: followed?.problem ?? followed?.sendProblem ?? problem };
+  }
+
+  async calls(stores: Stores, key: ObjectKey, round: Round, spec: ChainSpec): Promise<readonly Call[]> {
+    const { signal } = round;
+    const network = lookup.network(stores, key.namespace, key.name);
+    if (network === undefined || network.spec.owner !== undefined || signal.aborted) return [];
+    let employer = this.#running.get(keyText(key));
+    if (employer === undefined) {
+      employer = new Employer(new ChainRecord(this.#client, network, deploymentOf(spec), signal).workers);
+      this.#running.set(keyText(key), employer);
+      signal.addEventListener('abort', () => this.#running.delete(keyText(key)), { once: true });
+    }
+    const before = employer.state;
+    const calls = await employer.calls(this.#round(stores, key, round, spec));
+    if (!deepEqual(factsOf(before), factsOf(employer.state))) this.wake(stores, key);
+    return calls;
+  }
+
+  /** Reconciles what depends on the state. */
+  wake(stores: Stores, { namespace, name }: ObjectKey): void {
+    const { networks, models } = this.#deps.reports;
+    const hiring = lookup.modelsOf(stores, namespace, name).filter(isHiring);
+    if (hiring.length > 0) networks.wake(networkKey(namespace, name));
+    for (const model of hiring) models.wake(keyOf(model));
+  }
+
+  #round(stores: Stores, key: ObjectKey, { chain, view, account, signal, log }: Round, spec: ChainSpec): HiringRound {
+    const network = keyText(key);
+    const all = lookup.modelsOf(stores, key.namespace, key.name);
+    const hiring = all.filter(isHiring);
+    const trusted = lookup
+      .nodesOf(stores, key.namespace, key.name)
+      .filter((node) => !isConvicted(node) && !isDistrusted(this.#deps.reports.received(network, node.metadata.name)))
+      .map(({ metadata }) => metadata.name);
+    // Before the deployment is open, no verdict could burn a deposit.
+    const keys = view.keys
+      .filter(
+        ({ deposit }) =>
+          view.openedAt > 0 && deposit?.state === 'Active' && [deposit.operator, deposit.owner].includes(account),
+      )
+      .map((one) => one.key);
+    return {
+      ...{ network, chain, signal, log },
+      spec: spec.workers,
+      employer: { address: account, keys },
+      models: hiring.map((model) => this.#model(stores, key, model)),
+      existing: all.map((model) => modelDigest(modelUid(model))),
+      revoked: revocationsIn(stores, network).flatMap(({ revokes }) => revokes ?? []),
+      validators: reporting(stores, this.#deps, key)
+        .filter(({ name }) => trusted.includes(name))
+        .map((one) => this.#host(network, one, signal)),
+      whyDropped: dropsOf(hiring.flatMap((model) => hostsOf(stores, model, this.#deps))),
+    };
+  }
+
+  #model(stores: Stores, key: ObjectKey, model: Model): HiringModel {
+    const [{ name }, uid] = [model.metadata, modelUid(model)];
+    const host = stores.of(Service).get({ ...key, name: workersServiceName(name) })?.spec?.selector?.[LABELS.node];
+    const hosts = hostsOf(stores, model, this.#deps)
+      .toSorted((a, b) => Number(b.node === host) - Number(a.node === host) || (a.node < b.node ? -1 : 1))
+      .slice(0, MAX_WORKER_HOSTS)
+      .map(({ peerId }) => peerId)
+      .sort();
+    return {
+      digest: modelDigest(uid),
+      place: {
+        network: keyText(key),
+        model: name,
+        modelUid: uid,
+        addresses: model.status?.workers?.addresses ?? [],
+        hosts,
+      },
+      host,
+      isFinished: FINISHED.includes(findCondition(model, MODEL_CONDITIONS.Learning)?.reason ?? ''),
+    };
+  }
+
+  #host(network: string, { name, peerId, address }: Reporting, signal: AbortSignal): PayingHost {
+    const limits = { timeoutMs: PAYROLL_TIMEOUT_MS, maxReplyBytes: PAYROLL_MESSAGE.maxBytes, signal };
+    return {
+      name,
+      ask: async (request) => {
+        const overlay = await this.#deps.overlays.reach(network, peerId, address);
+        const reply = await overlay.request(peerId, PAYROLL_PROTOCOL, encode(payrollRequest.encode(request)), limits);
+        return decodeChecked(reply, payrollReply, PAYROLL_MESSAGE);
+      },
+    };
+  }
+}
+
+const isHiring = ({ spec, metadata }: Model): boolean =>
+  spec.learning.workers?.admit === 'Enlisted' && metadata.deletionTimestamp === undefined;
+
+const factsOf = ({ hiring, problem }: HiringState): unknown => [
+  problem,
+  hiring && { ...hiring, view: { ...hiring.view, block: undefined } },
+];
