@@ -1,14 +1,15 @@
 import type { ChainSpec } from '../../api/index.ts';
-import type { Address, Call } from '../../chain/index.ts';
+import { type Address, type Call, lowerCase } from '../../chain/index.ts';
 import { keyText, type ObjectKey, type Stores } from '../../kube/index.ts';
 import { fetchStatements } from '../../settlement/index.ts';
 import { jobCalls, reportedWork } from '../jobs/calls.ts';
 import { readJobs } from '../jobs/read-jobs.ts';
 import type { Terms } from '../joint/terms.ts';
 import { lookup } from '../watch/watched.ts';
-import { planCalls } from './calls.ts';
+import { type HeldStatement, planCalls } from './calls.ts';
 import type { Duties, Round } from './follower.ts';
 import type { ChainDependencies } from './followers.ts';
+import { Forgers } from './forgers.ts';
 import { admittedKeys, ourKeys } from './keys.ts';
 import { readChainUse, type UsedChain } from './read-use.ts';
 import { type Reporting, reporting } from './reporting.ts';
@@ -38,6 +39,7 @@ export function dutiesOf(stores: Stores, deps: ChainDependencies, key: ObjectKey
   const storage = new StorageCalls(async ({ peerId, address }, ...request) =>
     (await deps.overlays.reach(network, peerId, address)).request(peerId, ...request),
   );
+  const forgers = new Forgers();
   const callsForJobs = (context: CallContext): readonly Call[] => {
     const { view, ours, account: address, validators, now } = context;
     const { matches = [], work = [] } = readJobs(stores, key, context, now) ?? {};
@@ -45,15 +47,21 @@ export function dutiesOf(stores: Stores, deps: ChainDependencies, key: ObjectKey
     const { maxBond } = context.spec;
     return jobCalls({ view, matches, ourKeys: [...ours], account, maxBond, isWorking: reportedWork(validators, work) });
   };
-  const callsOf = async (context: CallContext): Promise<readonly Call[]> => [
+  const callsOf = async (context: CallContext, held: readonly HeldStatement[]): Promise<readonly Call[]> => [
     ...planCalls({
       ...context,
       slashing: context.spec.slashing,
       evidence: deps.reports.of(network)?.doubleVotes ?? [],
-      statements: await statements.refresh(context),
+      statements: held,
       owners: placeOf(context.terms),
     }),
     ...callsForJobs(context),
+    ...(await forgers.calls({
+      ...context,
+      contract: context.spec.workers && lowerCase(context.spec.workers.contract),
+      recorded: context.use.recorded?.accused,
+      statements: held,
+    })),
     ...(await storage.calls({
       ...context,
       maxBond: context.spec.maxBond,
@@ -78,8 +86,10 @@ export function dutiesOf(stores: Stores, deps: ChainDependencies, key: ObjectKey
       if (use?.live?.view !== round.view || spec?.chain === undefined) return [];
       const ours = ourKeys(round.view, spec, nodes());
       const validators = reporting(stores, deps, key);
-      return callsOf({ ...round, spec: spec.chain, use, terms, last, ours, validators, now: deps.now() });
+      const context = { ...round, spec: spec.chain, use, terms, last, ours, validators, now: deps.now() };
+      return callsOf(context, await statements.refresh(context));
     },
+    accused: () => forgers.accused,
   };
 }
 

@@ -34,6 +34,12 @@ export function outcomeEvent({ id, call, state, hash, error }: Outcome, view: Ch
         'WorkerPaid',
         `Brought the pay of worker ${enlistedName(call.key)} to ${formatAmount(call.total, view.token.decimals)} tokens`,
       );
+    case 'slashWorker':
+      return sent(
+        'WorkerSlashed',
+        `Burned the deposit of worker ${enlistedName(call.key)} for a forged result`,
+        'Warning',
+      );
     default:
       return undefined;
   }

@@ -102,4 +102,8 @@ export class ChainFollowers {
   }
 }
 
-const factsOf = ({ view, earnings }: Followed): unknown => [view && { ...view, block: undefined }, earnings];
+const factsOf = ({ view, earnings, accused }: Followed): unknown => [
+  view && { ...view, block: undefined },
+  earnings,
+  accused,
+];
