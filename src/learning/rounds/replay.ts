@@ -13,8 +13,8 @@ const NOISE = 1e-3;
 const NOISY_REPLAYS = 2;
 /** Evidence is tested more often, and smaller weights get the noise of this one. Zeros would otherwise stay on the kinks of activations. */
 const PROOF = { noisyReplays: 4, minWeight: 1e-3 } as const;
-/** No sound training has larger weights or changes. Beyond that, executors differ in which overflows they hide. */
-const MAX_MAGNITUDE = 1e9;
+/** No sound training has larger weights, changes or losses. Beyond that, executors differ in which overflows they hide. */
+export const MAX_MAGNITUDE = 1e9;
 /** A result is held against its worker only if it is this many times as far away as the noisy replays. */
 const MARGIN = 3;
 /** A change below this share of the weights is mostly rounding. */
@@ -25,7 +25,7 @@ export interface Replayed {
   readonly isQuantized?: boolean | undefined;
   /** The first weights of the task. */
   readonly weights: Float32Array;
-  /** Computes the task from any weights. Undefined if it diverges. @param shake changes each target of a regression */
+  /** Computes the task from any weights. Undefined if it diverges. @param shake for evidence: changes each target of a regression */
   readonly changeFrom: (weights: Float32Array, shake?: (target: number) => number) => Float32Array | undefined;
 }
 

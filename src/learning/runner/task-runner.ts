@@ -1,5 +1,5 @@
 import { TrainingDivergedError } from '../errors.ts';
-import { judge, judgeEvidence, type Replayed } from '../rounds/replay.ts';
+import { judge, judgeEvidence, MAX_MAGNITUDE, type Replayed } from '../rounds/replay.ts';
 import { invalid, readTaskSetup, type Setup } from '../rounds/setup.ts';
 import {
   maxStartBytesOf,
@@ -86,7 +86,9 @@ export class TaskRunner {
       let { age } = start;
       const rows = shake && spec.task === 'regression' ? { ...batches, labels: batches.labels.map(shake) } : batches;
       for (const { features, labels } of batchesOf(rows, columns, classes > 0)) {
-        if (!Number.isFinite(compiled.step(features, labels, ++age))) return undefined;
+        const loss = compiled.step(features, labels, ++age);
+        // Under noise, a gradient whose norm overflows shows in the loss.
+        if (!Number.isFinite(loss) || (shake && loss > MAX_MAGNITUDE)) return undefined;
         this.#onBatch?.();
       }
       const change = new Float32Array(size);
