@@ -1,6 +1,6 @@
 import { payFor } from '../api/index.ts';
 import { type Clock, pause, sleep } from '../base/index.ts';
-import { type Chain, ChainError, formatAmount, type WorkersView } from '../chain/index.ts';
+import { type Address, type Chain, ChainError, formatAmount, type WorkersView } from '../chain/index.ts';
 import { printable } from '../joint/index.ts';
 import type { WorkerPlace } from '../membership/index.ts';
 import { LEAVE, OfferClosedError, TELL_OWNER, WorkerError } from './errors.ts';
@@ -40,6 +40,7 @@ interface Terms {
  */
 export class Employment {
   readonly #options: EmploymentOptions;
+  readonly #key: Address;
   #view: WorkersView;
   #terms: Terms | undefined;
   /** Wall clock, in ms, of the first and the last task since the newest block was read. */
@@ -48,6 +49,7 @@ export class Employment {
   /** @param latest a view of the latest block, with the deposit */
   constructor(options: EmploymentOptions, latest: WorkersView) {
     this.#options = options;
+    this.#key = keyOfWork(options.file);
     this.#view = latest;
   }
 
@@ -143,7 +145,7 @@ export class Employment {
 
   #read(at: 'finalized' | 'latest', signal: AbortSignal): Promise<WorkersView> {
     const { chain, file } = this.#options;
-    return chain.workers(file.contract, { at, keys: [keyOfWork(file)], signal });
+    return chain.workers(file.contract, { at, keys: [this.#key], signal });
   }
 
   #apply(view: WorkersView, forgives: boolean): Terms {

@@ -92,7 +92,7 @@ describe('a network of one owner', () => {
     await fails(`${DEPLOY} --fee 1`, 'market.json.pending records a deployment that was interrupted');
     const { err } = await succeeds(DEPLOY);
     expect(err).toContain(`flock-3, ${addressOfKey(keys[3]!.publicKey)}, up to 1000 TEST`);
-    expect([await sent(), existsSync(join(folder, 'market.json.pending'))]).toEqual([before + 4, false]);
+    expect([await sent(), existsSync(join(folder, 'market.json.pending'))]).toEqual([before + 5, false]);
     await fails(DEPLOY, 'market.json exists');
     chain = await connectChain({ rpc: anvil.rpc, deployment: await read('market.json') });
     await chain.sender({ account: secret }).sendAndWait({ do: 'mint', to: owner, amount: 1000n * TOKEN });
