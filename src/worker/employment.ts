@@ -1,4 +1,4 @@
-import { payFor } from '../api/index.ts';
+import { MIN_DEPOSIT_PRICES, payFor } from '../api/index.ts';
 import { type Clock, pause, sleep } from '../base/index.ts';
 import { type Address, type Chain, ChainError, formatAmount, type WorkersView } from '../chain/index.ts';
 import { printable } from '../joint/index.ts';
@@ -183,6 +183,11 @@ function termsOf({ deposits: [deposit], offers, token }: WorkersView, minPrice: 
   const { place, price = 0n } = offers.find(({ model }) => model === deposit.model) ?? {};
   if (price === 0n) throw new OfferClosedError('The offer of work is closed.', LEAVE);
   if (place === undefined) throw new WorkerError('The offer of work names no valid host.', TELL_OWNER);
+  if (deposit.amount < MIN_DEPOSIT_PRICES * price)
+    throw new WorkerError(
+      'The price has risen, and needs a larger deposit.',
+      `Enlist again, with another file. ${LEAVE}`,
+    );
   if (price >= minPrice) return { place, price };
   const [now, least] = [price, minPrice].map((it) => formatAmount(it, token.decimals));
   throw new WorkerError(

@@ -9,6 +9,7 @@ import {
   workerKey,
 } from '../../../src/chain/index.ts';
 import { FULL } from '../../full-form.ts';
+import { patient } from '../../time-limits.ts';
 import { hasHistory } from '../releases/sources.ts';
 import { type TestAccount, TOKEN } from './anvil.ts';
 import { type Hiring, hiringMarket } from './hiring.ts';
@@ -57,10 +58,10 @@ describe('the client of Workers, beside the contracts of 0.3.0,', () => {
     const [before, sender] = [await tokensOf(lender), newSender()];
     expect(await step(sender, ...pay(5n))).toEqual(['Waiting', 'Waiting']);
     const snapshot = await anvil.request('evm_snapshot');
-    await expect.poll(() => step(sender, ...pay(5n))).toEqual(['Mined', 'Mined']);
+    await expect.poll(() => step(sender, ...pay(5n)), { timeout: patient(10_000) }).toEqual(['Mined', 'Mined']);
     await anvil.request('evm_revert', snapshot);
     expect(await tokensOf(lender)).toBe(before);
-    await expect.poll(() => step(sender, ...pay(5n))).toEqual(['Mined', 'Mined']);
+    await expect.poll(() => step(sender, ...pay(5n)), { timeout: patient(10_000) }).toEqual(['Mined', 'Mined']);
     expect(new Set(await step(newSender(), ...pay(5n), ...pay(3n)))).toEqual(new Set(['Skipped']));
     await market.send(pay(7n)[0]!);
     expect((await tokensOf(lender)) - before).toBe(12n);

@@ -17,7 +17,16 @@ const file: WorkFile = { chainId: 1, contracts, contract: any, model, price, own
 type Shown = Partial<{ paid: number; price: bigint; state: DepositState; minute: number }>;
 
 function viewOf({ minute = 0, paid = 0, state = 'Active', price: offered = price }: Shown): WorkersView {
-  const deposit = { key: any, peerId: '', isProven: true, owner: any, model, amount: 0n, enlistedAt: 0, freeAt: 0 };
+  const deposit = {
+    key: any,
+    peerId: '',
+    isProven: true,
+    owner: any,
+    model,
+    amount: 10_000n,
+    enlistedAt: 0,
+    freeAt: 0,
+  };
   return {
     ...{ contract: any, owed: 0n, genesis: 0, periodSeconds: 3600, period: Math.floor(minute / 60) },
     block: { number: minute, time: 60 * minute, hash: model },
@@ -76,6 +85,7 @@ describe('an enlisted worker', () => {
     ['pay that ends', (minute) => ({ paid: wages(Math.min(minute, 130)) }), '210: Pay of'],
     ['only pay for work on another computer', () => ({ paid: 1e6 }), '90: Pay of 5800 T'],
     ['a lower price', (minute) => (minute < 5 ? {} : { price: 99n }), '5: The price is now 99 T'],
+    ['a price that its deposit does not cover', () => ({ price: 101n }), '0: The price has risen'],
     ['a closed offer', () => ({ price: 0n }), '0: The offer of work is closed'],
     ['a verdict', (minute) => (minute < 5 ? {} : { state: 'Slashed' }), '5: The validators have convicted'],
     ['an endpoint that stands still', () => ({ minute: 0 }), '62: The endpoint has given no new'],
