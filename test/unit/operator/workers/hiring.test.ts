@@ -12,6 +12,7 @@ import {
   type WorkersView,
   type WorkOffer,
 } from '../../../../src/chain/index.ts';
+import { modelProblems } from '../../../../src/joint/models.ts';
 import type { CharterModel } from '../../../../src/membership/index.ts';
 import { workersPart } from '../../../../src/operator/workers/charter.ts';
 import type { Entry } from '../../../../src/operator/workers/entries.ts';
@@ -248,6 +249,10 @@ describe('the admission of enlisted workers', () => {
     const market = await open({ deposits: changes.map((change, index) => deposit(index, change)) });
     expect(market.chartered().workers).toMatchObject([{ peerId: 'peer0', notAfter: 40, deposit: { key: ANN } }]);
     expect(market.deposits[1]!.state).toBe('Leaving');
+  });
+
+  it('is refused in an agreement', () => {
+    expect(modelProblems(model.spec).join()).toContain('cannot be Enlisted in a joint network');
   });
 
   it('fills 256 entries with the invited, and then the oldest', async () => {

@@ -74,6 +74,12 @@ describe('a host of enlisted workers', () => {
     expect(Math.max(...sim.plans.map(({ shares, updates }) => 100 * updates * shares[0]!))).toBe(50);
   });
 
+  it('gives the place of the oldest deposit away when it keeps missing its tasks', async () => {
+    const { sim, workers } = await hired([{ slowness: 24 }, {}], { max: 1 });
+    await sim.train(35);
+    expect(workers.map((one) => sim.stateOf(one))).toEqual(['waiting', 'working']);
+  });
+
   it('places invited workers first, then the oldest deposit that is connected', async () => {
     const { sim, workers } = await hired([{}, {}], { max: 2 });
     sim.invited.reverse();
