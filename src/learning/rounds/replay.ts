@@ -19,6 +19,8 @@ export const MAX_MAGNITUDE = 1e9;
 const MARGIN = 3;
 /** A change below this share of the weights is mostly rounding. */
 const RESOLUTION = 1e-5;
+/** How far one addition in float32 can move two executors apart, as a share of the weight. */
+const ROUNDING = 2 ** -23;
 
 export interface Replayed {
   readonly layout: Layout;
@@ -27,6 +29,13 @@ export interface Replayed {
   readonly weights: Float32Array;
   /** Computes the task from any weights. Undefined if it diverges. @param shake for evidence: changes each target of a regression */
   readonly changeFrom: (weights: Float32Array, shake?: (target: number) => number) => Float32Array | undefined;
+}
+
+export interface Examined extends Replayed {
+  /** How often an executor may add to a weight during the task. */
+  readonly additions: number;
+  /** The first velocities of SGD. Empty with Adam. */
+  readonly velocities: Float32Array;
 }
 
 const toleranceOf = ({ isQuantized }: Replayed): number => (isQuantized ? QUANTIZED_TOLERANCE : TOLERANCE);
@@ -51,12 +60,15 @@ export function judge(claimed: Float32Array, task: Replayed): Replay {
  * @param claimed undefined if it is malformed
  * @param seed of the noise. The host must not know it when it makes the task
  */
-export function judgeEvidence(claimed: Float32Array | undefined, task: Replayed, seed: number): Replay {
+export function judgeEvidence(claimed: Float32Array | undefined, task: Examined, seed: number): Replay {
   const replayed = task.changeFrom(task.weights);
   if (replayed === undefined) return { verdict: 'unstable', distance: Number.NaN };
   const distance = claimed === undefined ? Number.POSITIVE_INFINITY : distanceOf(claimed, replayed, task);
   if (distance <= toleranceOf(task)) return { verdict: 'passed', distance };
-  if ([task.weights, replayed].some((all) => all.some((value) => Math.abs(value) > MAX_MAGNITUDE)))
+  // Noise does not show steps that are so small that one executor rounds them away.
+  const isRounding = claimed && distanceOf(claimed, replayed, task, (ROUNDING * task.additions) / FORGED) <= FORGED;
+  if (isRounding && distance > FORGED) return { verdict: 'unstable', distance };
+  if ([task.weights, task.velocities, replayed].some((all) => all.some((value) => Math.abs(value) > MAX_MAGNITUDE)))
     return { verdict: 'unstable', distance };
   const random = seeded(seed);
   const shake = (value: number): number =>
@@ -73,13 +85,18 @@ export function judgeEvidence(claimed: Float32Array | undefined, task: Replayed,
  * The largest relative distance among the head, the statistics and the other weights. The first two need no backward pass, and can change
  * so much more that they would hide the rest.
  */
-function distanceOf(claimed: Float32Array, replayed: Float32Array, { layout, weights }: Replayed): number {
+function distanceOf(
+  claimed: Float32Array,
+  replayed: Float32Array,
+  { layout, weights }: Replayed,
+  resolution = RESOLUTION,
+): number {
   const parts = Map.groupBy(layout.slots, (slot) => isStatistic(slot) || slot.name.startsWith('head/'));
   const error = claimed.map((value, i) => value - (replayed[i] as number));
   const distances = [...parts.values()].map((slots) => {
     const norm = (flat: Float32Array): number =>
       Math.hypot(...slots.map(({ offset, length }) => normOf(flat.subarray(offset, offset + length))));
-    return norm(error) / Math.max(norm(replayed), RESOLUTION * norm(weights), Number.EPSILON);
+    return norm(error) / Math.max(norm(replayed), resolution * norm(weights), Number.EPSILON);
   });
   return Math.max(...distances);
 }

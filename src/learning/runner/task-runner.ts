@@ -1,5 +1,5 @@
 import { TrainingDivergedError } from '../errors.ts';
-import { judge, judgeEvidence, MAX_MAGNITUDE, type Replayed } from '../rounds/replay.ts';
+import { type Examined, judge, judgeEvidence, MAX_MAGNITUDE, type Replayed } from '../rounds/replay.ts';
 import { invalid, readTaskSetup, type Setup } from '../rounds/setup.ts';
 import {
   maxStartBytesOf,
@@ -71,7 +71,7 @@ export class TaskRunner {
     this.#model.compiled.dispose();
   }
 
-  #read(task: WorkerTask): Replayed {
+  #read(task: WorkerTask): Examined {
     const { compiled, follow, hasPowers } = this.#model;
     const { spec, columns, classes, weights: size } = this.#setup;
     const start = readStart(task.start, size);
@@ -97,7 +97,13 @@ export class TaskRunner {
       return change;
     };
     const isQuantized = spec.architecture.pretrained?.lora?.quantizedBase;
-    return { layout: compiled.layout, isQuantized, weights: start.weights, changeFrom };
+    const isSgd = spec.architecture.pretrained === undefined && spec.learning.optimizer.name === 'sgd';
+    const velocities = isSgd
+      ? new Float32Array(new Uint8Array(state).buffer, 0, state.length >> 2)
+      : new Float32Array();
+    // Without an optimizer's state, SIMD adds the gradient of each row to the weights.
+    const additions = this.#stateBytes === 0 ? batches.labels.length : batches.steps;
+    return { layout: compiled.layout, isQuantized, velocities, additions, weights: start.weights, changeFrom };
   }
 
   #checked(batches: TaskBatches): TaskBatches {

@@ -58,6 +58,10 @@ function* craftedTasks(host: Engine): Generator<readonly [string, WorkerTask]> {
       const optimizer = Buffer.concat([new Uint8Array(8), new Uint8Array(moments.buffer)]);
       yield [`moments ${mean} and ${square}`, { ...task, start: writeStart({ ...start, optimizer }) }];
     }
+  for (const velocity of [1e-40, 1e8, 3e17, 1e18, 1e30]) {
+    const optimizer = new Uint8Array(start.weights.map(() => velocity).buffer);
+    yield [`the velocity ${velocity}`, { ...task, start: writeStart({ ...start, optimizer }) }];
+  }
   const powers = new Uint8Array(Float64Array.of(0.999, 0.5).buffer);
   const optimizer = Buffer.concat([powers, new Uint8Array(8 * start.weights.length)]);
   yield ['powers of two different steps', { ...task, start: writeStart({ ...start, optimizer }) }];
@@ -113,4 +117,18 @@ it.runIf(FULL)('only forgers are convicted with LoRA', async () => {
   onTestFinished(() => host.dispose());
   const base = { cid: 'llama', folder: modelFolder('llama'), cache };
   expectFairness(host, await runnerOf(host, { base }), await runnerOf(host, { base, backend: 'wasm' }));
+});
+
+it.runIf(FULL)('steps that one runtime rounds away convict nobody', async () => {
+  const optimizer = { momentum: '0', decaySteps: 1 };
+  const host = await digitsHost({ architecture: { preset: 'logistic' }, learning: { localSteps: 100, optimizer } });
+  const simd = await runnerOf(host);
+  using _spy = vi.spyOn(simdRuntime, 'createTrainer').mockReturnValue(undefined);
+  const [other, task] = [await runnerOf(host), taskOf(host, 4)];
+  const [start, rows] = [readStart(task.start, host.taskSetup().resultBytes / 2), readBatches(task.batches)];
+  const batches = writeBatches({ ...rows, features: rows.features.fill(1), labels: rows.labels.fill(0) });
+  for (let age = 100; age < 1e7; age *= 5) {
+    const crafted = { batches, start: writeStart({ ...start, age, weights: start.weights.fill(1) }) };
+    expect(other.examine(crafted, simd.compute(crafted), 1).verdict, `age ${age}`).not.toBe('forged');
+  }
 });
