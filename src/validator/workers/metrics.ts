@@ -47,3 +47,12 @@ export function workerMetrics(registry: Registry) {
     ),
   };
 }
+
+/** Counted by every validator, not only by hosts. */
+export const examinedEvidence = (registry: Registry): Counter<'finding'> =>
+  new Counter({
+    name: 'murmuration_worker_evidence_total',
+    help: 'Examined evidence against enlisted workers, by finding: forged, failed, passed, unstable or incomparable.',
+    labelNames: ['finding'] as const,
+    registers: [registry],
+  });

@@ -6,7 +6,7 @@ import { pipelineMetrics } from '../../../src/validator/pipeline/pipeline-metric
 import { receiptMetrics } from '../../../src/validator/receipts/build-receipts.ts';
 import { createValidatorMetrics } from '../../../src/validator/report/metrics.ts';
 import { userMetrics } from '../../../src/validator/users/build-users.ts';
-import { workerMetrics } from '../../../src/validator/workers/metrics.ts';
+import { examinedEvidence, workerMetrics } from '../../../src/validator/workers/metrics.ts';
 
 /** A metric as it was declared. */
 export interface Declared {
@@ -31,6 +31,7 @@ export function ofValidator(): Registry {
   receiptMetrics(registry);
   userMetrics(registry);
   workerMetrics(registry);
+  examinedEvidence(registry);
   return registry;
 }
 

@@ -1,5 +1,4 @@
 import path from 'node:path';
-import { Counter } from 'prom-client';
 import { deadline, systemClock } from '../../../base/index.ts';
 import type { Address } from '../../../chain/index.ts';
 import { type ForgeryReport, MAX_REPORTED_FORGERIES } from '../../../overlay/index.ts';
@@ -10,6 +9,7 @@ import type { Service } from '../../service.ts';
 import type { ValidatorContext } from '../../start/context.ts';
 import { step, VOLUME_FIX } from '../../start/start-error.ts';
 import { Wakeup } from '../../wakeup.ts';
+import { examinedEvidence } from '../metrics.ts';
 import { NoMemoryError, startReplayer } from '../prepare.ts';
 import type { DueReplay } from '../replays.ts';
 import { accusedKey, evidenceOf, maxEvidenceBytes, type ReceivedResult, type WorkEvidence } from './evidence.ts';
@@ -50,12 +50,7 @@ export async function buildForgeries(
   { tasks, bases, onNews }: ForgeriesLinks,
 ): Promise<Forgeries> {
   const { options, state, overlay, roster, problems, world, log } = context;
-  const examined = new Counter({
-    name: 'murmuration_worker_evidence_total',
-    help: 'Examined evidence against enlisted workers, by finding: forged, failed, passed, unstable or incomparable.',
-    labelNames: ['finding'] as const,
-    registers: [context.metrics.registry],
-  });
+  const examined = examinedEvidence(context.metrics.registry);
   const unsaved = new Wakeup(world.sleep);
   const store = await step(`open the state folder ${options.stateDir}`, VOLUME_FIX, () =>
     ForgeryStore.open({
