@@ -21,7 +21,7 @@ export const WORKER_CASES: readonly Case[] = [
   withWorkers('that enlist for huge batches', { learning: { workers: enlisted, batchSize: 4001 } }, 'at most 4000'),
   withWorkers(
     'that enlist with some validators',
-    { learning: { workers: enlisted, validatorSelector: { matchLabels: { a: 'b' } } } },
+    { learning: { workers: enlisted, validatorSelector: { a: 'b' } } },
     'a quorum',
   ),
   withWorkers('and no port', { learning: { workers: { ...workers, address: 'a.example' } } }, 'a host and a port'),

@@ -195,6 +195,7 @@ describe('the pay of enlisted workers', () => {
     market.deposits = [deposit(0, { paid: 9000n })];
     await market.step();
     market.deposits = [deposit(0)];
+    await market.step();
     await market.step(1);
     expect(market.paid).toBe(5n);
   });
