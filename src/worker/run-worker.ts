@@ -40,7 +40,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     } catch (error) {
       if (signal.aborted) return;
       const { message, moves } = retries.after(error, address, clock.monotonic());
-      onEvent({ kind: 'problem', message });
+      onEvent({ kind: 'disconnected', message });
       if (moves) index++;
     } finally {
       attempt.done();

@@ -21,7 +21,7 @@ export type WorkerEvent =
   | { readonly kind: 'waiting'; readonly reason: 'full' | 'idle' | 'unable' | 'unfunded' | 'finished' }
   | { readonly kind: 'task'; readonly outcome: ResultOutcome; readonly rows: number; readonly ms: number }
   /** The worker goes on. */
-  | { readonly kind: 'problem'; readonly message: string };
+  | { readonly kind: 'problem' | 'disconnected'; readonly message: string };
 
 export interface TaskProcessOptions extends Pick<WorkerOptions, 'limits' | 'env' | 'clock' | 'onEvent' | 'signal'> {
   readonly setup: Uint8Array;

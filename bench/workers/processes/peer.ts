@@ -30,7 +30,7 @@ await runWorker({
   clock: systemClock,
   random: Math.random,
   signal: new AbortController().signal,
-  onEvent: (event) => event.kind === 'problem' && cheat === undefined && console.error(event.message),
+  onEvent: (event) => 'message' in event && cheat === undefined && console.error(event.message),
   async startProcess({ setup, base }) {
     const runner = await TaskRunner.create({ setup, base, log: () => undefined });
     const { weights } = readTaskSetup(setup);

@@ -28,6 +28,7 @@ export class WorkerProgress {
   readonly #wantsGpu: boolean;
   readonly #saidAt = new Map<string, number>();
   #waitsFor: string | undefined;
+  #isRedialing = false;
 
   constructor(wantsGpu: boolean) {
     this.#wantsGpu = wantsGpu;
@@ -35,6 +36,7 @@ export class WorkerProgress {
 
   /** @param now monotonic ms */
   lineFor(event: WorkerEvent, total: Contribution, now: number): string | undefined {
+    if (this.#isRedial(event)) return undefined;
     const waitsFor = event.kind === 'waiting' ? event.reason : undefined;
     if (event.kind === 'connected' || waitsFor !== this.#waitsFor || this.#saidAt.size > MAX_TOPICS)
       this.#saidAt.clear();
@@ -45,6 +47,14 @@ export class WorkerProgress {
     if (now - (this.#saidAt.get(topic) ?? Number.NEGATIVE_INFINITY) < EVERY_MS[kind]) return undefined;
     this.#saidAt.set(topic, now);
     return line;
+  }
+
+  /** A host without work disconnects its workers now and then, so that they can find another. That is news only if the next dial fails. */
+  #isRedial({ kind }: WorkerEvent): boolean {
+    const wasRedialing = this.#isRedialing;
+    const isUnneeded = this.#waitsFor === 'idle' || this.#waitsFor === 'unable';
+    if (kind !== 'connected') this.#isRedialing = isUnneeded && kind === 'disconnected' && !wasRedialing;
+    return this.#isRedialing;
   }
 
   #textOf(event: WorkerEvent, total: Contribution): string {
@@ -62,6 +72,7 @@ export class WorkerProgress {
       case 'waiting':
         return WAITING[event.reason];
       case 'problem':
+      case 'disconnected':
         return event.message;
       case 'task':
         return event.outcome === 'probation'

@@ -118,6 +118,17 @@ describe('a worker', () => {
     expect(played.lines.length).toBeLessThan(18);
   });
 
+  it('is silent when a host without work sends it away, but tells of an outage after that', async () => {
+    let asked = 0;
+    const { lines } = await play({ host: (now) => (++asked % 6 === 0 || now > 4 * minute ? outage : wait('idle')) });
+    expect(lines).toEqual([
+      'Connected to a at a.',
+      'The model is not being trained now. Waiting.',
+      expect.stringContaining('No connection'),
+      expect.stringContaining('No connection'),
+    ]);
+  });
+
   it('stops dialing when its invitation expires', async () => {
     expect((await play({ minutes: 61, host: () => outage })).error).toContain('expired at 1970-01-01T01:00');
   });
