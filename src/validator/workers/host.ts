@@ -266,9 +266,9 @@ export class Host<L> {
   #endTraining(): void {
     this.#attempt?.stop.abort();
     this.#attempt = undefined;
+    this.#paid.trainingEnds();
     this.#changes = Promise.allSettled([this.#changes, this.#training?.close()]);
     this.#training = undefined;
-    this.#paid.roundEnded();
     for (const { link } of this.#workers.values()) link?.reset();
   }
 }

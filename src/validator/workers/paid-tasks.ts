@@ -81,6 +81,12 @@ export class PaidTasks {
     this.credit();
   }
 
+  /** Call it before the replays are cancelled. A result that was drawn for one is not paid without it. */
+  trainingEnds(): void {
+    this.roundEnded();
+    for (const task of this.#open.keys()) this.#release(task, false);
+  }
+
   /** Call it now and then, since replays end at any time. */
   credit(): void {
     const { isDropped, isReplaying } = this.#options;

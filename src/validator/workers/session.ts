@@ -136,8 +136,7 @@ export class Session implements WorkerSession, WorkerLink {
   }
 
   isFree(): boolean {
-    // The next round often begins before the request that follows a result.
-    return this.#task === undefined && (this.#isAsking || this.#told === undefined);
+    return this.#task === undefined;
   }
 
   give(task: IssuedTask): void {

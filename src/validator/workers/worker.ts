@@ -21,7 +21,7 @@ export interface IssuedTask {
 /** A worker's connection. */
 export interface WorkerLink {
   readonly session: string;
-  /** Whether it has asked for a task, or is about to. */
+  /** Whether it has no task. It need not be asking for one, or it could keep its place by never asking when a round begins. */
   isFree(): boolean;
   give(task: IssuedTask): void;
   /** Gives up its task and its place, until it has loaded the present setup. */

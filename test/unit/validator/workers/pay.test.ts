@@ -27,7 +27,9 @@ async function hired(behaviours: Partial<Behaviour>[], { max = 16, amount = '100
 describe('a host of enlisted workers', () => {
   it('pays the same for each accepted row, whatever the size of its task', async () => {
     const { sim, workers, ask } = await hired([{ slowness: 0.25 }, { slowness: 6 }]);
+    sim.replaySlowness = 0;
     await sim.train(12);
+    await sim.time.until(sim.time.sleep(1));
     await sim.host.close();
     const [fast, slow] = workers.map(({ peer }) => BigInt(sim.host.book.of(peer).rows));
     expect(fast).toBeGreaterThan(10n * slow!);
@@ -50,6 +52,21 @@ describe('a host of enlisted workers', () => {
     const { totals, reserved } = await ask();
     expect(totals['0x0']).toBeLessThan(sim.host.book.total.rows);
     expect(reserved).toBe(0n);
+  });
+
+  it.each<[string, (sim: Simulation) => unknown]>([
+    ['a shutdown', (sim) => sim.host.close()],
+    ['a new learner', (sim) => Object.assign(sim, { learner: {} }).follow()],
+    ['its time limit', (sim) => sim.time.until(sim.time.sleep(250_000))],
+  ])('does not pay a result whose replay is cancelled by %s', async (_, cancel) => {
+    const { sim, ask } = await hired([{}]);
+    await sim.train(8);
+    sim.replaySlowness = 1000;
+    while ((await ask()).reserved === 0n) await sim.train(1);
+    const { totals } = await ask();
+    await cancel(sim);
+    expect(sim.kept).toContain(undefined);
+    expect(await ask()).toEqual({ totals, reserved: 0n });
   });
 
   it('hands out exactly its allowance, and says why it stops', async () => {
@@ -77,6 +94,23 @@ describe('a host of enlisted workers', () => {
   it('gives the place of the oldest deposit away when it keeps missing its tasks', async () => {
     const { sim, workers } = await hired([{ slowness: 24 }, {}], { max: 1 });
     await sim.train(35);
+    expect(workers.map((one) => sim.stateOf(one))).toEqual(['waiting', 'working']);
+  });
+
+  it.each([
+    ['on one connection', false],
+    ['on ever new connections', true],
+  ])('gives away the place of a deposit that never asks when a round begins, %s', async (_, reconnects) => {
+    const { sim, workers } = await hired([{}, {}], { max: 1 });
+    const join = () => sim.host.join(workers[0]!.peer, 'session', () => undefined);
+    await sim.train(1);
+    let session = join();
+    const setup = await session.next(undefined, new AbortController().signal);
+    for (let done = 0; done < 12; done++) {
+      if (reconnects) session = join();
+      await sim.time.until(session.next(setup.kind === 'setup' ? setup.digest : '', new AbortController().signal));
+      await sim.train(2);
+    }
     expect(workers.map((one) => sim.stateOf(one))).toEqual(['waiting', 'working']);
   });
 
