@@ -21,7 +21,8 @@ export const isNamed = ({ place }: WorkOffer, name: string | undefined): boolean
 
 /** @param name of the Model, or its uid @throws CommandError, which lists the offers */
 export function chooseOffer({ offers, token }: WorkersView, name: string | undefined): OpenOffer {
-  const open = offers.filter((it): it is OpenOffer => it.price > 0n && it.place !== undefined);
+  // An offer without a budget is open only so that its debts can be paid.
+  const open = offers.filter((it): it is OpenOffer => it.price > 0n && it.budget > 0n && it.place !== undefined);
   if (open.length === 0) throw failed('There is no open offer of work.', "Ask the market's owner, or try again later.");
   const [first, second] = open.filter((it) => isNamed(it, name));
   if (first !== undefined && second === undefined) return first;

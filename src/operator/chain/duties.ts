@@ -6,6 +6,7 @@ import { jobCalls, reportedWork } from '../jobs/calls.ts';
 import { readJobs } from '../jobs/read-jobs.ts';
 import type { Terms } from '../joint/terms.ts';
 import { lookup } from '../watch/watched.ts';
+import { bondingCalls } from './bonding.ts';
 import { type HeldStatement, planCalls } from './calls.ts';
 import type { Duties, Round } from './follower.ts';
 import type { ChainDependencies } from './followers.ts';
@@ -40,35 +41,49 @@ export function dutiesOf(stores: Stores, deps: ChainDependencies, key: ObjectKey
     (await deps.overlays.reach(network, peerId, address)).request(peerId, ...request),
   );
   const forgers = new Forgers();
-  const callsForJobs = (context: CallContext): readonly Call[] => {
+  let reserved = 0n;
+  const callsForJobs = (context: CallContext, tokens: bigint): readonly Call[] => {
     const { view, ours, account: address, validators, now } = context;
     const { matches = [], work = [] } = readJobs(stores, key, context, now) ?? {};
-    const account = { address, tokens: deps.chains.stateOf(network)?.gas?.tokens ?? 0n };
+    const account = { address, tokens };
     const { maxBond } = context.spec;
     return jobCalls({ view, matches, ourKeys: [...ours], account, maxBond, isWorking: reportedWork(validators, work) });
   };
-  const callsOf = async (context: CallContext, held: readonly HeldStatement[]): Promise<readonly Call[]> => [
-    ...planCalls({
+  const callsOf = async (context: CallContext, held: readonly HeldStatement[]): Promise<readonly Call[]> => {
+    const features = await Promise.all(deps.chains.callers.map((calls) => calls(key, context, context.spec)));
+    reserved = features.reduce((sum, feature) => sum + feature.reserved, 0n);
+    const bonding = await bondingCalls({
       ...context,
-      slashing: context.spec.slashing,
-      evidence: deps.reports.of(network)?.doubleVotes ?? [],
-      statements: held,
-      owners: placeOf(context.terms),
-    }),
-    ...callsForJobs(context),
-    ...(await forgers.calls({
-      ...context,
-      contract: context.spec.workers && lowerCase(context.spec.workers.contract),
-      recorded: context.use.recorded?.accused,
-      statements: held,
-    })),
-    ...(await storage.calls({
-      ...context,
-      maxBond: context.spec.maxBond,
-      minStoragePay: context.use.policy?.accepts?.minStoragePay,
-    })),
-    ...(await Promise.all(deps.chains.callers.map((calls) => calls(key, context, context.spec)))).flat(),
-  ];
+      reserved,
+      tokens: deps.chains.stateOf(network)?.gas?.tokens ?? 0n,
+      forJobs: (tokens) => callsForJobs(context, tokens),
+      forStorage: (kept) =>
+        storage.calls({
+          ...context,
+          reserved: kept,
+          maxBond: context.spec.maxBond,
+          minStoragePay: context.use.policy?.accepts?.minStoragePay,
+        }),
+    });
+    return [
+      ...planCalls({
+        ...context,
+        slashing: context.spec.slashing,
+        evidence: deps.reports.of(network)?.doubleVotes ?? [],
+        statements: held,
+        owners: placeOf(context.terms),
+      }),
+      ...bonding.jobs,
+      ...(await forgers.calls({
+        ...context,
+        contract: context.spec.workers && lowerCase(context.spec.workers.contract),
+        recorded: context.use.recorded?.accused,
+        statements: held,
+      })),
+      ...bonding.storage,
+      ...features.flatMap(({ calls }) => calls),
+    ];
+  };
   return {
     keys: async () => {
       const { use, terms } = (await read()) ?? {};
@@ -89,6 +104,7 @@ export function dutiesOf(stores: Stores, deps: ChainDependencies, key: ObjectKey
       const context = { ...round, spec: spec.chain, use, terms, last, ours, validators, now: deps.now() };
       return callsOf(context, await statements.refresh(context));
     },
+    reserved: () => reserved,
     accused: () => forgers.accused,
   };
 }

@@ -70,6 +70,8 @@ export interface Duties {
   /** The keys whose pay is ours. */
   ours(view: ChainView): ReadonlySet<Address>;
   calls(round: Round): Promise<readonly Call[]>;
+  /** The tokens that the last round has kept from bonds. */
+  reserved?(): bigint;
   /** The deposits of workers that the last round has found accused. */
   accused?(): Followed['accused'];
 }
@@ -94,6 +96,9 @@ export interface FollowerOptions extends FollowerTools {
 
 /** A twentieth of a period, within half a second and half a minute. */
 export const pollMs = (periodSeconds: number): number => Math.min(MAX_WAIT_MS, Math.max(500, periodSeconds * 50));
+
+/** What is left of a balance for bonds. */
+export const spareTokens = (balance: bigint, reserved = 0n): bigint => (balance > reserved ? balance - reserved : 0n);
 
 /** A handler for `catch`. Sending reports a foreign record. */
 function ifTaken(error: unknown): undefined {
@@ -215,7 +220,8 @@ export class ChainFollower {
     await this.#saveBonds([]);
     const sender = await this.#sender(chain, isDue);
     const { address } = sender;
-    const { gas: balance, token: tokens } = await chain.balances(address);
+    const { gas: balance, token } = await chain.balances(address);
+    const tokens = spareTokens(token, duties.reserved?.());
     this.#set({ gas: { address, balance, tokens } });
     const wanted = await duties.calls({ chain, view, account: address, outcomes: this.#outcomes, signal, log });
     this.#set({ accused: duties.accused?.() });

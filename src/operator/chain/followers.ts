@@ -11,6 +11,12 @@ export interface ChainDependencies extends Dependencies {
   readonly chains: ChainFollowers;
 }
 
+export interface FeatureCalls {
+  readonly calls: readonly Call[];
+  /** Tokens of the gas account that bonds must leave there. */
+  readonly reserved: bigint;
+}
+
 interface Running {
   readonly network: Existing<Network>;
   readonly follower: ChainFollower;
@@ -25,7 +31,7 @@ export class ChainFollowers {
   /** The same, unless only the block, the balance or a problem has changed. */
   readonly news = new Wakeups();
   /** The calls of other features, in each round of a deployment that is in use. */
-  readonly callers: ((network: ObjectKey, round: Round, spec: ChainSpec) => Promise<readonly Call[]>)[] = [];
+  readonly callers: ((network: ObjectKey, round: Round, spec: ChainSpec) => Promise<FeatureCalls>)[] = [];
   readonly #options: FollowerTools;
   /** By `namespace/network`. */
   readonly #running = new Map<string, Running>();

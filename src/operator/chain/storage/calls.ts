@@ -10,7 +10,7 @@ import {
   provesPiece,
 } from '../../../chunks/index.ts';
 import type { RequestOptions } from '../../../overlay/index.ts';
-import type { Round } from '../follower.ts';
+import { type Round, spareTokens } from '../follower.ts';
 import { holdCalls, planStorage, type StorageWorld } from './plan.ts';
 
 /** A proof reads the whole version, so few are asked for at the same time. */
@@ -27,6 +27,8 @@ export interface Keeper {
 
 export interface StorageRound extends StorageWorld {
   readonly chain: Pick<Chain, 'balances'>;
+  /** Tokens of the gas account that are not for these bonds. */
+  readonly reserved?: bigint;
   readonly validators: readonly Keeper[];
   /** Unix ms. */
   readonly now: number;
@@ -100,7 +102,8 @@ export class StorageCalls {
       const proof = this.#proof(answerId(job, index));
       return proof === undefined ? [] : [{ do: 'answer', job, key, index, ...proof }];
     });
-    const tokens = vacancies.length === 0 ? 0n : (await round.chain.balances(round.account)).token;
+    const balance = vacancies.length === 0 ? 0n : (await round.chain.balances(round.account)).token;
+    const tokens = spareTokens(balance, round.reserved);
     const holds = holdCalls(vacancies, (job, key) => this.#proof(holdId(job, key)) !== undefined, tokens);
     return [...answers, ...finishes, ...holds];
   }

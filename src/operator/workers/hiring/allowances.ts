@@ -30,8 +30,9 @@ export class Allowances {
   readonly #failedIn = new Map<string, number>();
   #round = 0;
 
-  get isSettled(): boolean {
-    return sum([...this.#claims.values()]) === 0n;
+  /** The most that hosts may have promised beyond the ledger. */
+  get promised(): bigint {
+    return sum([...this.#claims.values()]);
   }
 
   async renew(hiring: Hiring, validators: readonly PayingHost[], log: Log): Promise<Ledger> {

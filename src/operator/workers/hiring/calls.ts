@@ -1,16 +1,46 @@
 /** The transactions of an employer. They are repeated until a finalized block shows their effect. Pure. */
 import { deepEqual } from '../../../base/index.ts';
-import { type Call, MAX_ENLISTED, type WorkerDeposit } from '../../../chain/index.ts';
+import {
+  type Address,
+  type Call,
+  type Hex,
+  MAX_ENLISTED,
+  type WorkerDeposit,
+  type WorkOffer,
+} from '../../../chain/index.ts';
+import { admissionOf } from './enlisted.ts';
+import { MAX_ACCOUNTS } from './ledger.ts';
 import type { Hiring, HiringModel } from './world.ts';
 
 /** A worker is absent after this many periods without a connection. */
 const ABSENT_PERIODS = 2;
 
-export const hiringCalls = (hiring: Hiring): readonly Call[] => [
-  ...offers(hiring),
-  ...payments(hiring),
-  ...releases(hiring),
-];
+type DepositCall = Call & { readonly key: Address };
+
+export function hiringCalls(hiring: Hiring): readonly Call[] {
+  const { view, employer } = hiring;
+  const due = [...payments(hiring), ...releases(hiring)];
+  const modelOf = new Map(view.deposits.map(({ key, model }) => [key, model]));
+  const offering = offers(hiring);
+  const [key] = employer.keys;
+  if (key === undefined) return [...offering, ...due];
+  const inherited = view.offers.filter(
+    (offer) => offer.employer !== employer.address && due.some((call) => modelOf.get(call.key) === offer.model),
+  );
+  const isInherited = (digest: Hex | undefined): boolean => inherited.some(({ model }) => model === digest);
+  return [
+    ...offering.filter((call) => call.do !== 'closeOffer' || !isInherited(call.model)),
+    ...inherited.flatMap((offer) => takeover(hiring, offer, key)),
+    ...due.filter((call) => !isInherited(modelOf.get(call.key))),
+  ];
+}
+
+/** Only the account of an offer can pay and give notice. So a new gas account makes it again, without a budget, and closes it once that is final. */
+function takeover(hiring: Hiring, { model, place }: WorkOffer, key: Address): readonly Call[] {
+  const { view, terms, models } = hiring;
+  if (place === undefined || models.some((one) => one.digest === model && isWanted(hiring, one))) return [];
+  return [{ do: 'offerWork', contract: view.contract, key, price: terms?.price ?? 1n, budget: 0n, place }];
+}
 
 /** Nobody should make a deposit for work that will not come. */
 export const isWanted = ({ terms }: Hiring, { isFinished }: HiringModel): boolean =>
@@ -27,7 +57,8 @@ function offers(hiring: Hiring): readonly Call[] {
   const { contract } = view;
   const wanted = hiring.models.filter((model) => isWanted(hiring, model));
   const closed = view.offers
-    .filter((offer) => offer.price > 0n && offer.employer === employer.address && offer.place?.network === network)
+    .filter((offer) => offer.price > 0n && offer.place?.network === network)
+    .filter((offer) => offer.employer === employer.address || employer.keys.includes(offer.key))
     .filter(({ model }) => !wanted.some(({ digest }) => digest === model))
     .map(({ model }): Call => ({ do: 'closeOffer', contract, model }));
   const opened = wanted.flatMap((model): readonly Call[] => {
@@ -40,16 +71,18 @@ function offers(hiring: Hiring): readonly Call[] {
   return [...closed, ...opened];
 }
 
-const payments = ({ view: { contract, deposits }, ledger }: Hiring): Call[] =>
+const payments = ({ view: { contract, deposits }, ledger }: Hiring): DepositCall[] =>
   deposits.flatMap(({ key, paid }) => {
     const total = ledger.accounts[key]?.due ?? 0n;
     return total > paid ? { do: 'payWorker', contract, key, total } : [];
   });
 
-/** Notice is final, so a deposit that may still be of use gets it only to keep a place on the contract's list free. */
-function releases({ view, ledger, models, existing, revoked, employer }: Hiring): readonly Call[] {
-  const ours = view.offers.filter((offer) => offer.employer === employer.address).map(({ model }) => model);
-  const active = view.deposits.filter(({ state, model }) => state === 'Active' && ours.includes(model));
+/** Notice is final, so a deposit that may still be of use gets it only to make room: in the ledger, the charter or the contract's list. */
+function releases(hiring: Hiring): readonly DepositCall[] {
+  const { view, ledger, models, existing, revoked } = hiring;
+  const active = view.deposits.filter(({ state }) => state === 'Active');
+  const training = models.filter(({ isFinished }) => !isFinished).map(({ digest }) => digest);
+  const kept = Object.keys(ledger.accounts).length < MAX_ACCOUNTS ? existing : training;
   const seenIn = ({ key }: WorkerDeposit): number => ledger.accounts[key]?.seenIn ?? ledger.period;
   const isAbsent = (deposit: WorkerDeposit): boolean => ledger.period > seenIn(deposit) + ABSENT_PERIODS;
   const unwanted = active.filter(
@@ -57,16 +90,18 @@ function releases({ view, ledger, models, existing, revoked, employer }: Hiring)
       !one.isProven ||
       revoked.includes(one.key) ||
       ledger.accounts[one.key]?.dropped !== undefined ||
-      (!existing.includes(one.model) && isAbsent(one)),
+      (!kept.includes(one.model) && isAbsent(one)),
   );
-  const displaced = models.flatMap(({ digest }) => {
-    const listed = active.filter((one) => one.model === digest && !unwanted.includes(one));
-    return listed.length < MAX_ENLISTED
-      ? []
-      : listed
-          .filter(isAbsent)
-          .sort((a, b) => seenIn(a) - seenIn(b))
-          .slice(0, 1);
+  const longestAbsent = (deposits: readonly WorkerDeposit[], count: number): readonly WorkerDeposit[] =>
+    deposits
+      .filter(isAbsent)
+      .sort((a, b) => seenIn(a) - seenIn(b))
+      .slice(0, count);
+  const { admitted, waiting } = admissionOf(hiring);
+  const leaving = new Set([...unwanted, ...longestAbsent(admitted, waiting.length)]);
+  const displaced = training.flatMap((digest) => {
+    const listed = active.filter((one) => one.model === digest && !leaving.has(one));
+    return listed.length < MAX_ENLISTED ? [] : longestAbsent(listed, 1);
   });
-  return [...unwanted, ...displaced].map(({ key }) => ({ do: 'releaseWorker', contract: view.contract, key }));
+  return [...leaving, ...displaced].map(({ key }) => ({ do: 'releaseWorker', contract: view.contract, key }));
 }

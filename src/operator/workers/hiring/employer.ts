@@ -13,13 +13,14 @@ import { jsonIfValid } from '../../../codec/index.ts';
 import { type Problem, problemOf } from '../../chain/problem.ts';
 import { Allowances, type PayingHost } from './allowances.ts';
 import { hiringCalls } from './calls.ts';
-import { inPeriod, type Ledger, ledgerSchema, owedOf, withDeposits } from './ledger.ts';
+import { admissionOf } from './enlisted.ts';
+import { inPeriod, type Ledger, least, ledgerSchema, owedOf, sum, withDeposits, withWaiting } from './ledger.ts';
 import type { Hiring, HiringState } from './world.ts';
 
 /** Amounts have 128 bits in the contract, and a deposit is a hundred prices. */
 const MAX_AMOUNT = 2n ** 120n;
 
-export interface HiringRound extends Pick<Hiring, 'network' | 'models' | 'existing' | 'revoked'> {
+export interface HiringRound extends Pick<Hiring, 'network' | 'models' | 'existing' | 'invited' | 'revoked'> {
   readonly spec: ChainSpec['workers'];
   readonly chain: Pick<Chain, 'workers' | 'balances'>;
   readonly employer: Omit<Hiring['employer'], 'tokens'>;
@@ -49,6 +50,15 @@ export class Employer {
     this.#record = record;
   }
 
+  /** The tokens of the gas account that workers have earned, or can earn with the allowances of their hosts. */
+  get reserved(): bigint {
+    const [ledger, view] = [this.#saved?.ledger, this.state.hiring?.view];
+    if (ledger === undefined || this.#isDone) return 0n;
+    // Until the contract has been read, nothing is known to be paid.
+    if (view === undefined) return sum(Object.values(ledger.accounts).map(({ earned }) => earned)) + ledger.budget;
+    return owedOf(ledger, view.deposits) + least(this.#allowances.promised, ledger.budget);
+  }
+
   async calls(round: HiringRound): Promise<readonly Call[]> {
     try {
       return await this.#step(round);
@@ -63,7 +73,7 @@ export class Employer {
   }
 
   async #step(round: HiringRound): Promise<readonly Call[]> {
-    const { spec, chain, network, models, existing, revoked, signal, log } = round;
+    const { spec, chain, network, models, existing, invited, revoked, signal, log } = round;
     this.#saved ??= { ledger: await this.#load(log) };
     const named = spec && lowerCase(spec.contract);
     const contract = this.#isDone ? named : (this.#saved.ledger?.contract ?? named);
@@ -80,15 +90,19 @@ export class Employer {
     const budget = terms?.budget ?? 0n;
     const last = known ?? { contract, period: view.period, budget, accounts: {} };
     const opened = withDeposits(inPeriod(last, last.period, budget), view.deposits, round.whyDropped);
-    const world: Hiring = { network, view, ledger: opened, terms, models, existing, revoked, employer };
-    const ledger = inPeriod(await this.#allowances.renew(world, round.validators, log), view.period, budget);
+    const world: Hiring = { network, view, ledger: opened, terms, models, existing, invited, revoked, employer };
+    const counted = await this.#allowances.renew(world, round.validators, log);
+    const ledger = withWaiting(inPeriod(counted, view.period, budget), admissionOf(world).waiting);
     if (known === undefined || textOf(ledger) !== textOf(known)) await this.#record.save(textOf(ledger));
     this.#saved = { ledger };
     const hiring = { ...world, ledger };
     const calls = hiringCalls(hiring);
     this.state = { hiring, problem };
     this.#isDone =
-      contract !== named && calls.length === 0 && this.#allowances.isSettled && owedOf(ledger, view.deposits) === 0n;
+      contract !== named &&
+      calls.length === 0 &&
+      this.#allowances.promised === 0n &&
+      owedOf(ledger, view.deposits) === 0n;
     return calls;
   }
 

@@ -8,7 +8,7 @@ import {
   workersServiceName,
 } from '../../../api/index.ts';
 import { deepEqual } from '../../../base/index.ts';
-import { type Call, deploymentOf, modelDigest } from '../../../chain/index.ts';
+import { deploymentOf, modelDigest } from '../../../chain/index.ts';
 import { decodeChecked, encode } from '../../../codec/index.ts';
 import { keyOf, keyText, type ObjectKey, Service, type Stores } from '../../../kube/index.ts';
 import { MAX_WORKER_HOSTS } from '../../../membership/index.ts';
@@ -20,7 +20,7 @@ import {
   payrollRequest,
 } from '../../../overlay/index.ts';
 import type { FollowerTools, Round } from '../../chain/follower.ts';
-import type { ChainDependencies } from '../../chain/followers.ts';
+import type { ChainDependencies, FeatureCalls } from '../../chain/followers.ts';
 import { ChainRecord } from '../../chain/record.ts';
 import { type Reporting, reporting } from '../../chain/reporting.ts';
 import type { Model } from '../../kinds.ts';
@@ -28,7 +28,7 @@ import { networkKey } from '../../network/network-key.ts';
 import { isDistrusted } from '../../network/received-report.ts';
 import { isConvicted } from '../../network/weights.ts';
 import { lookup } from '../../watch/watched.ts';
-import { revocationsIn } from '../entries.ts';
+import { entriesIn, isExpired, revocationsIn } from '../entries.ts';
 import { hostsOf } from '../hosts.ts';
 import { dropsOf } from '../plan.ts';
 import type { PayingHost } from './allowances.ts';
@@ -58,10 +58,10 @@ export class Employers {
     return { hiring, problem: followed?.problem ?? followed?.sendProblem ?? problem };
   }
 
-  async calls(stores: Stores, key: ObjectKey, round: Round, spec: ChainSpec): Promise<readonly Call[]> {
+  async calls(stores: Stores, key: ObjectKey, round: Round, spec: ChainSpec): Promise<FeatureCalls> {
     const { signal } = round;
     const network = lookup.network(stores, key.namespace, key.name);
-    if (network === undefined || network.spec.owner !== undefined || signal.aborted) return [];
+    if (network === undefined || network.spec.owner !== undefined || signal.aborted) return { calls: [], reserved: 0n };
     let employer = this.#running.get(keyText(key));
     if (employer === undefined) {
       employer = new Employer(new ChainRecord(this.#client, network, deploymentOf(spec), signal).workers);
@@ -71,7 +71,7 @@ export class Employers {
     const before = employer.state;
     const calls = await employer.calls(this.#round(stores, key, round, spec));
     if (!deepEqual(factsOf(before), factsOf(employer.state))) this.wake(stores, key);
-    return calls;
+    return { calls, reserved: employer.reserved };
   }
 
   /** Reconciles what depends on the state. */
@@ -86,6 +86,7 @@ export class Employers {
     const network = keyText(key);
     const all = lookup.modelsOf(stores, key.namespace, key.name);
     const hiring = all.filter(isHiring);
+    const open = all.filter((model) => model.spec.learning.workers).map((model) => modelUid(model));
     const trusted = lookup
       .nodesOf(stores, key.namespace, key.name)
       .filter((node) => !isConvicted(node) && !isDistrusted(this.#deps.reports.received(network, node.metadata.name)))
@@ -103,6 +104,9 @@ export class Employers {
       employer: { address: account, keys },
       models: hiring.map((model) => this.#model(stores, key, model)),
       existing: all.map((model) => modelDigest(modelUid(model))),
+      invited: entriesIn(stores, network).filter(
+        (one) => open.includes(one.modelUid) && !isExpired(one, this.#deps.now()),
+      ).length,
       revoked: revocationsIn(stores, network).flatMap(({ revokes }) => revokes ?? []),
       validators: reporting(stores, this.#deps, key)
         .filter(({ name }) => trusted.includes(name))

@@ -1,9 +1,9 @@
 /** Decides which deposits are admitted. Pure. */
-import { enlistedName, MIN_DEPOSIT_PRICES } from '../../../api/index.ts';
+import { enlistedName, MAX_WORKERS, MIN_DEPOSIT_PRICES } from '../../../api/index.ts';
 import type { WorkerDeposit } from '../../../chain/index.ts';
 import type { CharterWorker } from '../../../membership/index.ts';
 import type { Account } from './ledger.ts';
-import type { Hiring } from './world.ts';
+import type { Hiring, HiringModel } from './world.ts';
 
 /** An entry ends by itself while a verdict can still arrive within the notice, in case the operator misses that notice. */
 const ADMITTED_PERIODS = 4;
@@ -26,19 +26,31 @@ export function enlistedOf(hiring: Hiring): readonly Enlisted[] {
     const [account, model] = [ledger.accounts[key], models.find(({ digest }) => digest === deposit.model)];
     if (account === undefined || model === undefined) return [];
     const worker = { peerId, name: enlistedName(key), notAfter, deposit: { key, owner, amount: String(amount) } };
-    return { modelUid: model.place.modelUid, worker, deposit, account, out: whyOut(deposit, account, hiring) };
+    return { modelUid: model.place.modelUid, worker, deposit, account, out: whyOut(deposit, account, model, hiring) };
   });
+}
+
+/** The deposits of all Models that the charter has room for, and those that lack nothing but room. */
+export function admissionOf(hiring: Hiring): Readonly<Record<'admitted' | 'waiting', readonly WorkerDeposit[]>> {
+  const peers = new Set<string>();
+  const eligible = enlistedOf(hiring)
+    .flatMap(({ deposit, out }) => (out === undefined ? deposit : []))
+    .filter(({ peerId }) => !peers.has(peerId) && peers.add(peerId));
+  const room = Math.max(0, MAX_WORKERS - hiring.invited);
+  return { admitted: eligible.slice(0, room), waiting: eligible.slice(room) };
 }
 
 function whyOut(
   { key, state, amount, paid }: WorkerDeposit,
   { dropped, earned }: Account,
+  { isFinished }: HiringModel,
   { terms, revoked }: Hiring,
 ): Enlisted['out'] {
   if (state === 'Slashed') return { state: 'slashed' };
   if (dropped !== undefined) return { state: 'dropped', reason: dropped };
   if (state !== 'Active' || revoked.includes(key)) return { state: 'left' };
   if (terms === undefined) return { state: 'pending' };
+  if (isFinished) return { state: 'pending', reason: 'training has ended' };
   if (amount < MIN_DEPOSIT_PRICES * terms.price)
     return { state: 'pending', reason: 'its deposit is less than 100 times the present price' };
   // It would work without pay until its total has caught up.

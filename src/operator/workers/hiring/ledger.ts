@@ -5,7 +5,7 @@ import { chainAddressText, count } from '../../../membership/index.ts';
 import { type PayrollReply, payAmount } from '../../../overlay/index.ts';
 
 /** The ledger shares a ConfigMap with the journal of transactions, which strangers must not fill. */
-const MAX_ACCOUNTS = 1024;
+export const MAX_ACCOUNTS = 1024;
 /** For how many periods an account outlasts its worker. A host that was down may still have pay for it. */
 const KEPT_PERIODS = { used: 14, unused: 1 } as const;
 
@@ -82,6 +82,16 @@ export function withReply(
     const added = least(total - counted, left);
     left -= added;
     accounts[key] = { earned: counted + added, due, seenIn: present.includes(key) ? ledger.period : known.seenIn };
+  }
+  return { ...ledger, accounts };
+}
+
+/** A worker that waits for room in the charter cannot connect, so it does not count as absent. */
+export function withWaiting(ledger: Ledger, waiting: readonly WorkerDeposit[]): Ledger {
+  const accounts = { ...ledger.accounts };
+  for (const { key } of waiting) {
+    const known = accounts[key];
+    if (known !== undefined) accounts[key] = { ...known, seenIn: ledger.period };
   }
   return { ...ledger, accounts };
 }

@@ -24,6 +24,8 @@ export interface Hiring {
   readonly models: readonly HiringModel[];
   /** The digests of all Models of the network. */
   readonly existing: readonly Hex[];
+  /** How many entries of the charter go to invited workers. */
+  readonly invited: number;
   /** The deposits that the owner has revoked. */
   readonly revoked: readonly string[];
   /** The gas account, its tokens, and the active stake keys for which it acts. */

@@ -37,7 +37,10 @@ const deposit = (index: number, change: Partial<WorkerDeposit> = {}): WorkerDepo
 
 class Market {
   period = 0;
+  account = GAS;
   tokens = 10_000n;
+  finished: string[] = [];
+  present = [ANN];
   deposits = [deposit(0)];
   offers: WorkOffer[] = [];
   record: string | undefined;
@@ -75,20 +78,29 @@ class Market {
     const { period, offers, deposits, tokens } = this;
     const view = { period, offers, deposits, genesis: 0, periodSeconds: 10, token: { decimals: 0 } };
     const calls = await this.employer.calls({
-      ...{ network: 'ns/net', spec: SPEC, existing: ['0xa'], revoked: [], log, signal: new AbortController().signal },
+      ...{
+        network: 'ns/net',
+        spec: SPEC,
+        existing: Object.keys(this.hosts) as Address[],
+        invited: 0,
+        revoked: [],
+        log,
+        signal: new AbortController().signal,
+      },
       whyDropped: () => undefined,
-      employer: { address: GAS, keys: [at(9003)] },
+      employer: { address: this.account, keys: [at(9003)] },
       chain: {
         workers: async (contract) => this.#fail('read') ?? ({ ...view, contract } as unknown as WorkersView),
         balances: async () => ({ gas: 1n, token: tokens }),
       },
       models: Object.entries(this.hosts).map(([uid, host]) => ({
-        ...{ digest: uid as Address, host: `${host}`, isFinished: false },
+        ...{ digest: uid as Address, host: `${host}`, isFinished: this.finished.includes(uid) },
         place: { network: 'ns/net', model: 'digits', modelUid: uid, addresses: ['here'], hosts: ['host'] },
       })),
       validators: this.payrolls.map((payroll, index) => ({
         name: `${index}`,
-        ask: (request) => payroll.answer(request).then((reply) => this.#fail('answer') ?? { ...reply, present: [ANN] }),
+        ask: (request) =>
+          payroll.answer(request).then((reply) => this.#fail('answer') ?? { ...reply, present: this.present }),
       })),
       ...this.given,
     });
@@ -97,7 +109,13 @@ class Market {
   }
 
   chartered(entries: readonly Entry[] = [], recorded: readonly CharterModel[] = []): CharterModel {
-    const models = [{ uid: '0xa', name: 'digits', generation: 1, probeSeed: 0, spec: model.spec }];
+    const models = Object.keys(this.hosts).map((uid) => ({
+      uid,
+      name: 'digits',
+      generation: 1,
+      probeSeed: 0,
+      spec: model.spec,
+    }));
     const part = workersPart(entries, () => '0', 0, this.employer.state);
     return part.content!({ models, members: [], placements: [] }, { recorded, newest: [] }).models[0]!;
   }
@@ -115,10 +133,12 @@ class Market {
       this.deposits = this.deposits.map((one) => (one.key === key ? { ...one, ...change } : one));
     };
     if (call.do === 'offerWork') {
-      const offer = { ...call, model: call.place.modelUid as Address, employer: GAS, enlisted: 0 };
+      const offer = { ...call, model: call.place.modelUid as Address, employer: this.account, enlisted: 0 };
       this.offers = [...this.offers.filter((one) => one.model !== offer.model), offer];
     }
-    if (call.do === 'closeOffer') this.offers = this.offers.map((one) => ({ ...one, price: 0n }));
+    if (call.do === 'closeOffer')
+      this.offers = this.offers.map((one) => (one.model === call.model ? { ...one, price: 0n } : one));
+    if (this.offers.some(({ employer }) => employer !== this.account)) return;
     if (call.do === 'releaseWorker') set(call.key, { state: 'Leaving' });
     if (call.do !== 'payWorker') return;
     this.tokens -= call.total - this.paid;
@@ -225,6 +245,42 @@ describe('the pay of enlisted workers', () => {
     expect(market.deposits[0]!.state === 'Leaving' || market.offers[0]!.price === 0n).toBe(true);
   });
 
+  it.each<[string, Partial<HiringRound>]>([
+    ['the budget is 0', { spec: { ...SPEC, budget: '0' } }],
+    ['the terms are removed', { spec: undefined }],
+    ['the Model is deleted', { models: [], existing: [] }],
+  ])('comes from a new gas account after %s', async (_, given) => {
+    const market = await open();
+    market.work(30n);
+    market.given = given;
+    expect(await market.step()).toEqual(['closeOffer']);
+    market.account = at(9004);
+    expect([await market.step(1), await market.step(), await market.step()]).toEqual([
+      ['offerWork'],
+      ['closeOffer', 'payWorker'],
+      [],
+    ]);
+    expect([market.paid, market.offers[0]!.price]).toEqual([30n, 0n]);
+  });
+
+  it('is no longer offered by an earlier gas account when training ends', async () => {
+    const market = Object.assign(await open(), { account: at(9004), finished: ['0xa'] });
+    expect([await market.step(), await market.step()]).toEqual([['closeOffer'], []]);
+  });
+
+  it('is reserved from its promise to its payment, also after a restart without the contract', async () => {
+    const market = await open();
+    const reservedAfter = (periods = 0) => market.step(periods).then(() => market.employer.reserved);
+    market.work(30n);
+    expect(await reservedAfter()).toBe(100n);
+    market.restart();
+    market.fault = 'read';
+    expect(await reservedAfter()).toBe(130n);
+    Object.assign(market, { fault: undefined, finished: ['0xa'] });
+    await market.step();
+    expect([await reservedAfter(), await reservedAfter(1), await reservedAfter()]).toEqual([30n, 30n, 0n]);
+  });
+
   it('is not lowered before the chain shows the new price', async () => {
     const market = await open({ given: { spec: { ...SPEC, price: '2000' } } });
     market.given = {};
@@ -266,6 +322,33 @@ describe('the admission of enlisted workers', () => {
     const market = await open({ deposits: many });
     for (let period = 0; period < 4; period++) await market.step(1);
     expect(market.deposits.filter(({ state }) => state === 'Leaving')).toMatchObject([{ peerId: 'peer1' }]);
+  });
+
+  const others = (length: number) => Array.from({ length }, (_, index) => deposit(index, { model: '0xb' }));
+  const hosts = { '0xa': 0, '0xb': 1 };
+
+  it('gives no entries to a Model that is finished', async () => {
+    const market = await open({ hosts, finished: ['0xb'], deposits: [...others(256), deposit(2000)] });
+    expect(peersOf(market.chartered())).toEqual(['peer2000']);
+  });
+
+  it('frees the ledger when the deposits of finished Models fill it', async () => {
+    const market = await open({ hosts, finished: ['0xb'], deposits: [...others(1024), deposit(2000)] });
+    for (const periods of [3, 0, 0]) await market.step(periods);
+    expect(peersOf(market.chartered())).toEqual(['peer2000']);
+  });
+
+  it('displaces an absent worker of any Model when the network is full, and none that waits', async () => {
+    const deposits = [...others(2), deposit(2), deposit(3)];
+    const market = await open({ hosts, deposits, present: [ANN, at(1)], given: { invited: 254 } });
+    const leavingAfter = async (periods: number) => {
+      for (let period = 0; period < periods; period++) await market.step(1);
+      await market.step();
+      return market.deposits.flatMap(({ state, peerId }) => (state === 'Leaving' ? peerId : []));
+    };
+    expect(await leavingAfter(4)).toEqual([]);
+    market.present = [ANN];
+    expect(await leavingAfter(3)).toEqual(['peer1']);
   });
 
   it('keeps the last entries while the contract cannot be read after a restart', async () => {

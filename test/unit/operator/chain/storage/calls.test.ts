@@ -59,6 +59,7 @@ describe('an offer', () => {
     ['by all our keys that have the result', {}, [A, B]],
     ['by no more keys than it has places', { offer: { vacant: 1 } }, [A]],
     ['by no more keys than there are bonds for', { tokens: TOKEN }, [A]],
+    ['with no tokens that are reserved for workers', { reserved: 8n * TOKEN }, [A]],
     ['by nobody if its bond is above ten units', { offer: { bond: 11n * TOKEN }, tokens: 99n * TOKEN }, []],
     [
       'with such a bond if maxBond allows it',
