@@ -1,4 +1,4 @@
-/** Follows docs/guides/hiring.md on a trial chain, with a forger, a crash of the operator and the loss of the host. */
+/** Follows docs/guides/hiring.md on a trial chain. The full form adds a forger, a crash of the operator and the loss of the host. */
 import { type ChildProcess, execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -23,7 +23,7 @@ const [owner, stranger, ending] = [...readFileSync('docs/guides/hiring.md', 'utf
 );
 const lineWith = (text: string): string => [owner!, stranger!, ending!].flat().find((line) => line.includes(text))!;
 
-describe.runIf(FULL)('an owner who hires strangers', { timeout: patient(300_000) }, () => {
+describe('an owner who hires strangers', { timeout: patient(300_000) }, () => {
   const replaced: Record<string, string> = { '20s': `${PERIOD}s` };
   const children: ChildProcess[] = [];
   let home: Home;
@@ -83,11 +83,15 @@ describe.runIf(FULL)('an owner who hires strangers', { timeout: patient(300_000)
 
   test('publishes an offer', async () => {
     for (const line of owner!) await follow(line);
-    expect(condition(await home.find(Model, 'digits'), 'WorkersReady').status).toBe('True');
+    await eventually(
+      'the offer',
+      60,
+      async () => condition(await home.find(Model, 'digits'), 'WorkersReady').status === 'True',
+    );
     expect((await status()).pay).toEqual({ price: '0.1', budget: '20', spent: '0', owed: '0' });
   });
 
-  test('is told why a price of nothing is refused', async () => {
+  test.runIf(FULL)('is told why a price of nothing is refused', async () => {
     await expect(follow(lineWith(' hire ').replace('0.1', '0'))).rejects.toThrow('--price pays nothing');
   });
 
@@ -95,11 +99,22 @@ describe.runIf(FULL)('an owner who hires strangers', { timeout: patient(300_000)
     for (const line of stranger!.slice(0, -1)) await follow(line);
     honest = start('src/cli/main.ts', lineWith(' run ').split(' ').slice(1, -1));
     chain = await connectChain({ rpc: env.MURMURATION_RPC!, deployment: fileOf('work') });
-    await Promise.all([morePay(), enlist('forger').then(() => enlist('unwanted'))]);
-    expect(await follow(lineWith(' list'))).toMatch(/DEPOSIT +EARNED +PAID.* working /s);
+    await Promise.all([morePay(), FULL && enlist('forger').then(() => enlist('unwanted'))]);
+    await eventually('the pay in the status', 60, async () => Number((await peerOf('work'))?.deposit?.paid) > 0);
+    expect(await follow(lineWith(' list'))).toMatch(
+      new RegExp(`DEPOSIT +EARNED +PAID.*${enlistedName(keyOfWork(fileOf('work')))}`, 's'),
+    );
   });
 
-  test('burns the deposit of a forger', async () => {
+  // The full form needs this worker until its last test.
+  test.skipIf(FULL)('sees the stranger give notice', async () => {
+    await follow(lineWith(' leave '));
+    await eventually('its notice', 60, async () => (await peerOf('work'))?.state === 'left');
+    await eventually('the notice on the chain', 60, async () => (await depositOf('work')).state === 'Leaving');
+    expect(await honest).toContain('notice');
+  });
+
+  test.runIf(FULL)('burns the deposit of a forger', async () => {
     await eventually('its admission', 60, async () => (await peerOf('forger'))?.state === 'away');
     const { place } = (await viewOf('forger')).offers[0]!;
     const invitation = {
@@ -114,14 +129,14 @@ describe.runIf(FULL)('an owner who hires strangers', { timeout: patient(300_000)
     expect((await depositOf('forger')).state).toBe('Slashed');
   });
 
-  test('gives notice to a worker that it revokes', async () => {
+  test.runIf(FULL)('gives notice to a worker that it revokes', async () => {
     const key = keyOfWork(fileOf('unwanted'));
     await follow(`murmur worker revoke digits ${enlistedName(key)}`);
     await eventually('the notice', 60, async () => !(await home.find(ConfigMap, `digits.worker.${key}`)));
     expect((await depositOf('unwanted')).state).toBe('Leaving');
   });
 
-  test('goes on paying after the operator has crashed and the host is gone', async () => {
+  test.runIf(FULL)('goes on paying after the operator has crashed and the host is gone', async () => {
     const before = await status();
     process.kill((await home.processes()).find(({ words }) => words.includes(' operator '))!.pid, 'SIGKILL');
     await home.client.delete(Pod, { namespace: 'default', name: before.host! });
@@ -132,12 +147,15 @@ describe.runIf(FULL)('an owner who hires strangers', { timeout: patient(300_000)
     await morePay();
   });
 
-  test('has paid exactly the accepted rows when the offer closes and the stranger withdraws', async () => {
+  test.runIf(FULL)('has paid the accepted rows when the offer closes and the stranger withdraws', async () => {
     await follow('murmur worker hire digits --chain market.json --budget 0 --yes');
     expect(await honest).toContain('offer');
-    const paid = await eventually('the last pay', 90, async () => {
+    await eventually('the last pay', 90, async () => {
       const [peer, deposit] = [await peerOf('work'), await depositOf('work')];
-      return peer?.state === 'away' && deposit.paid === BigInt(peer.rows) * parseEther('0.0001') && deposit.paid;
+      if (peer?.state !== 'away' || deposit.paid !== parseEther(peer.deposit!.earned)) return false;
+      // The host that was deleted may have cancelled a replay or two, of at most 1000 rows each.
+      const unpaidRows = peer.rows - Number(deposit.paid / parseEther('0.0001'));
+      return unpaidRows >= 0 && unpaidRows <= 2000;
     });
     await follow(lineWith(' leave '));
     await eventually('its notice', 60, async () => (await peerOf('work'))?.state === 'left');
@@ -146,7 +164,7 @@ describe.runIf(FULL)('an owner who hires strangers', { timeout: patient(300_000)
     await anvil.mine({ blocks: 1 });
     await follow(lineWith(' leave '));
     // Of its three deposits, one is burnt and one not withdrawn.
-    const wallet = parseEther('980') + paid + (await depositOf('forger')).paid;
+    const wallet = parseEther('980') + (await depositOf('work')).paid + (await depositOf('forger')).paid;
     expect((await chain.balances(fileOf('work').owner)).token).toBe(wallet);
   });
 });
