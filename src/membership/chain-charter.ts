@@ -11,6 +11,7 @@ export const SETTLEMENT_MODEL = 'settlement';
 export const MAX_CHARTER_KEYS = 2000;
 export const MAX_CHARTER_JOBS = 256;
 export const MAX_ACCUSED = 256;
+export const MAX_WORKER_CONTRACTS = 8;
 
 export interface CharterKey {
   /** Address of the stake key. */
@@ -100,6 +101,8 @@ export interface ChainCharter {
   readonly hosts: readonly string[];
   /** The most weights that the model of a job may train. */
   readonly maxWeights?: number;
+  /** The last contracts that `spec.chain.workers` has named, oldest first. Deposits stay in them when the spec changes. */
+  readonly workerContracts?: readonly Hex[];
   readonly accused?: readonly AccusedDeposit[];
 }
 
@@ -114,8 +117,7 @@ const hex = (digits: number, what: string) => {
 /** An address on a chain. */
 export const chainAddressText = hex(40, 'an address');
 const word = hex(64, '32 bytes of hex');
-const amount = z.string().regex(/^(0|[1-9][0-9]{0,77})$/, 'is not a whole amount');
-export const amountText = amount;
+export const amountText = z.string().regex(/^(0|[1-9][0-9]{0,77})$/, 'is not a whole amount');
 const perKey = <T extends z.ZodType>(item: T) => z.array(item).max(MAX_CHARTER_KEYS).readonly();
 
 const job = z.object({
@@ -128,11 +130,11 @@ const job = z.object({
   steps: count.exactOptional(),
   start: count,
   end: count,
-  budget: amount,
-  price: amount,
-  maxPrice: amount,
-  earned: amount,
-  pays: perKey(z.object({ key: chainAddressText, amount })),
+  budget: amountText,
+  price: amountText,
+  maxPrice: amountText,
+  earned: amountText,
+  pays: perKey(z.object({ key: chainAddressText, amount: amountText })),
   bonded: perKey(chainAddressText),
   isPaused: z.boolean(),
   isClosed: z.boolean(),
@@ -175,6 +177,7 @@ export const chainCharterSchema: z.ZodType<ChainCharter> = z.object({
   work: z.array(job).max(MAX_CHARTER_JOBS).readonly(),
   hosts: z.array(z.string().max(260)).max(64).readonly(),
   maxWeights: count.exactOptional(),
+  workerContracts: z.array(chainAddressText).max(MAX_WORKER_CONTRACTS).readonly().exactOptional(),
   accused: z
     .array(z.object({ key: chainAddressText, isAtStake: z.boolean() }))
     .max(MAX_ACCUSED)

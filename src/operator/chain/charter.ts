@@ -6,6 +6,7 @@ import {
   type CharterKey,
   type CharterSnapshot,
   MAX_CHARTER_KEYS,
+  MAX_WORKER_CONTRACTS,
   type Member,
 } from '../../membership/index.ts';
 import type { Terms } from '../joint/terms.ts';
@@ -44,9 +45,14 @@ export function chainCharterOf(world: ChainCharterWorld): ChainCharter | undefin
   const facts = live === undefined ? recorded : factsOf(live);
   if (facts === undefined || policy === undefined) return recorded;
   const { withdrawal: _, accused: _before, ...rest } = facts;
+  const workerContracts = (recorded?.workerContracts ?? [])
+    .filter((contract) => contract !== policy.workerContract)
+    .concat(policy.workerContract ?? [])
+    .slice(-MAX_WORKER_CONTRACTS);
   const next: ChainCharter = {
     ...rest,
     ...(policy.withdrawal && { withdrawal: policy.withdrawal }),
+    ...(workerContracts.length > 0 && { workerContracts }),
     ...(accused.length > 0 && { accused }),
     keys: withWanted(facts.keys, world),
     work: world.work ?? recorded?.work ?? [],

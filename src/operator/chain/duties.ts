@@ -1,5 +1,5 @@
 import type { ChainSpec } from '../../api/index.ts';
-import { type Address, type Call, lowerCase } from '../../chain/index.ts';
+import type { Address, Call } from '../../chain/index.ts';
 import { keyText, type ObjectKey, type Stores } from '../../kube/index.ts';
 import { fetchStatements } from '../../settlement/index.ts';
 import { jobCalls, reportedWork } from '../jobs/calls.ts';
@@ -76,7 +76,7 @@ export function dutiesOf(stores: Stores, deps: ChainDependencies, key: ObjectKey
       ...bonding.jobs,
       ...(await forgers.calls({
         ...context,
-        contract: context.spec.workers && lowerCase(context.spec.workers.contract),
+        contracts: context.use.recorded?.workerContracts ?? [],
         recorded: context.use.recorded?.accused,
         statements: held,
       })),

@@ -29,7 +29,11 @@ export interface ChainUse {
   /** What the last charter says of the deployment in use. It stays while there is no view. */
   readonly recorded?: ChainCharter | undefined;
   /** The policy and the withdrawal address, while the deployment in use is the one that is asked for. */
-  readonly policy?: { readonly accepts: Accepts | undefined; readonly withdrawal: Address | undefined };
+  readonly policy?: {
+    readonly accepts: Accepts | undefined;
+    readonly withdrawal: Address | undefined;
+    readonly workerContract?: Address | undefined;
+  };
   /** Undefined: those of the recorded charter stay. */
   readonly accused?: Followed['accused'];
   /** The Network is gone, and the name of its deployment only stays for the versions that carry it. */
@@ -63,7 +67,8 @@ function withOneOwner(world: UseWorld): ChainUse {
     return spec?.chain === undefined ? kept : { ...kept, refusal: { reason: REASONS.NoAgreement, message } };
   }
   const deployment = deploymentOf(chain);
-  const policy = { accepts: chain.accepts, withdrawal: withdrawalOf(spec) };
+  const workerContract = chain.workers && lowerCase(chain.workers.contract);
+  const policy = { accepts: chain.accepts, withdrawal: withdrawalOf(spec), workerContract };
   const view = viewOf(world, deployment);
   const spent = spentKeysIn(world, deployment);
   if (spent !== undefined) return { recorded, refusal: spent };

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { agreementSchema } from '../../../../src/joint/index.ts';
+import { chainCharterSchema } from '../../../../src/membership/chain-charter.ts';
 import { modelsSchema } from '../../../../src/membership/charter-schemas.ts';
 import {
   type ChainCharter,
@@ -47,6 +48,18 @@ describe('the deployment in use', () => {
   it('outlasts the Network for as long as a Model has versions', () => {
     expect(charterOf(undefined, nodes, { last, versioned, spec: undefined })).toBe(chain);
     expect(charterOf(undefined, nodes, { last, spec: undefined })).toBeUndefined();
+  });
+
+  it('remembers the contracts for workers that the spec no longer names', () => {
+    const listed = (...contracts: (number | undefined)[]) =>
+      contracts.reduce((before, nth) => {
+        const hiring = nth === undefined ? {} : { workers: { contract: anAddress(nth), price: '1', budget: '1' } };
+        const spec = { ...aSpec(), chain: { ...aSpec().chain!, ...hiring } };
+        return charterOf(view, nodes, { last: { chain: chainCharterSchema.parse(before) }, spec });
+      }, chain).workerContracts;
+    expect(listed(undefined)).toBeUndefined();
+    expect(listed(1, 1, 2, undefined)).toEqual([anAddress(1), anAddress(2)]);
+    expect(listed(1, 2, 3, 4, 5, 6, 7, 8, 1, 9)).toEqual([3, 4, 5, 6, 7, 8, 1, 9].map((nth) => anAddress(nth)));
   });
 
   it('is waited for if the charter is lost and versions exist', () => {

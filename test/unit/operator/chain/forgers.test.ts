@@ -12,7 +12,7 @@ const chainWith = (state: string): ForgersRound['chain'] => ({
   workers: async () => ({ deposits: [{ key, state }] }) as unknown as WorkersView,
 });
 const round = (changes: Partial<ForgersRound> = {}): ForgersRound => ({
-  ...{ chain: chainWith('Leaving'), view: { nextPeriod: 5 }, contract: address(1), recorded: undefined, now: 0 },
+  ...{ chain: chainWith('Leaving'), view: { nextPeriod: 5 }, contracts: [address(1)], recorded: undefined, now: 0 },
   ...{ statements: [], outcomes: [], signal: new AbortController().signal, log: pino({ level: 'silent' }) },
   validators: [{ report: { forgeries: [{ key, id: '', model: '', bytes: 1 }] } }],
   ...changes,
@@ -44,4 +44,18 @@ it('an accusation outlasts a restart and a failing endpoint, but not an hour wit
   expect(forgers.accused).toEqual(atStake);
   await forgers.calls(round({ validators: [], now: 3_600_000 }));
   expect(forgers.accused).toEqual([]);
+});
+
+it('a deposit is burned in the contract that holds it, whatever the spec has named since', async () => {
+  const [earlier, wrong, later] = [address(1), address(2), address(3)];
+  const chain: ForgersRound['chain'] = {
+    async workers(contract) {
+      if (contract === wrong) throw new ChainError('WrongContracts', 'it has no code');
+      return chainWith(contract === earlier ? 'Leaving' : 'Withdrawn').workers(contract);
+    },
+  };
+  const forgers = new Forgers();
+  const calls = await forgers.calls(round({ chain, statements, contracts: [earlier, wrong, later] }));
+  expect(calls).toMatchObject([{ do: 'slashWorker', key, contract: earlier }]);
+  expect(forgers.accused).toEqual(atStake);
 });

@@ -96,7 +96,8 @@ it.runIf(FULL && hasHistory())(
     const forgers = new Forgers();
     const operate = async (...statements: HeldStatement[]): Promise<void> => {
       const calls = await forgers.calls({
-        ...{ contract, statements, signal, view: await stage.view(), recorded: [], outcomes: [], now: 0, log: silent },
+        contracts: [contract],
+        ...{ statements, signal, view: await stage.view(), recorded: [], outcomes: [], now: 0, log: silent },
         chain: { workers: (at, options) => chain.workers(at, { ...options, at: 'latest' }) },
         validators: [...reports.values()].map((report) => ({ report })),
       });
