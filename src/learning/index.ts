@@ -31,7 +31,7 @@ export { sha256OfJson, specSha256Of } from './model/spec-digest.ts';
 export { loadStart } from './model/start-files.ts';
 export { vocabularyOf } from './model/topology.ts';
 export { isSameTraining, readTaskSetup } from './rounds/setup.ts';
-export { maxStartBytesOf, rowsOfTask } from './rounds/task-format.ts';
+export { isFiniteResult, maxStartBytesOf, rowsOfTask } from './rounds/task-format.ts';
 export * from './rounds/types.ts';
 export { startTaskThread, type TaskThread } from './runner/task-thread.ts';
 export { reportedBackend, webGpuModeOf } from './runtime/gpu-state.ts';

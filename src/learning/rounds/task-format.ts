@@ -104,6 +104,8 @@ export const rowsOfTask = ({ batches }: WorkerTask): number => readBatches(batch
 /** A result is the change of the weights. Rounding moves it by less than 0.4 %. */
 export const writeResult = (change: Float32Array): Uint8Array => toBfloat16(change);
 
+export const isFiniteResult = (bytes: Uint8Array): boolean => allFinite(fromBfloat16(bytes));
+
 /** @returns the change, or why these bytes are none */
 export function readResult(bytes: Uint8Array, size: number): Float32Array | string {
   if (bytes.length !== resultBytesOf(size))

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import type { Clock, Random } from '../../base/index.ts';
-import { LearnerStoppedError, type Replay, type RoundHost } from '../../learning/index.ts';
+import { isFiniteResult, LearnerStoppedError, type Replay, type RoundHost } from '../../learning/index.ts';
 import type { DropReason, WorkerBook } from './book.ts';
 import type { WorkerMetrics } from './metrics.ts';
 import { type PlannedRound, PROBATION_TASKS, planRound } from './plan.ts';
@@ -86,7 +86,11 @@ export class HostedTraining {
 
   /** Decides whether a result is replayed. That is drawn only now, when the worker can no longer change it. */
   sample(due: DueReplay, keep: (setup: Setup) => DueReplay['onEnd']): void {
-    if (due.task.isProbation || this.#options.secret() < REPLAY_PROBABILITY)
+    if (!isFiniteResult(due.result)) {
+      // No honest worker signs it, so it is evidence without a draw.
+      keep(this.setup)?.('forged');
+      this.#options.drop(due.peer, 'malformed');
+    } else if (due.task.isProbation || this.#options.secret() < REPLAY_PROBABILITY)
       this.#replays.add({ ...due, onEnd: keep(this.setup) });
   }
 

@@ -4,7 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
 import type { WorkerTask } from '../../../../src/learning/index.ts';
-import { readBatches, readStart, writeBatches, writeStart } from '../../../../src/learning/rounds/task-format.ts';
+import {
+  isFiniteResult,
+  readBatches,
+  readStart,
+  writeBatches,
+  writeStart,
+} from '../../../../src/learning/rounds/task-format.ts';
 import type { TaskRunner } from '../../../../src/learning/runner/task-runner.ts';
 import { simdRuntime } from '../../../../src/learning/runtime/simd-runtime.ts';
 import type { Engine } from '../../../../src/learning/worker/engine.ts';
@@ -77,7 +83,9 @@ function expectFairness(host: Engine, one: TaskRunner, other: TaskRunner): void 
       [other, one],
     ] as const) {
       try {
-        const { verdict, distance } = validator.examine(task, worker.compute(task), 1);
+        const result = worker.compute(task);
+        if (!isFiniteResult(result)) framed.push(`${name}: not finite`);
+        const { verdict, distance } = validator.examine(task, result, 1);
         examined++;
         if (verdict === 'forged') framed.push(`${name}: ${distance}`);
       } catch {

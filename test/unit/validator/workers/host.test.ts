@@ -161,7 +161,7 @@ describe('a host', () => {
   });
 
   it.each([
-    ['of another size', { result: Uint8Array.of(1, 1) }],
+    ['of another size', { result: Uint8Array.of(1) }],
     ['that is not finite', { result: RESULTS.notFinite }],
     ['that is signed for another host', { signsFor: 'other' }],
   ])('drops a worker for a result %s', async (_, change) => {
@@ -169,6 +169,14 @@ describe('a host', () => {
     Object.assign(first, change);
     await simulation.train(2);
     expect([first.refusal, simulation.host.book.of(first.peer).dropped]).toEqual(['dropped', 'malformed']);
+  });
+
+  it('keeps every result that is not finite as evidence', async () => {
+    const { simulation, workers } = await working(2);
+    for (const worker of workers) worker.result = RESULTS.notFinite;
+    await simulation.train(10);
+    expect(simulation.kept.filter((verdict) => verdict === 'forged')).toHaveLength(workers.length);
+    expect(simulation.merged).not.toContain(RESULTS.notFinite);
   });
 
   it('hands on the results that it has not replayed when it drops their worker, or stops', async () => {

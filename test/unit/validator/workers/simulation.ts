@@ -21,7 +21,11 @@ import { digits } from '../flock.ts';
 
 /** The host's time for an update, which is also the shortest round. */
 const UPDATE_MS = 1000;
-export const RESULTS = { honest: Uint8Array.of(1), lazy: Uint8Array.of(0), notFinite: Uint8Array.of(2) } as const;
+export const RESULTS = {
+  honest: Uint8Array.of(1, 1),
+  lazy: Uint8Array.of(0, 0),
+  notFinite: Uint8Array.of(255, 255),
+} as const;
 const costOf = (batches: Uint8Array): number => UPDATE_MS * Number(Buffer.from(batches).toString());
 
 export interface Behaviour {
@@ -148,7 +152,7 @@ export class Simulation {
     return {
       stepsPerUpdate: 100,
       batchSize: 1,
-      setup: { message: { kind: 'setup', bytes, digest: workDigest(bytes) }, resultBytes: 1 },
+      setup: { message: { kind: 'setup', bytes, digest: workDigest(bytes) }, resultBytes: 2 },
       replayer: {
         replay: async ({ batches }, result) => {
           await this.time.sleep(this.replaySlowness * costOf(batches));
