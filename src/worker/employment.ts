@@ -154,7 +154,8 @@ export class Employment {
     this.#unchecked = undefined;
     const due = this.#periodAt(view.block.time - this.#graceSeconds);
     const { paid } = view.deposits[0] ?? this.#ledger;
-    store.ledger = writeOff(withPaid(this.#ledger, paid), due, forgives ? 'all' : 'small');
+    const window = Math.ceil(this.#graceSeconds / view.periodSeconds);
+    store.ledger = writeOff(withPaid(this.#ledger, paid), due, forgives ? 'all' : 'small', window);
     this.#terms = termsOf(view, minPrice);
     const overdue = unpaidBefore(this.#ledger, due);
     if (overdue === 0n) return this.#terms;

@@ -1,10 +1,11 @@
-/** The file that `murmur worker enlist` writes. It never changes: the host is read from the offer on the chain. Pure. */
+/** The file that `murmur worker enlist` writes. It never changes after the deposit: the host is read from the offer on the chain. Pure. */
 import { z } from 'zod';
 import { type Address, addressSchema, type Deployment, type Hex, hashSchema, workerKey } from '../chain/index.ts';
 import { jsonIfValid } from '../codec/index.ts';
 import { MalformedKeyError, parseIdentity } from '../membership/index.ts';
+import { payAmount } from '../overlay/index.ts';
 import { WorkerError } from './errors.ts';
-import { amountText, jsonWithAmounts } from './ledger.ts';
+import { jsonWithAmounts } from './ledger.ts';
 
 const VERSION = 'murmuration.dev/worker-enlistment/v1';
 const KIND = 'WorkerEnlistment';
@@ -28,7 +29,7 @@ const fields = z.object({
   contracts: z.record(z.enum(['stakes', 'jobs', 'storage', 'governance']), addressSchema),
   contract: addressSchema,
   model: hashSchema,
-  price: amountText,
+  price: payAmount,
   owner: addressSchema,
   identity: z.base64().transform((text) => new Uint8Array(Buffer.from(text, 'base64'))),
 });

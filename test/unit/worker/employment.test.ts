@@ -14,9 +14,15 @@ const [any, model, price] = [ZERO_ADDRESS, ZERO_HASH, 100n];
 const contracts = { stakes: any, jobs: any, storage: any, governance: any };
 const file: WorkFile = { chainId: 1, contracts, contract: any, model, price, owner: any, identity };
 
-type Shown = Partial<{ paid: number; price: bigint; state: DepositState; minute: number }>;
+type Shown = Partial<{ paid: number; price: bigint; state: DepositState; minute: number; periodSeconds: number }>;
 
-function viewOf({ minute = 0, paid = 0, state = 'Active', price: offered = price }: Shown): WorkersView {
+function viewOf({
+  minute = 0,
+  paid = 0,
+  state = 'Active',
+  price: offered = price,
+  periodSeconds = 3600,
+}: Shown): WorkersView {
   const deposit = {
     key: any,
     peerId: '',
@@ -28,7 +34,7 @@ function viewOf({ minute = 0, paid = 0, state = 'Active', price: offered = price
     freeAt: 0,
   };
   return {
-    ...{ contract: any, owed: 0n, genesis: 0, periodSeconds: 3600, period: Math.floor(minute / 60) },
+    ...{ contract: any, owed: 0n, genesis: 0, periodSeconds, period: Math.floor((60 * minute) / periodSeconds) },
     block: { number: minute, time: 60 * minute, hash: model },
     token: { address: any, symbol: 'T', decimals: 0 },
     offers: [{ model, place, price: offered, budget: 0n, employer: any, key: any, enlisted: 1 }],
@@ -37,7 +43,11 @@ function viewOf({ minute = 0, paid = 0, state = 'Active', price: offered = price
 }
 
 /** Five periods of an hour, in which the worker earns 100 each minute. Returns when and why it has stopped. */
-async function play(chainAt: (minute: number) => Shown | Error, change: Partial<EmploymentOptions> = {}, works = true) {
+async function play(
+  chainAt: (minute: number) => Shown | Error,
+  change: Partial<EmploymentOptions> = {},
+  worksUntil = 300,
+) {
   let minute = 0;
   const stop = new AbortController();
   const clock: Clock = {
@@ -45,7 +55,7 @@ async function play(chainAt: (minute: number) => Shown | Error, change: Partial<
     monotonic: () => 60_000 * minute,
     after(_ms, wake) {
       queueMicrotask(() => {
-        if (works) employment.earn(1000);
+        if (minute < worksUntil) employment.earn(1000);
         if (++minute === 300) stop.abort();
         wake();
       });
@@ -92,8 +102,20 @@ describe('an enlisted worker', () => {
     ['an endpoint that is gone', (minute) => (minute > 0 ? down : {}), '62: The endpoint has given no new'],
   ])('stops with %s', async (_, chainAt, end) => expect(await play(chainAt)).toMatch(new RegExp(`^${end}`)));
 
+  it.each<[string, (minutes: number) => number, string]>([
+    ['a little less for each', (minutes) => 92 * minutes, 'works'],
+    ['half for every tenth', (minutes) => 100 * minutes - 50 * Math.floor(minutes / 10), 'works'],
+    ['half for the last', (minutes) => Math.min(100 * minutes, 19_950), 'works'],
+    ['nothing', () => 0, '13: Pay of 100 T'],
+    ['nothing after the hundredth', (minutes) => 100 * Math.min(minutes, 100), '114: Pay of 100 T'],
+    ['a fifth less for each', (minutes) => 80 * minutes, '1\\d\\d: Pay of'],
+  ])('works for 200 periods of a minute, and gets %s', async (_, payOf, end) => {
+    const chainAt = (minute: number): Shown => ({ periodSeconds: 60, paid: payOf(Math.min(minute, 200)) });
+    expect(await play(chainAt, {}, 200)).toMatch(new RegExp(`^${end}`));
+  });
+
   it('outlasts any outage in which it does not work', async () => {
-    expect(await play((minute) => (minute > 0 ? down : {}), {}, false)).toBe('works');
+    expect(await play((minute) => (minute > 0 ? down : {}), {}, 0)).toBe('works');
   });
 
   it.each(['not-invited', 'expired'])('waits for as long as its host says %s', (code) => {
@@ -108,7 +130,7 @@ describe('an enlisted worker', () => {
         for (const [period, [amount, quarters, forgives]] of periods.entries()) {
           earned += amount;
           ledger = withPaid(withWork(ledger, period, amount), ledger.paid + ((earned - ledger.paid) * quarters) / 4n);
-          ledger = writeOff(ledger, period, forgives ? 'all' : 'small');
+          ledger = writeOff(ledger, period, forgives ? 'all' : 'small', 3);
         }
         return earnedOf(ledger) === earned;
       }),
