@@ -1,3 +1,4 @@
+import { rename, rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { failed, fileReason } from '../../client/errors.ts';
 import { createFile } from '../../disk/index.ts';
@@ -22,4 +23,20 @@ export async function writeKeyFile(file: string, text: string, io: Io, what = 'k
     );
   }
   return path;
+}
+
+/** Replaces such a file. After a crash, it has its old or its new text. */
+export async function replaceKeyFile(file: string, text: string, io: Io, what: string): Promise<void> {
+  const path = resolve(io.folder, file);
+  const temporary = `${path}.tmp`;
+  try {
+    await rm(temporary, { force: true });
+    await createFile(temporary, text, 0o600);
+    await rename(temporary, path);
+  } catch (error) {
+    throw failed(
+      `The ${what} ${path} could not be updated: ${fileReason(error)}.`,
+      'Move it to a folder that you can write to.',
+    );
+  }
 }

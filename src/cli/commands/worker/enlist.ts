@@ -11,7 +11,7 @@ import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { checkTokens, type Sending, transact } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
 import type { Io } from '../../io.ts';
-import { writeKeyFile } from '../../keys/key-file.ts';
+import { replaceKeyFile, writeKeyFile } from '../../keys/key-file.ts';
 import { readText } from '../../network/files.ts';
 import { printJson } from '../../render/json.ts';
 import { chooseOffer, depositFor, enlistReview, isNamed } from '../../worker/offers.ts';
@@ -68,13 +68,14 @@ async function makeDeposit(
   const amount = depositFor(offer, flags.deposit, token);
   await checkTokens(sending, amount, token);
   const terms = { ...connected.deployment, contract, model, price, owner: wallet.address };
-  const file = earlier ?? { ...terms, identity: (await generateIdentity()).key };
+  const file = { ...terms, identity: earlier?.identity ?? (await generateIdentity()).key };
   const identity = parseIdentity(file.identity);
   const proof = await signEnlistment(file, identity);
   const call = { do: 'enlist', contract, model, price, amount, peerId: identity.peerId, proof } as const;
   const review = enlistReview(view, offer, amount, (await connected.chain.balances(offer.employer)).token);
   const beforeSending = async (): Promise<void> => {
     if (earlier === undefined) await writeKeyFile(flags.out, workFileText(file), io, 'work file');
+    else if (earlier.price !== price) await replaceKeyFile(flags.out, workFileText(file), io, 'work file');
     await syncFolder(realDisk, dirname(resolve(io.folder, flags.out)));
   };
   try {

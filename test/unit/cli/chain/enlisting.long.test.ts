@@ -191,6 +191,18 @@ describe('murmur worker leave', () => {
   });
 });
 
+it('records the new price when an interrupted enlistment goes on', async () => {
+  const [line, path] = [`${ENLIST} --out resumed.json`, join(folder, 'resumed.json')];
+  await lender.sender.sendAndWait({ do: 'approve', contract: market.contract, amount: 0n });
+  await interrupt(line);
+  await resumeMining();
+  const earlier = JSON.parse(await readFile(path, 'utf8'));
+  await market.send(market.offer({}, TOKEN / 2n));
+  await ends(0, line, 'is enlisted with 50 TEST');
+  expect(JSON.parse(await readFile(path, 'utf8'))).toEqual({ ...earlier, price: `${TOKEN / 2n}` });
+  expect((await stat(path)).mode & 0o777).toBe(0o600);
+});
+
 it('adds one contract for workers to a market without, although the command is interrupted', async () => {
   const [line, before] = ['chain deploy-workers old.json --wallet me.json', await sent()];
   await interrupt(line);
