@@ -32,6 +32,6 @@ export {
   type ForgeryReport,
   MAX_REPORTED_FORGERIES,
   MAX_REPORTED_WORKERS,
+  peerIdSuffix,
   type WorkersReport,
-  workerKey,
 } from './workers/report.ts';

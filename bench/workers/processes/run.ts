@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { generateIdentity } from '../../../src/membership/index.ts';
-import { workerKey } from '../../../src/overlay/index.ts';
+import { peerIdSuffix } from '../../../src/overlay/index.ts';
 import { workersAddress } from '../../../src/validator/workers/port.ts';
 import { freePort } from '../../../test/free-port.ts';
 import type { RunningValidator } from '../../learning/processes/fleet.ts';
@@ -125,7 +125,7 @@ export async function run(options: Scenario & Omit<RunOptions, 'size' | 'link'>)
     (_, at) => adapters.findLast((one) => one.seconds <= (seconds * (at + 1)) / POINTS) ?? [],
   );
   const curve = [...new Set(chosen.flat())].map((one) => ({ seconds: one.seconds, loss: task.lossOf(one.tensors) }));
-  const gone = lenders.filter(({ peerId }) => status.workers?.dropped.includes(workerKey(peerId)));
+  const gone = lenders.filter(({ peerId }) => status.workers?.dropped.includes(peerIdSuffix(peerId)));
   const cheating = gone.filter(({ cheat }) => cheat !== undefined).length;
   return {
     curve,

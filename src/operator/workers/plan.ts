@@ -2,7 +2,7 @@
 import { LABELS, type ModelWorkers, PORTS, workersServiceName } from '../../api/index.ts';
 import { compareNames } from '../../base/index.ts';
 import { ConfigMap, controllerOf, difference, ownerReference, Service } from '../../kube/index.ts';
-import { workerKey } from '../../overlay/index.ts';
+import { peerIdSuffix } from '../../overlay/index.ts';
 import { managed, validatorsOf } from '../labels.ts';
 import { isRestored } from '../model/plan.ts';
 import { SETTINGS, settingsOf } from '../model/service.ts';
@@ -89,8 +89,10 @@ export function dropsOf(hosts: readonly Host[]): (peerId: string) => string | un
   const reports = hosts.flatMap(({ report }) => report ?? []);
   const keys = new Set(reports.flatMap(({ dropped }) => dropped));
   return (peerId) => {
-    if (!keys.has(workerKey(peerId))) return undefined;
-    const found = reports.flatMap(({ peers }) => peers).find(({ key, reason }) => reason && key === workerKey(peerId));
+    if (!keys.has(peerIdSuffix(peerId))) return undefined;
+    const found = reports
+      .flatMap(({ peers }) => peers)
+      .find(({ key, reason }) => reason && key === peerIdSuffix(peerId));
     return WHY_DROPPED[found?.reason ?? ''] ?? 'a result failed a check';
   };
 }

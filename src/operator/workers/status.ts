@@ -14,7 +14,7 @@ import {
 import { compareNames, defined } from '../../base/index.ts';
 import { formatAmount } from '../../chain/index.ts';
 import { multiaddrOf, multiaddrsOf } from '../../membership/index.ts';
-import { workerKey } from '../../overlay/index.ts';
+import { peerIdSuffix } from '../../overlay/index.ts';
 import { effectiveSpec } from '../model/default-version.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
@@ -117,7 +117,7 @@ function workerStatus(
   const { name, peerId, notAfter, dropped } = entry;
   const { model, hosts, chartered, now } = world;
   const before = model.status?.workers?.peers.find((one) => one.peerId === peerId);
-  const seenBy = ({ report }: Host) => report?.peers.find(({ key }) => key === workerKey(peerId));
+  const seenBy = ({ report }: Host) => report?.peers.find(({ key }) => key === peerIdSuffix(peerId));
   const stateOf = (): WorkerStatus['state'] => {
     if (dropped !== undefined) return 'dropped';
     if (isExpired(entry, now)) return 'expired';

@@ -5,7 +5,7 @@ export const MAX_REPORTED_WORKERS = 64;
 const KEY_LENGTH = 10;
 
 /** The name of a worker in reports, which have no room for 256 peer ids. */
-export const workerKey = (peerId: string): string => peerId.slice(-KEY_LENGTH);
+export const peerIdSuffix = (peerId: string): string => peerId.slice(-KEY_LENGTH);
 
 const key = z.string().max(KEY_LENGTH);
 

@@ -1,4 +1,4 @@
-import { MAX_REPORTED_WORKERS, type WorkersReport, workerKey } from '../../overlay/index.ts';
+import { MAX_REPORTED_WORKERS, peerIdSuffix, type WorkersReport } from '../../overlay/index.ts';
 import type { WorkerBook } from './book.ts';
 
 export type WorkerState = WorkersReport['peers'][number]['state'];
@@ -15,7 +15,7 @@ export function workersReportOf(
 ): WorkersReport {
   const peers = [...states].map(([peer, state]) => {
     const { passed, dropped, ...counts } = book.of(peer);
-    return { key: workerKey(peer), state, ...counts, ...(dropped && { reason: dropped }) };
+    return { key: peerIdSuffix(peer), state, ...counts, ...(dropped && { reason: dropped }) };
   });
   const those = (state: WorkerState): typeof peers => peers.filter((one) => one.state === state);
   const { tasks, rows, replays } = book.total;

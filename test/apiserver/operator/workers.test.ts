@@ -8,7 +8,7 @@ import { run } from '../../../src/cli/run.ts';
 import { ConfigMap, Service } from '../../../src/kube/index.ts';
 import { parseIdentity, parseWorkerInvitation } from '../../../src/membership/index.ts';
 import { Model } from '../../../src/operator/kinds.ts';
-import { type WorkersReport, workerKey } from '../../../src/overlay/index.ts';
+import { peerIdSuffix, type WorkersReport } from '../../../src/overlay/index.ts';
 import { fakeIo } from '../../unit/cli/fake-io.ts';
 import { fleet, model, type Stage, setStage, untilSettled } from './stage.ts';
 
@@ -89,7 +89,7 @@ it('takes an invitation back if its file cannot be written', async () => {
 
 it('tells all validators and the owner of a dropped worker', async () => {
   const laptop = () => chartered().workers!.find(({ name }) => name === 'laptop')!;
-  const key = workerKey(laptop().peerId);
+  const key = peerIdSuffix(laptop().peerId);
   const peer = { key, state: 'dropped', reason: 'replay', tasks: 7, rows: 70, late: 0, replays: 4 } as const;
   const workers = { connected: 0, working: 0, tasks: 7, rows: 70, replays: 4, dropped: [key], peers: [peer] };
   report(workers);

@@ -8,7 +8,7 @@ import { workerEvents } from '../../../../src/operator/workers/events.ts';
 import { chooseHost, planWorkers } from '../../../../src/operator/workers/plan.ts';
 import { workersCondition, workersStatus } from '../../../../src/operator/workers/status.ts';
 import type { Host, WorkersWorld } from '../../../../src/operator/workers/world.ts';
-import { type WorkersReport, workerKey } from '../../../../src/overlay/index.ts';
+import { peerIdSuffix, type WorkersReport } from '../../../../src/overlay/index.ts';
 
 const now = Date.parse('2027-01-01T00:00:00Z');
 const PAST = '2026-12-31T00:00:00Z';
@@ -50,7 +50,7 @@ const host = (node: string, change: Partial<Host> = {}): Host => ({
 });
 const report: WorkersReport = {
   ...{ connected: 1, working: 1, tasks: 5, rows: 50, replays: 3, dropped: [] },
-  peers: [{ key: workerKey(idOf('ann')), state: 'working', tasks: 5, rows: 50, late: 0, replays: 3 }],
+  peers: [{ key: peerIdSuffix(idOf('ann')), state: 'working', tasks: 5, rows: 50, late: 0, replays: 3 }],
 };
 
 function contentOf(entries: readonly Entry[], { spec } = modelWith({})) {

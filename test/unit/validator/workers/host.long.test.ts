@@ -5,9 +5,9 @@ import { generateIdentity } from '../../../../src/membership/index.ts';
 import {
   connectToHost,
   type HostLink,
+  peerIdSuffix,
   type ResultOutcome,
   type WorkersReport,
-  workerKey,
 } from '../../../../src/overlay/index.ts';
 import { startValidator } from '../../../../src/validator/index.ts';
 import { workersAddress } from '../../../../src/validator/workers/port.ts';
@@ -108,7 +108,7 @@ it('drops lazy workers and those with NaN, and remembers that and passed probati
   }
   await flock.stop('a');
   await start();
-  expect((await status())?.workers?.dropped).toEqual([lazy, broken].map(({ peerId }) => workerKey(peerId)));
+  expect((await status())?.workers?.dropped).toEqual([lazy, broken].map(({ peerId }) => peerIdSuffix(peerId)));
   await expect(connect(lazy)).rejects.toMatchObject({ code: 'dropped' });
   await using link = await connect(honest);
   expect(await work(link, 1)).not.toContain('probation');
