@@ -68,12 +68,21 @@ export function parseWorkerInvitation(text: string): WorkerInvitation {
     throw new WorkerInvitationError('This is not an invitation. Use the whole file of murmur worker invite or enlist.');
   if (json.apiVersion !== VERSION)
     throw new WorkerInvitationError('This invitation is of another release. Install the release that the fleet runs.');
-  const { data, error } = fields.safeParse(json);
-  if (data === undefined) throw damaged(String(error.issues[0]?.path[0]));
+  return parseWithIdentity(fields, json, damaged);
+}
+
+/** Checks the fields of a file with a private key. @throws the error of `invalid`, which gets only the name of a field */
+export function parseWithIdentity<T extends { readonly identity: Uint8Array }>(
+  schema: z.ZodType<T>,
+  json: unknown,
+  invalid: (field: string) => Error,
+): T {
+  const { success, data, error } = schema.safeParse(json);
+  if (!success) throw invalid(String(error.issues[0]?.path[0]));
   try {
     parseIdentity(data.identity);
   } catch (cause) {
-    throw cause instanceof MalformedKeyError ? damaged('identity') : cause;
+    throw cause instanceof MalformedKeyError ? invalid('identity') : cause;
   }
   return data;
 }

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { type Address, addressSchema, type Deployment, type Hex, hashSchema, workerKey } from '../chain/index.ts';
 import { jsonIfValid } from '../codec/index.ts';
-import { MalformedKeyError, parseIdentity } from '../membership/index.ts';
+import { parseIdentity, parseWithIdentity } from '../membership/index.ts';
 import { payAmount } from '../overlay/index.ts';
 import { WorkerError } from './errors.ts';
 import { jsonWithAmounts } from './ledger.ts';
@@ -46,14 +46,7 @@ export function parseWorkFile(text: string): WorkFile | undefined {
   if (json === undefined) return undefined;
   if (json.apiVersion !== VERSION)
     throw new WorkerError('This work file is of another release.', 'Install the release that the fleet runs.');
-  const { data, error } = fields.safeParse(json);
-  if (data === undefined) throw damaged(String(error.issues[0]?.path[0]));
-  try {
-    parseIdentity(data.identity);
-  } catch (cause) {
-    throw cause instanceof MalformedKeyError ? damaged('identity') : cause;
-  }
-  return data;
+  return parseWithIdentity(fields, json, damaged);
 }
 
 const damaged = (field: string): Error =>
