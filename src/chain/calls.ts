@@ -4,10 +4,12 @@ import type { Evidence } from '../trust/index.ts';
 import { addressOfKey } from './keys.ts';
 import type { Address, CertifiedStatement, Hex, Holder, JobTerms, RuleChange, Spender, Statement } from './types.ts';
 
-/** A call of Workers, whose address is `contract`. `key` is a `workerKey`, and `model` a `modelDigest`. */
+/**
+ * A call of Workers, whose address is `contract`. `model` is a `modelDigest`. `key` is a `workerKey`, except in an offer, where it is a
+ * stake key for which the sender acts.
+ */
 export type WorkersCall = Readonly<
-  { contract: Address } & /** Here, `key` is a stake key for which the sender acts. */
-  (
+  { contract: Address } & (
     | { do: 'offerWork'; key: Address; price: bigint; budget: bigint; place: WorkerPlace }
     | { do: 'closeOffer'; model: Hex }
     /** `price` must be that of the offer. `proof` is from `signEnlistment`, with the sender as owner. */

@@ -19,7 +19,7 @@ export function addWorkerDeposits(worker: Command, io: Io): void {
     ['murmur worker enlist --chain market.json --wallet me.json --out work.json', 'shows the terms, and asks'],
     ['murmur worker enlist digits --chain market.json --wallet me.json --out work.json', 'one of several'],
   ]).action(async (model, flags) =>
-    (await import('../commands/worker/enlist.ts')).workerEnlist({ ...flags, model }, io),
+    (await import('../commands/worker/chain/enlist.ts')).workerEnlist({ ...flags, model }, io),
   );
   const leave = worker
     .command('leave')
@@ -32,5 +32,7 @@ export function addWorkerDeposits(worker: Command, io: Io): void {
   withExamples(withSending(leave), [
     ['murmur worker leave work.json --wallet me.json', 'give notice, or withdraw'],
     ['murmur worker leave --chain market.json --wallet me.json', 'if the work file is lost'],
-  ]).action(async (file, flags) => (await import('../commands/worker/leave.ts')).workerLeave({ ...flags, file }, io));
+  ]).action(async (file, flags) =>
+    (await import('../commands/worker/chain/leave.ts')).workerLeave({ ...flags, file }, io),
+  );
 }

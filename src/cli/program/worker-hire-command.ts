@@ -25,5 +25,7 @@ export function addWorkerHire(worker: Command, io: Io): void {
   withExamples(withOutput(withCluster(hire)), [
     ['murmur worker hire digits --chain market.json --price 0.1 --budget 20', 'publish an offer'],
     ['murmur worker hire digits --chain market.json --budget 0', 'close it'],
-  ]).action(async (model, flags) => (await import('../commands/worker/hire.ts')).workerHire({ ...flags, model }, io));
+  ]).action(async (model, flags) =>
+    (await import('../commands/worker/chain/hire.ts')).workerHire({ ...flags, model }, io),
+  );
 }

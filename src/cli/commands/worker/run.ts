@@ -25,8 +25,8 @@ import {
 import type { Io } from '../../io.ts';
 import { printJson } from '../../render/json.ts';
 import { contributionText, WorkerProgress } from '../../render/worker-progress.ts';
+import { workFileIn } from '../../worker/chain/work-file.ts';
 import { type EngagementFlags, enlisted, invited } from '../../worker/engagement.ts';
-import { workFileIn } from '../../worker/work-file.ts';
 
 const DEFAULT_DISK_BYTES = 20 * 2 ** 30;
 const MAX_INVITATION_BYTES = 64 * 1024;

@@ -1,21 +1,21 @@
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { enlistedName } from '../../../api/index.ts';
-import { type Address, ChainError, formatAmount, signEnlistment, type WorkersView } from '../../../chain/index.ts';
-import { failed, usageError } from '../../../client/errors.ts';
-import { realDisk, syncFolder } from '../../../disk/index.ts';
-import { generateIdentity, parseIdentity } from '../../../membership/index.ts';
-import { keyOfWork, type WorkFile, workFileText } from '../../../worker/index.ts';
-import { tokens } from '../../chain/amounts.ts';
-import { type ChainFlags, withChain } from '../../chain/connect.ts';
-import { checkTokens, type Sending, transact } from '../../chain/transact.ts';
-import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
-import type { Io } from '../../io.ts';
-import { replaceKeyFile, writeKeyFile } from '../../keys/key-file.ts';
-import { readText } from '../../network/files.ts';
-import { printJson } from '../../render/json.ts';
-import { chooseOffer, depositFor, enlistReview, isNamed } from '../../worker/offers.ts';
-import { workersContractOf, workFileIn } from '../../worker/work-file.ts';
+import { enlistedName } from '../../../../api/index.ts';
+import { type Address, ChainError, formatAmount, signEnlistment, type WorkersView } from '../../../../chain/index.ts';
+import { failed, usageError } from '../../../../client/errors.ts';
+import { realDisk, syncFolder } from '../../../../disk/index.ts';
+import { generateIdentity, parseIdentity } from '../../../../membership/index.ts';
+import { keyOfWork, type WorkFile, workFileText } from '../../../../worker/index.ts';
+import { tokens } from '../../../chain/amounts.ts';
+import { type ChainFlags, withChain } from '../../../chain/connect.ts';
+import { checkTokens, type Sending, transact } from '../../../chain/transact.ts';
+import { openWallet, type WalletFlags } from '../../../chain/wallet.ts';
+import type { Io } from '../../../io.ts';
+import { replaceKeyFile, writeKeyFile } from '../../../keys/key-file.ts';
+import { readText } from '../../../network/files.ts';
+import { printJson } from '../../../render/json.ts';
+import { chooseOffer, depositFor, enlistReview, isNamed } from '../../../worker/chain/offers.ts';
+import { workersContractOf, workFileIn } from '../../../worker/chain/work-file.ts';
 
 const OTHER_FILE = 'Choose another file with --out.';
 

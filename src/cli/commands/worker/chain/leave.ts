@@ -1,16 +1,22 @@
-import { enlistedName } from '../../../api/index.ts';
-import { type Address, type Call, formatAmount, type WorkerDeposit, type WorkersView } from '../../../chain/index.ts';
-import { failed, usageError } from '../../../client/errors.ts';
-import { keyOfWork, type WorkFile } from '../../../worker/index.ts';
-import { type Token, timeText, tokens } from '../../chain/amounts.ts';
-import { type ChainFlags, type ConnectedChain, withChain, withDeployment } from '../../chain/connect.ts';
-import { type Plan, transact } from '../../chain/transact.ts';
-import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
-import type { Io } from '../../io.ts';
-import { readText } from '../../network/files.ts';
-import { printJson } from '../../render/json.ts';
-import { noticeText } from '../../worker/offers.ts';
-import { workersContractOf, workFileIn } from '../../worker/work-file.ts';
+import { enlistedName } from '../../../../api/index.ts';
+import {
+  type Address,
+  type Call,
+  formatAmount,
+  type WorkerDeposit,
+  type WorkersView,
+} from '../../../../chain/index.ts';
+import { failed, usageError } from '../../../../client/errors.ts';
+import { keyOfWork, type WorkFile } from '../../../../worker/index.ts';
+import { type Token, timeText, tokens } from '../../../chain/amounts.ts';
+import { type ChainFlags, type ConnectedChain, withChain, withDeployment } from '../../../chain/connect.ts';
+import { type Plan, transact } from '../../../chain/transact.ts';
+import { openWallet, type WalletFlags } from '../../../chain/wallet.ts';
+import type { Io } from '../../../io.ts';
+import { readText } from '../../../network/files.ts';
+import { printJson } from '../../../render/json.ts';
+import { noticeText } from '../../../worker/chain/offers.ts';
+import { workersContractOf, workFileIn } from '../../../worker/chain/work-file.ts';
 
 const WITHOUT_FILE =
   'Name the file of murmur worker enlist. If it is lost, name only that of the market, with --chain.';

@@ -9,25 +9,25 @@ import {
   REASONS,
   ROWS_PER_PRICE,
   withValue,
-} from '../../../api/index.ts';
-import { deepEqual, defined } from '../../../base/index.ts';
-import { type ChainView, deploymentOf, formatAmount } from '../../../chain/index.ts';
-import { chooseModel } from '../../../client/cluster/choose.ts';
-import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
-import { listedKinds } from '../../../client/cluster/list.ts';
-import { failed, usageError } from '../../../client/errors.ts';
-import { duration } from '../../../client/numbers.ts';
-import { quoted } from '../../../client/repeated-flags.ts';
-import { readTokens, tokens } from '../../chain/amounts.ts';
-import { type ChainFlags, withChain } from '../../chain/connect.ts';
-import { readDeployment } from '../../chain/deployment-file.ts';
-import { chainOfNetwork } from '../../chain/network-chain.ts';
-import { agree, type Rows } from '../../chain/transact.ts';
-import type { Io } from '../../io.ts';
-import { changeSpec } from '../../network/joint-network.ts';
-import { printJson } from '../../render/json.ts';
-import { awaitModel, setWorkers } from '../../worker/entries.ts';
-import { checkAddress, disclosureOf, type OptInFlags, workersFor } from '../../worker/opt-in.ts';
+} from '../../../../api/index.ts';
+import { deepEqual, defined } from '../../../../base/index.ts';
+import { type ChainView, deploymentOf, formatAmount } from '../../../../chain/index.ts';
+import { chooseModel } from '../../../../client/cluster/choose.ts';
+import { type Connection, withConnection } from '../../../../client/cluster/connection.ts';
+import { listedKinds } from '../../../../client/cluster/list.ts';
+import { failed, usageError } from '../../../../client/errors.ts';
+import { duration } from '../../../../client/numbers.ts';
+import { quoted } from '../../../../client/repeated-flags.ts';
+import { readTokens, tokens } from '../../../chain/amounts.ts';
+import { type ChainFlags, withChain } from '../../../chain/connect.ts';
+import { readDeployment } from '../../../chain/deployment-file.ts';
+import { chainOfNetwork } from '../../../chain/network-chain.ts';
+import { agree, type Rows } from '../../../chain/transact.ts';
+import type { Io } from '../../../io.ts';
+import { changeSpec } from '../../../network/joint-network.ts';
+import { printJson } from '../../../render/json.ts';
+import { awaitModel, setWorkers } from '../../../worker/entries.ts';
+import { checkAddress, disclosureOf, type OptInFlags, workersFor } from '../../../worker/opt-in.ts';
 
 export interface WorkerHireFlags extends ChainFlags, OptInFlags {
   readonly model: string;

@@ -1,7 +1,7 @@
 /** Reads the file of an enlisted worker, and finds the contract of a market's file. */
-import type { Address, DeploymentFile } from '../../chain/index.ts';
-import { failed, usageError } from '../../client/errors.ts';
-import { parseWorkFile, WorkerError, type WorkFile } from '../../worker/index.ts';
+import type { Address, DeploymentFile } from '../../../chain/index.ts';
+import { failed, usageError } from '../../../client/errors.ts';
+import { parseWorkFile, WorkerError, type WorkFile } from '../../../worker/index.ts';
 
 /** Undefined if the text is something else. @throws CommandError if it is damaged */
 export function workFileIn(text: string): WorkFile | undefined {

@@ -1,13 +1,13 @@
 /** Chooses an offer of work, and says what enlisting for it means. Pure. */
-import { MIN_DEPOSIT_PRICES, ROWS_PER_PRICE } from '../../api/index.ts';
-import type { WorkersView, WorkOffer } from '../../chain/index.ts';
-import { failed, usageError } from '../../client/errors.ts';
-import { count, duration, plural } from '../../client/numbers.ts';
-import { shown } from '../../joint/index.ts';
-import type { WorkerPlace } from '../../membership/index.ts';
-import { readTokens, type Token, tokens } from '../chain/amounts.ts';
-import { NOTICE_PERIODS } from '../chain/stake-keys.ts';
-import { type Review, rowLines } from '../chain/transact.ts';
+import { MIN_DEPOSIT_PRICES, ROWS_PER_PRICE } from '../../../api/index.ts';
+import type { WorkersView, WorkOffer } from '../../../chain/index.ts';
+import { failed, usageError } from '../../../client/errors.ts';
+import { count, duration, plural } from '../../../client/numbers.ts';
+import { shown } from '../../../joint/index.ts';
+import type { WorkerPlace } from '../../../membership/index.ts';
+import { readTokens, type Token, tokens } from '../../chain/amounts.ts';
+import { NOTICE_PERIODS } from '../../chain/stake-keys.ts';
+import { type Review, rowLines } from '../../chain/transact.ts';
 
 export type OpenOffer = WorkOffer & { readonly place: WorkerPlace };
 
