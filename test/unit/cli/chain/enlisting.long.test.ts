@@ -193,8 +193,9 @@ describe('murmur worker leave', () => {
 
 it('records the new price when an interrupted enlistment goes on', async () => {
   const [line, path] = [`${ENLIST} --out resumed.json`, join(folder, 'resumed.json')];
-  await lender.sender.sendAndWait({ do: 'approve', contract: market.contract, amount: 0n });
+  await lender.sender.sendAndWait({ do: 'approve', contract: market.contract, amount: 100n * TOKEN });
   await interrupt(line);
+  await market.anvil.request('anvil_dropAllTransactions');
   await resumeMining();
   const earlier = JSON.parse(await readFile(path, 'utf8'));
   await market.send(market.offer({}, TOKEN / 2n));
