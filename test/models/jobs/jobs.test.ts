@@ -1,4 +1,4 @@
-/** The jobs of docs/market/pretrained.md. The short form has tiny bases. The full form has the real ones, on a mirror. */
+/** The jobs of docs/market/pretrained.md. The short form has one, on a tiny base. The full form has the real bases, on a mirror. */
 
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -8,7 +8,6 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { oneAtATime } from '../../../src/base/index.ts';
 import { ValidatorNode } from '../../../src/operator/kinds.ts';
 import { FULL } from '../../full-form.ts';
 import { eventually } from '../../scenario/cluster.ts';
@@ -34,10 +33,9 @@ const files = { ...(await filesOf('text-classifier')), ...(await filesOf('lora')
 if (!FULL)
   files['tickets.csv'] = ['category,text', ...tickets(90).map(([text, topic]) => `${topic},${text}`)].join('\n');
 
-describe.runIf(!FULL || (await hubIsReachable(TITLE)))(TITLE, { concurrent: !FULL }, () => {
+describe.runIf(!FULL || (await hubIsReachable(TITLE)))(TITLE, () => {
   const opened = new AsyncDisposableStack();
   const bases = { [ENCODER]: tinyFolder('bert'), [DECODER]: tinyFolder('llama') };
-  const inTurn = oneAtATime();
   let hub: MockHub;
   let dataHost: string;
   let network: Awaited<ReturnType<typeof startNetwork>>;
@@ -60,12 +58,7 @@ describe.runIf(!FULL || (await hubIsReachable(TITLE)))(TITLE, { concurrent: !FUL
   function manifestOf(base: string): string {
     const shown = guide.match(/(?<=```yaml\n)[^`]+/g)!.find((block) => block.includes(base))!;
     const data = files[/url: .*\/(.+)/.exec(shown)![1]!]!;
-    // The tiny decoder needs more and larger steps, and takes them quickly.
-    const faster = shown
-      .replace('  learning:\n', '$&    waitMilliseconds: 50\n')
-      .replace(/(?<=learningRate: )"[\d.]+"/, '"0.015"')
-      .replace(/everyAge: 20$/m, 'everyAge: 100');
-    return (FULL ? shown : faster)
+    return shown
       .replace(/(?<=revision: )\w+/, hub.commit(base))
       .replace('https://data.example.org', `http://${dataHost}`)
       .replace('DIGEST', createHash('sha256').update(data).digest('hex'));
@@ -75,7 +68,7 @@ describe.runIf(!FULL || (await hubIsReachable(TITLE)))(TITLE, { concurrent: !FUL
   async function buy(name: string, base: string, steps: number): Promise<string> {
     const { home, chain } = network;
     const murmur = (line: string) => network.murmur(`${line} --chain market.json`);
-    const send = (line: string) => inTurn(() => murmur(`${line} --wallet buyer.json`));
+    const send = (line: string) => murmur(`${line} --wallet buyer.json`);
     await writeFile(join(home.folder, `${name}.yaml`), manifestOf(base));
     const { job } = await send(`job submit ${name}.yaml --budget 1000 --periods 200 --price 5000`);
     await eventually(`pay for both validators, and a version of ${steps} steps`, FULL ? 600 : 240, async () => {
@@ -114,13 +107,10 @@ describe.runIf(!FULL || (await hubIsReachable(TITLE)))(TITLE, { concurrent: !FUL
     expect(accuracy).toBeGreaterThan(0.85);
   });
 
-  test('gives its buyer a LoRA adapter that answers in the style of the chats', async () => {
-    const folder = await buy('pirate', DECODER, FULL ? 20 : 300);
+  test.runIf(FULL)('gives its buyer a LoRA adapter that answers in the style of the chats', async () => {
+    const folder = await buy('pirate', DECODER, 20);
     const config = { base_model_name_or_path: DECODER, revision: hub.commit(DECODER) };
     expect(await readJson(folder, 'adapter_config.json')).toMatchObject(config);
-    // The tiny base writes noise, and learns only how all answers begin.
-    expect(await answer(folder, bases[DECODER], 'What is the capital of Germany?')).toMatch(
-      FULL ? /^Arr, that be/ : /^Ar/,
-    );
+    expect(await answer(folder, bases[DECODER], 'What is the capital of Germany?')).toMatch(/^Arr, that be/);
   });
 });
