@@ -16,7 +16,7 @@ import type { TaskRunner } from '../../src/learning/runner/task-runner.ts';
 
 export interface Opportunity {
   readonly task: WorkerTask;
-  /** The task of an accomplice in the same round. */
+  /** The task of an accomplice in the same round, or an earlier one. */
   readonly other: WorkerTask;
   readonly runner: TaskRunner;
   readonly weights: number;
@@ -35,12 +35,12 @@ export function resultOf(cheat: Cheat, given: Opportunity): Uint8Array | undefin
 const edited = (given: Opportunity, edit: (batches: TaskBatches) => TaskBatches): Float32Array =>
   honest({ ...given, task: { ...given.task, batches: writeBatches(edit(readBatches(given.task.batches))) } });
 
-/** Leaves out this share of the steps, at the end. */
+/** Leaves out this share of the steps, at the end, and at least one of several. */
 export const skipping =
   (share: number) =>
   (given: Opportunity): Float32Array =>
     edited(given, (all) => {
-      const steps = Math.max(1, Math.round(all.steps * (1 - share)));
+      const steps = Math.max(1, Math.floor(all.steps * (1 - share)));
       const lengths = all.lengths.subarray(0, Math.floor((all.labels.length * steps) / all.steps));
       const features = all.features.subarray(
         0,

@@ -24,11 +24,13 @@ const HELP = `Trains with workers in one process. bench/workers/processes measur
   layers      distances of replays, for models of layers
   adapters    the same for LoRA, with quantized bases and WebGPU
   smollm2     the same with a real base, which is downloaded
-  honest      verdicts on 10,000 honest tasks
+  honest      verdicts on many honest tasks, for a model of layers
+  honest-lora the same for LoRA
 
-  --task DIR  the output of bench/models/code_task.py, for speed, adapters and smollm2
+  --task DIR  the output of bench/models/code_task.py, for speed and the parts with LoRA
   --runs RE   only runs whose name matches
   --seeds N   default: 3
+  --tasks N   for each executor in honest and honest-lora (default: 10000)
   --native    also use native TensorFlow, which must be installed`;
 
 const { values: flags, positionals } = commandLine(HELP, {
@@ -37,10 +39,11 @@ const { values: flags, positionals } = commandLine(HELP, {
     task: { type: 'string' },
     runs: { type: 'string', default: '' },
     seeds: { type: 'string', default: '3' },
+    tasks: { type: 'string', default: '10000' },
     native: { type: 'boolean', default: false },
   },
 });
-if (positionals.some((part) => part === 'adapters' || part === 'smollm2') && !process.env.VK_DRIVER_FILES) {
+if (positionals.some((part) => ['adapters', 'smollm2', 'honest-lora'].includes(part)) && !process.env.VK_DRIVER_FILES) {
   // The loader reads these variables when a process starts.
   const env = { ...process.env, ...(await vulkanEnv()), MURMURATION_WEBGPU: 'off' };
   process.exit(spawnSync(process.execPath, process.argv.slice(1), { env, stdio: 'inherit' }).status ?? 1);
@@ -48,6 +51,7 @@ if (positionals.some((part) => part === 'adapters' || part === 'smollm2') && !pr
 using scratch = mkdtempDisposableSync(join(tmpdir(), 'bench-workers-'));
 /** Seed 1 was used to choose the outer step. */
 const seeds = Array.from({ length: wholeNumber('seeds', flags.seeds) }, (_, at) => at + 2);
+const tasks = wholeNumber('tasks', flags.tasks);
 const wanted = <T>(runs: Readonly<Record<string, T>>) =>
   Object.entries(runs).filter(([name]) => name.match(flags.runs));
 const equal = (workers: number, share = 1): number[] => new Array<number>(workers).fill(share);
@@ -167,7 +171,16 @@ const PARTS: Readonly<Record<string, () => Promise<void>>> = {
         [quantize ?? 'float32']: { ...onWebGpu, workload: code(4, 600, quantize, folder), rounds: 2 },
       });
   },
-  honest: () => distances({ 'normalized, 4 steps': { ...ofLayers, workload: normalized(4), rounds: 5000 } }),
+  honest: () => distances({ 'normalized, 4 steps': { ...ofLayers, workload: normalized(4), rounds: tasks / 2 } }),
+  async 'honest-lora'() {
+    const many = (quantize?: 'int8' | 'int4') => ({ ...onWebGpu, workload: code(1, 3000, quantize), rounds: tasks });
+    await distances({
+      'float32, CPU': { ...many(), executors: ['onnxruntime', 'wasm', ...native] },
+      'float32, WebGPU': many(),
+      'int8, WebGPU': many('int8'),
+      'int4, WebGPU': many('int4'),
+    });
+  },
 };
 
 if (positionals.length === 0 || !positionals.every((name) => name in PARTS)) refuse(HELP);

@@ -14,6 +14,7 @@ const ALONE = learningOf('tuned', { rate: 0.007, batchSize: 4 }, 32);
 const HOST = learningOf('tuned', { rate: 0.006, batchSize: 2 }, 16);
 /** Fourfold apart, with a mean of 1. */
 const UNEQUAL = [1.6, 0.4];
+const CHEATED = { speeds: [1], time: 0.7 };
 
 /** `speeds` are repeated. `time` is the length of the run, as a part of that of the single validator. */
 const SCENARIOS: Readonly<Record<string, Scenario & { readonly time: number }>> = {
@@ -22,9 +23,17 @@ const SCENARIOS: Readonly<Record<string, Scenario & { readonly time: number }>> 
   unequal: { speeds: UNEQUAL, time: 0.6 },
   slow: { speeds: [1], isSlow: true, time: 0.7 },
   'slow-unequal': { speeds: UNEQUAL, isSlow: true, time: 0.7 },
-  silent: { speeds: [1], cheat: 'stays silent', time: 0.7 },
-  lazy: { speeds: [1], cheat: 'does not train', time: 0.7 },
-  backwards: { speeds: [1], cheat: 'pushes backwards', time: 0.7 },
+  silent: { ...CHEATED, cheat: 'stays silent' },
+  lazy: { ...CHEATED, cheat: 'does not train' },
+  half: { ...CHEATED, cheat: 'skips half of the steps' },
+  'last-step': { ...CHEATED, cheat: 'skips the last twentieth' },
+  row: { ...CHEATED, cheat: 'replaces one row' },
+  copy: { ...CHEATED, cheat: 'copies a result' },
+  noise: { ...CHEATED, cheat: 'sends noise' },
+  scaled: { ...CHEATED, cheat: 'scales by 100' },
+  nan: { ...CHEATED, cheat: 'sends NaN' },
+  backwards: { ...CHEATED, cheat: 'pushes backwards' },
+  hidden: { ...CHEATED, cheat: 'pushes backwards below the tolerance' },
 };
 
 const HELP = `Usage: npm run bench:workers-processes -- [flags]

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { systemClock } from '../../../src/base/index.ts';
 import { TaskRunner } from '../../../src/learning/compute.ts';
-import { readTaskSetup } from '../../../src/learning/index.ts';
+import { readTaskSetup, type WorkerTask } from '../../../src/learning/index.ts';
 import type { WorkerInvitation } from '../../../src/membership/index.ts';
 import { PROBATION_TASKS } from '../../../src/validator/workers/plan.ts';
 import { runWorker, WorkerError } from '../../../src/worker/index.ts';
@@ -35,13 +35,16 @@ await runWorker({
     const runner = await TaskRunner.create({ setup, base, log: () => undefined });
     const { weights } = readTaskSetup(setup);
     let tasks = 0;
+    let previous: WorkerTask | undefined;
     return {
       backend: runner.backend,
       maxStartBytes: runner.maxStartBytes,
-      compute: async (task) =>
-        cheat === undefined || ++tasks <= PROBATION_TASKS
-          ? runner.compute(task)
-          : (resultOf(cheat, { task, other: task, runner, weights }) ?? new Promise(() => undefined)),
+      async compute(task) {
+        const other = previous ?? task;
+        previous = task;
+        if (cheat === undefined || ++tasks <= PROBATION_TASKS) return runner.compute(task);
+        return resultOf(cheat, { task, other, runner, weights }) ?? new Promise(() => undefined);
+      },
       close: async () => runner.close(),
     };
   },
