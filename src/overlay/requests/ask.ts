@@ -7,6 +7,9 @@ import { FrameTooLargeError } from './frame-reader.ts';
 import { decodeReply, MAX_REFUSAL_BYTES, REPLY_OVERHEAD_BYTES, type Reply } from './reply.ts';
 import { RequestError } from './request-error.ts';
 
+/** The messages of these errors name states inside libp2p, which tell a user nothing. */
+const CLOSED_ERRORS: ReadonlySet<string> = new Set(['ConnectionClosedError', 'MuxerClosedError']);
+
 /** Sends a request to a peer and returns the frame of the reply. @throws FrameTooLargeError, or the reason why there is no reply */
 export type Transport = (bytes: Uint8Array, maxFrameBytes: number, signal: AbortSignal) => Promise<Uint8Array>;
 
@@ -51,7 +54,8 @@ export async function sendRequest(request: OutboundRequest): Promise<Uint8Array>
       if (limit.isExpired()) onInteraction('timeout');
       throw new RequestError('timeout', at, shortErrorMessage(limit.signal.reason), error);
     }
-    throw new RequestError('unreachable', at, shortErrorMessage(error), error);
+    const isClosed = CLOSED_ERRORS.has(toError(error).name);
+    throw new RequestError('unreachable', at, isClosed ? 'the connection was closed' : shortErrorMessage(error), error);
   } finally {
     limit.done();
   }

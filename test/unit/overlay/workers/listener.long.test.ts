@@ -68,7 +68,7 @@ async function hosting(bytes = 100) {
       signal,
       ...changes,
     });
-  return { address, clock, task, times, join, left: left.promise };
+  return { address, clock, task, times, join, listener, left: left.promise };
 }
 
 /** A peer that makes handshakes, and does not join. */
@@ -90,6 +90,14 @@ it('moves tasks and signed results that are larger than all windows and allowanc
     expect((await link.next(SETUP, 10 * MIB)).kind).toBe('task');
     expect(await link.submit(SETUP, task, task.start)).toBe('accepted');
   }
+});
+
+it('says that the connection was closed when the host has stopped', async () => {
+  const { join, listener } = await hosting();
+  await using link = await join();
+  await listener[Symbol.asyncDispose]();
+  await aborted(link.closed);
+  await expect(link.next(SETUP, MIB)).rejects.toMatchObject({ detail: 'the connection was closed' });
 });
 
 it('counts the rest after a result as time for computing', async () => {
