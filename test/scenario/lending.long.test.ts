@@ -1,6 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { seeded } from '../../src/base/index.ts';
 import { Pod } from '../../src/kube/index.ts';
 import { Model } from '../../src/operator/kinds.ts';
 import { FULL } from '../full-form.ts';
@@ -87,6 +88,29 @@ test.runIf(FULL)('a worker gets the base of an adapter from its host', async () 
   onTestFinished(async () => void (await home.client.delete(Model, { namespace: 'default', name: 'notes' })));
   await (await lend(await invite('tuner', 'notes'))).says('Downloading the base', 90);
   await contributes('tuner', 'notes');
+});
+
+test.runIf(FULL)('a worker goes on when the data get another column', async () => {
+  const store = (columns: readonly string[]): Promise<unknown> => {
+    const random = seeded(columns.length);
+    const rows = Array.from({ length: 2000 }, () => columns.map(() => Math.round(1000 * random())));
+    const lines = [[...columns, 'label'], ...rows.map((row) => [...row, row.at(-1)! > 500 ? 'yes' : 'no'])];
+    const data = { 'rows.csv': lines.join('\n') };
+    return home.apply(JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'orders' }, data }));
+  };
+  await store(['price', 'weight']);
+  const source = { configMap: { name: 'orders', key: 'rows.csv' } };
+  await home.apply(model('orders', { data: { source, split: { validationRows: 100 } } }));
+  onTestFinished(async () => void (await home.client.delete(Model, { namespace: 'default', name: 'orders' })));
+  const lender = await lend(await invite('office', 'orders'));
+  await lender.says('Training 162 weights', 90);
+  await contributes('office', 'orders');
+
+  await store(['price', 'weight', 'distance']);
+  await lender.says('Training 194 weights', 120);
+  await lender.says('Contributed', 90);
+  await contributes('office', 'orders');
+  expect(await workers('orders')).toMatchObject({ dropped: 0 });
 });
 
 test.runIf(FULL)('a worker outlasts a copy of its invitation, sleep, and the loss of its host', async () => {
