@@ -6325,7 +6325,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 spec:
   podSelector:
     matchLabels:
@@ -6375,7 +6375,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 spec:
   podSelector:
     matchExpressions:
@@ -6416,7 +6416,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 spec:
   podSelector:
     matchLabels:
@@ -6437,7 +6437,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 spec:
   podSelector:
     matchExpressions:
@@ -6478,7 +6478,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 spec:
   podSelector:
     matchLabels:
@@ -6499,7 +6499,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 spec:
   minAvailable: 1
   selector:
@@ -6518,7 +6518,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -6530,7 +6530,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 rules:
   - apiGroups:
       - murmuration.dev
@@ -6639,7 +6639,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 rules:
   - apiGroups:
       - murmuration.dev
@@ -6680,7 +6680,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
@@ -6708,7 +6708,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -6756,7 +6756,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 rules:
   - apiGroups:
       - murmuration.dev
@@ -6809,7 +6809,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -6828,7 +6828,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -6848,7 +6848,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 rules:
   - apiGroups:
       - coordination.k8s.io
@@ -6910,7 +6910,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -6930,7 +6930,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 spec:
   selector:
     app.kubernetes.io/name: murmuration
@@ -6952,7 +6952,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.4.0
+    app.kubernetes.io/version: 0.5.0
 spec:
   replicas: 2
   selector:
@@ -6971,7 +6971,7 @@ spec:
         app.kubernetes.io/instance: murmuration
         app.kubernetes.io/name: murmuration
         app.kubernetes.io/part-of: murmuration
-        app.kubernetes.io/version: 0.4.0
+        app.kubernetes.io/version: 0.5.0
     spec:
       serviceAccountName: murmuration
       automountServiceAccountToken: true
@@ -6985,7 +6985,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: murmuration:0.4.0
+          image: murmuration:0.5.0
           imagePullPolicy: IfNotPresent
           args:
             - operator
