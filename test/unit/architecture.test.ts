@@ -2,7 +2,7 @@ import { homedir } from 'node:os';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { files, imports, importsOf, read, root, sources, text } from './imports.ts';
+import { files, imports, importsOf, moduleFolderOf, moduleOf, read, root, sources, text } from './imports.ts';
 
 /** The layers of src, lowest first. A module imports only modules of lower layers. */
 const layers = [
@@ -71,7 +71,6 @@ const compute = 'src/learning/compute.ts';
 /** Entries besides a module's index.ts. The command line uses the first two to answer --help without loading the kinds. */
 const otherEntries = ['src/api/pod-layout.ts', 'src/api/listen-address.ts', reputation, privacyBudget, compute];
 
-const moduleOf = (file: string): string => file.split('/')[1] ?? '';
 const layerOf = (module: string): number =>
   layers.findIndex((modules) => (modules as readonly string[]).includes(module));
 
@@ -88,15 +87,16 @@ describe('the architecture', () => {
 
   it.each(Object.keys(folders))('lets a folder of %s import those before it only', (module) => {
     const order = folders[module] ?? [];
+    const within = (file: string): readonly string[] => relative(moduleFolderOf(file), file).split('/');
     const place = (file: string): number => {
-      const [, , folder = '', ...rest] = file.split('/');
+      const [folder = '', ...rest] = within(file);
       return rest.length === 0 ? -1 : order.indexOf(folder);
     };
-    const inside = imports.filter(({ from, to }) => moduleOf(from) === module && to.startsWith(`src/${module}/`));
+    const inside = imports.filter(({ from, to }) => moduleOf(from) === module && moduleOf(to) === module);
     const folderOf = (file: string): string => file.split('/').slice(0, -1).join('/');
-    expect(
-      sources.filter((file) => moduleOf(file) === module && place(file) < 0 && file.split('/').length > 3),
-    ).toEqual([]);
+    expect(sources.filter((file) => moduleOf(file) === module && place(file) < 0 && within(file).length > 1)).toEqual(
+      [],
+    );
     const backwards = inside.filter(({ from, to }) => place(from) >= 0 && place(to) > place(from));
     expect(backwards.filter(({ from, to }) => folderOf(from) !== folderOf(to)).map(text)).toEqual([]);
   });
@@ -151,12 +151,14 @@ describe('the architecture', () => {
   });
 
   it('enters a module by its index.ts, but for the client, of which a command loads only its part', () => {
-    const climbed = between.filter(({ to }) => to !== `src/${moduleOf(to)}/index.ts` && !otherEntries.includes(to));
+    const climbed = between.filter(({ to }) => to !== `${moduleFolderOf(to)}/index.ts` && !otherEntries.includes(to));
     expect(climbed.filter(({ to }) => moduleOf(to) !== 'client').map(text)).toEqual([]);
   });
 
   it('says in the index.ts of each module what lives there', () => {
-    const mute = layers.flat().filter((module) => !/^(\/\/|\/\*\*)/.test(read(`src/${module}/index.ts`)));
+    const mute = [...new Set(sources.map(moduleFolderOf))].filter(
+      (folder) => !/^(\/\/|\/\*\*)/.test(read(`${folder}/index.ts`)),
+    );
     expect(mute).toEqual([]);
   });
 

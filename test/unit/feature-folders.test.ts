@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { imports, sources, text } from './imports.ts';
+import { imports, moduleOf, sources, text } from './imports.ts';
 
 interface Process {
   readonly name: string;
@@ -55,8 +55,7 @@ describe.each(processes)('the $name', ({ name, features, modules, startup }) => 
   });
 
   it('has a core that imports no module of a feature', () => {
-    const folders = modules.map((one) => `src/${one}`);
-    expect(ofCore.filter(({ to }) => isIn(to, folders)).map(text)).toEqual([]);
+    expect(ofCore.filter(({ to }) => modules.includes(moduleOf(to))).map(text)).toEqual([]);
   });
 
   it('reaches no feature through its startup code', () => {

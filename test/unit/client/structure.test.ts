@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { imports, importsOf, read, sources, text } from '../imports.ts';
+import { imports, importsOf, moduleOf, read, sources, text } from '../imports.ts';
 
 /** All files that one reaches. @param kept the part of a file's text in which imports count */
 function reachedFrom(entry: string, kept = (code: string) => code): readonly string[] {
@@ -10,7 +10,7 @@ function reachedFrom(entry: string, kept = (code: string) => code): readonly str
 
 const loadedBy = (entry: string) =>
   reachedFrom(entry, (code) => code.replace(/^(im|ex)port type [^;]*;|import\(/gm, ''));
-const FEATURE_MODULE = /^src\/(audit|chain|joint|settlement)\//;
+const isOfFeatureModule = (file: string): boolean => ['audit', 'chain', 'joint', 'settlement'].includes(moduleOf(file));
 
 it('keeps output, flags and exit codes out of the client', () => {
   const terminal = /process\.(std|exit|argv)|console\.|'(commander|listr2|node:readline)'|exitCodes/;
@@ -26,7 +26,7 @@ it('tests a pull without the command line', () => {
 it('lets commands and the client import chain, joint networks and audits only in the folders of these features', () => {
   const ofFeature = /\/(chain|trial-chain|stake|govern|job|results|network|evidence)\//;
   const direct = imports.filter(
-    ({ from, to }) => /^src\/(cli|client)\//.test(from) && !ofFeature.test(from) && FEATURE_MODULE.test(to),
+    ({ from, to }) => /^src\/(cli|client)\//.test(from) && !ofFeature.test(from) && isOfFeatureModule(to),
   );
   // `murmur key` reads and writes Ethereum's keystore files.
   expect(direct.map(text)).toEqual(['src/cli/keys/formats.ts imports src/chain/index.ts']);
@@ -35,7 +35,7 @@ it('lets commands and the client import chain, joint networks and audits only in
 it.each(['status', 'up', 'predict', 'chat'])('loads none of these features for murmur %s', (command) => {
   const loaded = loadedBy(`src/cli/commands/${command}.ts`);
   expect(loaded).toContain('src/client/cluster/connection.ts');
-  expect(loaded.filter((file) => FEATURE_MODULE.test(file))).toEqual([]);
+  expect(loaded.filter(isOfFeatureModule)).toEqual([]);
 });
 
 it('loads only errors and folders of the client for --help', () => {
