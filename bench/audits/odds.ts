@@ -1,5 +1,5 @@
 import { type AuditOutcome, creditOf, drawClaims, findingsOf, sumOfFindings, tallyOf } from '../../src/audit/index.ts';
-import { type Random, seeded } from '../../src/base/index.ts';
+import { type Random, seeded } from '../../src/lib/base/index.ts';
 import { grid } from '../figures.ts';
 
 const AUDITORS = 8;

@@ -1,5 +1,4 @@
 import type { TrainingSpec } from '../../src/api/index.ts';
-import { seeded } from '../../src/base/index.ts';
 import type { Snapshot } from '../../src/learning/index.ts';
 import { fromTensors } from '../../src/learning/model/weight-layout.ts';
 import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
@@ -8,6 +7,7 @@ import { Engine, type EngineOptions } from '../../src/learning/worker/engine.ts'
 import { engineRowsOf } from '../../src/learning/worker/engine-rows.ts';
 import { Evaluator } from '../../src/learning/worker/evaluator.ts';
 import { prepare } from '../../src/learning/worker/prepare.ts';
+import { seeded } from '../../src/lib/base/index.ts';
 
 const BINS = 10;
 

@@ -6,7 +6,7 @@ import { execFile } from 'node:child_process';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { errorMessage } from '../../src/base/index.ts';
+import { errorMessage } from '../../src/lib/base/index.ts';
 
 /** Node ports, which an embedded cluster opens on loopback only. */
 export const NODE_PORTS = { seat: 30401, http: 30080 } as const;

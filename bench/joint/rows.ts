@@ -1,5 +1,5 @@
 import { gunzipSync } from 'node:zlib';
-import { seeded, shuffle } from '../../src/base/index.ts';
+import { seeded, shuffle } from '../../src/lib/base/index.ts';
 import { TASKS } from '../learning/tasks.ts';
 
 export const OWNERS = ['north', 'south', 'west'] as const;

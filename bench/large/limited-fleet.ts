@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MOUNTS } from '../../src/api/index.ts';
-import { Pod } from '../../src/kube/index.ts';
+import { Pod } from '../../src/lib/kube/index.ts';
 import { Model } from '../../src/operator/kinds.ts';
 import { condition, Home } from '../../test/scenario/cluster.ts';
 import { NAME, peakRssOf } from '../models/stage.ts';

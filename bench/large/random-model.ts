@@ -1,7 +1,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { seeded } from '../../src/base/index.ts';
-import { elementsOf } from '../../src/codec/index.ts';
+import { seeded } from '../../src/lib/base/index.ts';
+import { elementsOf } from '../../src/lib/codec/index.ts';
 import { download } from '../../test/models/download.ts';
 import { configOf, type Shape, type TensorShape, tensorsOf } from './shapes.ts';
 

@@ -1,10 +1,10 @@
-import { type Random, shuffle } from '../../src/base/random.ts';
-import { allFinite } from '../../src/codec/index.ts';
 import { ModelError } from '../../src/data/errors.ts';
 import type { Rows } from '../../src/data/split.ts';
 import type { Trainee } from '../../src/learning/exchange/trainee.ts';
 import { type Layout, layoutOf } from '../../src/learning/model/weight-layout.ts';
 import { rateAt } from '../../src/learning/runtime/learning-rate.ts';
+import { type Random, shuffle } from '../../src/lib/base/random.ts';
+import { allFinite } from '../../src/lib/codec/index.ts';
 
 /** Layout of the preset `logistic`, as in the training worker. */
 export const softmaxLayout = (columns: number, classes: number): Layout =>

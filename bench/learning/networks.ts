@@ -1,5 +1,4 @@
 import { tmpdir } from 'node:os';
-import { seeded, seedOf } from '../../src/base/random.ts';
 import { ModelError } from '../../src/data/errors.ts';
 import type { DataFile } from '../../src/data/files/data-file.ts';
 import { DEFAULT_DATA_LIMITS } from '../../src/data/files/limits.ts';
@@ -13,6 +12,7 @@ import { buildModel } from '../../src/learning/runtime/tensorflow/build-model.ts
 import type { LearnableModelSpec } from '../../src/learning/spec.ts';
 import { taskOf } from '../../src/learning/task/tasks.ts';
 import { Evaluator } from '../../src/learning/worker/evaluator.ts';
+import { seeded, seedOf } from '../../src/lib/base/random.ts';
 import { uidOf } from './processes/runs.ts';
 import type { Partition } from './tables.ts';
 

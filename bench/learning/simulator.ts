@@ -1,6 +1,4 @@
 import { type Learning, TrainingSpec } from '../../src/api/index.ts';
-import { oneAtATime } from '../../src/base/index.ts';
-import { type Random, seeded } from '../../src/base/random.ts';
 import { Guard } from '../../src/learning/exchange/guard.ts';
 import { Participant } from '../../src/learning/exchange/participant.ts';
 import {
@@ -15,6 +13,8 @@ import type { Trainee } from '../../src/learning/exchange/trainee.ts';
 import type { Learner } from '../../src/learning/index.ts';
 import { STEADY, TokenAccount } from '../../src/learning/index.ts';
 import type { Layout } from '../../src/learning/model/weight-layout.ts';
+import { oneAtATime } from '../../src/lib/base/index.ts';
+import { type Random, seeded } from '../../src/lib/base/random.ts';
 import { ReputationBook, trustInModels } from '../../src/trust/index.ts';
 import { ExchangeLoop } from '../../src/validator/learn/exchange-loop.ts';
 import { VirtualClock } from './clock.ts';

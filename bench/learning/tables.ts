@@ -1,5 +1,4 @@
 import { readFileSync } from 'node:fs';
-import { seeded, shuffle } from '../../src/base/random.ts';
 import type { Dataset } from '../../src/data/dataset.ts';
 import {
   applyScaling,
@@ -11,6 +10,7 @@ import {
   splitRows,
 } from '../../src/data/split.ts';
 import { readTable } from '../../src/data/tables.ts';
+import { seeded, shuffle } from '../../src/lib/base/random.ts';
 import { type ScaledTable, Softmax, type StepOptions } from './linear.ts';
 
 /** A data set, scaled and split as in validators. */

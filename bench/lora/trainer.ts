@@ -1,8 +1,8 @@
 import { type Lora, loraSettingsOf, TrainingSpec } from '../../src/api/index.ts';
-import { seeded } from '../../src/base/index.ts';
-import type { NamedTensor } from '../../src/codec/index.ts';
 import { elementsOf } from '../../src/graph/index.ts';
 import { AdamW } from '../../src/learning/worker/lora/adamw.ts';
+import { seeded } from '../../src/lib/base/index.ts';
+import type { NamedTensor } from '../../src/lib/codec/index.ts';
 import {
   type DecoderModel,
   decoderNetwork,

@@ -1,5 +1,5 @@
-import { seeded, shuffle } from '../../src/base/index.ts';
 import { partitionRows } from '../../src/data/split.ts';
+import { seeded, shuffle } from '../../src/lib/base/index.ts';
 
 export interface Query {
   readonly text: string;

@@ -1,8 +1,8 @@
 import { totalmem } from 'node:os';
-import type { NamedTensor } from '../../src/codec/index.ts';
 import { elementsOf, loadOnnxRuntime, tensorFlowExecutor } from '../../src/graph/index.ts';
 import { exactExecutorOf } from '../../src/learning/runtime/executor.ts';
 import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
+import type { NamedTensor } from '../../src/lib/codec/index.ts';
 import type { LoadModelOptions } from '../../src/pretrained/index.ts';
 
 export const EXECUTORS = ['onnxruntime', 'int8', 'wasm'] as const;

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CHARTER_FILE, findCondition, NODE_CONDITIONS } from '../../src/api/index.ts';
-import { ConfigMap } from '../../src/kube/index.ts';
+import { ConfigMap } from '../../src/lib/kube/index.ts';
 import { StakeKeyReservation, ValidatorNode } from '../../src/operator/kinds.ts';
 import { median, round } from '../figures.ts';
 import type { Row } from './figures.ts';

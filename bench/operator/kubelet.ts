@@ -7,7 +7,7 @@
  * It reports the number of running pods by namespace to its parent process.
  */
 import { KubeConfig } from '@kubernetes/client-node';
-import { errorMessage, silent, systemClock } from '../../src/base/index.ts';
+import { errorMessage, silent, systemClock } from '../../src/lib/base/index.ts';
 import {
   Client,
   type Delta,
@@ -18,7 +18,7 @@ import {
   PersistentVolumeClaim,
   Pod,
   Reflector,
-} from '../../src/kube/index.ts';
+} from '../../src/lib/kube/index.ts';
 
 /** Number of running pods by namespace. */
 export type Running = Readonly<Record<string, number>>;

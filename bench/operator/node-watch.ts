@@ -1,6 +1,6 @@
 import { findCondition, NODE_CONDITIONS } from '../../src/api/index.ts';
-import { silent, systemClock } from '../../src/base/index.ts';
-import { type Client, type Delta, type Existing, Reflector } from '../../src/kube/index.ts';
+import { silent, systemClock } from '../../src/lib/base/index.ts';
+import { type Client, type Delta, type Existing, Reflector } from '../../src/lib/kube/index.ts';
 import { ValidatorNode } from '../../src/operator/kinds.ts';
 
 /** Watches the ValidatorNodes of a namespace. */

@@ -16,7 +16,7 @@ import type { PrivateKey } from '@libp2p/interface';
 import { peerIdFromPrivateKey } from '@libp2p/peer-id';
 import { pino } from 'pino';
 import { CHARTER_FILE, KEY_FILE, LABELS } from '../../src/api/index.ts';
-import { Client, ConfigMap, Pod, Secret } from '../../src/kube/index.ts';
+import { Client, ConfigMap, Pod, Secret } from '../../src/lib/kube/index.ts';
 import { decodeSignedCharter, memoryCharterStore } from '../../src/membership/index.ts';
 import { Model } from '../../src/operator/kinds.ts';
 import { createOverlay, encodeReport, type Overlay, type Report } from '../../src/overlay/index.ts';

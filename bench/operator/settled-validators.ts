@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Existing } from '../../src/kube/index.ts';
+import type { Existing } from '../../src/lib/kube/index.ts';
 import { ValidatorNode } from '../../src/operator/kinds.ts';
 import type { NodeWatch } from './node-watch.ts';
 import type { OperatorProcess } from './operator.ts';

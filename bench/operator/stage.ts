@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Client } from '../../src/kube/index.ts';
+import { Client } from '../../src/lib/kube/index.ts';
 import { type ControlPlane, startControlPlane } from '../../test/apiserver/control-plane.ts';
 import { connect, type TestApi } from '../../test/apiserver/harness.ts';
 import { configFor } from '../../test/apiserver/kube/proxy.ts';

@@ -8,7 +8,7 @@
 import { randomBytes } from 'node:crypto';
 import { type Dispatcher, Pool } from 'undici';
 import { ANNOTATIONS, API_VERSION, CHARTER_FILE, FINALIZER, KEY_FILE, reservationName } from '../../src/api/index.ts';
-import { microTime } from '../../src/kube/index.ts';
+import { microTime } from '../../src/lib/kube/index.ts';
 import type { ValidatorNode } from '../../src/operator/kinds.ts';
 import { charterLabels } from '../../src/operator/network/charter-record.ts';
 import { buildKeySecret } from '../../src/operator/node/children/key-secret.ts';

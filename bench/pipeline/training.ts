@@ -2,10 +2,10 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { ModelSpec } from '../../src/api/index.ts';
-import { seeded } from '../../src/base/index.ts';
-import type { NamedTensor } from '../../src/codec/index.ts';
 import { elementsOf } from '../../src/graph/index.ts';
 import { PIECE_TOKENS, tokenize } from '../../src/learning/worker/lora/sequences.ts';
+import { seeded } from '../../src/lib/base/index.ts';
+import type { NamedTensor } from '../../src/lib/codec/index.ts';
 import type { TrainingPass, TrainingResult } from '../../src/pipeline/index.ts';
 import {
   decoderNetwork,

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
-import { seeded, shuffle } from '../../src/base/index.ts';
+import { seeded, shuffle } from '../../src/lib/base/index.ts';
 
 /** The features of a mail, and its class as the last number. */
 export type Row = readonly number[];

@@ -1,7 +1,7 @@
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { seeded } from '../../src/base/index.ts';
+import { seeded } from '../../src/lib/base/index.ts';
 import { Home } from '../../test/scenario/cluster.ts';
 import { family } from '../../test/scenario/processes.ts';
 import { grid, round } from '../figures.ts';

@@ -1,5 +1,5 @@
 import type { Accepts } from '../../src/api/index.ts';
-import { type Random, seeded, seedOf, shuffle } from '../../src/base/index.ts';
+import { type Random, seeded, seedOf, shuffle } from '../../src/lib/base/index.ts';
 import type { ChainCharter } from '../../src/membership/index.ts';
 import type { Match } from '../../src/operator/jobs/match.ts';
 import { aKey, anAddress, TOKEN } from '../../test/unit/chain/views.ts';

@@ -1,5 +1,5 @@
 import type { AuditOutcome } from '../../src/audit/index.ts';
-import { type Random, shuffle } from '../../src/base/index.ts';
+import { type Random, shuffle } from '../../src/lib/base/index.ts';
 import type { ChainCharter, CharterJob } from '../../src/membership/index.ts';
 import { ownPart } from '../../src/settlement/index.ts';
 import type { Order } from './chain.ts';

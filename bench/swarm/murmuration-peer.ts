@@ -8,7 +8,6 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CID } from 'multiformats/cid';
 import { pino } from 'pino';
-import { systemClock } from '../../src/base/index.ts';
 import {
   answerBlock,
   BLOCK_PROTOCOL,
@@ -27,6 +26,7 @@ import {
   parseBlockCid,
   Swarm,
 } from '../../src/chunks/index.ts';
+import { systemClock } from '../../src/lib/base/index.ts';
 import {
   decodeSignedCharter,
   encodeSignedCharter,

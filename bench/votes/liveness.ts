@@ -1,4 +1,4 @@
-import { seeded } from '../../src/base/index.ts';
+import { seeded } from '../../src/lib/base/index.ts';
 import { isMajority, type RatedVoter } from '../../src/trust/index.ts';
 import { type Row, row } from '../figures.ts';
 import { VotingFleet } from './fleet.ts';

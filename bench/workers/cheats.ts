@@ -1,5 +1,5 @@
 /** What a worker can return instead of the result of its task. */
-import { seeded } from '../../src/base/index.ts';
+
 import type { Examples } from '../../src/data/index.ts';
 import { normOf } from '../../src/learning/model/weight-layout.ts';
 import { TOLERANCE } from '../../src/learning/rounds/replay.ts';
@@ -13,6 +13,7 @@ import {
 import { batchesOf, packRows } from '../../src/learning/rounds/task-rows.ts';
 import type { WorkerTask } from '../../src/learning/rounds/types.ts';
 import type { TaskRunner } from '../../src/learning/runner/task-runner.ts';
+import { seeded } from '../../src/lib/base/index.ts';
 
 export interface Opportunity {
   readonly task: WorkerTask;

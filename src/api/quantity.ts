@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { isQuantity, parseQuantity } from '../base/index.ts';
+import { isQuantity, parseQuantity } from '../lib/base/index.ts';
 import { withRules } from './rules.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { deepEqual, isRecord } from '../base/index.ts';
+import { deepEqual, isRecord } from '../lib/base/index.ts';
 
 /**
  * A validation rule that both zod and the API server check: the same condition in TypeScript and in CEL, with one message.

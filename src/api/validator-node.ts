@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { isQuantity, parseQuantity } from '../base/index.ts';
+import { isQuantity, parseQuantity } from '../lib/base/index.ts';
 import { stakeOnChain } from './chain.ts';
 import { ready, statusBase } from './conditions.ts';
 import { GrantList } from './grants.ts';

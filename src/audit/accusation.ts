@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { SplitRecord } from '../api/index.ts';
-import { bytesUpTo, decodeChecked, encode } from '../codec/index.ts';
+import { bytesUpTo, decodeChecked, encode } from '../lib/codec/index.ts';
 import { count, nameText } from '../membership/index.ts';
 import { type Opening, openingSchema, verifyOpening } from './commitment.ts';
 import { bodyDigest, type SignedReceipt, signedReceiptSchema, verifyReceipt } from './receipt.ts';

@@ -7,7 +7,7 @@ import {
   type MerkleProof,
   merkleTree,
   verifyMerkleProof,
-} from '../codec/index.ts';
+} from '../lib/codec/index.ts';
 import { count, digestText, type Identity, peerIdText, uidText, wireNameText } from '../membership/index.ts';
 import { type AuditTerms, auditTermsSchema, type Claim, claimSchema } from './claim.ts';
 import { identitySignature, signAsIdentity, stakeKeyText, verifyAsIdentity } from './identity-signature.ts';

@@ -1,4 +1,4 @@
-import type { Random } from '../base/index.ts';
+import type { Random } from '../lib/base/index.ts';
 
 /** The share of a validator's updates that all its auditors together repeat, once it is known. */
 export const AUDITED_SHARE = 0.01;

@@ -1,7 +1,7 @@
 import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
 import { peerIdFromString } from '@libp2p/peer-id';
 import { z } from 'zod';
-import { plain } from '../codec/index.ts';
+import { plain } from '../lib/codec/index.ts';
 import type { Identity } from '../membership/index.ts';
 
 /** An Ed25519 signature. */

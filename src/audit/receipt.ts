@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { ARITHMETIC, type Tokenization } from '../base/index.ts';
+import { ARITHMETIC, type Tokenization } from '../lib/base/index.ts';
 import { cidText, count, digestText, type Identity, peerIdText, uidText, wireNameText } from '../membership/index.ts';
 import { identitySignature, signAsIdentity, stakeKeyText, verifyAsIdentity } from './identity-signature.ts';
 

@@ -1,4 +1,4 @@
-import type { Clock } from '../base/index.ts';
+import type { Clock } from '../lib/base/index.ts';
 import type { Call } from './calls.ts';
 import type { ChainError } from './errors.ts';
 import type {

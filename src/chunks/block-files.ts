@@ -1,5 +1,5 @@
-import { type Clock, sleep } from '../base/index.ts';
-import type { Disk, DiskFile } from '../disk/index.ts';
+import { type Clock, sleep } from '../lib/base/index.ts';
+import type { Disk, DiskFile } from '../lib/disk/index.ts';
 import {
   errorCode,
   GroupSync,
@@ -8,7 +8,7 @@ import {
   readIfThere,
   removeIfThere,
   VolumeFullError,
-} from '../disk/index.ts';
+} from '../lib/disk/index.ts';
 import { isBlockName } from './cid.ts';
 
 export interface BlockFilesOptions {

@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
-import { bytesUpTo, decodeChecked, encode } from '../codec/index.ts';
+import { bytesUpTo, decodeChecked, encode } from '../lib/codec/index.ts';
 import { cidSchema } from './cid.ts';
 import { MAX_MANIFEST_BYTES } from './manifest.ts';
 import type { ChunkStore } from './store.ts';

@@ -1,4 +1,4 @@
-import { bitmapBytes, clearBit, hasBit, MalformedError, setBit } from '../codec/index.ts';
+import { bitmapBytes, clearBit, hasBit, MalformedError, setBit } from '../lib/codec/index.ts';
 import { MAX_CHUNKS } from './manifest.ts';
 
 /** Which chunks of one version a peer holds, as a bitmap. Bits beyond the length are zero, so equal maps have equal bytes. */

@@ -1,7 +1,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
-import { bytesUpTo, decodeChecked, encode, unlessMalformed } from '../codec/index.ts';
+import { bytesUpTo, decodeChecked, encode, unlessMalformed } from '../lib/codec/index.ts';
 import { cidSchema, matches } from './cid.ts';
 import type { ChunkNetwork } from './network.ts';
 import type { ChunkStore } from './store.ts';

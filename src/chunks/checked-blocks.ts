@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid';
-import { inBlocks, VolumeFullError } from '../disk/index.ts';
+import { inBlocks, VolumeFullError } from '../lib/disk/index.ts';
 import type { BlockCache } from './block-cache.ts';
 import type { BlockFiles } from './block-files.ts';
 import { Checksums } from './checksum.ts';

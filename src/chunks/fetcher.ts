@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
-import { type Clock, errorMessage, sleep, systemClock, untilAborted } from '../base/index.ts';
-import { MalformedError } from '../codec/index.ts';
+import { type Clock, errorMessage, sleep, systemClock, untilAborted } from '../lib/base/index.ts';
+import { MalformedError } from '../lib/codec/index.ts';
 import { BLOCK_PROTOCOL, decodeBlockReply, encodeBlockRequest, MAX_BLOCK_REPLY_BYTES } from './block-protocol.ts';
 import { DAG_CBOR } from './cid.ts';
 import { FetchStalledError, WrongBytesError } from './errors.ts';

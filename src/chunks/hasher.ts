@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
-import type { Clock } from '../base/index.ts';
-import { startWorker, Thread } from '../threads/index.ts';
+import type { Clock } from '../lib/base/index.ts';
+import { startWorker, Thread } from '../lib/threads/index.ts';
 import { isBlockCid, matches } from './cid.ts';
 import { MAX_BASE_CHUNK_BYTES, MAX_CHUNK_BYTES } from './manifest.ts';
 

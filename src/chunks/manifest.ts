@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
-import { bytesUpTo, decodeChecked, elementsOf, encode } from '../codec/index.ts';
+import { bytesUpTo, decodeChecked, elementsOf, encode } from '../lib/codec/index.ts';
 import { cidOf, cidSchema, DAG_CBOR, RAW } from './cid.ts';
 import { merkleRoot } from './merkle.ts';
 

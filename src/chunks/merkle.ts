@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { CID } from 'multiformats/cid';
-import { merkleTree } from '../codec/index.ts';
+import { merkleTree } from '../lib/codec/index.ts';
 
 /**
  * The Merkle tree hash of RFC 6962 over the SHA-256 digests of chunks. With it, one chunk can be proven to be part of a version without

@@ -3,7 +3,7 @@
 
 import { hash } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { hashLeaf, hashPair, verifyMerkleProof } from '../codec/index.ts';
+import { hashLeaf, hashPair, verifyMerkleProof } from '../lib/codec/index.ts';
 
 export const PIECE_BYTES = 1024;
 /** Hashing so many pieces takes a few milliseconds. Then other work gets its turn. */

@@ -1,7 +1,7 @@
 import { CID } from 'multiformats/cid';
 import { create as multihash } from 'multiformats/hashes/digest';
 import { z } from 'zod';
-import { bytesUpTo, decodeChecked, encode } from '../codec/index.ts';
+import { bytesUpTo, decodeChecked, encode } from '../lib/codec/index.ts';
 import { cidSchema, DAG_CBOR, SHA2_256 } from './cid.ts';
 import { PIECE_BYTES, type PieceProof } from './pieces.ts';
 

@@ -1,4 +1,4 @@
-import { type Clock, sleep } from '../base/index.ts';
+import { type Clock, sleep } from '../lib/base/index.ts';
 
 /** Result of checking one file. `unreadable`: the disk returned an error. `skipped`: the file is gone or was checked already. */
 export type CheckResult = 'valid' | 'corrupt' | 'unreadable' | 'skipped';

@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
-import type { Clock } from '../base/index.ts';
-import type { Disk } from '../disk/index.ts';
+import type { Clock } from '../lib/base/index.ts';
+import type { Disk } from '../lib/disk/index.ts';
 
 export interface ChunkStoreOptions {
   /** The file system. Default: the machine's own. */

@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
-import { systemClock } from '../base/index.ts';
-import { errorCode, realDisk } from '../disk/index.ts';
+import { systemClock } from '../lib/base/index.ts';
+import { errorCode, realDisk } from '../lib/disk/index.ts';
 import { BlockCache } from './block-cache.ts';
 import { BlockFiles } from './block-files.ts';
 import { CheckedBlocks, type Entry } from './checked-blocks.ts';

@@ -1,7 +1,7 @@
 /** Data files as chunks, and the manifest whose CID names them. See ADR 60. */
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
-import { bytesUpTo, decodeChecked, encodeChecked } from '../codec/index.ts';
+import { bytesUpTo, decodeChecked, encodeChecked } from '../lib/codec/index.ts';
 import { cidOf, cidSchema, DAG_CBOR, RAW } from './cid.ts';
 
 /** Requests a block of an upload, with the messages of block-protocol.ts. */

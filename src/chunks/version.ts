@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid';
-import { elementsOf, fromLittleEndian, littleEndian, MalformedError, type NamedTensor } from '../codec/index.ts';
+import { elementsOf, fromLittleEndian, littleEndian, MalformedError, type NamedTensor } from '../lib/codec/index.ts';
 import { cidOf, matches } from './cid.ts';
 import { WrongBytesError } from './errors.ts';
 import {

@@ -1,8 +1,8 @@
 /** Flags that several commands share, and the parsers of flag values. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseListenAddress } from '../api/listen-address.ts';
-import { parseDuration } from '../base/index.ts';
 import type { ClusterOptions } from '../client/cluster/find-kubeconfig.ts';
+import { parseDuration } from '../lib/base/index.ts';
 
 /** Which cluster and namespace a command talks to. */
 export type ClusterFlags = ClusterOptions;

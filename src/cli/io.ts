@@ -1,9 +1,9 @@
 /** Streams, environment, time and signals of a command, passed in so that tests can replace them. */
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as wait } from 'node:timers/promises';
-import { decodeText } from '../base/index.ts';
 import { failed, usageError } from '../client/errors.ts';
 import type { InputIo } from '../client/io.ts';
+import { decodeText } from '../lib/base/index.ts';
 import { type LinePrompt, linePrompt } from './chat/line-prompt.ts';
 import { hiddenPrompt } from './keys/hidden-prompt.ts';
 import { type SignalSource, stopSignal } from './stop-signal.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { systemClock } from '../base/index.ts';
 import { hubFetcher } from '../downloads/index.ts';
+import { systemClock } from '../lib/base/index.ts';
 import { downloadFiles, type HubFetch, hubSource, type PretrainedSource } from '../pretrained/index.ts';
 import type { ClientIo } from './io.ts';
 

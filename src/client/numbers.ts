@@ -1,5 +1,5 @@
 /** Formats numbers for messages and tables: three significant digits, groups of three digits, with units. Pure. */
-import { durationText } from '../base/index.ts';
+import { durationText } from '../lib/base/index.ts';
 
 /** Shown for unknown values. */
 export const unknown = '-';

@@ -1,4 +1,4 @@
-import { seeded, shuffle } from '../base/index.ts';
+import { seeded, shuffle } from '../lib/base/index.ts';
 import { rowsWhere, sortedRows, withTemporary } from './row-arrays.ts';
 import { allRows, rankOf } from './row-keys.ts';
 import type { Rows } from './split.ts';

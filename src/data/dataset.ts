@@ -1,6 +1,6 @@
 import type { TaskName } from '../api/index.ts';
-import { defined } from '../base/index.ts';
-import { elementsOf } from '../codec/index.ts';
+import { defined } from '../lib/base/index.ts';
+import { elementsOf } from '../lib/codec/index.ts';
 import { DataError } from './errors.ts';
 import type { DataLimits } from './files/limits.ts';
 import type { OnDataProgress } from './files/progress.ts';

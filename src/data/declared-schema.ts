@@ -1,6 +1,6 @@
 /** Turns `data.schema` into the schema and scaling of a table. They depend on no file, so all validators get the same. Pure. */
 import type { DataSchema, ModelData } from '../api/index.ts';
-import { defined } from '../base/index.ts';
+import { defined } from '../lib/base/index.ts';
 import { DataError } from './errors.ts';
 import { cellValue, expectedValue } from './features.ts';
 import { plainText } from './names.ts';

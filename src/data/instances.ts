@@ -1,4 +1,4 @@
-import { isRecord } from '../base/index.ts';
+import { isRecord } from '../lib/base/index.ts';
 import { BadInputError } from './errors.ts';
 import { expectedValue, featuresIn, widthOf, writeCell, writeFill } from './features.ts';
 import { folded } from './names.ts';

@@ -1,6 +1,6 @@
 /** Chooses how labels are read: as classes, or as the quantities of a regression. */
 import type { TaskName } from '../api/index.ts';
-import { defined } from '../base/index.ts';
+import { defined } from '../lib/base/index.ts';
 import { ClassNames, type ClassOptions } from './class-names.ts';
 import { Quantities } from './quantities.ts';
 import type { TableSchema } from './schema.ts';

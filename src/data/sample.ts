@@ -1,4 +1,4 @@
-import { type Random, shuffle } from '../base/index.ts';
+import { type Random, shuffle } from '../lib/base/index.ts';
 import type { Dataset, Labels } from './dataset.ts';
 import { labelsAt } from './label-arrays.ts';
 import { applyScaling, type Rows, type Scaling } from './split.ts';

@@ -1,4 +1,4 @@
-import { seeded, shuffle } from '../base/index.ts';
+import { seeded, shuffle } from '../lib/base/index.ts';
 import type { Dataset, Labels } from './dataset.ts';
 import { DataError, ModelError } from './errors.ts';
 import { free, rowsWhere, sortedRows, withTemporary } from './row-arrays.ts';

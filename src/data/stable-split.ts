@@ -1,7 +1,7 @@
 /** Chooses held-out rows among those that were never trained on; see docs/adr/0038. Pure. */
 import { createHash } from 'node:crypto';
 import type { SplitRecord } from '../api/index.ts';
-import { deepEqual } from '../base/index.ts';
+import { deepEqual } from '../lib/base/index.ts';
 import { divideByRank, type RowSets, type SplitSizes, testRowsAmong } from './content-split.ts';
 import type { Dataset } from './dataset.ts';
 import { withTemporary } from './row-arrays.ts';

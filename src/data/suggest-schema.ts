@@ -1,6 +1,6 @@
 /** Suggests `data.schema` for a table. Others will read it, so its numbers are rounded, and rare names are pointed out. Pure. */
 import type { DataSchema } from '../api/index.ts';
-import { cut } from '../base/index.ts';
+import { cut } from '../lib/base/index.ts';
 import { columnsOf, momentsOf, robustTargetScaling, sampledRows, withoutOutliers } from './bins/column-statistics.ts';
 import { suggestArchitecture, suggestBins } from './bins/suggest-bins.ts';
 import type { Dataset } from './dataset.ts';

@@ -1,5 +1,5 @@
 import { BlockList, isIP, SocketAddress } from 'node:net';
-import { isOnHosts } from '../base/index.ts';
+import { isOnHosts } from '../lib/base/index.ts';
 
 /** The environment variable with what the specs of others may reach besides public addresses. */
 export const ALLOWED_ADDRESSES = 'MURMURATION_ALLOWED_ADDRESSES';

@@ -14,7 +14,7 @@ import {
   manifestCid,
   merkleRoot,
 } from '../chunks/index.ts';
-import { ifMissing } from '../disk/index.ts';
+import { ifMissing } from '../lib/disk/index.ts';
 import {
   filesBytes,
   PretrainedError,

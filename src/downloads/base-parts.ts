@@ -1,5 +1,5 @@
 import type { LayerRange } from '../api/index.ts';
-import { dropOldest } from '../base/index.ts';
+import { dropOldest } from '../lib/base/index.ts';
 import type { BaseLayout } from './base-format.ts';
 
 /** The layers that a validator runs. Without any, it has what describes the model: the small files, the headers, and small tensors. */

@@ -1,7 +1,7 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { buildConnector, type Dispatcher, EnvHttpProxyAgent, interceptors, util } from 'undici';
-import { isOnHosts } from '../base/index.ts';
+import { isOnHosts } from '../lib/base/index.ts';
 import { ALLOWED_ADDRESSES, AllowedAddresses, HostRefusedError } from './allowed-addresses.ts';
 
 const MAX_REDIRECTS = 10;

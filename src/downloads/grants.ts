@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { GRANTS_VARIABLE, type Grant, GrantList, isWebUrl, TOKEN_KEY } from '../api/index.ts';
 import { DataError } from '../data/index.ts';
-import { readIfThere, realDisk } from '../disk/index.ts';
+import { readIfThere, realDisk } from '../lib/disk/index.ts';
 import type { Environment, Reach } from './dispatcher.ts';
 
 export type Access = 'read' | 'write';

@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { DEFAULT_HUB, type Pretrained } from '../api/index.ts';
-import { errorMessage } from '../base/index.ts';
-import { readIfThere, realDisk } from '../disk/index.ts';
+import { errorMessage } from '../lib/base/index.ts';
+import { readIfThere, realDisk } from '../lib/disk/index.ts';
 import { type HubOptions, PretrainedError } from '../pretrained/index.ts';
 import { asFolder, type Grants, grantFor, isGrantedSecret, tokenFor } from './grants.ts';
 

@@ -1,5 +1,5 @@
 import { type Dispatcher, request } from 'undici';
-import { systemClock } from '../base/index.ts';
+import { systemClock } from '../lib/base/index.ts';
 import { type HubFetch, PretrainedError } from '../pretrained/index.ts';
 import { HostRefusedError } from './allowed-addresses.ts';
 import { type Dialer, dispatcherFor, type Environment, type Reach } from './dispatcher.ts';

@@ -1,6 +1,6 @@
 import { unescape as percentDecoded } from 'node:querystring';
-import { systemClock } from '../base/index.ts';
 import { DataError, type RemoteFile } from '../data/index.ts';
+import { systemClock } from '../lib/base/index.ts';
 import { datasetFiles, type HubFetch, PretrainedError } from '../pretrained/index.ts';
 import { type Grants, grantFor, leadsUpwards, tokenFor } from './grants.ts';
 

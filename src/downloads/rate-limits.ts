@@ -1,4 +1,4 @@
-import { type Clock, sleep } from '../base/index.ts';
+import { type Clock, sleep } from '../lib/base/index.ts';
 import { type HubFetch, PretrainedError } from '../pretrained/index.ts';
 
 type Response = Awaited<ReturnType<HubFetch>>;

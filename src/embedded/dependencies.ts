@@ -1,4 +1,4 @@
-import type * as base from '../base/index.ts';
+import type * as base from '../lib/base/index.ts';
 
 /** The cluster needs no monotonic clock. */
 export type Clock = Pick<base.Clock, 'now' | 'after'>;

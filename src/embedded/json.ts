@@ -1,6 +1,6 @@
 /** Types of Kubernetes objects. Objects in the store are shared, so they must never be changed in place. */
 
-import { isRecord } from '../base/index.ts';
+import { isRecord } from '../lib/base/index.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 

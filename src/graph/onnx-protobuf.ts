@@ -1,5 +1,5 @@
 /** Encodes a graph of ONNX operators as a ModelProto. Field numbers are those of onnx.proto. It knows nothing of layers. */
-import { littleEndian } from '../codec/index.ts';
+import { littleEndian } from '../lib/codec/index.ts';
 
 /** Values of TensorProto.DataType. */
 export const ONNX_TYPES = {

@@ -1,5 +1,5 @@
-import { elementsOf } from '../codec/index.ts';
-import { openStoredFile, type StoredFile } from '../disk/index.ts';
+import { elementsOf } from '../lib/codec/index.ts';
+import { openStoredFile, type StoredFile } from '../lib/disk/index.ts';
 
 /** Bytes per element. */
 export const FLOAT_BYTES = { float32: 4, float16: 2, bfloat16: 2 } as const;

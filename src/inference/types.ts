@@ -1,6 +1,6 @@
 import type { Lora, Pretrained } from '../api/index.ts';
-import type { Tokenization } from '../base/index.ts';
 import type { BaseModel, ModelDescription, NamedTensor } from '../learning/index.ts';
+import type { Tokenization } from '../lib/base/index.ts';
 import type { EncoderBatch, Widths } from '../pipeline/index.ts';
 import type { ChatMessage, ChosenToken, GenerationStep, Sampling, ToolDefinition } from '../pretrained/index.ts';
 import type { ScopedTokens } from './scheduler/prefix-cache.ts';

@@ -1,7 +1,7 @@
 import { createHash, ECDH } from 'node:crypto';
 import { z } from 'zod';
 import { Accepts, NAME_MAX } from '../api/index.ts';
-import { isRecord } from '../base/index.ts';
+import { isRecord } from '../lib/base/index.ts';
 import {
   addressText,
   chainAddressText,

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { cut } from '../base/index.ts';
-import { MalformedError } from '../codec/index.ts';
+import { cut } from '../lib/base/index.ts';
+import { MalformedError } from '../lib/codec/index.ts';
 import { MAX_OWNERS, peerIdText } from '../membership/index.ts';
 import {
   type Agreement,

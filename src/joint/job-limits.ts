@@ -1,5 +1,5 @@
 import { DEFAULT_HUB, everyAgeOf, loraSettingsOf, type ModelSpec, urlsOf } from '../api/index.ts';
-import { isOnHosts } from '../base/index.ts';
+import { isOnHosts } from '../lib/base/index.ts';
 import { leastWeights } from './model-size.ts';
 
 /** The part of a policy that is about specs. */

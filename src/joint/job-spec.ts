@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { ModelSpec, NAME_MAX } from '../api/index.ts';
-import { roundTrip, UNENCODABLE } from '../codec/index.ts';
+import { roundTrip, UNENCODABLE } from '../lib/codec/index.ts';
 import { agreedSpecSchema, canonicalJson } from './agreement.ts';
 import { printable } from './file.ts';
 import { jobProblems, type SpecPolicy } from './job-limits.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { bytesUpTo, decodeChecked, encodeChecked } from '../codec/index.ts';
+import { bytesUpTo, decodeChecked, encodeChecked } from '../lib/codec/index.ts';
 import { MAX_OWNERS } from '../membership/index.ts';
 
 /**

@@ -1,5 +1,5 @@
 import type { Architecture } from '../api/index.ts';
-import { isRecord } from '../base/index.ts';
+import { isRecord } from '../lib/base/index.ts';
 
 /** Validators build no model with more weights. */
 export const MAX_AGREED_WEIGHTS = 48 * 1024 * 1024;

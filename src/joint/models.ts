@@ -13,7 +13,7 @@ import {
   urlsOf,
   withValue,
 } from '../api/index.ts';
-import { roundTrip, UNENCODABLE } from '../codec/index.ts';
+import { roundTrip, UNENCODABLE } from '../lib/codec/index.ts';
 import type { AgreedModel, Agreement } from './agreement.ts';
 import { printable } from './file.ts';
 import { leastWeights, MAX_AGREED_WEIGHTS } from './model-size.ts';

@@ -1,4 +1,4 @@
-import type { Factors } from '../base/index.ts';
+import type { Factors } from '../lib/base/index.ts';
 import { exactVotingSet, type VotingSet } from '../trust/index.ts';
 import type { Agreement, Seat } from './agreement.ts';
 

@@ -1,6 +1,6 @@
 import type { Architecture, TaskName } from '../api/index.ts';
-import type { NamedTensor } from '../codec/index.ts';
 import type { Encoding, InputScaling, TableSchema } from '../data/index.ts';
+import type { NamedTensor } from '../lib/codec/index.ts';
 import type { TargetScaling } from './task/task-options.ts';
 
 /** What the weights of a version mean. With them, it is all that is needed to predict. It is part of the version's manifest. */

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { oneAtATime, shortErrorMessage } from '../base/index.ts';
+import { oneAtATime, shortErrorMessage } from '../lib/base/index.ts';
 import type { Charter } from './charter.ts';
 import { type Head, replaces } from './charter.ts';
 import type { CharterStore } from './charter-store.ts';

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
-import { shortErrorMessage } from '../base/index.ts';
-import { type Disk, readIfThere, realDisk, replaceFile } from '../disk/index.ts';
+import { shortErrorMessage } from '../lib/base/index.ts';
+import { type Disk, readIfThere, realDisk, replaceFile } from '../lib/disk/index.ts';
 import { decodeSignedCharter, encodeSignedCharter, type SignedCharter } from './signed-charter.ts';
 
 /** Stores the last charter of a peer. */

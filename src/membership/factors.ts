@@ -1,4 +1,4 @@
-import { type Factors, FULL_FACTOR } from '../base/index.ts';
+import { type Factors, FULL_FACTOR } from '../lib/base/index.ts';
 import type { Charter, CharterModel, Member } from './charter.ts';
 
 interface Tables {

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
-import { oneAtATime, shortErrorMessage } from '../base/index.ts';
-import { readIfThere, realDisk } from '../disk/index.ts';
+import { oneAtATime, shortErrorMessage } from '../lib/base/index.ts';
+import { readIfThere, realDisk } from '../lib/disk/index.ts';
 import type { ChainCharter } from './chain-charter.ts';
 import { type Charter, wireName } from './charter.ts';
 import { depositIdentity } from './identity.ts';

@@ -1,7 +1,7 @@
 import { multiaddr } from '@multiformats/multiaddr';
 import { CID } from 'multiformats/cid';
 import { z } from 'zod';
-import { FULL_FACTOR, MIN_FACTOR } from '../base/index.ts';
+import { FULL_FACTOR, MIN_FACTOR } from '../lib/base/index.ts';
 
 /** Schemas that several messages share. */
 

@@ -3,8 +3,16 @@ import { peerIdFromString } from '@libp2p/peer-id';
 import { CID } from 'multiformats/cid';
 import { sha256 } from 'multiformats/hashes/sha2';
 import { z } from 'zod';
-import { shortErrorMessage } from '../base/index.ts';
-import { bytesUpTo, DAG_CBOR, decodeChecked, encode, encodeChecked, MalformedError, plain } from '../codec/index.ts';
+import { shortErrorMessage } from '../lib/base/index.ts';
+import {
+  bytesUpTo,
+  DAG_CBOR,
+  decodeChecked,
+  encode,
+  encodeChecked,
+  MalformedError,
+  plain,
+} from '../lib/codec/index.ts';
 import { chainCharterSchema } from './chain-charter.ts';
 import type { Charter } from './charter.ts';
 import {

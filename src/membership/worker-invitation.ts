@@ -1,7 +1,7 @@
 /** The file that `murmur worker invite` writes and `murmur worker run` reads. Pure. */
 import { z } from 'zod';
 import { USER_NAME } from '../api/index.ts';
-import { isRecord } from '../base/index.ts';
+import { isRecord } from '../lib/base/index.ts';
 import { MalformedKeyError, parseIdentity } from './identity.ts';
 import { addressText, nameText, networkText, peerIdText, uidText } from './schemas.ts';
 

@@ -1,4 +1,4 @@
-import type { Source } from '../kube/index.ts';
+import type { Source } from '../lib/kube/index.ts';
 import type { Leaving } from './fleet/electorate.ts';
 import type { OperatorMetrics } from './metrics.ts';
 import type { ApiKeys } from './model/api-keys.ts';

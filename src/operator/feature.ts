@@ -8,7 +8,7 @@ import type {
   ObjectKey,
   ReconcileContext,
   Stores,
-} from '../kube/index.ts';
+} from '../lib/kube/index.ts';
 import type { Model } from './kinds.ts';
 import type { ModelPart } from './model/part.ts';
 import type { Authority } from './network/authority-keeper.ts';

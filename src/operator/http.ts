@@ -1,7 +1,7 @@
 import Fastify, { type FastifyInstance } from 'fastify';
 import type { Registry } from 'prom-client';
 import { parseListenAddress } from '../api/index.ts';
-import type { Health } from '../kube/index.ts';
+import type { Health } from '../lib/kube/index.ts';
 
 /** What the servers return. */
 export interface HttpOptions {

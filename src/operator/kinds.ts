@@ -10,7 +10,7 @@ import {
   type ValidatorNode as ValidatorNodeObject,
   VERSION,
 } from '../api/index.ts';
-import { defineKind, type Kind, type KubeObject } from '../kube/index.ts';
+import { defineKind, type Kind, type KubeObject } from '../lib/kube/index.ts';
 
 /**
  * Declares one of our kinds for the controller runtime. Objects from the API server have their defaults, so they are not

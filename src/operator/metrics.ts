@@ -1,5 +1,5 @@
 import { Registry } from 'prom-client';
-import { processMetrics } from '../metrics/index.ts';
+import { processMetrics } from '../lib/metrics/index.ts';
 import { fleetMetrics } from './metrics/fleet-metrics.ts';
 import { Gauges } from './metrics/gauges.ts';
 import { modelMetrics } from './metrics/model-metrics.ts';

@@ -1,5 +1,5 @@
-import { errorMessage, systemClock } from '../base/index.ts';
-import type { Caches, Health, Manager } from '../kube/index.ts';
+import { errorMessage, systemClock } from '../lib/base/index.ts';
+import type { Caches, Health, Manager } from '../lib/kube/index.ts';
 import type { Dependencies } from './dependencies.ts';
 import { serveHttp } from './http.ts';
 import { ValidatorNode } from './kinds.ts';

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { shortErrorMessage } from '../base/index.ts';
+import { shortErrorMessage } from '../lib/base/index.ts';
 
 /** Listeners for one kind of event. An error in one is logged, and the others are still called. */
 export class Listeners<A extends readonly unknown[]> {

@@ -1,5 +1,5 @@
 import { multiaddr } from '@multiformats/multiaddr';
-import { shortErrorMessage } from '../base/index.ts';
+import { shortErrorMessage } from '../lib/base/index.ts';
 import type { Charter, SignedCharter } from '../membership/index.ts';
 import { type ActiveCharter, CharterKeeper, localMembers, parseIdentity } from '../membership/index.ts';
 import { Providers } from './dht/providers.ts';

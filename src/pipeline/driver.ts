@@ -1,5 +1,5 @@
 import type { LayerRange } from '../api/index.ts';
-import { type Random, sleep } from '../base/index.ts';
+import { type Random, sleep } from '../lib/base/index.ts';
 import { adapterOf, encodeBatch, type OpenStage, trainBatch } from './passes.ts';
 import { StagedSequence } from './sequence.ts';
 import { type Answer, type SpotCheckOptions, spotCheck, type Verdict } from './spot-check.ts';

@@ -1,5 +1,5 @@
 import type { LayerRange } from '../api/index.ts';
-import type { Clock, Random } from '../base/index.ts';
+import type { Clock, Random } from '../lib/base/index.ts';
 import type { StageCall } from './types.ts';
 
 /** A holder that has failed is a last resort for this long, */

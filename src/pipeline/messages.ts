@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { bytesUpTo, decodeChecked, encode, fromLittleEndian, littleEndian } from '../codec/index.ts';
+import { bytesUpTo, decodeChecked, encode, fromLittleEndian, littleEndian } from '../lib/codec/index.ts';
 import type { StageCall, StageRequest, StageResult } from './types.ts';
 
 export const STAGE_PROTOCOL = '/murmuration/stage/1.0.0';

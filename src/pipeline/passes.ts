@@ -1,6 +1,6 @@
 /** How batches of an encoder and micro-batches go through the stages. */
 import type { LayerRange } from '../api/index.ts';
-import type { NamedTensor } from '../codec/index.ts';
+import type { NamedTensor } from '../lib/codec/index.ts';
 import type { StageSession } from './stage-session.ts';
 import type { Activations, EncoderBatch, MicroBatch, StageCall, TrainingPass } from './types.ts';
 

@@ -1,5 +1,5 @@
 import type { LayerRange } from '../api/index.ts';
-import type { Clock } from '../base/index.ts';
+import type { Clock } from '../lib/base/index.ts';
 import type { Holders } from './holders.ts';
 import { areFinite } from './messages.ts';
 import { type KeptSession, type StageCall, StageError, type StageRequest, type StageResult } from './types.ts';

@@ -1,4 +1,4 @@
-import { errorMessage, sleep } from '../base/index.ts';
+import { errorMessage, sleep } from '../lib/base/index.ts';
 import { isOfTraining, MAX_TRAINING_CALL_MS } from './messages.ts';
 import { HolderSession, type StageLink, type Step } from './stage-link.ts';
 import { type KeptSession, StageError, type StageResult } from './types.ts';

@@ -1,5 +1,5 @@
 import type { LayerRange } from '../api/index.ts';
-import type { NamedTensor } from '../codec/index.ts';
+import type { NamedTensor } from '../lib/codec/index.ts';
 
 /** The first stage gets token ids, or the patches of images. Later ones get hidden states, one row for each token. */
 export type Activations = Int32Array | Float32Array;

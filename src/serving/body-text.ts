@@ -8,7 +8,7 @@ import {
   inflateSync,
   zstdDecompressSync,
 } from 'node:zlib';
-import { errorCode } from '../disk/index.ts';
+import { errorCode } from '../lib/disk/index.ts';
 
 type Decompress = (bytes: Buffer, limit: { readonly maxOutputLength: number }) => Buffer;
 

@@ -1,4 +1,4 @@
-import { type Clock, sleep } from '../base/index.ts';
+import { type Clock, sleep } from '../lib/base/index.ts';
 
 /** A validator that had no request for this time stops at once. */
 const RECENT_MS = 60_000;

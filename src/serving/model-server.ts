@@ -1,6 +1,6 @@
 import { servingPolicyOf } from '../api/index.ts';
-import { deadline, sleep } from '../base/index.ts';
 import { BadInputError } from '../data/index.ts';
+import { deadline, sleep } from '../lib/base/index.ts';
 import type { CharterModel } from '../membership/index.ts';
 import type { ProblemReport } from '../overlay/index.ts';
 import { answerWith } from './answer-with.ts';

@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { errorMessage, isRecord } from '../base/index.ts';
 import { BadInputError, type Instance, MAX_INSTANCES } from '../data/index.ts';
 import type { ModelDescription } from '../learning/index.ts';
+import { errorMessage, isRecord } from '../lib/base/index.ts';
 import { flattened } from './tensors.ts';
 
 const ROW = '[number, ...]';

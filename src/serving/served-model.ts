@@ -1,7 +1,7 @@
 import { servingPolicyOf } from '../api/index.ts';
-import { type Clock, deepEqual, type Log } from '../base/index.ts';
 import type { ModelCache } from '../inference/index.ts';
 import type { BaseModel, ModelDescription } from '../learning/index.ts';
+import { type Clock, deepEqual, type Log } from '../lib/base/index.ts';
 import type { CharterModel } from '../membership/index.ts';
 import type { ProblemReport } from '../overlay/index.ts';
 import { LoadedVersions } from './loaded-versions.ts';

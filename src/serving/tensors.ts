@@ -1,5 +1,5 @@
-import { isRecord } from '../base/index.ts';
 import { BadInputError } from '../data/index.ts';
+import { isRecord } from '../lib/base/index.ts';
 
 /** Dimensions of the largest tensor that is accepted. */
 const MAX_DIMENSIONS = 6;

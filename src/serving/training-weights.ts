@@ -1,7 +1,7 @@
-import { errorMessage, type Log } from '../base/index.ts';
 import { BadInputError } from '../data/index.ts';
 import type { ModelCache, Predictor } from '../inference/index.ts';
 import { type BaseModel, describeModel, type ModelDescription } from '../learning/index.ts';
+import { errorMessage, type Log } from '../lib/base/index.ts';
 import type { CharterModel } from '../membership/index.ts';
 import type { LoadedVersion, StoredWeights } from './loaded-versions.ts';
 import type { ModelWeights } from './model-weights.ts';

@@ -1,4 +1,4 @@
-import { aborted, type Clock, deadline } from '../base/index.ts';
+import { aborted, type Clock, deadline } from '../lib/base/index.ts';
 
 /** The result of `work`, or undefined after `ms` or when `signal` is aborted. The work goes on. */
 export async function waitAtMost<T>(

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { CertifiedStatement } from '../chain/index.ts';
 import { STATEMENT_PERIODS } from '../chain/index.ts';
-import { bytesUpTo, decodeChecked, encode } from '../codec/index.ts';
+import { bytesUpTo, decodeChecked, encode } from '../lib/codec/index.ts';
 import { decodeCertified, encodeCertified, MAX_STATEMENT_BYTES } from './statement-schemas.ts';
 
 /** Asks a validator for its certified statements: nothing in, `{v, statements: [bytes]}` back. */

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { identitySignature } from '../audit/index.ts';
 import type { Accounts, CertifiedStatement, Hex, Statement } from '../chain/index.ts';
-import { decodeChecked, encode } from '../codec/index.ts';
+import { decodeChecked, encode } from '../lib/codec/index.ts';
 import { chainAddressText, count, MAX_CHARTER_JOBS, MAX_CHARTER_KEYS, stakeKeyText } from '../membership/index.ts';
 
 /** In CBOR. What fits into a transaction is smaller. */

@@ -1,6 +1,6 @@
 /** Connections to the API server with the token of a viewer, and with no rights of the process that serves the page. */
 import type { RequestOptions } from 'node:https';
-import type { ClusterConfig, Transport } from '../kube/index.ts';
+import type { ClusterConfig, Transport } from '../lib/kube/index.ts';
 
 /** The same cluster without credentials: only its address, and how to know that it is the right server. */
 export const withoutCredentials = (config: ClusterConfig): ClusterConfig => ({

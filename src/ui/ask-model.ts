@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { chooseValidators } from '../client/cluster/choose.ts';
 import { CommandError, reasonOf } from '../client/errors.ts';
 import { errorIn, keyHeaders, parseJson, readBytes, send } from '../client/pod/exchange.ts';
-import { type Client, Forbidden, type Transport } from '../kube/index.ts';
+import { type Client, Forbidden, type Transport } from '../lib/kube/index.ts';
 import { kinds } from './feed.ts';
 import type { ModelRoute } from './page-state.ts';
 

@@ -17,7 +17,7 @@ export const documentText = async (): Promise<string> =>
 export async function moduleText(file: string): Promise<string | undefined> {
   if (!/^[a-z-]+\.[jt]s$/.test(file) || !file.endsWith(extension)) return undefined;
   // page/duration.ts re-exports from base, which is outside of the page's URL. The browser gets the original instead.
-  const folder = file === `duration${extension}` ? '../base' : './page';
+  const folder = file === `duration${extension}` ? '../lib/base' : './page';
   const source = await readFile(new URL(`${folder}/${file}`, import.meta.url), 'utf8').catch(() => undefined);
   return source === undefined || extension === '.js' ? source : stripTypeScriptTypes(source);
 }

@@ -1,7 +1,7 @@
 /** Reads learning curves periodically while the page has viewers. */
 import { isDeepStrictEqual } from 'node:util';
 import { type Model, trainingMetricsOf } from '../api/index.ts';
-import { type Clock, pause } from '../base/index.ts';
+import { type Clock, pause } from '../lib/base/index.ts';
 import type { Broadcast } from './broadcast.ts';
 import type { CurvePoint, ModelCurves } from './page-state.ts';
 import type { Listed } from './view.ts';

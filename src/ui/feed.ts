@@ -7,7 +7,7 @@ import {
   type ValidatorFleet,
   type ValidatorNode,
 } from '../api/index.ts';
-import { type Clock, pause, type Random, silent } from '../base/index.ts';
+import { type Clock, pause, type Random, silent } from '../lib/base/index.ts';
 import {
   type AnyKind,
   Caches,
@@ -19,7 +19,7 @@ import {
   type KubeObject,
   type ReadStore,
   Unauthorized,
-} from '../kube/index.ts';
+} from '../lib/kube/index.ts';
 import { Broadcast } from './broadcast.ts';
 import { CurveReader, type ReadCurves } from './curve-reader.ts';
 import type { PageState, Trouble } from './page-state.ts';

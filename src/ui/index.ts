@@ -7,8 +7,8 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { ListenAddress } from '../api/index.ts';
-import type { Log } from '../base/index.ts';
-import { Client, type ClusterConfig, HttpTransport, type Transport, Unauthorized } from '../kube/index.ts';
+import type { Log } from '../lib/base/index.ts';
+import { Client, type ClusterConfig, HttpTransport, type Transport, Unauthorized } from '../lib/kube/index.ts';
 import { asViewer, withoutCredentials } from './as-viewer.ts';
 import type { ReadCurves } from './curve-reader.ts';
 import { CHECK_DEADLINE_MS, Feed, type FeedOptions, type Intervals, kinds } from './feed.ts';

@@ -3,7 +3,7 @@
  * nor other web pages can read it. The Host header must name this machine, so that no foreign name can be pointed to it.
  */
 import { timingSafeEqual } from 'node:crypto';
-import type { Clock } from '../base/index.ts';
+import type { Clock } from '../lib/base/index.ts';
 import type { Viewer } from './ask-model.ts';
 import { serveModels } from './model-routes.ts';
 import { type Feeds, pageServer, sendEvents } from './server.ts';

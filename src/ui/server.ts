@@ -1,6 +1,6 @@
 /** What the local and the shared server have in common: headers, files, and the event stream that updates the page. */
 import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
-import type { Clock } from '../base/index.ts';
+import type { Clock } from '../lib/base/index.ts';
 import { documentText, moduleText, staticText } from './assets.ts';
 import type { Broadcast } from './broadcast.ts';
 

@@ -7,7 +7,7 @@
  */
 import { isIP } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { Clock } from '../base/index.ts';
+import type { Clock } from '../lib/base/index.ts';
 import { Refusal, type Viewer } from './ask-model.ts';
 import { Broadcast } from './broadcast.ts';
 import { serveModels } from './model-routes.ts';

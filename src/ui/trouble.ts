@@ -1,7 +1,7 @@
 /** Explains why a request of the page to the API server failed, and what to do. Pure. */
 
-import { errorMessage } from '../base/index.ts';
-import { CredentialsUnavailable, Forbidden, KubeError, NotFound, Unauthorized } from '../kube/index.ts';
+import { errorMessage } from '../lib/base/index.ts';
+import { CredentialsUnavailable, Forbidden, KubeError, NotFound, Unauthorized } from '../lib/kube/index.ts';
 import type { Trouble } from './page-state.ts';
 
 export function troubleOf(error: unknown, namespace: string): Trouble {

@@ -15,8 +15,8 @@ import {
   type ValidatorNode,
   whyUnaudited,
 } from '../api/index.ts';
-import { defined } from '../base/index.ts';
-import type { KubeObject } from '../kube/index.ts';
+import { defined } from '../lib/base/index.ts';
+import type { KubeObject } from '../lib/kube/index.ts';
 import { layersText } from '../pipeline/index.ts';
 import { marketOf } from './market-view.ts';
 import { jointOf } from './owners-view.ts';

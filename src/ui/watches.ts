@@ -1,5 +1,5 @@
 /** Keeps one feed for each token and namespace while it has viewers, and limits their number. */
-import { type Clock, errorMessage, type Log, pause } from '../base/index.ts';
+import { type Clock, errorMessage, type Log, pause } from '../lib/base/index.ts';
 import type { Feed } from './feed.ts';
 
 type Watched = Pick<Feed, 'run' | 'size' | 'states' | 'curves'>;

@@ -1,4 +1,4 @@
-import { errorMessage } from '../base/index.ts';
+import { errorMessage } from '../lib/base/index.ts';
 import { type Charter, currentMembers, type Member } from '../membership/index.ts';
 import { type Overlay, RequestError } from '../overlay/index.ts';
 import { MAX_USER_REPLY_BYTES, USER_PROTOCOL, type UserQuestion, userQuestion } from './protocol.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { bytesUpTo, decodeChecked, encodeChecked } from '../codec/index.ts';
+import { bytesUpTo, decodeChecked, encodeChecked } from '../lib/codec/index.ts';
 import { count, uidText } from '../membership/index.ts';
 
 /** Messages of the two protocols between validators. */

@@ -1,6 +1,6 @@
 import { SPLIT_FORMAT } from '../api/index.ts';
 import { BufferMap, MANIFEST_FORMAT } from '../chunks/index.ts';
-import { unlessMalformed } from '../codec/index.ts';
+import { unlessMalformed } from '../lib/codec/index.ts';
 import { type HeldReport, type ModelReport, ModelsInTurn, type Report } from '../overlay/index.ts';
 
 /** Reports that are older than this are ignored. */

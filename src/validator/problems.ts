@@ -1,5 +1,5 @@
 import { REASONS } from '../api/index.ts';
-import { isVolumeFull, VolumeFullError } from '../disk/index.ts';
+import { isVolumeFull, VolumeFullError } from '../lib/disk/index.ts';
 import { type ProblemReport, reportLimits } from '../overlay/index.ts';
 
 /** Maximum length of a message, in characters. */

@@ -1,5 +1,5 @@
-import { deepEqual, dropOldest } from '../base/index.ts';
 import type { PartitionSlot } from '../data/index.ts';
+import { deepEqual, dropOldest } from '../lib/base/index.ts';
 import {
   type Charter,
   isCurrent,

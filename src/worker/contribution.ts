@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type Disk, readIfThere, replaceFile } from '../disk/index.ts';
+import { type Disk, readIfThere, replaceFile } from '../lib/disk/index.ts';
 import { jsonWithAmounts, type Ledger, ledgerSchema } from './ledger.ts';
 import type { WorkerEvent } from './types.ts';
 

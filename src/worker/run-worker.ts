@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import { Backoff, deadline, pause } from '../base/index.ts';
 import { shown } from '../joint/index.ts';
+import { Backoff, deadline, pause } from '../lib/base/index.ts';
 import { connectToHost } from '../overlay/index.ts';
 import { WorkerError } from './errors.ts';
 import { ASK_AGAIN, Retries } from './retries.ts';

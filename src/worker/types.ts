@@ -1,5 +1,5 @@
-import type { Clock, Random } from '../base/index.ts';
 import type { BaseModel, WorkerTask } from '../learning/index.ts';
+import type { Clock, Random } from '../lib/base/index.ts';
 import type { WorkerInvitation, WorkerPlace } from '../membership/index.ts';
 import type { connectToHost, ResultOutcome } from '../overlay/index.ts';
 

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { systemClock } from '../../src/base/index.ts';
 import { connect } from '../../src/client/cluster/connection.ts';
 import { loadKubeConfig } from '../../src/client/cluster/find-kubeconfig.ts';
-import type { Transport, TransportRequest } from '../../src/kube/index.ts';
+import { systemClock } from '../../src/lib/base/index.ts';
+import type { Transport, TransportRequest } from '../../src/lib/kube/index.ts';
 import { startPage } from '../../src/ui/index.ts';
 import { apiServer } from '../apiserver/harness.ts';
 import { Browser } from './browser.ts';

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { silent, systemClock } from '../../src/base/index.ts';
 import { problemsOf } from '../../src/cli/fleet/problems.ts';
 import { connect as connectTo } from '../../src/client/cluster/connection.ts';
 import { loadKubeConfig } from '../../src/client/cluster/find-kubeconfig.ts';
+import { silent, systemClock } from '../../src/lib/base/index.ts';
 import { type CurvePoint, type RunningPage, startPage, startSharedPage } from '../../src/ui/index.ts';
 import { apiServer, type TestApi } from '../apiserver/harness.ts';
 import { patient } from '../time-limits.ts';

@@ -2,9 +2,9 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { request } from 'undici';
-import { seeded } from '../../src/base/index.ts';
 import { unproxied } from '../../src/client/pod/exchange.ts';
-import type { Transport } from '../../src/kube/index.ts';
+import { seeded } from '../../src/lib/base/index.ts';
+import type { Transport } from '../../src/lib/kube/index.ts';
 import { apiKeyDigestOf, type CharterModel } from '../../src/membership/index.ts';
 import type { TestApi } from '../apiserver/harness.ts';
 import { MockHub } from '../unit/pretrained/mock-hub.ts';

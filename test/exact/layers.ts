@@ -1,5 +1,4 @@
 import { type Architecture, ModelSpec } from '../../src/api/index.ts';
-import { type Random, seeded } from '../../src/base/index.ts';
 import type { ModelDescription } from '../../src/learning/model/description.ts';
 import { CompiledModel } from '../../src/learning/runtime/compiled-model.ts';
 import { InferenceModel } from '../../src/learning/runtime/inference-model.ts';
@@ -7,6 +6,7 @@ import { type Backend, loadBackend } from '../../src/learning/runtime/tensorflow
 import { buildModel } from '../../src/learning/runtime/tensorflow/build-model.ts';
 import { taskOf } from '../../src/learning/task/tasks.ts';
 import type { NamedTensor } from '../../src/learning/types.ts';
+import { type Random, seeded } from '../../src/lib/base/index.ts';
 import { CLASSES, COLUMNS, SAMPLES, type Sample, VOCABULARY } from './architectures.ts';
 import type { Case } from './case.ts';
 

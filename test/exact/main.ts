@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { parseArgs } from 'node:util';
-import { ARITHMETIC } from '../../src/base/index.ts';
+import { ARITHMETIC } from '../../src/lib/base/index.ts';
 import type { Case } from './case.ts';
 import { COMPRESSION, FUNCTIONS } from './functions.ts';
 import { LAYER_CASES } from './layers.ts';

@@ -1,13 +1,13 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { loraSettingsOf, ModelSpec } from '../../src/api/index.ts';
-import { seeded } from '../../src/base/index.ts';
 import { tensorFlowExecutor } from '../../src/graph/index.ts';
 import { exactExecutorOf } from '../../src/learning/runtime/executor.ts';
 import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
 import type { Task } from '../../src/learning/task/task.ts';
 import { taskOf } from '../../src/learning/task/tasks.ts';
 import { LoraModel } from '../../src/learning/worker/lora/lora-model.ts';
+import { seeded } from '../../src/lib/base/index.ts';
 import {
   type AdapterNetwork,
   decoderNetwork,

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ConfigMap } from '../../src/kube/index.ts';
+import { ConfigMap } from '../../src/lib/kube/index.ts';
 import { ValidatorFleet } from '../../src/operator/kinds.ts';
 import { type ControlPlane, startControlPlane } from '../apiserver/control-plane.ts';
 import { installKinds } from '../apiserver/harness.ts';

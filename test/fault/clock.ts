@@ -1,4 +1,4 @@
-import { type Clock, systemClock } from '../../src/base/index.ts';
+import { type Clock, systemClock } from '../../src/lib/base/index.ts';
 
 /** The system clock with an adjustable offset for the wall time. The monotonic time is not affected. */
 export class JumpingClock implements Clock {

@@ -1,4 +1,12 @@
-import { type Existing, type Kind, type KubeObject, keyOf, keyText, kindText, Secret } from '../../src/kube/index.ts';
+import {
+  type Existing,
+  type Kind,
+  type KubeObject,
+  keyOf,
+  keyText,
+  kindText,
+  Secret,
+} from '../../src/lib/kube/index.ts';
 import { StakeKeyReservation, ValidatorNode } from '../../src/operator/kinds.ts';
 import type { RunningOperator } from '../../src/operator/operator.ts';
 import type { Stage } from '../apiserver/operator/stage.ts';

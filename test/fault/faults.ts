@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
-import type { Random } from '../../src/base/index.ts';
-import { Namespace } from '../../src/kube/index.ts';
+import type { Random } from '../../src/lib/base/index.ts';
+import { Namespace } from '../../src/lib/kube/index.ts';
 import type { Stage } from '../apiserver/operator/stage.ts';
 import type { JumpingClock } from './clock.ts';
 import type { Fault } from './fault.ts';

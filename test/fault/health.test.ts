@@ -6,7 +6,7 @@ import type { FaultProxy } from './proxy.ts';
 import { disturbedStage, untilNone } from './run-scenario.ts';
 import { settled } from './scenario.ts';
 
-/** An eighth of the operator's usual times, which are tested in test/unit/kube/manager/health.test.ts. */
+/** An eighth of the operator's usual times, which are tested in test/unit/lib/kube/manager/health.test.ts. */
 const times = { watchTimeoutSeconds: 5, watchIdleMs: 6_300, stuckMs: 7_000, deadMs: 22_000, graceMs: 2_000 };
 const LIMIT_MS = 60_000;
 

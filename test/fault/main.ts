@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
-import type { Random } from '../../src/base/index.ts';
-import { seeded } from '../../src/base/random.ts';
+import type { Random } from '../../src/lib/base/index.ts';
+import { seeded } from '../../src/lib/base/random.ts';
 import { type ControlPlane, startControlPlane } from '../apiserver/control-plane.ts';
 import { installKinds } from '../apiserver/harness.ts';
 import { type Begin, faults } from './faults.ts';

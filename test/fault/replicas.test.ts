@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { KubeConfig } from '@kubernetes/client-node';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { Client, Service } from '../../src/kube/index.ts';
+import { Client, Service } from '../../src/lib/kube/index.ts';
 import { ValidatorFleet, ValidatorNode } from '../../src/operator/kinds.ts';
 import { type AuditedWrite, type ControlPlane, startControlPlane } from '../apiserver/control-plane.ts';
 import { connect, type TestApi } from '../apiserver/harness.ts';

@@ -1,5 +1,5 @@
 import type { KubeConfig } from '@kubernetes/client-node';
-import type { Random } from '../../src/base/index.ts';
+import type { Random } from '../../src/lib/base/index.ts';
 import type { OperatorOptions } from '../../src/operator/index.ts';
 import type { Access } from '../apiserver/control-plane.ts';
 import { connect } from '../apiserver/harness.ts';

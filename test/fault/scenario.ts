@@ -1,5 +1,5 @@
 import { LABELS } from '../../src/api/index.ts';
-import { NotFound, Pod, Service } from '../../src/kube/index.ts';
+import { NotFound, Pod, Service } from '../../src/lib/kube/index.ts';
 import { ModelShard, ValidatorFleet, ValidatorNode } from '../../src/operator/kinds.ts';
 import { fleet, has, model, type Stage } from '../apiserver/operator/stage.ts';
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, inject, it } from 'vitest';
-import { type Existing, Namespace, PersistentVolumeClaim, Pod, Secret } from '../../src/kube/index.ts';
+import { type Existing, Namespace, PersistentVolumeClaim, Pod, Secret } from '../../src/lib/kube/index.ts';
 import { StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../../src/operator/kinds.ts';
 import { fleet, has, node, type Stage } from '../apiserver/operator/stage.ts';
 import { inventory, keysMadeTwice, keysOf, missed } from './compare-results.ts';

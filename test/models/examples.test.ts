@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import OpenAI from 'openai';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { Pod } from '../../src/kube/index.ts';
+import { Pod } from '../../src/lib/kube/index.ts';
 import { Model, ValidatorFleet } from '../../src/operator/kinds.ts';
 import { FULL } from '../full-form.ts';
 import { condition, type End, eventually, Home } from '../scenario/cluster.ts';

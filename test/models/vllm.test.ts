@@ -2,10 +2,8 @@ import { globSync, readdirSync, readFileSync, statSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { systemClock as clock, silent, sleep } from '../../src/base/index.ts';
 import { checkBackends } from '../../src/cli/gpu-check/check-backends.ts';
 import { adapterOf, LORA } from '../../src/cli/gpu-check/workloads.ts';
-import { realDisk } from '../../src/disk/index.ts';
 import {
   type CompletionPiece,
   type CompletionRequest,
@@ -15,6 +13,8 @@ import {
   type TrainedWeights,
   VllmEngine,
 } from '../../src/inference/index.ts';
+import { systemClock as clock, silent, sleep } from '../../src/lib/base/index.ts';
+import { realDisk } from '../../src/lib/disk/index.ts';
 import { Model } from '../../src/operator/kinds.ts';
 import { openCheckpoint, openDecoder } from '../../src/pretrained/index.ts';
 import { FULL } from '../full-form.ts';

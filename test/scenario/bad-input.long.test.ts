@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { ConfigMap, Pod } from '../../src/kube/index.ts';
+import { ConfigMap, Pod } from '../../src/lib/kube/index.ts';
 import { Model, ValidatorNode } from '../../src/operator/kinds.ts';
 import { condition, eventually, Home } from './cluster.ts';
 import { serveGatedModel } from './gated-model.ts';

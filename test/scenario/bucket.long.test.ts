@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
-import { Pod } from '../../src/kube/index.ts';
+import { Pod } from '../../src/lib/kube/index.ts';
 import { Model } from '../../src/operator/kinds.ts';
 import { FULL } from '../full-form.ts';
 import { CAN_RUN_SEAWEEDFS, startSeaweedFs } from '../unit/downloads/seaweedfs.ts';

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { applyManifest, parseManifest } from '../../src/cli/up/manifest.ts';
 import { loadKubeConfig } from '../../src/client/cluster/find-kubeconfig.ts';
-import { Client, type Existing, type Kind, type KubeObject, Pod } from '../../src/kube/index.ts';
+import { Client, type Existing, type Kind, type KubeObject, Pod } from '../../src/lib/kube/index.ts';
 import { isFree } from '../free-port.ts';
 import { limit } from '../time-limits.ts';
 import { family, type Running } from './processes.ts';

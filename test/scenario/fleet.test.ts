@@ -2,7 +2,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Pod } from '../../src/kube/index.ts';
+import { Pod } from '../../src/lib/kube/index.ts';
 import { ModelShard, ValidatorNode } from '../../src/operator/kinds.ts';
 import { condition, eventually, Home } from './cluster.ts';
 import { left } from './processes.ts';

@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { loadKubeConfig } from '../../src/client/cluster/find-kubeconfig.ts';
-import { Client, Pod } from '../../src/kube/index.ts';
+import { Client, Pod } from '../../src/lib/kube/index.ts';
 import { Model, Network } from '../../src/operator/kinds.ts';
 import { FULL } from '../full-form.ts';
 import { condition, eventually, freePort, Home } from './cluster.ts';

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { Pod } from '../../src/kube/index.ts';
+import { Pod } from '../../src/lib/kube/index.ts';
 import { Model, ValidatorNode } from '../../src/operator/kinds.ts';
 import { FULL } from '../full-form.ts';
 import { hasHistory, PREVIOUS, unpack } from '../unit/releases/sources.ts';

@@ -1,8 +1,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { seeded } from '../../src/base/index.ts';
-import { Pod } from '../../src/kube/index.ts';
+import { seeded } from '../../src/lib/base/index.ts';
+import { Pod } from '../../src/lib/kube/index.ts';
 import { Model } from '../../src/operator/kinds.ts';
 import { FULL } from '../full-form.ts';
 import { patient } from '../time-limits.ts';

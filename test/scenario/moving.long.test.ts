@@ -7,7 +7,7 @@ import { setTimeout } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { type Address, type Chain, connectChain } from '../../src/chain/index.ts';
 import { run } from '../../src/cli/run.ts';
-import { Pod } from '../../src/kube/index.ts';
+import { Pod } from '../../src/lib/kube/index.ts';
 import { Model, Network } from '../../src/operator/kinds.ts';
 import { stakeKeyOf } from '../../src/operator/node/children/pod.ts';
 import { FULL } from '../full-form.ts';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import type { Existing, Pod } from '../../src/kube/index.ts';
+import type { Existing, Pod } from '../../src/lib/kube/index.ts';
 import { freePort } from '../free-port.ts';
 
 const CONFIG = 'charts/murmuration/monitoring/prometheus.yaml';

@@ -1,8 +1,8 @@
 import { pino } from 'pino';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { systemClock } from '../../src/base/index.ts';
 import { PretrainedCache } from '../../src/inference/pretrained/cache.ts';
 import { reportedBackend } from '../../src/learning/index.ts';
+import { systemClock } from '../../src/lib/base/index.ts';
 import { scratchFolder } from '../unit/graph/executors.ts';
 import { tinyFolder } from '../unit/pretrained/recorded-encoders.ts';
 import { faultyDriver } from './faulty-driver.ts';

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import type { NamedTensor } from '../../src/codec/index.ts';
 import {
   type Executor,
   elementsOf,
@@ -10,6 +9,7 @@ import {
   tensorFlowExecutor,
 } from '../../src/graph/index.ts';
 import { loadBackend } from '../../src/learning/compute.ts';
+import type { NamedTensor } from '../../src/lib/codec/index.ts';
 import {
   decoderNetwork,
   loadAdapterSession,

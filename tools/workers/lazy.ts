@@ -1,7 +1,7 @@
 /** lazy.ts INVITATION: a worker that passes its probation, and then sends its last result again instead of computing. */
 import { readFile } from 'node:fs/promises';
-import { systemClock } from '../../src/base/index.ts';
 import { releaseVersion } from '../../src/client/folders.ts';
+import { systemClock } from '../../src/lib/base/index.ts';
 import { parseWorkerInvitation } from '../../src/membership/index.ts';
 import { runWorker, WorkerError } from '../../src/worker/index.ts';
 import { startTaskProcess } from '../../src/worker/task-process.ts';

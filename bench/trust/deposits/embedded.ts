@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fromHex, type Hex, toHex } from '../../../src/chain/index.ts';
-import { PersistentVolumeClaim, Pod } from '../../../src/kube/index.ts';
+import { PersistentVolumeClaim, Pod } from '../../../src/lib/kube/index.ts';
 import { ValidatorNode } from '../../../src/operator/kinds.ts';
 import { condition, eventually, Home } from '../../../test/scenario/cluster.ts';
 import { deployForTest, startAnvil, type TestMarket, TOKEN } from '../../../test/unit/chain/anvil.ts';

@@ -1,5 +1,5 @@
 /** Turns a Model's spec as it was written into the complete spec of charters, agreements and jobs. Pure. See ADR 42. */
-import { isRecord } from '../../base/index.ts';
+import { isRecord } from '../../lib/base/index.ts';
 import { fieldAt } from '../rules.ts';
 import { hasOwnProbe } from './data.ts';
 import { chosen, GENERAL_DEFAULTS } from './explicit.ts';

@@ -1,5 +1,5 @@
 /** Applies the table of fields to one spec. Pure. */
-import { isRecord } from '../../base/index.ts';
+import { isRecord } from '../../lib/base/index.ts';
 import { FIELDS, type Field, RELEASES, type Release, type View } from './fields.ts';
 import { ModelSpec } from './model.ts';
 

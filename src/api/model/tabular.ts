@@ -1,5 +1,5 @@
 /** What `architecture.preset: tabular` means for a spec. Pure. See ADR 63. */
-import { deepEqual } from '../../base/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import type { Architecture } from './architecture.ts';
 import { chosen } from './explicit.ts';
 import type { Learning } from './learning.ts';

@@ -1,5 +1,5 @@
 /** Settings that are valid, but do not do what they seem to. Earlier releases accept them, so they cannot be refused. Pure. */
-import { deepEqual } from '../../base/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import { fieldAt } from '../rules.ts';
 import { completeSpec, isComplete, type SpecOrigin } from './complete-spec.ts';
 import { chosen, GENERAL_DEFAULTS } from './explicit.ts';

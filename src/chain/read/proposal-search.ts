@@ -2,7 +2,7 @@
 
 import { keccak256, stringToHex } from 'viem/utils';
 import { z } from 'zod';
-import { jsonIfValid } from '../../codec/index.ts';
+import { jsonIfValid } from '../../lib/codec/index.ts';
 import { decodeEvent, encodeValues, methodOf } from '../abi.ts';
 import type { ProposalOptions } from '../chain.ts';
 import { hasOldLogs } from '../probe.ts';

@@ -1,4 +1,4 @@
-import { oneAtATime } from '../../base/index.ts';
+import { oneAtATime } from '../../lib/base/index.ts';
 import type { ConnectOptions, JobOptions, ReadOptions, ViewOptions } from '../chain.ts';
 import { ChainError } from '../errors.ts';
 import { ZERO_ADDRESS } from '../keys.ts';

@@ -1,7 +1,7 @@
 import { publicKeyFromRaw } from '@libp2p/crypto/keys';
 import { peerIdFromPublicKey } from '@libp2p/peer-id';
 import { z } from 'zod';
-import { jsonIfValid } from '../../codec/index.ts';
+import { jsonIfValid } from '../../lib/codec/index.ts';
 import { workerPlaceSchema } from '../../membership/index.ts';
 import type { WorkersOptions } from '../chain.ts';
 import { ChainError } from '../errors.ts';

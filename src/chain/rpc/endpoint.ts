@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type Clock, deadline, sleep, systemClock } from '../../base/index.ts';
+import { type Clock, deadline, sleep, systemClock } from '../../lib/base/index.ts';
 import type { ConnectOptions } from '../chain.ts';
 import { ChainError, type ChainErrorReason } from '../errors.ts';
 import { batched, chunksOf } from './batches.ts';

@@ -1,4 +1,4 @@
-import { type Clock, deadline } from '../../base/index.ts';
+import { type Clock, deadline } from '../../lib/base/index.ts';
 import { ChainError } from '../errors.ts';
 
 const MAX_ANSWER_BYTES = 16 * 2 ** 20;

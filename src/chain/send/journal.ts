@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { jsonIfValid } from '../../codec/index.ts';
+import { jsonIfValid } from '../../lib/codec/index.ts';
 import { addressSchema, hashSchema } from '../schemas.ts';
 
 const amount = z

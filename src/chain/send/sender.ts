@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type Clock, defined, oneAtATime } from '../../base/index.ts';
+import { type Clock, defined, oneAtATime } from '../../lib/base/index.ts';
 import { decodeEvent } from '../abi.ts';
 import { type Call, callId } from '../calls.ts';
 import type { Journal, Outcome, Receipt, Sender, SenderOptions } from '../chain.ts';

@@ -1,4 +1,4 @@
-import { errorMessage } from '../../base/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import { addressOfSpender } from '../abi.ts';
 import { formatAmount } from '../amounts.ts';
 import type { Call } from '../calls.ts';

@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid';
-import { backoffMs, dropOldest } from '../../base/index.ts';
+import { backoffMs, dropOldest } from '../../lib/base/index.ts';
 import type { RefusalReason } from './messages.ts';
 
 /** Minimum and maximum depth of the request queue to one peer. */

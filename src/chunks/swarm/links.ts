@@ -1,5 +1,5 @@
-import { backoffMs, type Clock } from '../../base/index.ts';
-import { MalformedError } from '../../codec/index.ts';
+import { backoffMs, type Clock } from '../../lib/base/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import type { BufferMap } from '../buffer-map.ts';
 
 /** Maximum number of versions that one peer may follow: eight for each model that a charter can have, since jobs can fill it. */

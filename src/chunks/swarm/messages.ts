@@ -1,5 +1,5 @@
 import { CID } from 'multiformats/cid';
-import { MalformedError, plain } from '../../codec/index.ts';
+import { MalformedError, plain } from '../../lib/codec/index.ts';
 import { isBlockCid } from '../cid.ts';
 import { MAX_BASE_CHUNK_BYTES, MAX_CHUNKS } from '../manifest.ts';
 

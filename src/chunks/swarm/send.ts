@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid';
-import type { Clock } from '../../base/index.ts';
+import type { Clock } from '../../lib/base/index.ts';
 import { chunkLength, type Manifest } from '../manifest.ts';
 import type { ChunkStore } from '../store.ts';
 import type { BufferPool } from './buffer-pool.ts';

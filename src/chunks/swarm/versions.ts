@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
-import type { Clock } from '../../base/index.ts';
-import { MalformedError } from '../../codec/index.ts';
+import type { Clock } from '../../lib/base/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import { BufferMap } from '../buffer-map.ts';
 import type { Holding } from '../holdings.ts';
 import type { Manifest } from '../manifest.ts';

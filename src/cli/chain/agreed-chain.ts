@@ -1,10 +1,10 @@
 /** The deployment and the policy that a successor agreement is to name. */
 
-import { deepEqual } from '../../base/index.ts';
 import { deploymentOf } from '../../chain/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { usageError } from '../../client/errors.ts';
 import { type AgreedChain, printable } from '../../joint/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import type { Io } from '../io.ts';
 import type { JointNetwork } from '../network/joint-network.ts';
 import { type ChainFlags, withChain } from './connect.ts';

@@ -4,7 +4,7 @@ import { CHAIN_SECRET_KEYS } from '../../api/index.ts';
 import type { Address } from '../../chain/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { failed } from '../../client/errors.ts';
-import { AlreadyExists, Secret } from '../../kube/index.ts';
+import { AlreadyExists, Secret } from '../../lib/kube/index.ts';
 import { walletInSecret } from './wallet.ts';
 
 const encoded = (key: string, text: string) => ({ [key]: Buffer.from(text).toString('base64') });

@@ -4,7 +4,7 @@ import type { Chain } from '../../chain/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { CommandError, reasonOf } from '../../client/errors.ts';
 import { duration } from '../../client/numbers.ts';
-import { Forbidden } from '../../kube/index.ts';
+import { Forbidden } from '../../lib/kube/index.ts';
 import { type Finding, findingsOf } from '../doctor/finding.ts';
 import type { Io } from '../io.ts';
 import { checkContracts, type GovernanceFacts } from './check-contracts.ts';

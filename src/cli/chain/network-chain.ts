@@ -4,7 +4,7 @@ import { type Deployment, deploymentOf } from '../../chain/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { failed, timedOut, usageError } from '../../client/errors.ts';
 import { duration } from '../../client/numbers.ts';
-import { type Existing, Secret } from '../../kube/index.ts';
+import { type Existing, Secret } from '../../lib/kube/index.ts';
 import type { Io } from '../io.ts';
 import { listNetworks, NetworkKind, problemsOf } from '../network/joint-network.ts';
 

@@ -1,8 +1,8 @@
 /** Who holds the weight of a deployment, and which of them together make a quorum. Pure. */
 
-import { compareNames } from '../../base/index.ts';
 import { type Address, addressOfKey, type ChainKey, type ChainView } from '../../chain/index.ts';
 import { type Agreement, quorumOf, seatsOf } from '../../joint/index.ts';
+import { compareNames } from '../../lib/base/index.ts';
 import { quorumWeight } from '../../trust/index.ts';
 
 /** The names of owners, by the addresses of their stake keys. */

@@ -1,10 +1,10 @@
 /** Keeps stake keys from serving two deployments of one name. */
 import { findCondition, isJointNetwork, NETWORK_CONDITIONS, REASONS } from '../../api/index.ts';
-import { deepEqual } from '../../base/index.ts';
 import { type DeploymentFile, deploymentOf } from '../../chain/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { addedSpentSeats, NEW_SEATS_FIX, resolveAgreements, spentKeysText, spentSeats } from '../../joint/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import { readNetwork } from '../network/joint-network.ts';
 import type { ChosenNetwork } from './founders.ts';
 import { validatorsOf } from './stake-keys.ts';

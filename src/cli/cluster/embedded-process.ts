@@ -2,10 +2,10 @@
 import { type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, open, readFile, rename, rm, statfs } from 'node:fs/promises';
-import { systemClock } from '../../base/index.ts';
 import { failed } from '../../client/errors.ts';
 import { compiledFolder } from '../../client/folders.ts';
 import { duration } from '../../client/numbers.ts';
+import { systemClock } from '../../lib/base/index.ts';
 import type { Io } from '../io.ts';
 import type { ClusterPaths } from './embedded-paths.ts';
 import { ownProgram } from './own-image.ts';

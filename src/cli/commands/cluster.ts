@@ -1,6 +1,6 @@
 import { mkdir, rm } from 'node:fs/promises';
-import { aborted, systemClock } from '../../base/index.ts';
 import { failed } from '../../client/errors.ts';
+import { aborted, systemClock } from '../../lib/base/index.ts';
 import { clusterPaths } from '../cluster/embedded-paths.ts';
 import { fileLog } from '../cluster/file-log.ts';
 import { ownImage, ownImageEnv, ownProgram, ownRepository } from '../cluster/own-image.ts';

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { connect } from '../../client/cluster/connection.ts';
 import { loadKubeConfig, namespaceOf } from '../../client/cluster/find-kubeconfig.ts';
 import { printable } from '../../client/pod/exchange.ts';
-import { defineKind, type KubeObject, Namespace } from '../../kube/index.ts';
+import { defineKind, type KubeObject, Namespace } from '../../lib/kube/index.ts';
 import { type Completion, complete, type ResourceKind } from '../completion/complete.ts';
 import type { Io } from '../io.ts';
 

@@ -4,7 +4,7 @@ import { listedKinds } from '../../client/cluster/list.ts';
 import { failed, timedOut } from '../../client/errors.ts';
 import { duration, plural } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
-import { type Existing, Forbidden } from '../../kube/index.ts';
+import { type Existing, Forbidden } from '../../lib/kube/index.ts';
 import { findDrained } from '../drain/find-drained.ts';
 import { type DrainState, drainState } from '../drain/progress.ts';
 import type { ClusterFlags } from '../flags.ts';

@@ -1,9 +1,9 @@
 import type { Logger } from 'pino';
 import { parseListenAddress } from '../../api/listen-address.ts';
-import { systemClock } from '../../base/index.ts';
 import { usageError } from '../../client/errors.ts';
 import { releaseVersion } from '../../client/folders.ts';
-import type { ClusterConfig } from '../../kube/index.ts';
+import { systemClock } from '../../lib/base/index.ts';
+import type { ClusterConfig } from '../../lib/kube/index.ts';
 import type { RunningPage } from '../../ui/index.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
@@ -89,7 +89,7 @@ async function servePage(
 
 /** In a pod the mounted service account is used, without the client library, which takes 60 MB of memory. */
 async function clusterOf(flags: ClusterFlags, io: Io): Promise<ClusterConfig> {
-  const { InCluster } = await import('../../kube/index.ts');
+  const { InCluster } = await import('../../lib/kube/index.ts');
   const isNamed = flags.kubeconfig !== undefined || flags.context !== undefined || (io.env.KUBECONFIG ?? '') !== '';
   const folder = io.env.SERVICE_ACCOUNT_FOLDER;
   if (!isNamed && InCluster.has(folder)) return new InCluster(io.env, folder);

@@ -1,11 +1,11 @@
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { compareNames } from '../../base/index.ts';
 import { chooseModel, runningFor } from '../../client/cluster/choose.ts';
 import { withConnection } from '../../client/cluster/connection.ts';
 import { listFleets } from '../../client/cluster/list.ts';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
+import { compareNames } from '../../lib/base/index.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { chooseMetrics, valueAt } from '../plot/choose-metrics.ts';

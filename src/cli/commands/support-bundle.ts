@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib';
 import { withConnection } from '../../client/cluster/connection.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { bytes } from '../../client/numbers.ts';
-import { createFile } from '../../disk/index.ts';
+import { createFile } from '../../lib/disk/index.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { table } from '../render/table.ts';

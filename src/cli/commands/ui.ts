@@ -1,6 +1,6 @@
-import { aborted, systemClock } from '../../base/index.ts';
 import { withConnection } from '../../client/cluster/connection.ts';
 import { failed, reasonOf, usageError } from '../../client/errors.ts';
+import { aborted, systemClock } from '../../lib/base/index.ts';
 import { startPage } from '../../ui/index.ts';
 import type { ClusterFlags } from '../flags.ts';
 import { problemsOf } from '../fleet/problems.ts';

@@ -2,7 +2,7 @@ import { ANNOTATIONS } from '../../api/index.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
 import { failed } from '../../client/errors.ts';
-import type { Existing } from '../../kube/index.ts';
+import type { Existing } from '../../lib/kube/index.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { printJson } from '../render/json.ts';

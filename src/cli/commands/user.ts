@@ -1,7 +1,6 @@
 import { readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { type Logger, pino } from 'pino';
-import { decodeText, hasUtf16Mark } from '../../base/index.ts';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
 import { count, duration, measure, plural, share as shareText } from '../../client/numbers.ts';
 import { readVerifiedCharter } from '../../client/pull/read-charter.ts';
@@ -17,6 +16,7 @@ import {
 } from '../../client/user/join-overlay.ts';
 import { type Entry, removeEntry, writeEntry } from '../../client/user/membership.ts';
 import { DataError, type DataFile } from '../../data/index.ts';
+import { decodeText, hasUtf16Mark } from '../../lib/base/index.ts';
 import { forgetAt, type Round, type Share, User, UserError } from '../../user/index.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';

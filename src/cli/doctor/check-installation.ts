@@ -1,6 +1,6 @@
 /** Checks the version of Kubernetes, the CRDs and the operator. Pure. */
 import { customResourceDefinition, KINDS, type KindName, VERSION } from '../../api/index.ts';
-import type { Lease, Pod } from '../../kube/index.ts';
+import type { Lease, Pod } from '../../lib/kube/index.ts';
 import { isPodReady } from '../pod/ready.ts';
 import type { Facts } from './facts.ts';
 import { type Finding, findingsOf, whyUnknown } from './finding.ts';

@@ -1,6 +1,7 @@
 /** Checks the PodSecurity level and the quotas of a namespace. Pure. */
-import { parseQuantity } from '../../base/index.ts';
+
 import { plural } from '../../client/numbers.ts';
+import { parseQuantity } from '../../lib/base/index.ts';
 import type { Facts, ResourceQuota } from './facts.ts';
 import { type Finding, findingsOf } from './finding.ts';
 import { type SpecUse, specsOf } from './validator-specs.ts';

@@ -1,7 +1,8 @@
 /** Checks GPUs, the cluster's DNS and clocks. Pure. */
-import { parseQuantity } from '../../base/index.ts';
+
 import { duration, plural } from '../../client/numbers.ts';
-import type { Lease } from '../../kube/index.ts';
+import { parseQuantity } from '../../lib/base/index.ts';
+import type { Lease } from '../../lib/kube/index.ts';
 import { isPodReady } from '../pod/ready.ts';
 import type { Facts } from './facts.ts';
 import { type Finding, findingsOf, whyUnknown } from './finding.ts';

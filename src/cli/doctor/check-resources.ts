@@ -1,6 +1,6 @@
 /** Checks that validators get the requests and limits that their spec seems to give them. Pure. */
 import { ValidatorNodeSpec } from '../../api/index.ts';
-import { parseQuantity } from '../../base/index.ts';
+import { parseQuantity } from '../../lib/base/index.ts';
 import type { Facts } from './facts.ts';
 import { type Finding, findingsOf } from './finding.ts';
 import { type SpecUse, specsOf } from './validator-specs.ts';

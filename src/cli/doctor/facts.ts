@@ -1,7 +1,7 @@
 /** What `murmur doctor` has read from the cluster. The checks are pure functions of it. */
 import type { Network } from '../../api/index.ts';
 import type { Listed } from '../../client/cluster/list.ts';
-import type { KubeObject, Lease, Namespace, Node, Pod } from '../../kube/index.ts';
+import type { KubeObject, Lease, Namespace, Node, Pod } from '../../lib/kube/index.ts';
 
 /** Something that was read, or why it is not known. NotServed: the cluster has no such kind. */
 export type Read<T> = { readonly value: T } | { readonly unknown: 'Forbidden' | 'NotServed' };

@@ -16,7 +16,7 @@ import {
   Node,
   NotFound,
   Pod,
-} from '../../kube/index.ts';
+} from '../../lib/kube/index.ts';
 import type { Io } from '../io.ts';
 import { neededPermissions } from './check-permissions.ts';
 import type { Definition, Facts, NetworkPolicy, Permission, Read, ResourceQuota, StorageClass } from './facts.ts';

@@ -1,9 +1,9 @@
 /** Prints embeddings. No vector is kept, so a file of any size fits into memory. */
 
-import { cut } from '../../base/index.ts';
 import { plural } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import type { InputRecord } from '../../client/predict/instances.ts';
+import { cut } from '../../lib/base/index.ts';
 import type { Io } from '../io.ts';
 import { jsonText } from '../render/json.ts';
 import { table } from '../render/table.ts';

@@ -1,8 +1,8 @@
 /** Selects validators by their names or by the name of their fleet. Pure. */
 import { LABELS, type ValidatorNode } from '../../api/index.ts';
-import { compareNames } from '../../base/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { usageError } from '../../client/errors.ts';
+import { compareNames } from '../../lib/base/index.ts';
 
 /** Maximum number of names in a message. */
 const MAX_LISTED = 12;

@@ -1,5 +1,5 @@
 import { listFleets, listNetworks } from '../../client/cluster/list.ts';
-import type { Client } from '../../kube/index.ts';
+import type { Client } from '../../lib/kube/index.ts';
 import { type FleetState, fleetState } from './state.ts';
 
 /** Lists the custom resources of a namespace and summarises them. */

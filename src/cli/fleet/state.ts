@@ -26,8 +26,8 @@ import {
   type WorkStatus,
   whyUnaudited,
 } from '../../api/index.ts';
-import { compareNames, defined } from '../../base/index.ts';
 import type { Listed } from '../../client/cluster/list.ts';
+import { compareNames, defined } from '../../lib/base/index.ts';
 import { type ChainLine, chainLines } from './chain-line.ts';
 import { type NetworkLine, networkLine } from './network-line.ts';
 import { type PretrainedLine, pretrainedLine } from './pretrained-line.ts';

@@ -1,7 +1,8 @@
 /** The process that measures one backend, since a driver can crash or hang. check-backends.ts starts it. */
-import { errorMessage } from '../../base/index.ts';
+
 import { type Executor, loadOnnxRuntime, loadWebGpu, tensorFlowExecutor } from '../../graph/index.ts';
 import { loadBackend, loadOptionsOf } from '../../learning/compute.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import { openCheckpoint, openDecoder } from '../../pretrained/index.ts';
 import type { BackendTask } from './check-backends.ts';
 import type { Outcome } from './compare.ts';

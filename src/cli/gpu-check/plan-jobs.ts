@@ -1,7 +1,7 @@
 /** Decides which pods `murmur doctor --gpu` runs. Pure. */
 import { ValidatorNodeSpec } from '../../api/index.ts';
 import { usageError } from '../../client/errors.ts';
-import type { Pod } from '../../kube/index.ts';
+import type { Pod } from '../../lib/kube/index.ts';
 import { gpuCheckPod } from '../../operator/index.ts';
 import type { Facts } from '../doctor/facts.ts';
 import { gpusOf, specsOf } from '../doctor/validator-specs.ts';

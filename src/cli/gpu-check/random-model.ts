@@ -1,8 +1,8 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { seeded } from '../../base/index.ts';
-import type { NamedTensor } from '../../codec/index.ts';
 import { elementsOf } from '../../graph/index.ts';
+import { seeded } from '../../lib/base/index.ts';
+import type { NamedTensor } from '../../lib/codec/index.ts';
 import { encodeSafetensors } from '../../pretrained/index.ts';
 import { KEY_VALUE_HEADS, tensorsOf } from './llama-tensors.ts';
 

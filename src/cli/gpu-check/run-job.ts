@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import type { Connection } from '../../client/cluster/connection.ts';
 import type { ClientIo } from '../../client/io.ts';
-import { defineKind, type KubeObject, Pod } from '../../kube/index.ts';
+import { defineKind, type KubeObject, Pod } from '../../lib/kube/index.ts';
 import { type Finding, findingsOf } from '../doctor/finding.ts';
 import { readLines } from '../logs/read-lines.ts';
 

@@ -1,5 +1,5 @@
-import type { NamedTensor } from '../../codec/index.ts';
 import { GraphBuilder } from '../../graph/index.ts';
+import type { NamedTensor } from '../../lib/codec/index.ts';
 import {
   type DecoderModel,
   decoderNetwork,

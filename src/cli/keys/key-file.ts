@@ -1,7 +1,7 @@
 import { rename, rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { failed, fileReason } from '../../client/errors.ts';
-import { createFile } from '../../disk/index.ts';
+import { createFile } from '../../lib/disk/index.ts';
 import type { Io } from '../io.ts';
 
 /**

@@ -2,7 +2,7 @@
 import { isServer, KEY_FILE, keySecretName, type ValidatorNode } from '../../api/index.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
 import { failed } from '../../client/errors.ts';
-import { type Client, type Existing, Secret } from '../../kube/index.ts';
+import { type Client, type Existing, Secret } from '../../lib/kube/index.ts';
 import { stakePublicKey } from '../../trust/index.ts';
 import { type KeyKind, storedKey, type ValidatorKey } from './formats.ts';
 

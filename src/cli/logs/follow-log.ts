@@ -1,5 +1,5 @@
 /** Follows the log of a validator, also when its pod is replaced. */
-import type { Transport } from '../../kube/index.ts';
+import type { Transport } from '../../lib/kube/index.ts';
 import type { Io } from '../io.ts';
 import { type LogLine, type LogRequest, readLines } from './read-lines.ts';
 

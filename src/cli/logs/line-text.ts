@@ -1,7 +1,7 @@
 /** Makes log lines of pods readable: they are JSON, one object per line. Pure. */
 
-import { isRecord } from '../../base/index.ts';
 import { printable } from '../../client/pod/exchange.ts';
+import { isRecord } from '../../lib/base/index.ts';
 
 /** Fields that have their own place in the line, or are the same in every line. */
 const placed: ReadonlySet<string> = new Set([

@@ -2,7 +2,7 @@
 
 import { failed } from '../../client/errors.ts';
 import { readBytes, refusalOf } from '../../client/pod/exchange.ts';
-import type { Transport } from '../../kube/index.ts';
+import type { Transport } from '../../lib/kube/index.ts';
 
 /** The container whose log is read, and which part of it. */
 export interface LogRequest {

@@ -1,5 +1,5 @@
 /** Shows an agreement, asks the administrator, and has the operator sign it. The authority key never leaves the cluster. */
-import { deepEqual } from '../../base/index.ts';
+
 import type { Connection } from '../../client/cluster/connection.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import {
@@ -12,6 +12,7 @@ import {
   resolveAgreements,
   type SignedAgreement,
 } from '../../joint/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import type { Io } from '../io.ts';
 import { confirm } from '../io.ts';
 import {

@@ -3,10 +3,7 @@ import { createReadStream } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { decodeText } from '../../base/index.ts';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
-import { MalformedError } from '../../codec/index.ts';
-import { errorCode } from '../../disk/index.ts';
 import {
   type Card,
   decodeAgreements,
@@ -15,6 +12,9 @@ import {
   type Invitation,
   type SignedAgreement,
 } from '../../joint/index.ts';
+import { decodeText } from '../../lib/base/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
+import { errorCode } from '../../lib/disk/index.ts';
 import type { Io } from '../io.ts';
 import { type ManifestObject, parseManifest } from '../up/manifest.ts';
 

@@ -1,9 +1,9 @@
 /** Keeps our invitation with the Network, to repeat it and to compare the answer with it. */
 import { ANNOTATIONS, TrainingSpec, withValue } from '../../api/index.ts';
-import { deepEqual } from '../../base/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { failed } from '../../client/errors.ts';
 import { type AgreedModel, type Agreement, decodeInvitation, type Invitation, printable } from '../../joint/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import { type JointNetwork, NetworkKind, readNetwork } from './joint-network.ts';
 import { changesOf } from './review.ts';
 

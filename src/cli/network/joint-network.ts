@@ -20,7 +20,7 @@ import {
   printable,
   type SignedAgreement,
 } from '../../joint/index.ts';
-import { ConfigMap, Conflict, type Existing, NotFound } from '../../kube/index.ts';
+import { ConfigMap, Conflict, type Existing, NotFound } from '../../lib/kube/index.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 

@@ -1,10 +1,10 @@
 /** What a model of an agreement costs each validator, and what it makes them download. */
 import { DEFAULT_HUB, ModelSpec, urlsOf } from '../../api/index.ts';
-import { systemClock } from '../../base/index.ts';
 import { reasonOf } from '../../client/errors.ts';
 import { declaredEncoding, ModelError } from '../../data/index.ts';
 import { type AgreedModel, modelProblems, printable } from '../../joint/index.ts';
 import { graphOf } from '../../learning/index.ts';
+import { systemClock } from '../../lib/base/index.ts';
 import type { PretrainedSource } from '../../pretrained/index.ts';
 import type { Io } from '../io.ts';
 

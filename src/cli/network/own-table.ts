@@ -1,10 +1,10 @@
 /** Derives a joint Model from an owner's table, and checks a table against one. Nothing leaves this machine. */
 import { hasOwnProbe, type OwnReading, TrainingSpec, withValue } from '../../api/index.ts';
-import { defined } from '../../base/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
 import { asOwn, DataError, misfitsOf, newCategories, readTable, suggestSchema, tableSpecOf } from '../../data/index.ts';
 import { type AgreedModel, printable } from '../../joint/index.ts';
+import { defined } from '../../lib/base/index.ts';
 import { type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
 import type { Io } from '../io.ts';
 import { type InspectFlags, inspectFile, taskText } from '../train/inspect.ts';

@@ -1,8 +1,6 @@
 /** Makes a first agreement, or a successor, from what an administrator asks for. Pure. */
 import { ModelSpec, specWarnings } from '../../api/index.ts';
-import { FULL_FACTOR, isRecord } from '../../base/index.ts';
 import { usageError } from '../../client/errors.ts';
-import { MalformedError } from '../../codec/index.ts';
 import {
   type AgreedChain,
   type AgreedModel,
@@ -16,6 +14,8 @@ import {
   type Owner,
   withoutLocalFields,
 } from '../../joint/index.ts';
+import { FULL_FACTOR, isRecord } from '../../lib/base/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import type { ManifestObject } from '../up/manifest.ts';
 import { changesOf } from './review.ts';
 

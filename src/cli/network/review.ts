@@ -8,7 +8,6 @@ import {
   tabularLearningOf,
   weighsByRows,
 } from '../../api/index.ts';
-import { cut, deepEqual, FULL_FACTOR, isRecord } from '../../base/index.ts';
 import { bytes, count, plural } from '../../client/numbers.ts';
 import {
   type AgreedChain,
@@ -20,6 +19,7 @@ import {
   printable,
   quorumOf,
 } from '../../joint/index.ts';
+import { cut, deepEqual, FULL_FACTOR, isRecord } from '../../lib/base/index.ts';
 import { isMajority, quorumWeight } from '../../trust/index.ts';
 import { LEAVING_RISK } from '../chain/exposures.ts';
 import { policyRows } from '../chain/policy.ts';

@@ -1,7 +1,7 @@
 /** Reads a validator's view of its peers from its status and metrics. Pure. */
 import type { ValidatorNode } from '../../api/index.ts';
-import { compareNames } from '../../base/index.ts';
 import { printable } from '../../client/pod/exchange.ts';
+import { compareNames } from '../../lib/base/index.ts';
 import { samplesOf } from './read-metrics.ts';
 
 /** A peer's reputation at one validator. Each part is from 0 to 1. */

@@ -1,7 +1,7 @@
 /** Reads the learning curves that the web page shows. */
 
 import { runningIn } from '../../client/cluster/choose.ts';
-import type { Transport } from '../../kube/index.ts';
+import type { Transport } from '../../lib/kube/index.ts';
 import type { CurvePoint, ReadCurves } from '../../ui/index.ts';
 import { askCurves, type Curve, MAX_VALIDATORS } from './fetch-curves.ts';
 

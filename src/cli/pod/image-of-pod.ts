@@ -1,5 +1,5 @@
 import { usageError } from '../../client/errors.ts';
-import { Client, type ClusterConfig, Pod } from '../../kube/index.ts';
+import { Client, type ClusterConfig, Pod } from '../../lib/kube/index.ts';
 
 /** The image of the operator's own container, so that installations without Helm name the image in one place. */
 export async function imageOfPod(config: ClusterConfig, namespace: string, name: string | undefined): Promise<string> {

@@ -1,6 +1,6 @@
 /** `murmur worker run`: the lender's command, which needs no cluster. */
 import { type Command, InvalidArgumentError } from 'commander';
-import { isQuantity, parseQuantity } from '../../base/index.ts';
+import { isQuantity, parseQuantity } from '../../lib/base/index.ts';
 import { withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { RPC_HELP } from './chain-flags.ts';

@@ -1,7 +1,7 @@
 /** Formats the state of fleets as text. Pure. */
 import { isHigherBetter } from '../../api/index.ts';
-import { cut } from '../../base/index.ts';
 import { count, duration, measure, part, plural, share } from '../../client/numbers.ts';
+import { cut } from '../../lib/base/index.ts';
 import type { NetworkLine } from '../fleet/network-line.ts';
 import type { Problem } from '../fleet/problems.ts';
 import type { FleetState, ModelLine, ValidatorLine } from '../fleet/state.ts';

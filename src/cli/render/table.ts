@@ -1,5 +1,5 @@
 /** Formats plain text tables like those of kubectl. Pure. */
-import { cut } from '../../base/index.ts';
+import { cut } from '../../lib/base/index.ts';
 
 /** A column, left-aligned: its heading and the text of each cell. */
 export interface Column<Row> {

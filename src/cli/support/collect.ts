@@ -14,7 +14,7 @@ import {
   Pod,
   PodDisruptionBudget,
   Service,
-} from '../../kube/index.ts';
+} from '../../lib/kube/index.ts';
 import { examine } from '../doctor/examine.ts';
 import { networkPolicies, readFacts, resourceQuotas, storageClasses } from '../doctor/read-facts.ts';
 import type { Io } from '../io.ts';

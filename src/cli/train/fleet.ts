@@ -1,8 +1,8 @@
 /** Chooses the validators that train a Model. Pure. */
 import { API_VERSION, DEFAULT_NETWORK, isServer, type SizeEstimate, type ValidatorNode } from '../../api/index.ts';
-import { parseQuantity } from '../../base/index.ts';
 import type { Listed } from '../../client/cluster/list.ts';
 import { failed, usageError } from '../../client/errors.ts';
+import { parseQuantity } from '../../lib/base/index.ts';
 import type { ManifestObject } from '../up/manifest.ts';
 
 /** A network of its own keeps large files off the small volumes of the fleet of `up`. */

@@ -8,12 +8,12 @@ import {
   REASONS,
   UNTRAINABLE,
 } from '../../api/index.ts';
-import { deepEqual } from '../../base/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { type Listed, listFleets } from '../../client/cluster/list.ts';
 import { CommandError, failed, reasonOf, timedOut } from '../../client/errors.ts';
 import { duration, plural } from '../../client/numbers.ts';
 import { isAboutPresentData } from '../../client/train/ask-validators.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import { type FleetState, fleetState } from '../fleet/state.ts';
 import type { Io } from '../io.ts';
 import { problemsText } from '../render/fleet.ts';

@@ -1,6 +1,5 @@
 /** Reads the file of `train`, and says what it has in the terms of the command line. */
 import type { TrainingSpec } from '../../api/index.ts';
-import { defined } from '../../base/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
@@ -14,6 +13,7 @@ import {
   type TableSpec,
   tableSpecOf,
 } from '../../data/index.ts';
+import { defined } from '../../lib/base/index.ts';
 import { type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
 import type { Io } from '../io.ts';
 

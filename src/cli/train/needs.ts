@@ -1,12 +1,12 @@
 /** The size of a pretrained model, for `train --dry-run` and for a new fleet. Only the list of its files and their headers are read. */
 
 import { conflictsOf, ModelSpec, type SizeEstimate } from '../../api/index.ts';
-import { parseQuantity } from '../../base/index.ts';
 import { reasonOf } from '../../client/errors.ts';
 import { userHubSource } from '../../client/hub.ts';
 import { bytes } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { hubFetcher, layoutOfHeaders } from '../../downloads/index.ts';
+import { parseQuantity } from '../../lib/base/index.ts';
 import { memoryText } from '../../pipeline/index.ts';
 import { checkSettings, filesBytes, PretrainedError, readSourceHeader } from '../../pretrained/index.ts';
 import { type EstimateOptions, estimateOf } from '../../validator/index.ts';

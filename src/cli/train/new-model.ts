@@ -1,9 +1,9 @@
 /** The Model for a file. Pure. */
 import { basename } from 'node:path';
 import { API_VERSION, DEFAULT_NETWORK, Model, NAME_MAX } from '../../api/index.ts';
-import { defined } from '../../base/index.ts';
 import { usageError } from '../../client/errors.ts';
 import type { PackedUpload } from '../../client/upload/pack.ts';
+import { defined } from '../../lib/base/index.ts';
 import { CHAT_MODEL } from '../data/conversations.ts';
 import { TEXT_ARCHITECTURE } from '../data/read-file.ts';
 import type { FileInspection } from './inspect.ts';

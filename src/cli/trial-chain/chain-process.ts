@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { usageError } from '../../client/errors.ts';
 import { cacheFolder } from '../../client/folders.ts';
-import { realDisk, replaceFile } from '../../disk/index.ts';
+import { realDisk, replaceFile } from '../../lib/disk/index.ts';
 import { killProcess, startDetached } from '../cluster/embedded-process.ts';
 import { commandLine } from '../cluster/process-record.ts';
 import type { Io } from '../io.ts';

@@ -11,7 +11,7 @@ import {
   ServerTimeout,
   ServiceUnavailable,
   TooManyRequests,
-} from '../../kube/index.ts';
+} from '../../lib/kube/index.ts';
 import type { Problem } from '../fleet/problems.ts';
 import { readFleets } from '../fleet/read.ts';
 import type { FleetState } from '../fleet/state.ts';

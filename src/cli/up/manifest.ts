@@ -2,9 +2,9 @@
 import { readFile } from 'node:fs/promises';
 import { parseAllDocuments } from 'yaml';
 import { z } from 'zod';
-import { decodeText, deepEqual } from '../../base/index.ts';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
-import { type AnyKind, type Client, defineKind, type KubeObject, NotFound } from '../../kube/index.ts';
+import { decodeText, deepEqual } from '../../lib/base/index.ts';
+import { type AnyKind, type Client, defineKind, type KubeObject, NotFound } from '../../lib/kube/index.ts';
 import type { Io } from '../io.ts';
 
 const fieldManager = 'murmur-up';

@@ -2,7 +2,7 @@
 
 import { systemNamespace } from '../../client/cluster/find-kubeconfig.ts';
 import { failed } from '../../client/errors.ts';
-import { type Client, type Existing, Namespace, Pod } from '../../kube/index.ts';
+import { type Client, type Existing, Namespace, Pod } from '../../lib/kube/index.ts';
 import type { Io } from '../io.ts';
 import { isPodReady } from '../pod/ready.ts';
 

@@ -1,7 +1,7 @@
 /** Runs steps in parallel and shows their progress: a live list on a terminal, else plain lines. */
 import { Listr, ListrLogger, ProcessOutput } from 'listr2';
-import { cut } from '../../base/index.ts';
 import { duration } from '../../client/numbers.ts';
+import { cut } from '../../lib/base/index.ts';
 import type { Io } from '../io.ts';
 
 const nameWidth = 10;

@@ -1,7 +1,7 @@
 /** Finds the revision to return to, and the change of the spec that asks for it. Pure. */
 import { POD_FIELDS, type ValidatorFleet, type ValidatorFleetStatus } from '../../api/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
-import { mergePatchOf } from '../../kube/index.ts';
+import { mergePatchOf } from '../../lib/kube/index.ts';
 
 type Revision = NonNullable<ValidatorFleetStatus['revisions']>[number];
 

@@ -1,7 +1,7 @@
 /** What the status of a fleet says about its upgrade. Pure. */
 import { findCondition, type ValidatorFleet, type ValidatorFleetStatus } from '../../api/index.ts';
-import { defined } from '../../base/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
+import { defined } from '../../lib/base/index.ts';
 
 type Revision = NonNullable<ValidatorFleetStatus['revisions']>[number];
 

@@ -1,7 +1,7 @@
 /** What differs in `murmur worker run` between an invited and an enlisted worker. */
 import { enlistedName } from '../../api/index.ts';
-import { systemClock } from '../../base/index.ts';
 import { usageError } from '../../client/errors.ts';
+import { systemClock } from '../../lib/base/index.ts';
 import type { WorkerInvitation } from '../../membership/index.ts';
 import {
   type ContributionFile,

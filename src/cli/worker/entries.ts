@@ -10,11 +10,11 @@ import {
   type WorkerEntryData,
   workerEntryName,
 } from '../../api/index.ts';
-import { deepEqual } from '../../base/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
 import { failed, timedOut, usageError } from '../../client/errors.ts';
-import { AlreadyExists, ConfigMap, type Existing, keyOf } from '../../kube/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
+import { AlreadyExists, ConfigMap, type Existing, keyOf } from '../../lib/kube/index.ts';
 import type { Io } from '../io.ts';
 
 const POLL_MS = 500;

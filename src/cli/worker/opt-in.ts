@@ -11,8 +11,8 @@ import {
   withValue,
   workersServiceName,
 } from '../../api/index.ts';
-import { defined } from '../../base/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
+import { defined } from '../../lib/base/index.ts';
 import { multiaddrsOf } from '../../membership/index.ts';
 import { serviceOf } from '../network/seat-specs.ts';
 

@@ -1,6 +1,6 @@
 /** The connection of a command to its cluster, and messages for the errors of the API server. */
 
-import { systemClock } from '../../base/index.ts';
+import { systemClock } from '../../lib/base/index.ts';
 import {
   Client,
   ConnectionFailed,
@@ -13,7 +13,7 @@ import {
   proxyText,
   type Transport,
   Unauthorized,
-} from '../../kube/index.ts';
+} from '../../lib/kube/index.ts';
 import { CommandError, failed } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import { ForwardFallback } from '../pod/forward-fallback.ts';

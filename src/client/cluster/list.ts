@@ -7,7 +7,7 @@ import {
   type ValidatorFleet,
   type ValidatorNode,
 } from '../../api/index.ts';
-import { type Client, defineKind, Forbidden, type Kind, type KubeObject, NotFound } from '../../kube/index.ts';
+import { type Client, defineKind, Forbidden, type Kind, type KubeObject, NotFound } from '../../lib/kube/index.ts';
 
 /** The custom resources of one namespace. */
 export interface Listed {

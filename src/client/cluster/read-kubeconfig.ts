@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { LineCounter, parseAllDocuments } from 'yaml';
 import type { z } from 'zod';
-import { decodeText } from '../../base/index.ts';
+import { decodeText } from '../../lib/base/index.ts';
 import { type CommandError, failed, fileReason, usageError } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import {

@@ -1,7 +1,7 @@
 /** Turns a context of a kubeconfig into what requests and WebSockets need: address, proxy, TLS options and credentials. */
 import type { RequestOptions } from 'node:https';
 import type { KubeConfig } from '@kubernetes/client-node';
-import type { ClusterConfig } from '../../kube/index.ts';
+import type { ClusterConfig } from '../../lib/kube/index.ts';
 import { chooseProxy } from './choose-proxy.ts';
 import { ExecPlugin, type PluginCredential, type PluginIo } from './exec-plugin.ts';
 import { type Context, invalidField } from './read-kubeconfig.ts';
@@ -90,7 +90,7 @@ async function clusterInfo({ cluster }: Context): Promise<object> {
 async function forWebSockets(resolved: ResolvedConfig): Promise<KubeConfig> {
   const [{ KubeConfig }, { connectorTo }] = await Promise.all([
     import('@kubernetes/client-node'),
-    import('../../kube/index.ts'),
+    import('../../lib/kube/index.ts'),
   ]);
   const { server, proxyUrl } = resolved.getCurrentCluster();
   const config = new KubeConfig();

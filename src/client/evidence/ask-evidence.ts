@@ -1,7 +1,7 @@
 /** Collects evidence from the validators of a namespace. Double votes are verified here, so one honest validator is enough. */
 import { z } from 'zod';
 import { ACCUSATION_REASONS } from '../../audit/index.ts';
-import { unlessMalformed } from '../../codec/index.ts';
+import { unlessMalformed } from '../../lib/codec/index.ts';
 import { count, peerIdText, stakeKeyText, uidText, wireNameText } from '../../membership/index.ts';
 import { type Evidence, evidenceId, readEvidence } from '../../trust/index.ts';
 import { withSource } from '../errors.ts';

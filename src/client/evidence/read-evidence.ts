@@ -7,8 +7,8 @@ import {
   isSignedByAccused,
   MAX_ACCUSATION_BYTES,
 } from '../../audit/index.ts';
-import { decodeText, isRecord } from '../../base/index.ts';
-import { MalformedError } from '../../codec/index.ts';
+import { decodeText, isRecord } from '../../lib/base/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import { decodeEvidence, type Evidence, readEvidence, showEvidence } from '../../trust/index.ts';
 import { failed, fileReason, reasonOf, usageError } from '../errors.ts';
 import { namedFile } from '../folders.ts';

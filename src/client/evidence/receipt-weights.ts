@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { z } from 'zod';
 import { assemble, decodeManifest, type Manifest, manifestCid } from '../../chunks/index.ts';
-import type { NamedTensor } from '../../codec/index.ts';
+import type { NamedTensor } from '../../lib/codec/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { failed, fileReason, usageError } from '../errors.ts';
 import { cacheFolder } from '../folders.ts';

@@ -12,9 +12,9 @@ import {
   tokenizationOf,
   verifyReceipt,
 } from '../../audit/index.ts';
-import { silent, systemClock, TOKENIZATION } from '../../base/index.ts';
 import { BadInputError, ModelError } from '../../data/index.ts';
 import { BaseUnusableError } from '../../inference/index.ts';
+import { silent, systemClock, TOKENIZATION } from '../../lib/base/index.ts';
 import { Repeater } from '../../serving/index.ts';
 import { withConnection } from '../cluster/connection.ts';
 import type { ClusterOptions } from '../cluster/find-kubeconfig.ts';

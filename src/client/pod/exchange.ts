@@ -1,8 +1,8 @@
 /** HTTP requests to a validator, through the API server's pod proxy. See `forward-fallback.ts` for where that fails. */
 import type { z } from 'zod';
 import { PORTS } from '../../api/index.ts';
-import { isRecord } from '../../base/index.ts';
-import type { Transport, TransportResponse } from '../../kube/index.ts';
+import { isRecord } from '../../lib/base/index.ts';
+import type { Transport, TransportResponse } from '../../lib/kube/index.ts';
 import { reasonOf } from '../errors.ts';
 
 const DEFAULT_TIMEOUT_MS = 15_000;

@@ -7,8 +7,8 @@
 import { Readable } from 'node:stream';
 import { Agent } from 'undici';
 import { PORTS } from '../../api/index.ts';
-import { type Clock, isRecord } from '../../base/index.ts';
-import type { Transport, TransportRequest, TransportResponse } from '../../kube/index.ts';
+import { type Clock, isRecord } from '../../lib/base/index.ts';
+import type { Transport, TransportRequest, TransportResponse } from '../../lib/kube/index.ts';
 import { reasonOf } from '../errors.ts';
 import { MAX_JSON_BYTES, parseJson, readBytes, refusalOf, unproxied } from './exchange.ts';
 import type { Tunnels } from './tunnels.ts';

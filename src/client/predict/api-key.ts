@@ -2,8 +2,8 @@
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { Model } from '../../api/index.ts';
-import { decodeText } from '../../base/index.ts';
-import { Forbidden, Secret } from '../../kube/index.ts';
+import { decodeText } from '../../lib/base/index.ts';
+import { Forbidden, Secret } from '../../lib/kube/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { failed, fileReason, usageError } from '../errors.ts';
 import type { ClientIo } from '../io.ts';

@@ -1,6 +1,5 @@
 /** The file that `murmur predict` or `murmur embed` reads. */
 import { open, readFile, stat } from 'node:fs/promises';
-import { decodeText, isRecord } from '../../base/index.ts';
 import {
   type Cell,
   type DataBytes,
@@ -12,6 +11,7 @@ import {
   unlabelledRecords,
   valuesIn,
 } from '../../data/index.ts';
+import { decodeText, isRecord } from '../../lib/base/index.ts';
 import { CommandError, failed, fileReason, usageError } from '../errors.ts';
 import { namedFile } from '../folders.ts';
 import type { InputIo } from '../io.ts';

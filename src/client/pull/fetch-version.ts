@@ -2,7 +2,7 @@
 import type { CID } from 'multiformats/cid';
 import { PORTS, shortCid } from '../../api/index.ts';
 import { chunkLength, decodeManifest, MAX_MANIFEST_BYTES, type Manifest, parseBlockCid } from '../../chunks/index.ts';
-import { MalformedError } from '../../codec/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import { type Charter, type CharterModel, isVersionName } from '../../membership/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { CommandError, failed, reasonOf, usageError } from '../errors.ts';

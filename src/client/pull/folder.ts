@@ -5,8 +5,8 @@
 import { type FileHandle, mkdir, open, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { chunkLength, type Manifest, matches } from '../../chunks/index.ts';
-import { errorCode, realDisk, syncFolder } from '../../disk/index.ts';
 import { weightFilesOf } from '../../learning/index.ts';
+import { errorCode, realDisk, syncFolder } from '../../lib/disk/index.ts';
 
 /** A file that is added when all chunks are there. */
 export interface PulledFile {

@@ -1,6 +1,6 @@
 /** Reads the charter of a network and checks the authority's signature. */
 import { AUTHORITY_RECORD, CHARTER_FILE, charterName, RECORD_FIELDS } from '../../api/index.ts';
-import { type Client, ConfigMap, Pod } from '../../kube/index.ts';
+import { type Client, ConfigMap, Pod } from '../../lib/kube/index.ts';
 import {
   type Charter,
   decodeSignedCharter,

@@ -1,8 +1,8 @@
 /** Gets the blocks of a job's result from the endpoints of a network. */
 import type { CID } from 'multiformats/cid';
 import { decodeBlockReply, encodeResultRequest, MAX_BLOCK_REPLY_BYTES, RESULT_PROTOCOL } from '../../chunks/index.ts';
-import { MalformedError } from '../../codec/index.ts';
 import { shown } from '../../joint/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import { type BuyerNode, RequestError } from '../../overlay/index.ts';
 import { decodeCertificate, MAX_CERTIFICATE_BYTES } from '../../trust/index.ts';
 import { reasonOf } from '../errors.ts';

@@ -1,7 +1,7 @@
 /** Searches the models of one network by asking one of its validators. */
 import { z } from 'zod';
 import { type Metrics, shortCid } from '../../api/index.ts';
-import { defined } from '../../base/index.ts';
+import { defined } from '../../lib/base/index.ts';
 import { withSource } from '../errors.ts';
 import { fetchJson, type Pod } from '../pod/exchange.ts';
 import { count, printableText } from '../pod/shapes.ts';

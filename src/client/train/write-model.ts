@@ -1,7 +1,7 @@
 /** Writes the Model that names an upload, in a way that can be undone. */
 import type { Model } from '../../api/index.ts';
-import { deepEqual, isRecord } from '../../base/index.ts';
-import { AlreadyExists, type Client, Conflict, type Existing, type KubeObject, keyOf } from '../../kube/index.ts';
+import { deepEqual, isRecord } from '../../lib/base/index.ts';
+import { AlreadyExists, type Client, Conflict, type Existing, type KubeObject, keyOf } from '../../lib/kube/index.ts';
 import { listedKinds } from '../cluster/list.ts';
 import { usageError } from '../errors.ts';
 

@@ -12,10 +12,10 @@ import {
   ownFileOf,
   type TrainingSpec,
 } from '../../api/index.ts';
-import { deepEqual, defined } from '../../base/index.ts';
 import { DataError, type LoadedFile, loadLocalData } from '../../data/index.ts';
-import { errorCode } from '../../disk/index.ts';
-import { type Client, Conflict, keyOf } from '../../kube/index.ts';
+import { deepEqual, defined } from '../../lib/base/index.ts';
+import { errorCode } from '../../lib/disk/index.ts';
+import { type Client, Conflict, keyOf } from '../../lib/kube/index.ts';
 import { listedKinds } from '../cluster/list.ts';
 import { failed, fileReason, reasonOf, usageError } from '../errors.ts';
 import { cacheFolder } from '../folders.ts';

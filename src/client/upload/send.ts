@@ -1,6 +1,6 @@
 /** Sends an upload to a network, through a port forward to one of its validators. The others fetch it from that one. */
 import { isServer, PORTS } from '../../api/index.ts';
-import { backoffMs } from '../../base/index.ts';
+import { backoffMs } from '../../lib/base/index.ts';
 import { runningIn } from '../cluster/choose.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { listedKinds } from '../cluster/list.ts';

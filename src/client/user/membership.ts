@@ -1,6 +1,6 @@
 /** Memberships of users: ConfigMaps that the operator reads and adds to the charter. */
 import { USER_ENTRY_FIELDS, userEntryLabels, userEntryName } from '../../api/index.ts';
-import { type Client, ConfigMap, NotFound } from '../../kube/index.ts';
+import { type Client, ConfigMap, NotFound } from '../../lib/kube/index.ts';
 import { timedOut, usageError } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import { type CharterOptions, readVerifiedCharter, type VerifiedCharter } from '../pull/read-charter.ts';

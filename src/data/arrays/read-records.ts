@@ -1,4 +1,4 @@
-import { elementsOf } from '../../codec/index.ts';
+import { elementsOf } from '../../lib/codec/index.ts';
 import { ColumnRanges } from '../column-ranges.ts';
 import { columnsOf, type Dataset, type ReadContext, TableBuilder } from '../dataset.ts';
 import { DataError } from '../errors.ts';

@@ -1,4 +1,4 @@
-import { elementsOf } from '../../codec/index.ts';
+import { elementsOf } from '../../lib/codec/index.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { ByteReader, ByteSource } from '../files/byte-source.ts';

@@ -1,5 +1,5 @@
 /** Reads the data of language models from a file, a folder or an archive: texts, chats, and prompts with completions. */
-import { isRecord } from '../../base/index.ts';
+import { isRecord } from '../../lib/base/index.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { forTraining, mayBeData } from '../files/archived-table.ts';

@@ -1,5 +1,5 @@
 /** The forms in which fine-tuning files write a row: those of OpenAI, TRL, ShareGPT, Gemini, Alpaca and their relatives. Pure. */
-import { deepEqual, isRecord } from '../../base/index.ts';
+import { deepEqual, isRecord } from '../../lib/base/index.ts';
 import { DataError } from '../errors.ts';
 import { folded, listed } from '../names.ts';
 import { shownName } from '../typed/typed-table.ts';

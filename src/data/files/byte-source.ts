@@ -1,7 +1,7 @@
 import { readSync } from 'node:fs';
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { errorMessage } from '../../base/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import { DataError } from '../errors.ts';
 import { type DataLimits, sizeText, unpackedLimit } from './limits.ts';
 import type { OnDataProgress } from './progress.ts';

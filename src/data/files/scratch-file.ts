@@ -1,7 +1,7 @@
 import { closeSync, openSync, unlinkSync, writeSync } from 'node:fs';
 import path from 'node:path';
-import { errorMessage } from '../../base/index.ts';
-import { isVolumeFull } from '../../disk/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
+import { isVolumeFull } from '../../lib/disk/index.ts';
 import { DataError } from '../errors.ts';
 import { readFully } from './byte-source.ts';
 

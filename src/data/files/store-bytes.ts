@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { type FileHandle, open, unlink } from 'node:fs/promises';
 import path from 'node:path';
-import { isVolumeFull } from '../../disk/index.ts';
+import { isVolumeFull } from '../../lib/disk/index.ts';
 import { DataError } from '../errors.ts';
 import { sizeText } from './limits.ts';
 

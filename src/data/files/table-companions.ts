@@ -1,5 +1,5 @@
 /** Finds the files in an archive that belong to a table whose labels and names are in separate files, as in UCI's human activity data. Pure. */
-import { defined } from '../../base/index.ts';
+import { defined } from '../../lib/base/index.ts';
 
 /** Paths of the files that together are one table. */
 export interface SplitTable {

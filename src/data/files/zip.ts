@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import yauzl, { type Entry, type ZipFile } from 'yauzl';
-import { errorMessage } from '../../base/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import { DataError } from '../errors.ts';
 import { linkedPath } from './archive-links.ts';
 import { type ByteSource, readAll, storedSize, unpackedTooLarge } from './byte-source.ts';

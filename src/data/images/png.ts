@@ -1,6 +1,6 @@
 import { inflateSync } from 'node:zlib';
 import { PNG } from 'pngjs';
-import { errorMessage } from '../../base/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import { DataError } from '../errors.ts';
 import type { ImageHeader, Picture } from './picture.ts';
 

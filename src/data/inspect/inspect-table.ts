@@ -1,5 +1,5 @@
 /** Guesses the task of a table from a sample, and reads that sample as validators will read all rows. */
-import { defined } from '../../base/index.ts';
+import { defined } from '../../lib/base/index.ts';
 import { suggestArchitecture } from '../bins/suggest-bins.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';

@@ -1,6 +1,6 @@
 /** Takes a sample of a table in one pass, with memory that does not depend on its length. */
 import { setImmediate } from 'node:timers/promises';
-import { seeded } from '../../base/index.ts';
+import { seeded } from '../../lib/base/index.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { CellTable } from '../text/cell-table.ts';

@@ -1,5 +1,5 @@
 /** Reads JSON Lines, or a JSON array of records, as a table. */
-import { isRecord } from '../../base/index.ts';
+import { isRecord } from '../../lib/base/index.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { ByteSource } from '../files/byte-source.ts';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readdir, realpath, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { errorCode } from '../../disk/index.ts';
+import { errorCode } from '../../lib/disk/index.ts';
 
 /**
  * A fingerprint of a validator's own files that does not need their content: real paths, sizes and modification times, also of each

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { mkdir, mkdtemp, open, readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { errorCode, isVolumeFull } from '../../disk/index.ts';
+import { errorCode, isVolumeFull } from '../../lib/disk/index.ts';
 import { scratchFull } from '../files/store-bytes.ts';
 import type { Opened, OpenOptions, RemoteFile } from './source.ts';
 

@@ -1,6 +1,6 @@
 import { open, realpath, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { errorMessage } from '../../base/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import { DataError } from '../errors.ts';
 import { folderDigest, sampledDigest } from '../files/data-digest.ts';
 import { storeBytes, tooLarge } from '../files/store-bytes.ts';

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import path from 'node:path';
-import { errorMessage } from '../../base/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import { DataError } from '../errors.ts';
 import { storeBytes, tooLarge } from '../files/store-bytes.ts';
 import { copyFolder } from './copy-folder.ts';

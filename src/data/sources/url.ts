@@ -1,4 +1,4 @@
-import { errorMessage } from '../../base/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import { DataError } from '../errors.ts';
 import { diskSource, memorySource, unpacked } from '../files/byte-source.ts';
 import type { DataBytes } from '../files/data-file.ts';

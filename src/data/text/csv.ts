@@ -1,5 +1,5 @@
-import { defined } from '../../base/index.ts';
-import { elementsOf } from '../../codec/index.ts';
+import { defined } from '../../lib/base/index.ts';
+import { elementsOf } from '../../lib/codec/index.ts';
 import { columnsOf, type Dataset, type ReadContext, TableBuilder } from '../dataset.ts';
 import { DataError, NoRowsError } from '../errors.ts';
 import { featuresIn } from '../features.ts';

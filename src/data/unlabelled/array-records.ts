@@ -1,6 +1,6 @@
 /** Converts the records of NumPy and IDX arrays to instances. */
 
-import { elementsOf } from '../../codec/index.ts';
+import { elementsOf } from '../../lib/codec/index.ts';
 import type { OpenArray } from '../arrays/read-records.ts';
 import { eachRow } from '../arrays/record-array.ts';
 import type { ReadContext } from '../dataset.ts';

@@ -1,6 +1,6 @@
 /** Reads the XML files in a workbook as streams. A whole sheet can be larger than the heap. */
 import { decode, Parser } from 'saxen';
-import { errorMessage } from '../../base/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { ByteSource } from '../files/byte-source.ts';

@@ -1,7 +1,7 @@
 import { fieldAt, type Grant } from '../../api/index.ts';
-import { toError } from '../../base/index.ts';
 import { DataError } from '../../data/index.ts';
-import { errorCode } from '../../disk/index.ts';
+import { toError } from '../../lib/base/index.ts';
+import { errorCode } from '../../lib/disk/index.ts';
 
 const PERMISSIONS = { list: 's3:ListBucket', read: 's3:GetObject', write: 's3:PutObject' } as const;
 export type Action = keyof typeof PERMISSIONS;

@@ -1,4 +1,4 @@
-import { deepEqual, isRecord } from '../../base/index.ts';
+import { deepEqual, isRecord } from '../../lib/base/index.ts';
 import type { Clock } from '../dependencies.ts';
 import { asRecord, type Fields, type KubeObject, recordsIn, refOf, timeText } from '../json.ts';
 import type { Change, Objects } from '../objects.ts';

@@ -1,4 +1,4 @@
-import { isRecord } from '../../base/index.ts';
+import { isRecord } from '../../lib/base/index.ts';
 import { recordsIn } from '../json.ts';
 
 const OPERATORS: Readonly<Record<string, (key: string, values: string) => string>> = {

@@ -1,4 +1,4 @@
-import { deepEqual } from '../../base/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import type { ApplyResult, FieldManager } from '../field-functions.ts';
 import type { KubeObject } from '../json.ts';
 import type { Schema } from '../resource.ts';

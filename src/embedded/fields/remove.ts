@@ -1,4 +1,4 @@
-import { isRecord } from '../../base/index.ts';
+import { isRecord } from '../../lib/base/index.ts';
 import type { Schema } from '../resource.ts';
 import { stepOf } from './list-items.ts';
 import { below, type FieldSet, has, isEmpty } from './owners/field-set.ts';

@@ -1,6 +1,6 @@
 /** Defaults, validation and columns of Secrets and ConfigMaps. */
 
-import { deepEqual } from '../../base/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import type { Cause } from '../cause.ts';
 import { forbiddenChange, invalidValue, required, tooLong } from '../fields/schema/causes.ts';
 import type { KubeObject } from '../json.ts';

@@ -1,4 +1,4 @@
-import { deepEqual } from '../../base/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import type { Cause } from '../cause.ts';
 import { duplicate, forbiddenChange, invalidValue, required, unsupported } from '../fields/schema/causes.ts';
 import type { Fields, KubeObject } from '../json.ts';

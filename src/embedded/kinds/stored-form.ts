@@ -1,4 +1,4 @@
-import { canonicalQuantity, isRecord } from '../../base/index.ts';
+import { canonicalQuantity, isRecord } from '../../lib/base/index.ts';
 import type { Fields } from '../json.ts';
 import type { Schema } from '../resource.ts';
 

@@ -1,4 +1,4 @@
-import { compareQuantities, deepEqual } from '../../base/index.ts';
+import { compareQuantities, deepEqual } from '../../lib/base/index.ts';
 import type { Cause } from '../cause.ts';
 import { forbiddenChange, required, unsupported } from '../fields/schema/causes.ts';
 import type { KubeObject } from '../json.ts';

@@ -1,5 +1,5 @@
 /** Checks whether a pod fits on the node, with the messages of the Kubernetes scheduler. */
-import { parseQuantity } from '../../base/index.ts';
+import { parseQuantity } from '../../lib/base/index.ts';
 import type { KubeObject } from '../json.ts';
 import { isSidecar, type NodeSelectorTerm, type Pod, type ResourceList } from '../pod.ts';
 

@@ -5,7 +5,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pause } from '../../base/index.ts';
+import { pause } from '../../lib/base/index.ts';
 import type { Clock } from '../dependencies.ts';
 import { type Command, type OnOutput, type RunningProcess, startProcess } from './pod/process.ts';
 import { killGroup, startTimeOf } from './system-process.ts';

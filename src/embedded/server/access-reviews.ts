@@ -1,6 +1,6 @@
 /** Answers access and identity reviews, such as those of `kubectl auth can-i`. They are not stored. */
 
-import { isRecord } from '../../base/index.ts';
+import { isRecord } from '../../lib/base/index.ts';
 import type { Fields } from '../json.ts';
 import { apiVersionOf, type Resource } from '../resource.ts';
 import type { User } from './credentials.ts';

@@ -2,7 +2,7 @@
 
 import type { Readable } from 'node:stream';
 import { parseDocument } from 'yaml';
-import { errorMessage } from '../../base/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import { badRequest, StatusError } from '../status-error.ts';
 
 /** The limit of the Kubernetes API server. */

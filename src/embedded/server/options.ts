@@ -1,6 +1,6 @@
 /** Parses options from the query and body of requests. */
 
-import { defined, isRecord } from '../../base/index.ts';
+import { defined, isRecord } from '../../lib/base/index.ts';
 import { asRecord } from '../json.ts';
 import type { DeleteOptions, ListOptions, Selection, WatchOptions, WriteOptions } from '../objects.ts';
 import { badRequest } from '../status-error.ts';

@@ -1,6 +1,6 @@
 /** Formats responses as the client asks: whole objects, a table for `kubectl get`, or metadata only. */
 
-import { defined } from '../../base/index.ts';
+import { defined } from '../../lib/base/index.ts';
 import type { Fields, KubeObject } from '../json.ts';
 import type { Page } from '../objects.ts';
 import { apiVersionOf, type Resource } from '../resource.ts';

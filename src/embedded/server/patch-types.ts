@@ -1,5 +1,5 @@
 /** Parses patches by content type. */
-import { isRecord } from '../../base/index.ts';
+import { isRecord } from '../../lib/base/index.ts';
 import type { Patch } from '../objects.ts';
 import type { Resource } from '../resource.ts';
 import { badRequest } from '../status-error.ts';

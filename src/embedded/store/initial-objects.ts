@@ -1,4 +1,4 @@
-import { deepEqual } from '../../base/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import { applyDefaults } from '../fields/index.ts';
 import type { KubeObject } from '../json.ts';
 import type { StoreContext } from './context.ts';

@@ -1,4 +1,4 @@
-import { deepEqual } from '../../base/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import type { Change, Objects } from '../objects.ts';
 import type { Resource, Resources } from '../resource.ts';

@@ -1,6 +1,6 @@
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errorMessage } from '../../base/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import type { Log } from '../dependencies.ts';
 import { type KubeObject, parseRecord } from '../json.ts';
 import { lockFolder } from './folder-lock.ts';

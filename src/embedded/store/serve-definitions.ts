@@ -1,4 +1,4 @@
-import { deepEqual } from '../../base/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import { asRecord, type Fields, type KubeObject, recordsIn, timeText, withoutFinalizer } from '../json.ts';
 import type { Resource } from '../resource.ts';
 import type { StoreContext } from './context.ts';

@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module';
-import { uninterrupted } from '../../threads/index.ts';
+import { uninterrupted } from '../../lib/threads/index.ts';
 
 export interface NativeTensor {
   readonly type: 'float32' | 'int32' | 'uint8';

@@ -1,5 +1,5 @@
 import { availableParallelism } from 'node:os';
-import { uninterrupted } from '../../threads/index.ts';
+import { uninterrupted } from '../../lib/threads/index.ts';
 import type { Executor, Graph, Session } from '../graph.ts';
 import { encodeOnnx } from '../onnx-protobuf.ts';
 import { hostTensor, loadAddon, type NativeSession, type NativeTensor } from './addon.ts';

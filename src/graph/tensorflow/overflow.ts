@@ -1,5 +1,5 @@
 import type * as Core from '@tensorflow/tfjs-core';
-import { allFinite } from '../../codec/index.ts';
+import { allFinite } from '../../lib/codec/index.ts';
 import type { Operators } from './operators.ts';
 import type { WasmKernels } from './wasm-kernels.ts';
 

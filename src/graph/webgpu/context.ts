@@ -1,5 +1,5 @@
-import { errorMessage } from '../../base/index.ts';
-import { atThreadEnd, uninterrupted } from '../../threads/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
+import { atThreadEnd, uninterrupted } from '../../lib/threads/index.ts';
 import type { DeviceTensor } from '../graph.ts';
 import { ExecutorLimitError, type Tensor } from '../graph.ts';
 import { encodeOnnx, type OnnxModel, type OnnxValue } from '../onnx-protobuf.ts';

@@ -1,5 +1,5 @@
-import { errorMessage } from '../../base/index.ts';
-import { uninterrupted } from '../../threads/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
+import { uninterrupted } from '../../lib/threads/index.ts';
 import type { DeviceTensor, Executor, Graph, LoadOptions, Session } from '../graph.ts';
 import { loadAddon } from '../onnxruntime/addon.ts';
 import { weightBytes as bytesOnCpu, onnxModelOf } from '../onnxruntime/onnx-model.ts';

@@ -1,7 +1,7 @@
 import { hash, randomUUID } from 'node:crypto';
 import { REASONS } from '../../api/index.ts';
-import { type Clock, errorMessage } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
+import { type Clock, errorMessage } from '../../lib/base/index.ts';
 import { BaseUnusableError, OverloadedError } from '../errors.ts';
 import type { Passes, PretrainedCache } from '../pretrained/cache.ts';
 import type { BaseUse, Engine, PretrainedPredictor, Sampled, TrainedWeights } from '../types.ts';

@@ -1,5 +1,5 @@
-import { systemClock } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
+import { systemClock } from '../../lib/base/index.ts';
 import type { Constraint, DecoderModel } from '../../pretrained/index.ts';
 import type { CompletionRequest } from '../types.ts';
 import type { AnswerSpec } from './ebnf/answer.ts';

@@ -1,5 +1,5 @@
-import { type Clock, untilAborted } from '../../base/index.ts';
-import type { WorkerHandle } from '../../threads/index.ts';
+import { type Clock, untilAborted } from '../../lib/base/index.ts';
+import type { WorkerHandle } from '../../lib/threads/index.ts';
 import { OverloadedError } from '../errors.ts';
 import { GrammarThread } from './grammar-thread.ts';
 import type { Vocabulary } from './protocol.ts';

@@ -1,7 +1,7 @@
-import type { Clock } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
+import type { Clock } from '../../lib/base/index.ts';
+import { startWorker, Thread, type WorkerHandle } from '../../lib/threads/index.ts';
 import type { Constraint } from '../../pretrained/index.ts';
-import { startWorker, Thread, type WorkerHandle } from '../../threads/index.ts';
 import type { Command, Vocabulary } from './protocol.ts';
 
 /** For compiling a grammar, and for one mask. */

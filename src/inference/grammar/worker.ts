@@ -3,8 +3,8 @@
 import { createRequire } from 'node:module';
 import { workerData } from 'node:worker_threads';
 import type * as XGrammar from '@mlc-ai/web-xgrammar';
-import { oneAtATime } from '../../base/index.ts';
-import { serve } from '../../threads/index.ts';
+import { oneAtATime } from '../../lib/base/index.ts';
+import { serve } from '../../lib/threads/index.ts';
 import { grammarOf } from './ebnf/answer.ts';
 import type { Command, Vocabulary } from './protocol.ts';
 

@@ -1,7 +1,7 @@
-import { deepEqual } from '../../base/index.ts';
 import { type Backend, InferenceModel, insideWasm } from '../../learning/compute.ts';
 import type { ModelDescription } from '../../learning/index.ts';
-import { toWire } from '../../threads/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
+import { toWire } from '../../lib/threads/index.ts';
 import type { InferenceRequest, InferenceResult, Weights } from './protocol.ts';
 
 /** Unloaded models are kept for the next version with the same layers, since building them takes much longer than writing weights. */

@@ -1,6 +1,6 @@
-import type { Clock } from '../../base/index.ts';
 import { fromWire, memoryOf } from '../../learning/index.ts';
-import { batched, startWorker, Thread, type WorkerHandle } from '../../threads/index.ts';
+import type { Clock } from '../../lib/base/index.ts';
+import { batched, startWorker, Thread, type WorkerHandle } from '../../lib/threads/index.ts';
 import { InferenceUnavailableError } from '../errors.ts';
 import type { InferenceRequest, InferenceResult, InferenceWorkerOptions } from './protocol.ts';
 

@@ -1,8 +1,8 @@
-import type { Clock, Log } from '../../base/index.ts';
 import { BadInputError, featuresOf, type Instance, overflowMessage } from '../../data/index.ts';
 import type { BackendName, ModelDescription } from '../../learning/index.ts';
 import { vocabularyOf } from '../../learning/index.ts';
-import type { WorkerHandle } from '../../threads/index.ts';
+import type { Clock, Log } from '../../lib/base/index.ts';
+import type { WorkerHandle } from '../../lib/threads/index.ts';
 import { InferenceUnavailableError } from '../errors.ts';
 import { InferenceThread, startInferenceWorker } from './inference-thread.ts';
 import type { InferenceWorkerOptions, Weights } from './protocol.ts';

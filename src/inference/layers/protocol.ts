@@ -1,5 +1,5 @@
 import type { BackendName, ModelDescription, NamedTensor } from '../../learning/index.ts';
-import type { WireError } from '../../threads/index.ts';
+import type { WireError } from '../../lib/threads/index.ts';
 
 /** `workerData` of the inference worker. */
 export interface InferenceWorkerOptions {

@@ -2,7 +2,7 @@
 
 import { workerData } from 'node:worker_threads';
 import { collectGarbage, loadBackend } from '../../learning/compute.ts';
-import { serve } from '../../threads/index.ts';
+import { serve } from '../../lib/threads/index.ts';
 import { InferenceEngine } from './inference-engine.ts';
 import type { InferenceRequest, InferenceWorkerOptions } from './protocol.ts';
 

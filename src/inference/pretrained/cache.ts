@@ -1,7 +1,7 @@
 import { totalmem } from 'node:os';
 import { headOf } from '../../learning/index.ts';
+import type { WorkerHandle } from '../../lib/threads/index.ts';
 import type { KeptSequence } from '../../pipeline/index.ts';
-import type { WorkerHandle } from '../../threads/index.ts';
 import { InferenceUnavailableError, OverloadedError } from '../errors.ts';
 import { PrefixCache } from '../scheduler/prefix-cache.ts';
 import type {

@@ -1,8 +1,8 @@
-import { type Elementary, mathOf } from '../../base/index.ts';
 import { headOf } from '../../learning/compute.ts';
 import type { NamedTensor } from '../../learning/index.ts';
+import { type Elementary, mathOf } from '../../lib/base/index.ts';
+import { toWire } from '../../lib/threads/index.ts';
 import { type EncoderModel, isAdapterTensor } from '../../pretrained/index.ts';
-import { toWire } from '../../threads/index.ts';
 import { Constraints } from '../grammar/constraints.ts';
 import { type LocalRunnerOptions, localRunner } from '../runners/local-runner.ts';
 import { pipelineRunner } from '../runners/pipeline-runner.ts';

@@ -1,5 +1,5 @@
 import type { BackendName, LearnerLog } from '../../learning/index.ts';
-import type { WireError } from '../../threads/index.ts';
+import type { WireError } from '../../lib/threads/index.ts';
 import type {
   BaseInfo,
   BaseUse,

@@ -1,6 +1,6 @@
-import type { Clock, Log } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
-import { startWorker, Thread, type WireError, type WorkerHandle } from '../../threads/index.ts';
+import type { Clock, Log } from '../../lib/base/index.ts';
+import { startWorker, Thread, type WireError, type WorkerHandle } from '../../lib/threads/index.ts';
 import { BaseUnusableError, InferenceUnavailableError, OverloadedError } from '../errors.ts';
 import type { Pass, PassResult, QueueState, Work } from '../types.ts';
 import type { Command, Notice, PretrainedWorkerOptions, Result } from './protocol.ts';

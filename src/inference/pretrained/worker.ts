@@ -3,7 +3,7 @@
 import { freemem } from 'node:os';
 import { workerData } from 'node:worker_threads';
 import type { LearnerLog } from '../../learning/index.ts';
-import { notify, serve, usedBytes } from '../../threads/index.ts';
+import { notify, serve, usedBytes } from '../../lib/threads/index.ts';
 import { inferenceExecutors } from './executors.ts';
 import { PretrainedJobs } from './jobs.ts';
 import type { Command, Notice, PretrainedWorkerOptions } from './protocol.ts';

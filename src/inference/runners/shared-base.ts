@@ -1,6 +1,6 @@
 /** Adapters for the same modules run on one loaded decoder. It takes any rank, and their scale is multiplied into their weights. */
 import type { Lora } from '../../api/index.ts';
-import type { NamedTensor } from '../../codec/index.ts';
+import type { NamedTensor } from '../../lib/codec/index.ts';
 import type { BaseUse } from '../types.ts';
 
 type Adapter = readonly NamedTensor[];

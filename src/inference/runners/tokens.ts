@@ -1,5 +1,5 @@
-import { deepEqual, TOKENIZATION, type Tokenization } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
+import { deepEqual, TOKENIZATION, type Tokenization } from '../../lib/base/index.ts';
 import {
   type ChatMessage,
   type DecoderModel,

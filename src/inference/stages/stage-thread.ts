@@ -1,6 +1,6 @@
-import type { Clock, Log } from '../../base/index.ts';
+import type { Clock, Log } from '../../lib/base/index.ts';
+import { startWorker, Thread, type WireError } from '../../lib/threads/index.ts';
 import { isOfTraining, MAX_TRAINING_CALL_MS, StageError } from '../../pipeline/index.ts';
-import { startWorker, Thread, type WireError } from '../../threads/index.ts';
 import { BaseUnusableError } from '../errors.ts';
 import type { StageAnswer, StageCommand, StageNotice, StageWorkerOptions } from './protocol.ts';
 

@@ -1,9 +1,9 @@
 /** The worker for the stages of pipelines: runs a StageEngine. stage-thread.ts starts it; nothing imports it. */
 
 import { workerData } from 'node:worker_threads';
-import { oneAtATime } from '../../base/index.ts';
 import type { LearnerLog } from '../../learning/index.ts';
-import { notify, serve } from '../../threads/index.ts';
+import { oneAtATime } from '../../lib/base/index.ts';
+import { notify, serve } from '../../lib/threads/index.ts';
 import { inferenceExecutors } from '../pretrained/executors.ts';
 import type { StageCommand, StageNotice, StageWorkerOptions } from './protocol.ts';
 import { StageEngine } from './stage-engine.ts';

@@ -2,8 +2,8 @@ import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { z } from 'zod';
 import { VLLM_FILES } from '../../api/index.ts';
-import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile, streamFile } from '../../disk/index.ts';
 import type { BaseModel } from '../../learning/index.ts';
+import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile, streamFile } from '../../lib/disk/index.ts';
 import { Launch, Supervised } from './launch.ts';
 
 type Content = AsyncIterable<Uint8Array> | readonly Uint8Array[];

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import { backoffMs, type Clock, errorMessage, type Log } from '../../base/index.ts';
-import type { Disk } from '../../disk/index.ts';
+import { backoffMs, type Clock, errorMessage, type Log } from '../../lib/base/index.ts';
+import type { Disk } from '../../lib/disk/index.ts';
 import type { BaseUse, QueueState, TrainedWeights } from '../types.ts';
 import { Adapters } from './adapters.ts';
 import { VllmClient } from './client.ts';

@@ -1,5 +1,5 @@
 import type { Claim } from '../../audit/index.ts';
-import { allFinite } from '../../codec/index.ts';
+import { allFinite } from '../../lib/codec/index.ts';
 import { encodeFrame, MAX_AGE } from '../exchange/frame.ts';
 import { packingOf } from '../exchange/strategies.ts';
 import { rangeOf } from '../exchange/strategy.ts';

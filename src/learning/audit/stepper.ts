@@ -1,4 +1,4 @@
-import { seeded } from '../../base/index.ts';
+import { seeded } from '../../lib/base/index.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
 import type { AuditedRows, Draw } from './audited-rows.ts';
 import { fastDigest, free, type Start } from './start-state.ts';

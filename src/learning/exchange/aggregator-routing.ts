@@ -1,5 +1,5 @@
 import type { Learning } from '../../api/index.ts';
-import { seedOf } from '../../base/index.ts';
+import { seedOf } from '../../lib/base/index.ts';
 import type { Dispatch, Routing, RoutingOptions, View } from './routing.ts';
 import type { Relation } from './strategy.ts';
 

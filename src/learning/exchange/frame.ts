@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { allFinite, decodeChecked, encode, MalformedError } from '../../codec/index.ts';
+import { allFinite, decodeChecked, encode, MalformedError } from '../../lib/codec/index.ts';
 import { describe, type Layout, type Slot, sameTensor } from '../model/weight-layout.ts';
 import { CODECS, type Codec, type Pack, UNPACK, WEIGHT_CODECS } from './compression.ts';
 import { type Part, type Payload, rangeOf } from './strategy.ts';

@@ -1,4 +1,4 @@
-import { type Random, shuffle } from '../../base/index.ts';
+import { type Random, shuffle } from '../../lib/base/index.ts';
 import type { Dispatch } from './routing.ts';
 
 /** The peers of a seat in a joint network, by peer id. */

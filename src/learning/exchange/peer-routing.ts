@@ -1,5 +1,5 @@
 import type { Learning } from '../../api/index.ts';
-import { seeded, seedOf } from '../../base/index.ts';
+import { seeded, seedOf } from '../../lib/base/index.ts';
 import type { Dispatch, Routing, RoutingOptions, View } from './routing.ts';
 
 /** Random draws among all neighbours before the free ones are listed: nearly always the first one is free. */

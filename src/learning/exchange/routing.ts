@@ -1,4 +1,4 @@
-import type { Random } from '../../base/index.ts';
+import type { Random } from '../../lib/base/index.ts';
 import type { Relation, Way } from './strategy.ts';
 
 /** The validators at one moment, by peer id. */

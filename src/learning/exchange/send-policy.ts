@@ -1,4 +1,4 @@
-import type { Random } from '../../base/index.ts';
+import type { Random } from '../../lib/base/index.ts';
 
 /** How often to send. */
 export interface SendPolicy {

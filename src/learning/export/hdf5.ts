@@ -2,7 +2,7 @@
  * Writes groups and float32 arrays as an HDF5 file, following the HDF5 File Format Specification 3.0: superblock version 0, object
  * headers version 1, links stored in the header of their group, and contiguous data. HDF5 1.8 and newer read it.
  */
-import { littleEndian } from '../../codec/index.ts';
+import { littleEndian } from '../../lib/codec/index.ts';
 
 /** An array of float32, or a group with its members by name. */
 export type Hdf5Object =

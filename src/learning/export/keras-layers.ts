@@ -1,7 +1,7 @@
 /** Rewrites the few layers of a graph that Keras 3 does not take as they are. */
 
-import { elementsOf } from '../../codec/index.ts';
 import { ModelError } from '../../data/index.ts';
+import { elementsOf } from '../../lib/codec/index.ts';
 import type { WeightedLayer } from './complete-graph.ts';
 
 /** The hard sigmoid of Keras 2 at x is that of Keras 3 at 1.2 x. */

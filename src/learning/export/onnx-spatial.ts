@@ -1,7 +1,7 @@
 /** Convolutions, pooling and padding in ONNX, whose operators have the channels first. */
 
-import { elementsOf } from '../../codec/index.ts';
 import type { OnnxNode } from '../../graph/index.ts';
+import { elementsOf } from '../../lib/codec/index.ts';
 import type { Shape } from '../model/graph-layer.ts';
 import type { WeightedLayer } from './complete-graph.ts';
 import type { OnnxBuilder } from './onnx-builder.ts';

@@ -1,4 +1,3 @@
-import { fromLittleEndian, littleEndian } from '../../codec/index.ts';
 import {
   type Dataset,
   identitiesOf,
@@ -9,6 +8,7 @@ import {
   type ReadContext,
   TableBuilder,
 } from '../../data/index.ts';
+import { fromLittleEndian, littleEndian } from '../../lib/codec/index.ts';
 import type { Embedder, Part } from './embedder.ts';
 import type { EmbeddingKeeper, EmbeddingPart } from './embedding-keeper.ts';
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { ARITHMETIC } from '../../base/index.ts';
 import { BadInputError, DataError, type RawExamples } from '../../data/index.ts';
+import { ARITHMETIC } from '../../lib/base/index.ts';
 import {
   type Encoder,
   type EncoderModel,

@@ -8,8 +8,8 @@ import {
   hasValidationRows,
   servingPolicyOf,
 } from '../../api/index.ts';
-import { deepEqual } from '../../base/index.ts';
 import { REFERENCE_ROWS } from '../../data/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import type { LearnableModelSpec } from '../spec.ts';
 
 /**

@@ -1,5 +1,5 @@
 /** Converts weights for data whose columns, categories or classes are in another order, or are scaled in another way. Pure. */
-import { deepEqual } from '../../base/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import type { NamedTensor } from '../types.ts';
 import { convertRamps, type EarlierFeature } from './convert-ramps.ts';
 import type { ModelDescription } from './description.ts';

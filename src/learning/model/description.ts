@@ -8,8 +8,8 @@ import {
   unknownFields,
   viewOf,
 } from '../../api/index.ts';
-import { MalformedError } from '../../codec/index.ts';
 import { encodingSchema, tableSchema } from '../../data/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import type { ModelInput } from '../types.ts';
 import type { ModelDescription } from '../version-types.ts';
 

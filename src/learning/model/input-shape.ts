@@ -1,5 +1,5 @@
-import { elementsOf } from '../../codec/index.ts';
 import type { Encoding } from '../../data/index.ts';
+import { elementsOf } from '../../lib/codec/index.ts';
 import type { Objections, Shape } from './graph-layer.ts';
 import { shown } from './layer-json.ts';
 import type { SourceModel } from './topology.ts';

@@ -1,5 +1,5 @@
-import { elementsOf } from '../../codec/index.ts';
 import { ModelError } from '../../data/index.ts';
+import { elementsOf } from '../../lib/codec/index.ts';
 import type { GraphLayer } from './graph-layer.ts';
 
 /** Values that the layers of a job's model may compute for one batch: 128 MiB as float32. */

@@ -1,5 +1,5 @@
-import { elementsOf } from '../../codec/index.ts';
 import { ModelError } from '../../data/index.ts';
+import { elementsOf } from '../../lib/codec/index.ts';
 import { cannotBuild, type GraphLayer, type LayerWeight, type Shape } from './graph-layer.ts';
 import { shown } from './layer-json.ts';
 

@@ -1,7 +1,7 @@
 /** A model.json that `murmur pull` wrote up to release 0.3.0 has no description, and its first layer scales the input. Pure. */
 import { z } from 'zod';
-import { fromLittleEndian } from '../../codec/index.ts';
 import type { InputScaling } from '../../data/index.ts';
+import { fromLittleEndian } from '../../lib/codec/index.ts';
 import type { StartModel } from '../types.ts';
 import { SCALING_LAYER } from './layers-model.ts';
 import { jsonOf } from './start-json.ts';

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type TrainingSpec, viewOf } from '../../api/index.ts';
-import { encode } from '../../codec/index.ts';
+import { encode } from '../../lib/codec/index.ts';
 
 /** The digest of a spec in the manifests of its versions. It covers the parts that define training. */
 export const specSha256Of = (spec: Pick<TrainingSpec, 'task' | 'architecture' | 'data' | 'learning'>): string =>

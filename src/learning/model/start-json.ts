@@ -1,5 +1,5 @@
-import { errorMessage } from '../../base/index.ts';
 import { ModelError } from '../../data/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 
 /** @throws ModelError if the bytes are not JSON */
 export function jsonOf(bytes: Uint8Array): unknown {

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { Architecture } from '../../api/index.ts';
-import { elementsOf } from '../../codec/index.ts';
 import { ModelError } from '../../data/index.ts';
+import { elementsOf } from '../../lib/codec/index.ts';
 import type { NamedTensor, StartModel, TargetScaling } from '../types.ts';
 import { inSnakeCase, type JsonObject } from './layer-json.ts';
 import { jsonOf } from './start-json.ts';

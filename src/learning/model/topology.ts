@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { type Architecture, LAYERS } from '../../api/index.ts';
-import { errorMessage } from '../../base/index.ts';
 import { ModelError } from '../../data/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import { cannotBuild, GRAPH_INPUT } from './graph-layer.ts';
 import { inSnakeCase, isObject, type Json, type JsonObject, shown } from './layer-json.ts';
 

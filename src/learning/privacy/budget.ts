@@ -1,5 +1,5 @@
 import { BUDGET_FIELDS, type Privacy } from '../../api/index.ts';
-import { dropOldest } from '../../base/index.ts';
+import { dropOldest } from '../../lib/base/index.ts';
 import { accountantOf, noiseMultiplierFor } from './accountant.ts';
 
 /** More than the models of a network. */

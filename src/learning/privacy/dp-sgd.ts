@@ -1,6 +1,6 @@
 import type { Privacy } from '../../api/index.ts';
-import type { Random } from '../../base/index.ts';
 import type { Sample } from '../../data/index.ts';
+import type { Random } from '../../lib/base/index.ts';
 import type { ClippingTrainer } from '../runtime/trainer.ts';
 import { budgetOf } from './budget.ts';
 import { fillGaussian, poissonSample, secureRandom } from './noise.ts';

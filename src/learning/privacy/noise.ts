@@ -1,5 +1,5 @@
 import { randomFillSync } from 'node:crypto';
-import type { Random } from '../../base/index.ts';
+import type { Random } from '../../lib/base/index.ts';
 
 /** 32-bit words that are drawn at once. */
 const WORDS = 4096;

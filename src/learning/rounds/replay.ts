@@ -1,5 +1,5 @@
 /** Compares a result with its replay. docs/benchmarks/workers.md has the measurements behind the constants. */
-import { seeded } from '../../base/index.ts';
+import { seeded } from '../../lib/base/index.ts';
 import { type Layout, normOf } from '../model/weight-layout.ts';
 import { isStatistic } from './outer-step.ts';
 import type { Replay } from './types.ts';

@@ -1,6 +1,6 @@
-import type { Random } from '../../base/index.ts';
-import { allFinite } from '../../codec/index.ts';
 import { type Examples, ModelError } from '../../data/index.ts';
+import type { Random } from '../../lib/base/index.ts';
+import { allFinite } from '../../lib/codec/index.ts';
 import type { LocalModel } from '../exchange/strategy.ts';
 import type { Trainee } from '../exchange/trainee.ts';
 import type { Layout } from '../model/weight-layout.ts';

@@ -1,8 +1,8 @@
 /** What a worker needs to build the model of its host without the data. */
 import { z } from 'zod';
 import { ModelSpec, TASK_NAMES } from '../../api/index.ts';
-import { deepEqual, errorMessage } from '../../base/index.ts';
 import { encodingSchema, ModelError } from '../../data/index.ts';
+import { deepEqual, errorMessage } from '../../lib/base/index.ts';
 import { MAX_SETUP_BYTES } from './types.ts';
 
 /** Changes whenever the bytes of a setup, a task or a result get another meaning. */

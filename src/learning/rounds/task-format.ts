@@ -1,6 +1,6 @@
 /** Tasks and results as bytes. Numbers are little-endian, as every supported processor is. */
 import { z } from 'zod';
-import { allFinite, bytesUpTo, decodeChecked, encode, littleEndian, MalformedError } from '../../codec/index.ts';
+import { allFinite, bytesUpTo, decodeChecked, encode, littleEndian, MalformedError } from '../../lib/codec/index.ts';
 import { invalid } from './setup.ts';
 import { MAX_BATCHES_BYTES, type WorkerTask } from './types.ts';
 

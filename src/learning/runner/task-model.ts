@@ -1,7 +1,7 @@
 /** Builds the model of a setup, after checking its size. */
 import { loraSettingsOf } from '../../api/index.ts';
-import { seeded } from '../../base/index.ts';
 import { ModelError } from '../../data/index.ts';
+import { seeded } from '../../lib/base/index.ts';
 import {
   type AdapterNetwork,
   decoderNetwork,

@@ -1,5 +1,5 @@
-import { systemClock, untilAborted } from '../../base/index.ts';
-import { startWorker, Thread } from '../../threads/index.ts';
+import { systemClock, untilAborted } from '../../lib/base/index.ts';
+import { startWorker, Thread } from '../../lib/threads/index.ts';
 import { LearnerStoppedError } from '../errors.ts';
 import type { Replay, WorkerTask } from '../rounds/types.ts';
 import type { BackendName, BaseModel, LearnerLog, TrainingBackend } from '../types.ts';

@@ -1,5 +1,5 @@
 /** The thread of task-thread.ts; nothing imports it. */
-import { notify, serve } from '../../threads/index.ts';
+import { notify, serve } from '../../lib/threads/index.ts';
 import { collectGarbage } from '../worker/free-memory.ts';
 import { TaskRunner } from './task-runner.ts';
 import type { TaskCommand, TaskNotice } from './task-thread.ts';

@@ -1,9 +1,9 @@
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { LOST_GPU_BACKEND } from '../../api/index.ts';
-import { errorMessage } from '../../base/index.ts';
-import { isInChunks } from '../../disk/index.ts';
 import { type Executor, exactExecutor, loadOnnxRuntime, loadWebGpu, tensorFlowExecutor } from '../../graph/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
+import { isInChunks } from '../../lib/disk/index.ts';
 import { type LoadModelOptions, matchesPin, PretrainedError } from '../../pretrained/index.ts';
 import { BackendUnavailableError } from '../errors.ts';
 import type { BackendName, BaseModel, LearnerLog } from '../types.ts';

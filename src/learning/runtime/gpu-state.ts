@@ -1,6 +1,6 @@
 /** Whether the transformers of this process have got the GPU. Each thread chooses its own executor, and the worst outcome counts. */
 import { isGpuBackend, LOST_GPU_BACKEND } from '../../api/index.ts';
-import { PROCESS_STATE, processState } from '../../threads/index.ts';
+import { PROCESS_STATE, processState } from '../../lib/threads/index.ts';
 
 /** From the best to the worst. Each is a bit of the state. */
 const OUTCOMES = ['webgpu', 'tensorflow-gpu', 'webgpu-software', 'onnxruntime', LOST_GPU_BACKEND] as const;

@@ -1,6 +1,6 @@
 import { ModelSpec } from '../../api/index.ts';
-import { allFinite } from '../../codec/index.ts';
 import { applyScaling, givenScaling, ModelError, originsOf, type Scaling } from '../../data/index.ts';
+import { allFinite } from '../../lib/codec/index.ts';
 import type { ModelDescription } from '../model/description.ts';
 import { fromTensors } from '../model/weight-layout.ts';
 import { taskOf } from '../task/tasks.ts';

@@ -1,4 +1,4 @@
-import { allFinite } from '../../codec/index.ts';
+import { allFinite } from '../../lib/codec/index.ts';
 
 // The state of an optimizer as bytes: counters as float64, then arrays of float32, all little-endian, which every supported processor is.
 

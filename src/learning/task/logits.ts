@@ -1,4 +1,4 @@
-import { mathOf } from '../../base/index.ts';
+import { mathOf } from '../../lib/base/index.ts';
 
 /** Index of the greatest logit, which is the predicted class. */
 export function argMax(logits: Float32Array): number {

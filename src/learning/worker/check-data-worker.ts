@@ -10,7 +10,7 @@ import {
   readConversations,
   readRawExamples,
 } from '../../data/index.ts';
-import { serve } from '../../threads/index.ts';
+import { serve } from '../../lib/threads/index.ts';
 import { checkTokens } from '../model/check-tokens.ts';
 import type { CheckDataOptions } from './check-data.ts';
 import { heldOutRows } from './held-out-rows.ts';

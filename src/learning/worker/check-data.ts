@@ -1,6 +1,6 @@
-import { errorMessage, systemClock, untilAborted } from '../../base/index.ts';
 import { DataError } from '../../data/index.ts';
-import { startWorker, Thread } from '../../threads/index.ts';
+import { errorMessage, systemClock, untilAborted } from '../../lib/base/index.ts';
+import { startWorker, Thread } from '../../lib/threads/index.ts';
 import type { LearnerInit } from '../types.ts';
 import { fromWire } from './protocol.ts';
 import { HEAP_MB } from './sharing.ts';

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { z } from 'zod';
-import { errorMessage, oneAtATime } from '../../base/index.ts';
-import { decodeChecked, encodeInParts } from '../../codec/index.ts';
-import { type Disk, namesIn, realDisk, removeIfThere, replaceFile } from '../../disk/index.ts';
+import { errorMessage, oneAtATime } from '../../lib/base/index.ts';
+import { decodeChecked, encodeInParts } from '../../lib/codec/index.ts';
+import { type Disk, namesIn, realDisk, removeIfThere, replaceFile } from '../../lib/disk/index.ts';
 import { CheckpointsUnusableError } from '../errors.ts';
 import { unpackFloat32 } from '../exchange/compression.ts';
 import type { LearnerLog, Snapshot } from '../types.ts';

@@ -1,4 +1,3 @@
-import { seeded, seedOf } from '../../base/index.ts';
 import {
   allRows,
   concatRows,
@@ -12,6 +11,7 @@ import {
   scalingOf,
   withoutRepeats,
 } from '../../data/index.ts';
+import { seeded, seedOf } from '../../lib/base/index.ts';
 import { vocabularyOf } from '../model/topology.ts';
 import type { ModelInput } from '../types.ts';
 import { modelInputOf } from './model-input.ts';

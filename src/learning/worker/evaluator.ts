@@ -1,5 +1,5 @@
-import { allFinite } from '../../codec/index.ts';
 import type { Sample } from '../../data/index.ts';
+import { allFinite } from '../../lib/codec/index.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
 import { Tally } from '../task/tally.ts';
 import type { Meter } from '../task/task.ts';

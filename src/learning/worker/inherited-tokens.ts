@@ -1,7 +1,7 @@
 /** A model keeps the tokens of release 0.3.0 for as long as it keeps the split of that release; see docs/adr/0043. */
 import { isDeepStrictEqual } from 'node:util';
-import { TOKENIZATION, type Tokenization } from '../../base/index.ts';
 import { BadInputError, isInheritedSplit, type RawExamples, type SplitBasis } from '../../data/index.ts';
+import { TOKENIZATION, type Tokenization } from '../../lib/base/index.ts';
 import type { EncoderModel } from '../../pretrained/index.ts';
 
 /** Limits the time that a start takes if all embeddings are kept. */

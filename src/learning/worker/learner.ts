@@ -1,6 +1,6 @@
-import { toError, untilAborted } from '../../base/index.ts';
 import { ModelError } from '../../data/index.ts';
-import { batched } from '../../threads/index.ts';
+import { toError, untilAborted } from '../../lib/base/index.ts';
+import { batched } from '../../lib/threads/index.ts';
 import { LearnerMovedError, LearnerStoppedError } from '../errors.ts';
 import type { Learner, LearnerInit, TrainingBackend } from '../types.ts';
 import { servePipeline } from './lora/remote-pipeline.ts';

@@ -1,6 +1,7 @@
 /** The check of an outer step on validation rows. */
-import { type Random, shuffle } from '../../base/index.ts';
+
 import type { Sample } from '../../data/index.ts';
+import { type Random, shuffle } from '../../lib/base/index.ts';
 import type { LossCheck } from '../rounds/rounds.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
 import { Evaluator } from './evaluator.ts';

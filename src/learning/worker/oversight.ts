@@ -1,5 +1,5 @@
-import type { Random } from '../../base/index.ts';
 import { judgedRows, type Rows, type Sample } from '../../data/index.ts';
+import type { Random } from '../../lib/base/index.ts';
 import { Guard } from '../exchange/guard.ts';
 import type { ParticipantOptions } from '../exchange/participant.ts';
 import { guardOptionsOf, isDrifting, outliersOf } from '../exchange/strategies.ts';

@@ -1,4 +1,3 @@
-import { allFinite } from '../../codec/index.ts';
 import {
   applyScaling,
   BadInputError,
@@ -7,6 +6,7 @@ import {
   type Instance,
   overflowMessage,
 } from '../../data/index.ts';
+import { allFinite } from '../../lib/codec/index.ts';
 import { TrainingDivergedError } from '../errors.ts';
 import type { ModelInit } from '../types.ts';
 import { divergedMessage } from './diverged-message.ts';

@@ -1,5 +1,5 @@
-import { seedOf } from '../../base/index.ts';
 import { ModelError, type Tables } from '../../data/index.ts';
+import { seedOf } from '../../lib/base/index.ts';
 import { checkTokens } from '../model/check-tokens.ts';
 import { graphFor } from '../model/graph.ts';
 import { checkJobSize, sizeOf } from '../model/job-size.ts';

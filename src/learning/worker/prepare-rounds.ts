@@ -1,5 +1,5 @@
-import { seeded, seedOf } from '../../base/index.ts';
 import { Batches, ModelError } from '../../data/index.ts';
+import { seeded, seedOf } from '../../lib/base/index.ts';
 import type { Participant } from '../exchange/participant.ts';
 import { Rounds } from '../rounds/rounds.ts';
 import { writeTaskSetup } from '../rounds/setup.ts';

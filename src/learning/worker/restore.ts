@@ -1,5 +1,5 @@
 /** Makes a Model continue a pulled version: with its architecture, columns, classes and scaling; see docs/adr/0040. */
-import { deepEqual } from '../../base/index.ts';
+
 import {
   DataError,
   declaredEncoding,
@@ -8,6 +8,7 @@ import {
   type TableSchema,
   type Tables,
 } from '../../data/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import type { ModelDescription } from '../model/description.ts';
 import { isNear, isSameScaling } from '../model/feature-scaling.ts';
 import type { LearnableModelSpec } from '../spec.ts';

@@ -1,7 +1,8 @@
 /** Which models share a training thread. See ADR 53. */
-import { type Clock, dropOldest, oneAtATime, systemClock } from '../../base/index.ts';
+
 import type { DataFile } from '../../data/index.ts';
-import { startWorker, type WorkerHandle } from '../../threads/index.ts';
+import { type Clock, dropOldest, oneAtATime, systemClock } from '../../lib/base/index.ts';
+import { startWorker, type WorkerHandle } from '../../lib/threads/index.ts';
 import type { ModelSize } from '../model/job-size.ts';
 import { sha256OfJson } from '../model/spec-digest.ts';
 import type { LearnerInit, ModelInit } from '../types.ts';

@@ -1,6 +1,6 @@
-import type { Random } from '../../base/index.ts';
 import type { Dataset, PartitionSlot } from '../../data/index.ts';
 import { Batches, concatTables, type Examples, partitionRows, type Rows, type Scaling } from '../../data/index.ts';
+import type { Random } from '../../lib/base/index.ts';
 import type { LentRows, ModelInit, TargetScaling } from '../types.ts';
 import { UserRowsChecker } from './user-rows.ts';
 

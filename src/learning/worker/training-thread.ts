@@ -1,5 +1,5 @@
-import type { Clock } from '../../base/index.ts';
-import { type CallOptions, Thread, type WorkerHandle } from '../../threads/index.ts';
+import type { Clock } from '../../lib/base/index.ts';
+import { type CallOptions, Thread, type WorkerHandle } from '../../lib/threads/index.ts';
 import { type Command, fromWire, type Notice } from './protocol.ts';
 
 /** The longest that one model may block others. */

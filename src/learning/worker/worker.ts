@@ -1,7 +1,8 @@
 /** The training worker: runs an Engine for each of its learners. sharing.ts starts it; nothing imports it. */
-import { oneAtATime } from '../../base/index.ts';
+
 import type { DataProgress, OnDataProgress } from '../../data/index.ts';
-import { notify, serve, toWire } from '../../threads/index.ts';
+import { oneAtATime } from '../../lib/base/index.ts';
+import { notify, serve, toWire } from '../../lib/threads/index.ts';
 import { type Backend, loadBackend } from '../runtime/tensorflow/backend.ts';
 import type { Evaluation, LearnerLog, TimedEvaluation } from '../types.ts';
 import { cpuSeconds } from './cpu-time.ts';

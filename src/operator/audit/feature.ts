@@ -1,5 +1,5 @@
 import { modelUid } from '../../api/index.ts';
-import type { Clock } from '../../base/index.ts';
+import type { Clock } from '../../lib/base/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import type { Feature } from '../feature.ts';
 import type { Model, ValidatorNode } from '../kinds.ts';

@@ -1,5 +1,5 @@
-import { deepEqual } from '../../base/index.ts';
 import type { ChainView } from '../../chain/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import {
   type ChainCharter,
   type CharterJob,

@@ -1,5 +1,4 @@
 import { type ChainSpec, REASONS } from '../../api/index.ts';
-import { type Clock, deepEqual, type Log, sleep } from '../../base/index.ts';
 import {
   type Address,
   addressOfAccount,
@@ -13,7 +12,8 @@ import {
   type Outcome,
   type Sender,
 } from '../../chain/index.ts';
-import type { Client, EventRecorder, Existing } from '../../kube/index.ts';
+import { type Clock, deepEqual, type Log, sleep } from '../../lib/base/index.ts';
+import type { Client, EventRecorder, Existing } from '../../lib/kube/index.ts';
 import type { AccusedDeposit } from '../../membership/index.ts';
 import type { Network } from '../kinds.ts';
 import { type BondRecord, lossText, NO_BONDS, readBonds, withCalls, withView } from './bonds.ts';

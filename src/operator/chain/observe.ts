@@ -1,4 +1,4 @@
-import { type Existing, keyText, type ReconcileContext } from '../../kube/index.ts';
+import { type Existing, keyText, type ReconcileContext } from '../../lib/kube/index.ts';
 import { readJobs } from '../jobs/read-jobs.ts';
 import { jobStatuses } from '../jobs/status.ts';
 import { Model, type Network } from '../kinds.ts';

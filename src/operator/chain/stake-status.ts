@@ -1,6 +1,6 @@
 import type { DepositStatus, ValidatorNodeStatus } from '../../api/index.ts';
-import { dropOldest } from '../../base/index.ts';
 import { type Address, depositDigest, formatAmount, toHex } from '../../chain/index.ts';
+import { dropOldest } from '../../lib/base/index.ts';
 import { type ChainCharter, depositIdentity } from '../../membership/index.ts';
 import type { Report } from '../../overlay/index.ts';
 import { verifySignature } from '../../trust/index.ts';

@@ -1,5 +1,5 @@
 import { answerBlock, DATA_PROTOCOL, MAX_BLOCK_REQUEST_BYTES } from '../../chunks/index.ts';
-import { keyOf, keyText, type ObjectKey, Pod, type Stores } from '../../kube/index.ts';
+import { keyOf, keyText, type ObjectKey, Pod, type Stores } from '../../lib/kube/index.ts';
 import { localMembers } from '../../membership/index.ts';
 import { Refusal, refusingMalformed } from '../../overlay/index.ts';
 import type { Feature } from '../feature.ts';

@@ -1,5 +1,5 @@
 import { LABELS } from '../../api/index.ts';
-import { controllerOf, type Existing, type KubeObject } from '../../kube/index.ts';
+import { controllerOf, type Existing, type KubeObject } from '../../lib/kube/index.ts';
 import { type ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { isManaged } from '../labels.ts';
 import type { Action } from '../reconcile/action.ts';

@@ -14,7 +14,7 @@ import {
   type ReconcileResult,
   type Stores,
   Wakeups,
-} from '../../kube/index.ts';
+} from '../../lib/kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { Model, ModelShard, Network, ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { oldReleaseOf } from '../network/received-report.ts';

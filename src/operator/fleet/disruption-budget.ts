@@ -1,5 +1,5 @@
 import { findCondition, isTrue, maxUnavailableOf, REASONS, SHARD_CONDITIONS } from '../../api/index.ts';
-import { controllerOf, difference, PodDisruptionBudget } from '../../kube/index.ts';
+import { controllerOf, difference, PodDisruptionBudget } from '../../lib/kube/index.ts';
 import type { ModelShard } from '../kinds.ts';
 import { isUnschedulable } from '../node/pod-state.ts';
 import { mustStop } from '../node/stopped.ts';

@@ -1,5 +1,5 @@
 import { findCondition, isTraining, LABELS, maxUnavailableOf, NODE_CONDITIONS } from '../../api/index.ts';
-import { type Existing, Pod, type Stores } from '../../kube/index.ts';
+import { type Existing, Pod, type Stores } from '../../lib/kube/index.ts';
 import { cappedWeights } from '../../trust/index.ts';
 import { type Network, ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { REPLACE_POD } from '../labels.ts';

@@ -1,4 +1,4 @@
-import type { EventNote } from '../../kube/index.ts';
+import type { EventNote } from '../../lib/kube/index.ts';
 import { ValidatorNode } from '../kinds.ts';
 import { mustStop } from '../node/stopped.ts';
 import type { Action } from '../reconcile/action.ts';

@@ -1,6 +1,6 @@
 import { isTrue, LABELS, NODE_CONDITIONS, ordinalOf } from '../../api/index.ts';
-import { deepEqual } from '../../base/index.ts';
-import type { Existing } from '../../kube/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
+import type { Existing } from '../../lib/kube/index.ts';
 import type { ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { CORDONED_BY_FLEET, REPLACE_POD, REVISION } from '../labels.ts';
 import { podHashOf } from '../node/children/pod.ts';

@@ -1,5 +1,5 @@
 import { isTrue, LABELS, maxUnavailableOf, NODE_CONDITIONS, nodeName, ordinalOf } from '../../api/index.ts';
-import { type Existing, keyOf, mergePatchOf } from '../../kube/index.ts';
+import { type Existing, keyOf, mergePatchOf } from '../../lib/kube/index.ts';
 import { type ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { CORDONED_BY_FLEET, SCALED_TO_ZERO } from '../labels.ts';
 import { mustStop } from '../node/stopped.ts';

@@ -8,7 +8,7 @@ import {
   readyText,
   type ValidatorFleetStatus,
 } from '../../api/index.ts';
-import { parseQuantity } from '../../base/index.ts';
+import { parseQuantity } from '../../lib/base/index.ts';
 import type { ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { DELETION_WARNING } from '../node/deletion-warning.ts';
 import { isStopped } from '../node/stopped.ts';

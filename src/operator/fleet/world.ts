@@ -1,4 +1,4 @@
-import type { Existing, Pod, PodDisruptionBudget } from '../../kube/index.ts';
+import type { Existing, Pod, PodDisruptionBudget } from '../../lib/kube/index.ts';
 import type { Model, ModelShard, ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import type { ReceivedReport } from '../network/received-report.ts';
 import type { Electorate } from './votes.ts';

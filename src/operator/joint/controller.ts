@@ -12,7 +12,7 @@ import {
   type ReconcileResult,
   Service,
   Wakeups,
-} from '../../kube/index.ts';
+} from '../../lib/kube/index.ts';
 import { isSeat } from '../../membership/index.ts';
 import type { ChainDependencies } from '../chain/followers.ts';
 import { observeChain } from '../chain/observe.ts';

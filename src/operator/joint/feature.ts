@@ -1,5 +1,5 @@
 import { LABELS } from '../../api/index.ts';
-import { ConfigMap } from '../../kube/index.ts';
+import { ConfigMap } from '../../lib/kube/index.ts';
 import type { ChainDependencies } from '../chain/followers.ts';
 import type { Feature } from '../feature.ts';
 import { Network } from '../kinds.ts';

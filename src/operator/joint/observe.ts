@@ -1,5 +1,5 @@
 import { type JointNetwork, seatServiceName } from '../../api/index.ts';
-import { type Existing, Pod, type ReconcileContext, Service } from '../../kube/index.ts';
+import { type Existing, Pod, type ReconcileContext, Service } from '../../lib/kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { Model, type Network, ValidatorNode } from '../kinds.ts';
 import type { Authority } from '../network/authority-keeper.ts';

@@ -1,5 +1,5 @@
 import { LABELS, REASONS, readSpec } from '../../api/index.ts';
-import { controllerOf, keyOf, mergePatchOf, Pod, Service } from '../../kube/index.ts';
+import { controllerOf, keyOf, mergePatchOf, Pod, Service } from '../../lib/kube/index.ts';
 import { Model } from '../kinds.ts';
 import { type Action, adoption, deletion } from '../reconcile/action.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';

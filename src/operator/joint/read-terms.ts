@@ -1,5 +1,5 @@
 import { isJointNetwork } from '../../api/index.ts';
-import { ConfigMap, type Stores } from '../../kube/index.ts';
+import { ConfigMap, type Stores } from '../../lib/kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import type { Authority } from '../network/authority-keeper.ts';
 import { type CharterRecord, readRecord } from '../network/charter-record.ts';

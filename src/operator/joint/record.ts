@@ -1,6 +1,5 @@
 import { createHmac } from 'node:crypto';
 import { AGREEMENTS_FILE, LABELS } from '../../api/index.ts';
-import { MalformedError } from '../../codec/index.ts';
 import {
   agreementDigest,
   decodeAgreements,
@@ -9,7 +8,8 @@ import {
   resolveAgreements,
   type SignedAgreement,
 } from '../../joint/index.ts';
-import { ConfigMap, controllerOf, type Existing, ownerReference, type Stores } from '../../kube/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
+import { ConfigMap, controllerOf, type Existing, ownerReference, type Stores } from '../../lib/kube/index.ts';
 import type { Network } from '../kinds.ts';
 import { managed, names } from '../labels.ts';
 import type { Authority } from '../network/authority-keeper.ts';

@@ -1,5 +1,4 @@
 import { findCondition, REASONS } from '../../api/index.ts';
-import { deepEqual } from '../../base/index.ts';
 import {
   type Agreement,
   agreementDigest,
@@ -8,6 +7,7 @@ import {
   modelsInTheWay,
   type PendingAgreement,
 } from '../../joint/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import { cardOf } from './seats.ts';
 import type { JointWorld } from './world.ts';
 

@@ -1,5 +1,5 @@
 import type { JointNetwork, SeatSpec } from '../../api/index.ts';
-import type { ConfigMap, Existing, Pod, Service } from '../../kube/index.ts';
+import type { ConfigMap, Existing, Pod, Service } from '../../lib/kube/index.ts';
 import type { Model, Network, ValidatorNode } from '../kinds.ts';
 import type { ReceivedReport } from '../network/received-report.ts';
 import type { AgreementRecord } from './record.ts';

@@ -1,5 +1,5 @@
 import type { Gauge, Registry } from 'prom-client';
-import { type GaugeOptions, gauge, InfoMetric } from '../../metrics/index.ts';
+import { type GaugeOptions, gauge, InfoMetric } from '../../lib/metrics/index.ts';
 
 /** The gauges of the operator. They describe objects, so only the leader may export values. */
 export class Gauges {

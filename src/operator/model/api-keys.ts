@@ -1,6 +1,6 @@
 import { modelUid, REASONS } from '../../api/index.ts';
-import { defined, errorMessage } from '../../base/index.ts';
-import { type Client, KubeError, Secret } from '../../kube/index.ts';
+import { defined, errorMessage } from '../../lib/base/index.ts';
+import { type Client, KubeError, Secret } from '../../lib/kube/index.ts';
 import { apiKeyDigestOf, type CharterModel } from '../../membership/index.ts';
 import type { Model } from '../kinds.ts';
 

@@ -6,7 +6,7 @@ import {
   type ReconcileContext,
   type ReconcileResult,
   Service,
-} from '../../kube/index.ts';
+} from '../../lib/kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import type { Feature } from '../feature.ts';
 import { Model, ModelShard, ValidatorNode } from '../kinds.ts';

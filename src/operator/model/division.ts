@@ -1,6 +1,6 @@
 /** Into which shards a Model is divided. Pure. */
 import { type LayerRange, MAX_STAGES, REASONS } from '../../api/index.ts';
-import { parseQuantity } from '../../base/index.ts';
+import { parseQuantity } from '../../lib/base/index.ts';
 import { divideLayers, fewestStages, fewestStoredStages, sharedLayersOf } from '../../pipeline/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import type { Refusal } from '../reconcile/refusal.ts';

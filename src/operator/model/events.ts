@@ -1,5 +1,5 @@
 import { MODEL_CONDITIONS, type ModelStatus } from '../../api/index.ts';
-import type { EventNote } from '../../kube/index.ts';
+import type { EventNote } from '../../lib/kube/index.ts';
 import { allBut, conditionEvents } from '../reconcile/condition-events.ts';
 import { decimalSize } from './pretrained-status.ts';
 

@@ -1,5 +1,5 @@
 import { isHigherBetter, type Target } from '../../api/index.ts';
-import { dropOldest } from '../../base/index.ts';
+import { dropOldest } from '../../lib/base/index.ts';
 
 /** A measured value and its time. */
 export interface Point {

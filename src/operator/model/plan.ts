@@ -1,7 +1,7 @@
 import { API_VERSION, LABELS, type LayerRange, ordinalOf, shardName } from '../../api/index.ts';
-import { deepEqual } from '../../base/index.ts';
-import { UNENCODABLE } from '../../codec/index.ts';
-import { controllerOf, type Existing, type KubeObject, ownerReference } from '../../kube/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
+import { UNENCODABLE } from '../../lib/codec/index.ts';
+import { controllerOf, type Existing, type KubeObject, ownerReference } from '../../lib/kube/index.ts';
 import { MAX_CHARTER_MODELS } from '../../membership/index.ts';
 import { type Model, ModelShard } from '../kinds.ts';
 import { isManaged, managed } from '../labels.ts';

@@ -1,5 +1,5 @@
 import { type PretrainedPin, type PretrainedStatus, pinOf, REASONS } from '../../api/index.ts';
-import { defined } from '../../base/index.ts';
+import { defined } from '../../lib/base/index.ts';
 import { type FindMajority, majorityAmong } from './majority.ts';
 import { type RecentReport, type Reported, recentReports } from './world.ts';
 

@@ -1,5 +1,5 @@
 import { METRIC_NAMES, type Metrics, type ModelStatus, type ServingPolicy, shortCid } from '../../api/index.ts';
-import { defined } from '../../base/index.ts';
+import { defined } from '../../lib/base/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import { median } from '../../trust/index.ts';
 import type { FindMajority } from './majority.ts';

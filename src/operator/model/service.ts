@@ -1,5 +1,5 @@
 import { LABELS, type ModelSpec, PORTS, type PretrainedStatus, REASONS, serviceName } from '../../api/index.ts';
-import { controllerOf, difference, type Existing, ownerReference, Service } from '../../kube/index.ts';
+import { controllerOf, difference, type Existing, ownerReference, Service } from '../../lib/kube/index.ts';
 import type { Model } from '../kinds.ts';
 import { DEFAULT_VERSION, managed, validatorsOf } from '../labels.ts';
 import { type Action, adoption } from '../reconcile/action.ts';

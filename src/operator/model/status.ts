@@ -10,7 +10,7 @@ import {
   serviceName,
   servingPolicyOf,
 } from '../../api/index.ts';
-import { defined } from '../../base/index.ts';
+import { defined } from '../../lib/base/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import { faultTolerance } from '../../trust/index.ts';
 import { updateConditions } from '../reconcile/conditions.ts';

@@ -1,5 +1,5 @@
 import { judgeTarget, type ModelStatus, type Target, type TargetState } from '../../api/index.ts';
-import { defined, durationText } from '../../base/index.ts';
+import { defined, durationText } from '../../lib/base/index.ts';
 import type { Model } from '../kinds.ts';
 import { timeText } from '../reconcile/time-text.ts';
 import { type Point, timeLeft } from './learning-curve.ts';

@@ -1,6 +1,6 @@
 import { AUTHORITY_RECORD, RECORD_FIELDS } from '../../api/index.ts';
-import { errorMessage, type Log } from '../../base/index.ts';
-import { AlreadyExists, type Client, ConfigMap, type Kind, type ObjectKey, Secret } from '../../kube/index.ts';
+import { errorMessage, type Log } from '../../lib/base/index.ts';
+import { AlreadyExists, type Client, ConfigMap, type Kind, type ObjectKey, Secret } from '../../lib/kube/index.ts';
 import {
   AUTHORITY_FILES,
   AUTHORITY_SECRET,

@@ -1,4 +1,4 @@
-import type { ObjectKey, Wakeups } from '../../kube/index.ts';
+import type { ObjectKey, Wakeups } from '../../lib/kube/index.ts';
 
 /** Collects the objects that need a reconcile, so that each is enqueued once per batch. */
 export class BatchedWakeups {

@@ -1,6 +1,6 @@
 import { CHARTER_FILE, SET_FILE } from '../../api/index.ts';
-import { MalformedError } from '../../codec/index.ts';
-import type { ConfigMap } from '../../kube/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
+import type { ConfigMap } from '../../lib/kube/index.ts';
 import {
   type Charter,
   decodeSignedCharter,

@@ -1,5 +1,5 @@
 import { trains } from '../../api/index.ts';
-import { deepEqual, FULL_FACTOR } from '../../base/index.ts';
+import { deepEqual, FULL_FACTOR } from '../../lib/base/index.ts';
 import type { Charter } from '../../membership/index.ts';
 import { cappedWeights, type VotingSet, weightIn } from '../../trust/index.ts';
 

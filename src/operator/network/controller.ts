@@ -10,7 +10,7 @@ import {
   type ReconcileContext,
   type ReconcileResult,
   Secret,
-} from '../../kube/index.ts';
+} from '../../lib/kube/index.ts';
 import { type Charter, localMembers, signCharter, untilRenewal } from '../../membership/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import type { Feature } from '../feature.ts';

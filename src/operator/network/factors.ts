@@ -1,4 +1,4 @@
-import { FULL_FACTOR, MIN_FACTOR } from '../../base/index.ts';
+import { FULL_FACTOR, MIN_FACTOR } from '../../lib/base/index.ts';
 import { type Charter, type CharterModel, hasData, type Member } from '../../membership/index.ts';
 import { cappedWeights, isMajority } from '../../trust/index.ts';
 import { ageOf, heightAfterNext, type VoterStates } from './voting-sets.ts';

@@ -1,6 +1,6 @@
 import { isServer, PORTS, selectedLabels } from '../../api/index.ts';
-import { parseQuantity } from '../../base/index.ts';
-import type { ConfigMap, Pod } from '../../kube/index.ts';
+import { parseQuantity } from '../../lib/base/index.ts';
+import type { ConfigMap, Pod } from '../../lib/kube/index.ts';
 import type { Member } from '../../membership/index.ts';
 import type { Model, ValidatorNode } from '../kinds.ts';
 import { isInLongGrace } from '../node/grace-period.ts';

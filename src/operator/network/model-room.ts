@@ -1,6 +1,6 @@
 /** Which Models fit into a charter. A charter is signed as a whole, so each is encoded, decoded and measured alone before. Pure. */
 import { pinOf } from '../../api/index.ts';
-import { roundTrip } from '../../codec/index.ts';
+import { roundTrip } from '../../lib/codec/index.ts';
 import { type CharterModel, MAX_CHARTER_MODELS, MAX_MODEL_LABELS } from '../../membership/index.ts';
 import type { Model } from '../kinds.ts';
 

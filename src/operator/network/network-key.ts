@@ -1,5 +1,5 @@
 import { LABELS } from '../../api/index.ts';
-import type { KubeObject, ObjectKey } from '../../kube/index.ts';
+import type { KubeObject, ObjectKey } from '../../lib/kube/index.ts';
 import type { Model, ValidatorNode } from '../kinds.ts';
 import { names } from '../labels.ts';
 

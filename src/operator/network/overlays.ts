@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from 'pino';
-import { errorMessage } from '../../base/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import { type Charter, memoryCharterStore, type SignedCharter } from '../../membership/index.ts';
 import { createOverlay as createRealOverlay, type Overlay, type OverlayOptions } from '../../overlay/index.ts';
 import { answerVotingSet, VOTING_SET_LIMITS, VOTING_SET_PROTOCOL, type VotingSet } from '../../trust/index.ts';

@@ -1,5 +1,5 @@
-import { dropOldest } from '../../base/index.ts';
-import type { Change, Pod } from '../../kube/index.ts';
+import { dropOldest } from '../../lib/base/index.ts';
+import type { Change, Pod } from '../../lib/kube/index.ts';
 import { readLastVotes } from '../../trust/index.ts';
 import { stakeKeyOf } from '../node/children/pod.ts';
 import { isPodTerminal } from '../node/pod-state.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { USER_ENTRY_FIELDS, USER_NAME } from '../../api/index.ts';
-import type { ConfigMap } from '../../kube/index.ts';
+import type { ConfigMap } from '../../lib/kube/index.ts';
 import type { Member } from '../../membership/index.ts';
 import { peerIdText } from '../../membership/index.ts';
 

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Clock } from '../../base/index.ts';
-import type { ObjectKey } from '../../kube/index.ts';
-import { Wakeups } from '../../kube/index.ts';
+import type { Clock } from '../../lib/base/index.ts';
+import type { ObjectKey } from '../../lib/kube/index.ts';
+import { Wakeups } from '../../lib/kube/index.ts';
 import { type Charter, factorsOfHeight, type Member, trainersOf } from '../../membership/index.ts';
 import type { Report } from '../../overlay/index.ts';
 import { decodeVotesMessage, type RatedVoter, type VotingMember, type VotingSet } from '../../trust/index.ts';

@@ -1,5 +1,5 @@
 import { reservationName } from '../../api/index.ts';
-import { Pod, type Stores } from '../../kube/index.ts';
+import { Pod, type Stores } from '../../lib/kube/index.ts';
 import { StakeKeyReservation, type ValidatorNode } from '../kinds.ts';
 import { stakeKeyOf } from '../node/children/pod.ts';
 import { revokedAt } from '../node/children/reservation.ts';

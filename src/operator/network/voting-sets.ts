@@ -1,5 +1,5 @@
 import { everyAgeOf, trains } from '../../api/index.ts';
-import { dropOldest } from '../../base/index.ts';
+import { dropOldest } from '../../lib/base/index.ts';
 import { type CharterModel, MAX_VOTING_ENTRIES, type Member, type VotingEntry } from '../../membership/index.ts';
 import type { FullReport, Report } from '../../overlay/index.ts';
 import { highestCorroborated, type VotingMember, type VotingSet, votingSetOf, weightOf } from '../../trust/index.ts';

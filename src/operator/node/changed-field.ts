@@ -1,5 +1,5 @@
 import { ANNOTATIONS } from '../../api/index.ts';
-import { difference, type Pod } from '../../kube/index.ts';
+import { difference, type Pod } from '../../lib/kube/index.ts';
 import { PEER_ID, STAKE_KEY } from '../labels.ts';
 import { withoutSignerContext } from './children/signer-context.ts';
 

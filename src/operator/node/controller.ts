@@ -21,7 +21,7 @@ import {
   Secret,
   Service,
   type Stores,
-} from '../../kube/index.ts';
+} from '../../lib/kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import type { Feature, NodeFeature } from '../feature.ts';
 import { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';

@@ -1,6 +1,6 @@
 import { ANNOTATIONS, REASONS } from '../../api/index.ts';
-import { dropOldest } from '../../base/index.ts';
-import type { Change, Existing, Node, Pod } from '../../kube/index.ts';
+import { dropOldest } from '../../lib/base/index.ts';
+import type { Change, Existing, Node, Pod } from '../../lib/kube/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
 import { extraGraceSeconds } from './grace-period.ts';

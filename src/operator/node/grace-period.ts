@@ -1,5 +1,5 @@
 /** How long the pod of a validator may take to stop. See ADR 75. */
-import { type Existing, Pod } from '../../kube/index.ts';
+import { type Existing, Pod } from '../../lib/kube/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { deletion } from '../reconcile/action.ts';
 import { isPodReady } from './pod-state.ts';

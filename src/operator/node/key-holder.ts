@@ -1,5 +1,5 @@
 import { reservationName } from '../../api/index.ts';
-import { controllerOf, type Existing, Pod, type Stores } from '../../kube/index.ts';
+import { controllerOf, type Existing, Pod, type Stores } from '../../lib/kube/index.ts';
 import { ValidatorNode } from '../kinds.ts';
 import { STAKE_KEY } from '../labels.ts';
 import type { ReleasedKeys } from '../reservation/released-keys.ts';

@@ -7,7 +7,7 @@ import {
   ROTATION_FILE,
   reservationName,
 } from '../../api/index.ts';
-import { errorMessage } from '../../base/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import {
   type Existing,
   type Node,
@@ -16,7 +16,7 @@ import {
   type ReconcileContext,
   Secret,
   Service,
-} from '../../kube/index.ts';
+} from '../../lib/kube/index.ts';
 import { identityAnnouncedBy, parseIdentity } from '../../membership/index.ts';
 import { announcedBy, stakePublicKey } from '../../trust/index.ts';
 import type { Dependencies } from '../dependencies.ts';

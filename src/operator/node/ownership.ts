@@ -1,5 +1,5 @@
 import { LABELS } from '../../api/index.ts';
-import { controllerOf, type KubeObject, type Pod, type Service } from '../../kube/index.ts';
+import { controllerOf, type KubeObject, type Pod, type Service } from '../../lib/kube/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
 
 /** Whether the object is controlled by this ValidatorNode (by uid). */

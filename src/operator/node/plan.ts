@@ -1,5 +1,5 @@
 import { ANNOTATIONS, FINALIZER, keySecretName } from '../../api/index.ts';
-import { parseQuantity, sameQuantity } from '../../base/index.ts';
+import { parseQuantity, sameQuantity } from '../../lib/base/index.ts';
 import {
   controllerOf,
   difference,
@@ -9,7 +9,7 @@ import {
   Pod,
   Secret,
   Service,
-} from '../../kube/index.ts';
+} from '../../lib/kube/index.ts';
 import { StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { APP_NAME, convictedLabels, INSTANCE, REPLACE_POD } from '../labels.ts';
 import { isConvicted } from '../network/weights.ts';

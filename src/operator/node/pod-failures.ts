@@ -1,6 +1,6 @@
 import { REASONS } from '../../api/index.ts';
-import { backoffMs, dropOldest } from '../../base/index.ts';
-import type { Existing, Pod } from '../../kube/index.ts';
+import { backoffMs, dropOldest } from '../../lib/base/index.ts';
+import type { Existing, Pod } from '../../lib/kube/index.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
 
 /** Backoff after the second consecutive pod failure. It doubles with each further failure. */

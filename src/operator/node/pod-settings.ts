@@ -1,4 +1,4 @@
-import { PersistentVolumeClaim, type Stores } from '../../kube/index.ts';
+import { PersistentVolumeClaim, type Stores } from '../../lib/kube/index.ts';
 import { ValidatorNode } from '../kinds.ts';
 import { sourcesOf } from '../model-sources.ts';
 import { canonical } from '../reconcile/digest.ts';

@@ -1,5 +1,5 @@
 import { REASONS } from '../../api/index.ts';
-import type { Node, Pod } from '../../kube/index.ts';
+import type { Node, Pod } from '../../lib/kube/index.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { lacksGpu } from './gpu.ts';
 

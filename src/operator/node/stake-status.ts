@@ -1,5 +1,5 @@
 import type { ValidatorNodeStatus } from '../../api/index.ts';
-import { FULL_FACTOR } from '../../base/index.ts';
+import { FULL_FACTOR } from '../../lib/base/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { mustStop } from './stopped.ts';
 import type { NodeWorld } from './world.ts';

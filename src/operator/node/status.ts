@@ -7,7 +7,7 @@ import {
   readyText,
   type ValidatorNodeStatus,
 } from '../../api/index.ts';
-import { defined } from '../../base/index.ts';
+import { defined } from '../../lib/base/index.ts';
 import { BUDGET_SPENT, EARLY_STOPPED, EPOCHS_COMPLETED, JOB_PAUSED } from '../model/improving.ts';
 import { isFresh, type ReceivedReport, STUCK_MS } from '../network/received-report.ts';
 import {

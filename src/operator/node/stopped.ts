@@ -1,5 +1,5 @@
 import { findCondition, LABELS, NODE_CONDITIONS, REASONS } from '../../api/index.ts';
-import type { Pod } from '../../kube/index.ts';
+import type { Pod } from '../../lib/kube/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { SCALED_TO_ZERO } from '../labels.ts';
 

@@ -1,4 +1,4 @@
-import { PersistentVolumeClaim, Pod, Service } from '../../kube/index.ts';
+import { PersistentVolumeClaim, Pod, Service } from '../../lib/kube/index.ts';
 import { nameTaken, type Refusal } from '../reconcile/refusal.ts';
 import { isControlledBy, isFromPredecessor, isLabelled } from './ownership.ts';
 import type { NodeWorld } from './world.ts';

@@ -1,6 +1,6 @@
 import { findCondition, NODE_CONDITIONS, REASONS } from '../../api/index.ts';
-import { parseQuantity } from '../../base/index.ts';
-import type { PersistentVolumeClaim } from '../../kube/index.ts';
+import { parseQuantity } from '../../lib/base/index.ts';
+import type { PersistentVolumeClaim } from '../../lib/kube/index.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import type { NodeWorld } from './world.ts';

@@ -1,4 +1,4 @@
-import type { Existing, Node, PersistentVolumeClaim, Pod, Service } from '../../kube/index.ts';
+import type { Existing, Node, PersistentVolumeClaim, Pod, Service } from '../../lib/kube/index.ts';
 import type { ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import type { CharteredVote } from '../network/chartered-peers.ts';
 import type { Conviction } from '../network/confirmed-convictions.ts';

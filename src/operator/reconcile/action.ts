@@ -1,5 +1,5 @@
-import type { AnyKind, KubeObject, ObjectKey } from '../../kube/index.ts';
-import { type Existing, keyOf, ownerReference } from '../../kube/index.ts';
+import type { AnyKind, KubeObject, ObjectKey } from '../../lib/kube/index.ts';
+import { type Existing, keyOf, ownerReference } from '../../lib/kube/index.ts';
 
 /**
  * A change that a plan asks for, as data. The actions of a plan do not depend on each other: they can run at the same time,

@@ -1,4 +1,11 @@
-import { Conflict, type Existing, type Kind, type KubeObject, keyOf, type ReconcileContext } from '../../kube/index.ts';
+import {
+  Conflict,
+  type Existing,
+  type Kind,
+  type KubeObject,
+  keyOf,
+  type ReconcileContext,
+} from '../../lib/kube/index.ts';
 
 /**
  * Throws unless the API server still has the object in the cached version. Caches of different kinds can be out of step: a new

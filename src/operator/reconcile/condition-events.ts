@@ -1,5 +1,5 @@
 import type { Condition, Reason } from '../../api/index.ts';
-import type { EventNote } from '../../kube/index.ts';
+import type { EventNote } from '../../lib/kube/index.ts';
 
 /** Reasons that need no event, since they resolve themselves. */
 const NO_EVENT: ReadonlySet<string> = new Set<Reason>([

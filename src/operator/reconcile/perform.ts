@@ -8,7 +8,7 @@ import {
   NotFound,
   type ReconcileContext,
   Secret,
-} from '../../kube/index.ts';
+} from '../../lib/kube/index.ts';
 import type { Action, KeyKind } from './action.ts';
 import { nameTaken, type Refusal, refusalOf } from './refusal.ts';
 

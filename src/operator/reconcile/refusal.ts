@@ -1,5 +1,5 @@
 import { REASONS } from '../../api/index.ts';
-import { BadRequest, Forbidden, Invalid } from '../../kube/index.ts';
+import { BadRequest, Forbidden, Invalid } from '../../lib/kube/index.ts';
 
 /** An error of the API server that needs a user. It becomes a condition instead of being retried. */
 export interface Refusal {

@@ -1,4 +1,4 @@
-import type { ReconcileResult } from '../../kube/index.ts';
+import type { ReconcileResult } from '../../lib/kube/index.ts';
 
 /** Requeues the key after the shortest of these delays (ms), or not at all if all are undefined. */
 export function requeueAfter(...delays: readonly (number | undefined)[]): ReconcileResult {

@@ -1,6 +1,6 @@
 import type { Condition } from '../../api/index.ts';
-import { deepEqual, dropOldest } from '../../base/index.ts';
-import type { EventNote, Existing, KubeObject, ReconcileContext } from '../../kube/index.ts';
+import { deepEqual, dropOldest } from '../../lib/base/index.ts';
+import type { EventNote, Existing, KubeObject, ReconcileContext } from '../../lib/kube/index.ts';
 import { statusIntervalMs } from './numbers.ts';
 
 /** The fields that the status of every kind has. */

@@ -1,5 +1,5 @@
-import { dropOldest } from '../../base/index.ts';
-import { keyText, type Reconcile } from '../../kube/index.ts';
+import { dropOldest } from '../../lib/base/index.ts';
+import { keyText, type Reconcile } from '../../lib/kube/index.ts';
 
 /** More keys than are reconciled within one interval; the oldest are forgotten. */
 const MAX_ENTRIES = 10_000;

@@ -1,5 +1,5 @@
 import { ANNOTATIONS, keySecretName, REASONS, reservationName } from '../../api/index.ts';
-import { defined } from '../../base/index.ts';
+import { defined } from '../../lib/base/index.ts';
 import {
   Controller,
   controllerOf,
@@ -8,7 +8,7 @@ import {
   Pod,
   type ReconcileContext,
   type ReconcileResult,
-} from '../../kube/index.ts';
+} from '../../lib/kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { stakeKeyOf } from '../node/children/pod.ts';

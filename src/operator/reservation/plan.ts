@@ -1,4 +1,4 @@
-import type { Existing, ObjectKey } from '../../kube/index.ts';
+import type { Existing, ObjectKey } from '../../lib/kube/index.ts';
 import { StakeKeyReservation } from '../kinds.ts';
 import { STAKE_SECRET } from '../labels.ts';
 import { revokedAt } from '../node/children/reservation.ts';

@@ -1,4 +1,4 @@
-import type { Change } from '../../kube/index.ts';
+import type { Change } from '../../lib/kube/index.ts';
 import type { StakeKeyReservation } from '../kinds.ts';
 
 /** Time in which the operator of the holder restores a reservation that was deleted by hand. */

@@ -1,5 +1,5 @@
 import { isTrue, NODE_CONDITIONS } from '../../api/index.ts';
-import type { Stores } from '../../kube/index.ts';
+import type { Stores } from '../../lib/kube/index.ts';
 import { NEUTRAL } from '../../trust/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import type { ValidatorNode } from '../kinds.ts';

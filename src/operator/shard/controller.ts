@@ -9,7 +9,7 @@ import {
   type ReconcileContext,
   type ReconcileResult,
   type Stores,
-} from '../../kube/index.ts';
+} from '../../lib/kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import { labelledNetwork, networkKey, networkOfKey } from '../network/network-key.ts';

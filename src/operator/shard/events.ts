@@ -1,5 +1,5 @@
 import { findCondition, isTrue, type ModelShardStatus, REASONS, SHARD_CONDITIONS } from '../../api/index.ts';
-import type { EventNote } from '../../kube/index.ts';
+import type { EventNote } from '../../lib/kube/index.ts';
 import { conditionEvents } from '../reconcile/condition-events.ts';
 
 /** Events for a ModelShard whose status changes. */

@@ -1,5 +1,5 @@
 /** Which validators have memory for the stages of pipelines. Pure. */
-import { parseQuantity } from '../../base/index.ts';
+import { parseQuantity } from '../../lib/base/index.ts';
 import { driverBytes, stageBytes } from '../../pipeline/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 

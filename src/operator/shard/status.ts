@@ -1,5 +1,5 @@
 import { findCondition, type ModelShardStatus, REASONS, readyText } from '../../api/index.ts';
-import { defined } from '../../base/index.ts';
+import { defined } from '../../lib/base/index.ts';
 import { memoryText } from '../../pipeline/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
 import {

@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { FIELD_MANAGER } from '../../api/index.ts';
-import { systemClock } from '../../base/index.ts';
-import { Client, keyOf, Manager, Pod, Wakeups } from '../../kube/index.ts';
+import { systemClock } from '../../lib/base/index.ts';
+import { Client, keyOf, Manager, Pod, Wakeups } from '../../lib/kube/index.ts';
 import { generateIdentity } from '../../membership/index.ts';
 import { generateStakeKey } from '../../trust/index.ts';
 import type { Dependencies } from '../dependencies.ts';

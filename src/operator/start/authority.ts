@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
-import { type Clock, errorMessage, sleep } from '../../base/index.ts';
-import { type Manager, Pod } from '../../kube/index.ts';
+import { type Clock, errorMessage, sleep } from '../../lib/base/index.ts';
+import { type Manager, Pod } from '../../lib/kube/index.ts';
 import type { AuthorityKeeper } from '../network/authority-keeper.ts';
 import type { OperatorOptions } from './options.ts';
 

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
-import type { Clock } from '../../base/index.ts';
-import { type ClusterConfig, Manager, type ManagerOptions } from '../../kube/index.ts';
+import type { Clock } from '../../lib/base/index.ts';
+import { type ClusterConfig, Manager, type ManagerOptions } from '../../lib/kube/index.ts';
 import type { CreateOverlay } from '../network/overlays.ts';
 
 /** Options of the operator. `murmur operator` takes them from its flags. */

@@ -1,5 +1,5 @@
-import { aborted } from '../../base/index.ts';
-import type { Caches, Existing, Kind, KubeObject } from '../../kube/index.ts';
+import { aborted } from '../../lib/base/index.ts';
+import type { Caches, Existing, Kind, KubeObject } from '../../lib/kube/index.ts';
 import { Model, ModelShard, ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import type { OperatorMetrics } from '../metrics.ts';
 

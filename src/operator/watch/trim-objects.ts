@@ -9,7 +9,7 @@ import type {
   PodDisruptionBudget,
   Secret,
   Service,
-} from '../../kube/index.ts';
+} from '../../lib/kube/index.ts';
 import type { StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { APP_NAME, INSTANCE } from '../labels.ts';
 import { isModelVolume } from '../node/children/data-volumes.ts';

@@ -14,7 +14,7 @@ import {
   type Service,
   type Stores,
   type WatchDeclaration,
-} from '../../kube/index.ts';
+} from '../../lib/kube/index.ts';
 import { Model, ModelShard, Network, type StakeKeyReservation, type ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { managed, STAKE_KEY } from '../labels.ts';
 import { defaultVersionOf } from '../model/default-version.ts';

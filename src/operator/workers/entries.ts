@@ -1,7 +1,7 @@
 /** Reads the ConfigMaps by which workers are invited. */
 import { z } from 'zod';
 import { LABELS, WORKER_ENTRY_LABELS, WORKER_NAME, type WorkerEntryData, workerEntryName } from '../../api/index.ts';
-import { ConfigMap, type Existing, type Stores, type WatchDeclaration } from '../../kube/index.ts';
+import { ConfigMap, type Existing, type Stores, type WatchDeclaration } from '../../lib/kube/index.ts';
 import { peerIdText, uidText } from '../../membership/index.ts';
 
 const schema = z.object({

@@ -1,5 +1,5 @@
 import type { ModelStatus } from '../../api/index.ts';
-import type { EventNote } from '../../kube/index.ts';
+import type { EventNote } from '../../lib/kube/index.ts';
 
 /** Laptops come and go all day, so that is no event. */
 export function workerEvents(before: ModelStatus | undefined, { workers }: ModelStatus): readonly EventNote[] {

@@ -1,5 +1,5 @@
 import { LABELS, modelUid, workersServiceName } from '../../api/index.ts';
-import { ConfigMap, type Existing, keyText, type ReconcileContext, Service } from '../../kube/index.ts';
+import { ConfigMap, type Existing, keyText, type ReconcileContext, Service } from '../../lib/kube/index.ts';
 import type { FollowerTools } from '../chain/follower.ts';
 import type { ChainDependencies } from '../chain/followers.ts';
 import type { Dependencies } from '../dependencies.ts';

@@ -1,5 +1,5 @@
 import { modelUid, selectable, trains } from '../../api/index.ts';
-import type { Stores } from '../../kube/index.ts';
+import type { Stores } from '../../lib/kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import type { Model } from '../kinds.ts';
 import { isOutOfService } from '../model/learners.ts';

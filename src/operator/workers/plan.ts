@@ -1,7 +1,7 @@
 /** Chooses the host of a Model's workers, points their Service at it, and records who was dropped. Pure. */
 import { LABELS, type ModelWorkers, PORTS, workersServiceName } from '../../api/index.ts';
-import { compareNames } from '../../base/index.ts';
-import { ConfigMap, controllerOf, difference, ownerReference, Service } from '../../kube/index.ts';
+import { compareNames } from '../../lib/base/index.ts';
+import { ConfigMap, controllerOf, difference, ownerReference, Service } from '../../lib/kube/index.ts';
 import { peerIdSuffix } from '../../overlay/index.ts';
 import { managed, validatorsOf } from '../labels.ts';
 import { isRestored } from '../model/plan.ts';

@@ -11,8 +11,8 @@ import {
   type WorkersStatus,
   workersServiceName,
 } from '../../api/index.ts';
-import { compareNames, defined } from '../../base/index.ts';
 import { formatAmount } from '../../chain/index.ts';
+import { compareNames, defined } from '../../lib/base/index.ts';
 import { multiaddrOf, multiaddrsOf } from '../../membership/index.ts';
 import { peerIdSuffix } from '../../overlay/index.ts';
 import { effectiveSpec } from '../model/default-version.ts';

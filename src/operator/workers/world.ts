@@ -1,4 +1,4 @@
-import type { Existing, Service } from '../../kube/index.ts';
+import type { Existing, Service } from '../../lib/kube/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { WorkersReport } from '../../overlay/index.ts';
 import type { Model } from '../kinds.ts';

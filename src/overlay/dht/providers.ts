@@ -3,7 +3,7 @@ import { CID } from 'multiformats/cid';
 import * as raw from 'multiformats/codecs/raw';
 import { sha256 } from 'multiformats/hashes/sha2';
 import type { Logger } from 'pino';
-import { shortErrorMessage } from '../../base/index.ts';
+import { shortErrorMessage } from '../../lib/base/index.ts';
 import { PROVIDER_VALIDITY_MS } from '../peers/libp2p-node.ts';
 import { MAX_PROVIDED_KEYS } from './provider-keys.ts';
 

@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
-import { shortErrorMessage, toError } from '../../base/index.ts';
-import { plain } from '../../codec/index.ts';
+import { shortErrorMessage, toError } from '../../lib/base/index.ts';
+import { plain } from '../../lib/codec/index.ts';
 import { requestDeadline } from '../requests/deadline.ts';
 import type { ChannelEvents, ChannelOptions, Channels, Interaction, PeerLinks } from '../types.ts';
 import { FrameWriter, lengthOf, type Outgoing } from './frame-writer.ts';

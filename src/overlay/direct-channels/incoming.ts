@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream';
-import { toError } from '../../base/index.ts';
+import { toError } from '../../lib/base/index.ts';
 import { FrameReader, FrameTooLargeError } from '../requests/frame-reader.ts';
 import type { ChannelEvents, ChannelOptions, Interaction } from '../types.ts';
 

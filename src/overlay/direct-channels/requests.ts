@@ -1,5 +1,5 @@
-import { toError } from '../../base/index.ts';
-import { MalformedError } from '../../codec/index.ts';
+import { toError } from '../../lib/base/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import type { Responder } from '../requests/answer.ts';
 import type { Transport } from '../requests/ask.ts';
 import { REPLY_OVERHEAD_BYTES } from '../requests/reply.ts';

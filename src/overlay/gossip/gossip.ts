@@ -1,8 +1,8 @@
 import { type GossipSub, type Message, TopicValidatorResult } from '@libp2p/gossipsub';
 import type { PeerId } from '@libp2p/interface';
 import type { Logger } from 'pino';
-import { shortErrorMessage } from '../../base/index.ts';
-import { plain } from '../../codec/index.ts';
+import { shortErrorMessage } from '../../lib/base/index.ts';
+import { plain } from '../../lib/codec/index.ts';
 import type { Member } from '../../membership/index.ts';
 import { MAX_GOSSIP_BYTES } from '../limits.ts';
 import type { RateLimit } from '../rate-limit.ts';

@@ -12,7 +12,7 @@ import {
   Unaudited,
 } from '../../api/index.ts';
 import { MAX_COMMITMENT_BYTES } from '../../audit/index.ts';
-import { bytesUpTo, decodeChecked, encodeChecked } from '../../codec/index.ts';
+import { bytesUpTo, decodeChecked, encodeChecked } from '../../lib/codec/index.ts';
 import { cidText, count, holderText, MAX_OWNERS, nameText, peerIdText, uidText } from '../../membership/index.ts';
 import { MAX_GOSSIP_BYTES } from '../limits.ts';
 import { forgeriesReport, workersReport } from '../workers/report.ts';

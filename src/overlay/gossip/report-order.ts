@@ -1,4 +1,4 @@
-import { dropOldest } from '../../base/index.ts';
+import { dropOldest } from '../../lib/base/index.ts';
 import type { Report } from './messages.ts';
 
 /** Maximum number of senders that are remembered: more than a charter can have members. */

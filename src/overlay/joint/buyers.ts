@@ -1,6 +1,6 @@
 import type { Connection, ConnectionGater, Libp2p, MultiaddrConnection, PeerId } from '@libp2p/interface';
 import type { Logger } from 'pino';
-import { sleep, systemClock } from '../../base/index.ts';
+import { sleep, systemClock } from '../../lib/base/index.ts';
 import { RateLimit } from '../rate-limit.ts';
 import { Protocols } from '../requests/protocols.ts';
 import type { HandleOptions, RequestHandler } from '../types.ts';

@@ -1,6 +1,6 @@
 import type { PrivateKey } from '@libp2p/interface';
 import type { Logger } from 'pino';
-import { shortErrorMessage } from '../../base/index.ts';
+import { shortErrorMessage } from '../../lib/base/index.ts';
 import type { Charter } from '../../membership/index.ts';
 import { type Gossip, topicName, topics } from '../gossip/gossip.ts';
 import type { Report } from '../gossip/messages.ts';

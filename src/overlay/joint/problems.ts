@@ -1,5 +1,5 @@
-import { shortErrorMessage } from '../../base/index.ts';
-import { errorCode } from '../../disk/index.ts';
+import { shortErrorMessage } from '../../lib/base/index.ts';
+import { errorCode } from '../../lib/disk/index.ts';
 import type { Member } from '../../membership/index.ts';
 import { ClosedBeforeHelloError } from '../peers/greeter.ts';
 import { RequestError } from '../requests/request-error.ts';

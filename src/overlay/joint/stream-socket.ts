@@ -1,6 +1,6 @@
 import { Duplex } from 'node:stream';
 import type { Stream } from '@libp2p/interface';
-import { toError } from '../../base/index.ts';
+import { toError } from '../../lib/base/index.ts';
 
 /**
  * A libp2p stream as the socket of a channel, with back pressure in both directions. Data are copied both ways, because channels reuse

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { shortErrorMessage } from '../../base/index.ts';
+import { shortErrorMessage } from '../../lib/base/index.ts';
 import type { CharterKeeper } from '../../membership/index.ts';
 import {
   decodeSignedCharter,

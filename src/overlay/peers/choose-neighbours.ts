@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { backoffMs } from '../../base/index.ts';
+import { backoffMs } from '../../lib/base/index.ts';
 import type { Member } from '../../membership/index.ts';
 
 /** In a network with up to this many others, a peer connects to all of them. */

@@ -2,7 +2,7 @@ import type { Connection, Libp2p } from '@libp2p/interface';
 import { peerIdFromString } from '@libp2p/peer-id';
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr';
 import type { Logger } from 'pino';
-import { shortErrorMessage } from '../../base/index.ts';
+import { shortErrorMessage } from '../../lib/base/index.ts';
 import type { Member } from '../../membership/index.ts';
 import type { Greeter } from './greeter.ts';
 import { type Membership, peerOf } from './membership.ts';

@@ -1,5 +1,5 @@
 import type { Connection } from '@libp2p/interface';
-import { shortErrorMessage, toError } from '../../base/index.ts';
+import { shortErrorMessage, toError } from '../../lib/base/index.ts';
 import { type Head, replaces } from '../../membership/index.ts';
 import { CLOCK_SKEW_WARNING_MS, HELLO_TIMEOUT_MS, MAX_HELLO_BYTES } from '../limits.ts';
 import { sendRequest, streamTransport } from '../requests/ask.ts';

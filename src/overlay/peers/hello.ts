@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { decodeChecked, encodeChecked } from '../../codec/index.ts';
+import { decodeChecked, encodeChecked } from '../../lib/codec/index.ts';
 import { cidText, count } from '../../membership/index.ts';
 import { MAX_HELLO_BYTES } from '../limits.ts';
 

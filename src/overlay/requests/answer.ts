@@ -1,5 +1,5 @@
 import type { Connection, StreamHandler } from '@libp2p/interface';
-import { shortErrorMessage, toError, untilAborted } from '../../base/index.ts';
+import { shortErrorMessage, toError, untilAborted } from '../../lib/base/index.ts';
 import type { HandleOptions, PeerLinks } from '../types.ts';
 import { requestDeadline } from './deadline.ts';
 import { readFrame, writeFrame } from './frame.ts';

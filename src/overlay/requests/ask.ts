@@ -1,5 +1,5 @@
 import type { Connection, Stream } from '@libp2p/interface';
-import { shortErrorMessage, toError } from '../../base/index.ts';
+import { shortErrorMessage, toError } from '../../lib/base/index.ts';
 import type { Interaction, RequestOptions } from '../types.ts';
 import { requestDeadline } from './deadline.ts';
 import { readFrame, writeFrame } from './frame.ts';

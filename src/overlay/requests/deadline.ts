@@ -1,4 +1,4 @@
-import { type Deadline, deadline, systemClock } from '../../base/index.ts';
+import { type Deadline, deadline, systemClock } from '../../lib/base/index.ts';
 
 /** A deadline that tells a timeout, which is the peer's fault, from a cancellation by the caller. */
 export interface RequestDeadline extends Deadline {

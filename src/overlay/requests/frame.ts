@@ -1,7 +1,7 @@
 import type { Stream, StreamCloseEvent, StreamMessageEvent } from '@libp2p/interface';
 import { Uint8ArrayList } from 'uint8arraylist';
-import { toError } from '../../base/index.ts';
-import { plain } from '../../codec/index.ts';
+import { toError } from '../../lib/base/index.ts';
+import { plain } from '../../lib/codec/index.ts';
 import { bodyOf, lengthPrefix } from './frame-reader.ts';
 
 /** The stream ended before the frame was complete, or it contained more than one frame. */

@@ -1,5 +1,5 @@
 import type { Connection, Libp2p, StreamHandler } from '@libp2p/interface';
-import { shortErrorMessage } from '../../base/index.ts';
+import { shortErrorMessage } from '../../lib/base/index.ts';
 import type { HandleOptions, PeerLinks, StreamedHandler, StreamedOptions } from '../types.ts';
 import { answerStreams, maxStreams, Responder } from './answer.ts';
 import { answerStreamed } from './streamed.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { decodeChecked, encodeChecked } from '../../codec/index.ts';
+import { decodeChecked, encodeChecked } from '../../lib/codec/index.ts';
 
 /**
  * A reply. Its frame has one byte for the kind, then the bytes of the handler (`ok`) or DAG-CBOR `{code, message}`. The overlay itself uses the

@@ -1,4 +1,4 @@
-import { MalformedError } from '../../codec/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 
 /**
  * Why a request failed.

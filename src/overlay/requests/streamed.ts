@@ -5,7 +5,7 @@
 
 import type { Connection, Stream, StreamHandler } from '@libp2p/interface';
 import { Uint8ArrayList } from 'uint8arraylist';
-import { deadline, shortErrorMessage, systemClock, toError } from '../../base/index.ts';
+import { deadline, shortErrorMessage, systemClock, toError } from '../../lib/base/index.ts';
 import type { PeerLinks, StreamedHandler, StreamedOptions } from '../types.ts';
 import { readFrame, writeFrame } from './frame.ts';
 import { FrameReader, lengthPrefix } from './frame-reader.ts';

@@ -1,5 +1,5 @@
 import type { Connection, MultiaddrConnection } from '@libp2p/interface';
-import type { Clock } from '../../base/index.ts';
+import type { Clock } from '../../lib/base/index.ts';
 import { MAX_HANDSHAKE_BYTES, watchBytes } from '../joint/handshake-gate.ts';
 import { RateLimit } from '../rate-limit.ts';
 import { JOIN_TIMEOUT_MS, STREAM_WINDOW_BYTES } from './protocol.ts';

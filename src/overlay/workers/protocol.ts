@@ -4,7 +4,7 @@ import { yamux } from '@libp2p/yamux';
 import { z } from 'zod';
 import { BaseVersion, PretrainedPin } from '../../api/index.ts';
 import { identitySignature, signAsIdentity, verifyAsIdentity } from '../../audit/index.ts';
-import { bytesUpTo, encode } from '../../codec/index.ts';
+import { bytesUpTo, encode } from '../../lib/codec/index.ts';
 import { count, type Identity, nameText } from '../../membership/index.ts';
 
 const second = 1000;

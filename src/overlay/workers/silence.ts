@@ -1,5 +1,5 @@
 import type { MultiaddrConnection } from '@libp2p/interface';
-import type { Clock } from '../../base/index.ts';
+import type { Clock } from '../../lib/base/index.ts';
 import { watchBytes } from '../joint/handshake-gate.ts';
 import { WORKER_SILENCE_MS } from './protocol.ts';
 

@@ -2,8 +2,8 @@ import { existsSync, statSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { z } from 'zod';
-import { isInChunks } from '../../disk/index.ts';
 import type { FloatType, StoredTensor } from '../../graph/index.ts';
+import { isInChunks } from '../../lib/disk/index.ts';
 import { malformed } from '../errors.ts';
 import {
   CONFIG,

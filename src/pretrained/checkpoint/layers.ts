@@ -1,6 +1,6 @@
 import { ALL_LINEAR, type Lora } from '../../api/index.ts';
-import type { NamedTensor } from '../../codec/index.ts';
 import type { GraphBuilder, StoredTensor, Tensor, Value } from '../../graph/index.ts';
+import type { NamedTensor } from '../../lib/codec/index.ts';
 import { malformed, PretrainedError } from '../errors.ts';
 import type { Checkpoint } from './checkpoint.ts';
 

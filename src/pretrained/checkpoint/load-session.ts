@@ -1,5 +1,5 @@
-import { isVolumeFull } from '../../disk/index.ts';
 import { type Executor, ExecutorLimitError, type Graph, type LoadOptions, type Session } from '../../graph/index.ts';
+import { isVolumeFull } from '../../lib/disk/index.ts';
 import { PretrainedError } from '../errors.ts';
 
 const MIB = 2 ** 20;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import type { Elementary } from '../../base/index.ts';
 import type { Tensor } from '../../graph/index.ts';
+import type { Elementary } from '../../lib/base/index.ts';
 import { malformed } from '../errors.ts';
 import { requireSetting, size } from './config-checks.ts';
 

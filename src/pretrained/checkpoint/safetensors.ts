@@ -1,9 +1,9 @@
 import { basename } from 'node:path';
 import { z } from 'zod';
-import { isRecord } from '../../base/index.ts';
-import { littleEndian, type NamedTensor } from '../../codec/index.ts';
-import { openStoredFile } from '../../disk/index.ts';
 import { elementsOf } from '../../graph/index.ts';
+import { isRecord } from '../../lib/base/index.ts';
+import { littleEndian, type NamedTensor } from '../../lib/codec/index.ts';
+import { openStoredFile } from '../../lib/disk/index.ts';
 import { malformed } from '../errors.ts';
 
 /** The format: the length of the header in 8 bytes, the header in JSON, and the tensors without gaps. */

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { errorMessage, type Tokenization } from '../../base/index.ts';
+import { errorMessage, type Tokenization } from '../../lib/base/index.ts';
 import { malformed, PretrainedError } from '../errors.ts';
 import type { Checkpoint } from './checkpoint.ts';
 import { type Encoding, encodingOf } from './tokens/encoding.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { errorMessage } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import type { Checkpoint, Tokenizer } from '../checkpoint/index.ts';
 import { limitedTemplate } from './limited-template.ts';
 

@@ -1,5 +1,5 @@
-import { commonLength, deepEqual } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
+import { commonLength, deepEqual } from '../../lib/base/index.ts';
 import type { Tokenizer } from '../checkpoint/index.ts';
 import type { Conversation } from './chat-template.ts';
 import { ControlTokens, markFor } from './control-tokens.ts';

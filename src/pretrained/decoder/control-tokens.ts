@@ -1,5 +1,5 @@
-import { isRecord } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
+import { isRecord } from '../../lib/base/index.ts';
 import type { Tokenizer } from '../checkpoint/index.ts';
 import { anyOf, type Section, tokenSplitter } from '../checkpoint/tokens/added-tokens.ts';
 import type { AddedToken } from '../checkpoint/tokens/library.ts';

@@ -1,5 +1,5 @@
-import { mathOf, seeded } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
+import { mathOf, seeded } from '../../lib/base/index.ts';
 import { Logprobs } from './logprobs.ts';
 import { Sampler } from './sampler.ts';
 import { ByteStream, StopTexts, TextStream } from './text-stream.ts';

@@ -1,6 +1,6 @@
 // The families that are variations of Llama. Each reads config.json with the defaults of transformers, and throws PretrainedError.
 import { z } from 'zod';
-import type { Elementary } from '../../base/index.ts';
+import type { Elementary } from '../../lib/base/index.ts';
 import { requireSetting, size } from '../checkpoint/config-checks.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
 import { slidingLayers } from '../checkpoint/layer-types.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import type { Elementary } from '../../base/index.ts';
 import type { Value } from '../../graph/index.ts';
+import type { Elementary } from '../../lib/base/index.ts';
 import { quotient, requireSetting, size } from '../checkpoint/config-checks.ts';
 import type { Layers } from '../checkpoint/layers.ts';
 import { type RopeParameters, ropeOf } from '../checkpoint/rope.ts';

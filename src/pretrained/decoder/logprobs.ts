@@ -1,4 +1,4 @@
-import type { Elementary } from '../../base/index.ts';
+import type { Elementary } from '../../lib/base/index.ts';
 import type { Tokenizer } from '../checkpoint/index.ts';
 import type { ChosenToken, Logprob, TokenLogprob } from './types.ts';
 

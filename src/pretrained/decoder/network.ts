@@ -1,6 +1,6 @@
 import type { LayerRange, Lora } from '../../api/index.ts';
-import type { Elementary } from '../../base/index.ts';
 import { type Graph, GraphBuilder, type Value } from '../../graph/index.ts';
+import type { Elementary } from '../../lib/base/index.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
 import { Layers } from '../checkpoint/layers.ts';
 import { rotationFeeds } from '../checkpoint/rope.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type Elementary, mathOf } from '../../base/index.ts';
+import { type Elementary, mathOf } from '../../lib/base/index.ts';
 import { requireSetting } from '../checkpoint/config-checks.ts';
 import type { Checkpoint, Tokenizer } from '../checkpoint/index.ts';
 import { loadTokenizer } from '../checkpoint/tokenizer.ts';

@@ -1,5 +1,5 @@
-import { mathOf } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
+import { mathOf } from '../../lib/base/index.ts';
 import type { Sampling } from './types.ts';
 
 /** Chooses the tokens of one completion. Biases and penalties come first, then temperature, top-k, top-p and min-p, as in transformers. */

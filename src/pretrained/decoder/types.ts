@@ -1,6 +1,6 @@
 import type { Lora } from '../../api/index.ts';
-import type { Tokenization } from '../../base/index.ts';
 import type { GraphBuilder, Tensor, Value } from '../../graph/index.ts';
+import type { Tokenization } from '../../lib/base/index.ts';
 import type { AdapterInput, Tokenizer } from '../checkpoint/index.ts';
 import type { Network } from './network.ts';
 import type { Stepper } from './steps/types.ts';

@@ -1,5 +1,5 @@
-import type { Tokenization } from '../../base/index.ts';
 import type { Tensor, Value } from '../../graph/index.ts';
+import type { Tokenization } from '../../lib/base/index.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
 import type { Layers } from '../checkpoint/layers.ts';
 import type { Sizes } from './block.ts';

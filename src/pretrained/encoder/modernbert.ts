@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { mathOf } from '../../base/index.ts';
 import type { Value } from '../../graph/index.ts';
+import { mathOf } from '../../lib/base/index.ts';
 import { quotient } from '../checkpoint/config-checks.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
 import { slidingLayers } from '../checkpoint/layer-types.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Lora } from '../../api/index.ts';
-import { TOKENIZATION, type Tokenization } from '../../base/index.ts';
+import { TOKENIZATION, type Tokenization } from '../../lib/base/index.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
 import { Layers } from '../checkpoint/layers.ts';
 import { PretrainedError } from '../errors.ts';

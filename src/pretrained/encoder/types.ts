@@ -1,7 +1,7 @@
 import type { Lora } from '../../api/index.ts';
-import type { Tokenization } from '../../base/index.ts';
-import type { NamedTensor } from '../../codec/index.ts';
 import type { GraphBuilder, Tensor, Value } from '../../graph/index.ts';
+import type { Tokenization } from '../../lib/base/index.ts';
+import type { NamedTensor } from '../../lib/codec/index.ts';
 import type { AdapterInput } from '../checkpoint/index.ts';
 
 /** A text, a pair of texts, or the bytes of a PNG or JPEG file. */

@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { readFile, realpath, stat } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import type { PinnedFile } from '../../api/index.ts';
-import { errorCode } from '../../disk/index.ts';
+import { errorCode } from '../../lib/disk/index.ts';
 import { PretrainedError } from '../errors.ts';
 import { chooseFiles, type PretrainedSource } from './choose-files.ts';
 import { hashFile } from './digest.ts';

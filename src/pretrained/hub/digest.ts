@@ -1,7 +1,7 @@
 import { createHash, type Hash } from 'node:crypto';
 import { open } from 'node:fs/promises';
 import type { PinnedFile } from '../../api/index.ts';
-import { errorCode } from '../../disk/index.ts';
+import { errorCode } from '../../lib/disk/index.ts';
 import { PretrainedError } from '../errors.ts';
 
 const READ_BYTES = 1024 * 1024;

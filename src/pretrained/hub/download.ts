@@ -1,7 +1,7 @@
 import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { PinnedFile, PretrainedPin } from '../../api/index.ts';
-import { WriteBehind } from '../../disk/index.ts';
+import { WriteBehind } from '../../lib/disk/index.ts';
 import { PretrainedError } from '../errors.ts';
 import { checkPin, type PretrainedSource } from './choose-files.ts';
 import { digestMismatch, hasDigest, hashFile, hashFor, matchesPin } from './digest.ts';

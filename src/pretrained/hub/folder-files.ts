@@ -1,6 +1,6 @@
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errorCode } from '../../disk/index.ts';
+import { errorCode } from '../../lib/disk/index.ts';
 import { chooseFiles, type SizedFiles } from './choose-files.ts';
 
 /** The files of a local folder that a pin of it would have. @throws PretrainedError, or the disk's error */

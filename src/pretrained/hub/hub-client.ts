@@ -1,7 +1,7 @@
 import { unescape as unescapeUrl } from 'node:querystring';
 import { DEFAULT_HUB } from '../../api/index.ts';
-import { type Clock, deadline } from '../../base/index.ts';
-import { errorCode } from '../../disk/index.ts';
+import { type Clock, deadline } from '../../lib/base/index.ts';
+import { errorCode } from '../../lib/disk/index.ts';
 import { PretrainedError } from '../errors.ts';
 
 const STALL_MS = 30_000;

@@ -1,4 +1,4 @@
-import type { NamedTensor } from '../../codec/index.ts';
+import type { NamedTensor } from '../../lib/codec/index.ts';
 import {
   MAX_STAGE_MESSAGE_BYTES,
   type MicroBatch,

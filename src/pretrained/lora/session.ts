@@ -1,5 +1,5 @@
-import type { NamedTensor } from '../../codec/index.ts';
 import { elementsOf, type Graph, type Session, type Tensor } from '../../graph/index.ts';
+import type { NamedTensor } from '../../lib/codec/index.ts';
 import { adapterFeeds, type LoadModelOptions, loadSession, memoryFor } from '../checkpoint/index.ts';
 import { MICRO_BATCH_BYTES, parameterBytes, planActivations } from './memory.ts';
 import type { AdapterNetwork } from './networks.ts';

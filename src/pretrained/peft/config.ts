@@ -1,6 +1,6 @@
 /** The settings of an adapter that peft has saved. They are untrusted. */
 import { z } from 'zod';
-import { isRecord } from '../../base/index.ts';
+import { isRecord } from '../../lib/base/index.ts';
 import { checkedJson } from '../checkpoint/index.ts';
 import { PretrainedError } from '../errors.ts';
 

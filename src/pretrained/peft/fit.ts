@@ -1,7 +1,7 @@
 /** Fits an existing adapter to a base, and to the one rank and scale that a graph has. */
 import { type AdapterPin, ALL_LINEAR, type Lora } from '../../api/index.ts';
-import { elementsOf, type NamedTensor } from '../../codec/index.ts';
 import { GraphBuilder } from '../../graph/index.ts';
+import { elementsOf, type NamedTensor } from '../../lib/codec/index.ts';
 import type { AdapterInput, Checkpoint } from '../checkpoint/index.ts';
 import { Network } from '../decoder/network.ts';
 import { architectureOf, DECODER_FAMILIES } from '../decoder/open-decoder.ts';

@@ -3,8 +3,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { MAX_LORA_RANK, type PinnedFile } from '../../api/index.ts';
-import { allFinite } from '../../codec/index.ts';
 import { toFloat32 } from '../../graph/index.ts';
+import { allFinite } from '../../lib/codec/index.ts';
 import { FLOAT_TYPES } from '../checkpoint/checkpoint.ts';
 import { parseSafetensorsHeader, type SafetensorsEntry } from '../checkpoint/index.ts';
 import { malformed } from '../errors.ts';

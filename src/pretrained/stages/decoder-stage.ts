@@ -1,6 +1,6 @@
 import type { LayerRange } from '../../api/index.ts';
-import type { NamedTensor } from '../../codec/index.ts';
 import { elementsOf } from '../../graph/index.ts';
+import type { NamedTensor } from '../../lib/codec/index.ts';
 import type { Activations } from '../../pipeline/index.ts';
 import type { AdapterInput } from '../checkpoint/index.ts';
 import type { Feeds } from '../decoder/family.ts';

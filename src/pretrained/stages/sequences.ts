@@ -1,4 +1,4 @@
-import type { NamedTensor } from '../../codec/index.ts';
+import type { NamedTensor } from '../../lib/codec/index.ts';
 import { MAX_PIECE_TOKENS } from '../../pipeline/index.ts';
 import type { SequenceCache, Stepper } from '../decoder/index.ts';
 import { adapterTensors, type DecoderPart, readInput } from './decoder-stage.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { deepEqual, defined, isRecord } from '../../base/index.ts';
+import { deepEqual, defined, isRecord } from '../../lib/base/index.ts';
 import { arrayOf, listOf } from './requests.ts';
 
 /** The messages, tools and formats of a chat request. */

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { isRecord } from '../../base/index.ts';
 import type { CompletionRequest } from '../../inference/index.ts';
+import { isRecord } from '../../lib/base/index.ts';
 import { messages, responseFormat, toolChoice, tools } from './chat-fields.ts';
 import { arrayOf, common, listOf, ParameterError, parsed } from './requests.ts';
 

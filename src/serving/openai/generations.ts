@@ -1,5 +1,5 @@
-import { deadline } from '../../base/index.ts';
 import { type CompletionPiece, type CompletionRequest, InferenceUnavailableError } from '../../inference/index.ts';
+import { deadline } from '../../lib/base/index.ts';
 import type { Answering } from '../pretrained/types.ts';
 import type { CompletionCall } from './completion-request.ts';
 import { ParameterError } from './requests.ts';

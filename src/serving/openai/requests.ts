@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { deepEqual, errorMessage, isRecord } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
+import { deepEqual, errorMessage, isRecord } from '../../lib/base/index.ts';
 
 /** The bodies of requests to OpenAI's API. */
 

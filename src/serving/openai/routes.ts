@@ -1,6 +1,6 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { Clock } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
+import type { Clock } from '../../lib/base/index.ts';
 import { errorAnswer } from '../answers.ts';
 import { checkApiKey } from '../api-key.ts';
 import { refusalOf } from '../pretrained/pretrained-answer.ts';

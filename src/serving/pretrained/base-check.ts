@@ -1,6 +1,6 @@
 import { REASONS } from '../../api/index.ts';
-import { backoffMs, type Clock, errorMessage, type Log } from '../../base/index.ts';
 import { type BaseInfo, BaseUnusableError, OverloadedError, type PretrainedPredictor } from '../../inference/index.ts';
+import { backoffMs, type Clock, errorMessage, type Log } from '../../lib/base/index.ts';
 import type { ProblemReport } from '../../overlay/index.ts';
 
 const BACKOFF_MS = 5_000;

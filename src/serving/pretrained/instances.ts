@@ -1,6 +1,6 @@
-import { isRecord } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import type { BaseInfo, RawInput } from '../../inference/index.ts';
+import { isRecord } from '../../lib/base/index.ts';
 
 /** What a pretrained classifier reads. `text` has the columns that it was trained on, if any. */
 export interface InputKind extends Pick<BaseInfo, 'modality'> {

@@ -1,6 +1,6 @@
-import type { Clock } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import { InferenceUnavailableError, OverloadedError } from '../../inference/index.ts';
+import type { Clock } from '../../lib/base/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import { errorAnswer, signatureOf, tensorInfo, versionedAnswer } from '../answers.ts';
 import { completionAnswer } from '../openai/completions.ts';

@@ -1,7 +1,7 @@
 import { servingPolicyOf } from '../../api/index.ts';
-import { type Clock, deepEqual, errorMessage, type Log } from '../../base/index.ts';
 import type { BaseUse, Engine, TrainedWeights } from '../../inference/index.ts';
 import { type BaseModel, describeModel } from '../../learning/index.ts';
+import { type Clock, deepEqual, errorMessage, type Log } from '../../lib/base/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { ProblemReport } from '../../overlay/index.ts';
 import { servedLora } from '../../pretrained/index.ts';

@@ -1,6 +1,6 @@
-import type { Clock, Random } from '../../base/index.ts';
 import type { BaseInfo, Engine } from '../../inference/index.ts';
 import type { BaseModel } from '../../learning/index.ts';
+import type { Clock, Random } from '../../lib/base/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { Call, Opened } from '../types.ts';
 

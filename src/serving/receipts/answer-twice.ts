@@ -1,6 +1,6 @@
 import { arithmeticOf, bodyDigest, type Receipt, type ReceiptVerb, type SignedReceipt } from '../../audit/index.ts';
-import { type Clock, TOKENIZATION } from '../../base/index.ts';
 import { InferenceUnavailableError, OverloadedError } from '../../inference/index.ts';
+import { type Clock, TOKENIZATION } from '../../lib/base/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import { labelOf, predictAnswer } from '../answers.ts';
 import { modelNameIn } from '../openai/requests.ts';

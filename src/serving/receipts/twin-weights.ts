@@ -1,6 +1,6 @@
 import { manifestCid } from '../../chunks/index.ts';
-import { encode } from '../../codec/index.ts';
 import type { BaseModel } from '../../learning/index.ts';
+import { encode } from '../../lib/codec/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { ProblemReport } from '../../overlay/index.ts';
 import type { LoadedVersion, StoredWeights } from '../loaded-versions.ts';

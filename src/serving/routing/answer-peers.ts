@@ -1,4 +1,4 @@
-import { aborted } from '../../base/index.ts';
+import { aborted } from '../../lib/base/index.ts';
 import { type HandleOptions, type Overlay, Refusal, refusingMalformed } from '../../overlay/index.ts';
 import type { Drain } from '../drain.ts';
 import type { Answer, Call } from '../types.ts';

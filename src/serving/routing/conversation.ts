@@ -1,4 +1,4 @@
-import { isRecord } from '../../base/index.ts';
+import { isRecord } from '../../lib/base/index.ts';
 import type { Call } from '../types.ts';
 import { jsonObjectIn } from './messages.ts';
 

@@ -1,10 +1,10 @@
 /** How the events of a stream cross the overlay. */
 
 import { z } from 'zod';
-import { errorMessage, isRecord } from '../../base/index.ts';
-import { decodeChecked, encodeChecked, MalformedError } from '../../codec/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import { BaseUnusableError, InferenceUnavailableError, OverloadedError } from '../../inference/index.ts';
+import { errorMessage, isRecord } from '../../lib/base/index.ts';
+import { decodeChecked, encodeChecked, MalformedError } from '../../lib/codec/index.ts';
 import { RequestError } from '../../overlay/index.ts';
 import { refusalOf } from '../pretrained/pretrained-answer.ts';
 import type { Answer } from '../types.ts';

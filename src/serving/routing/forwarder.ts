@@ -1,6 +1,6 @@
 import { type Receipt, type SignedReceipt, verifyReceipt } from '../../audit/index.ts';
-import { aborted, type Clock, deadline, errorMessage, type Log, type Random } from '../../base/index.ts';
-import { MalformedError } from '../../codec/index.ts';
+import { aborted, type Clock, deadline, errorMessage, type Log, type Random } from '../../lib/base/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import { type Overlay, RequestError } from '../../overlay/index.ts';
 import { checkedStream } from '../receipts/stream-receipt.ts';

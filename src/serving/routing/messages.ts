@@ -2,8 +2,8 @@
 
 import { z } from 'zod';
 import { signedReceiptSchema } from '../../audit/index.ts';
-import { isRecord } from '../../base/index.ts';
-import { bytesUpTo, decodeChecked, encodeChecked } from '../../codec/index.ts';
+import { isRecord } from '../../lib/base/index.ts';
+import { bytesUpTo, decodeChecked, encodeChecked } from '../../lib/codec/index.ts';
 import { cidText, uidText } from '../../membership/index.ts';
 import type { StreamedOptions } from '../../overlay/index.ts';
 import { errorAnswer } from '../answers.ts';

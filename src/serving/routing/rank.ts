@@ -1,7 +1,7 @@
 /** Orders validators by what a request would cost there. Pure. See docs/adr/0074-routing.md. */
 
 import { createHash } from 'node:crypto';
-import type { Random } from '../../base/index.ts';
+import type { Random } from '../../lib/base/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 
 /** A validator is overloaded from this factor of the least load on, */

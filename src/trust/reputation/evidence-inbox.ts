@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { MalformedError } from '../../codec/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import { isFromLaterRelease } from '../votes/messages.ts';
 import { decodeEvidence, type Evidence, SameVersionError } from './evidence.ts';
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { MalformedError } from '../../codec/index.ts';
-import { type Disk, realDisk, replaceFile } from '../../disk/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
+import { type Disk, realDisk, replaceFile } from '../../lib/disk/index.ts';
 import { decodeEvidence, type Evidence, encodeEvidence, evidenceId, verifyEvidence } from './evidence.ts';
 
 /** Maximum number of stored double votes. */

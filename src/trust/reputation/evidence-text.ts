@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { MalformedError } from '../../codec/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import { type SignedVote, storedVoteSchema } from '../votes/vote.ts';
 import { checkedEvidence, type Evidence } from './evidence.ts';
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { decodeChecked, encode, MalformedError } from '../../codec/index.ts';
+import { decodeChecked, encode, MalformedError } from '../../lib/codec/index.ts';
 import { canonicalVersion } from '../schemas.ts';
 import { type SignedVote, storedVoteSchema, verifyVote } from '../votes/vote.ts';
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { dropOldest } from '../../base/index.ts';
+import { dropOldest } from '../../lib/base/index.ts';
 import { clamp, convicted, NEUTRAL, type Reputation, scoreOf } from './reputation.ts';
 
 export type Interaction = 'ok' | 'malformed' | 'timeout' | 'refused' | 'oversize' | 'wrong-bytes';

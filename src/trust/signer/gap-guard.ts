@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { oneAtATime } from '../../base/index.ts';
-import { jsonIfValid } from '../../codec/index.ts';
-import { readIfThere, realDisk, replaceFile } from '../../disk/index.ts';
+import { oneAtATime } from '../../lib/base/index.ts';
+import { jsonIfValid } from '../../lib/codec/index.ts';
+import { readIfThere, realDisk, replaceFile } from '../../lib/disk/index.ts';
 import { type Continuity, continued, continuitySchema, type GapCause, mountOf } from './continuity.ts';
 import type { ProtectionStore } from './protection.ts';
 import { hasDeposit, type SignerTerms } from './terms.ts';

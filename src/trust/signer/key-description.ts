@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { isRecord } from '../../base/index.ts';
+import { isRecord } from '../../lib/base/index.ts';
 import { canonicalPublicKey } from './public-key.ts';
 import { MalformedKeyError } from './stake-key.ts';
 

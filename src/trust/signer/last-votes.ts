@@ -1,8 +1,8 @@
 import { open } from 'node:fs/promises';
 import { z } from 'zod';
-import { oneAtATime } from '../../base/index.ts';
-import { jsonIfValid } from '../../codec/index.ts';
-import { errorCode } from '../../disk/index.ts';
+import { oneAtATime } from '../../lib/base/index.ts';
+import { jsonIfValid } from '../../lib/codec/index.ts';
+import { errorCode } from '../../lib/disk/index.ts';
 
 /** Kubernetes limits a termination message to 4096 bytes, so only the models with the most recent votes are listed. */
 const MAX_MODELS = 50;

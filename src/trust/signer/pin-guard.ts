@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { z } from 'zod';
-import { jsonIfValid } from '../../codec/index.ts';
-import { type Disk, readIfThere, realDisk, replaceFile } from '../../disk/index.ts';
+import { jsonIfValid } from '../../lib/codec/index.ts';
+import { type Disk, readIfThere, realDisk, replaceFile } from '../../lib/disk/index.ts';
 import { RemoteSignerError } from './vote-signer.ts';
 
 /** Return values of PKCS #11 that another attempt with the same PIN cannot change, each with its cause and fix. */

@@ -1,5 +1,5 @@
 import { secp256k1 } from '@noble/curves/secp256k1.js';
-import { errorMessage, oneAtATime } from '../../base/index.ts';
+import { errorMessage, oneAtATime } from '../../lib/base/index.ts';
 import { consentDigest } from '../votes/consent.ts';
 import { voteDigest } from '../votes/vote.ts';
 import type { Pkcs11Description } from './key-description.ts';

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { namesIn, realDisk } from '../../disk/index.ts';
+import { namesIn, realDisk } from '../../lib/disk/index.ts';
 import type { ProtectionDisk } from './protection.ts';
 import { readState } from './protection-state.ts';
 import { keyDigest } from './stake-key.ts';

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { oneAtATime } from '../../base/index.ts';
-import { type Disk, errorCode, realDisk, syncFolder, writeSynced } from '../../disk/index.ts';
+import { oneAtATime } from '../../lib/base/index.ts';
+import { type Disk, errorCode, realDisk, syncFolder, writeSynced } from '../../lib/disk/index.ts';
 import {
   DoubleVoteError,
   type Intent,

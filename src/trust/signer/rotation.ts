@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { jsonIfValid } from '../../codec/index.ts';
+import { jsonIfValid } from '../../lib/codec/index.ts';
 import { publicKeySchema } from '../schemas.ts';
 import { StakeKey, verifySignature } from './stake-key.ts';
 

@@ -1,6 +1,6 @@
 import { Client } from 'undici';
 import type { z } from 'zod';
-import { errorMessage } from '../../base/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import { type Vote, verifyVote } from '../votes/vote.ts';
 import {
   historyReplySchema,

@@ -1,5 +1,5 @@
 import Fastify, { type FastifyBaseLogger, type FastifyInstance, type FastifyReply, LogController } from 'fastify';
-import { errorMessage } from '../../base/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import type { Vote } from '../votes/vote.ts';
 import type { GapGuard } from './gap-guard.ts';
 import type { ProtectionStore } from './protection.ts';

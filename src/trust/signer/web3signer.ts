@@ -1,6 +1,6 @@
 import { Client } from 'undici';
-import { errorMessage } from '../../base/index.ts';
-import { errorCode } from '../../disk/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
+import { errorCode } from '../../lib/disk/index.ts';
 import { consentPreimage } from '../votes/consent.ts';
 import { keccak } from '../votes/typed-data.ts';
 import { type Vote, votePreimage } from '../votes/vote.ts';

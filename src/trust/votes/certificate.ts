@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { decodeChecked, encode } from '../../codec/index.ts';
+import { decodeChecked, encode } from '../../lib/codec/index.ts';
 import { publicKeySchema, signatureSchema, versionFields } from '../schemas.ts';
 import { hasMajority } from './majority.ts';
 import { type QuorumRules, reachesQuorum, type VotingMember } from './quorum.ts';

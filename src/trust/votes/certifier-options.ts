@@ -1,4 +1,4 @@
-import type { Factors } from '../../base/index.ts';
+import type { Factors } from '../../lib/base/index.ts';
 import type { Evidence } from '../reputation/evidence.ts';
 import type { Certificate } from './certificate.ts';
 import type { Proposal } from './messages.ts';

@@ -1,4 +1,4 @@
-import { MalformedError } from '../../codec/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import { type Certificate, verifyCertificate, votesOf } from './certificate.ts';
 import type { CertifierOptions, MessageOutcome, ModelRules, VotingRule } from './certifier-options.ts';
 import { certificateFor, countedWeight, doubleVotesIn } from './counting.ts';

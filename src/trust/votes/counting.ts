@@ -1,4 +1,4 @@
-import type { Factors } from '../../base/index.ts';
+import type { Factors } from '../../lib/base/index.ts';
 import { type Evidence, evidenceOf } from '../reputation/evidence.ts';
 import { type Certificate, certify, votesOf } from './certificate.ts';
 import type { CertifierOptions, CertifyingMember, VotingRule } from './certifier-options.ts';

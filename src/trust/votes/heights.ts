@@ -1,4 +1,4 @@
-import { type Factors, FULL_FACTOR } from '../../base/index.ts';
+import { type Factors, FULL_FACTOR } from '../../lib/base/index.ts';
 import type { Certificate } from './certificate.ts';
 import type { CertifyingMember, ModelRules } from './certifier-options.ts';
 import type { Proposal } from './messages.ts';

@@ -1,4 +1,4 @@
-import { type Factors, FULL_FACTOR } from '../../base/index.ts';
+import { type Factors, FULL_FACTOR } from '../../lib/base/index.ts';
 import type { VotingMember } from './quorum.ts';
 
 // The second condition of a certificate: more than half of stake times factor. It only removes certificates that the quorum of the

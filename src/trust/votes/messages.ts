@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { decodeChecked, encode, unlessMalformed } from '../../codec/index.ts';
+import { decodeChecked, encode, unlessMalformed } from '../../lib/codec/index.ts';
 import { storedVersionSchema, versionFields, votingSetDigestSchema } from '../schemas.ts';
 import { type Certificate, memberCertificateSchema } from './certificate.ts';
 import { setCertificateSchema } from './set-certificate.ts';

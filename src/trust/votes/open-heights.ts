@@ -1,4 +1,4 @@
-import { errorCode } from '../../disk/index.ts';
+import { errorCode } from '../../lib/disk/index.ts';
 import type { CertifierOptions, ModelRules, Verdict, VotingRule } from './certifier-options.ts';
 import {
   dueHeight,

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import type { Factors } from '../../base/index.ts';
-import { bitmapBytes, bitmapOf, hasBit } from '../../codec/index.ts';
+import type { Factors } from '../../lib/base/index.ts';
+import { bitmapBytes, bitmapOf, hasBit } from '../../lib/codec/index.ts';
 import { signatureSchema, storedVersionSchema, versionFields, votingSetDigestSchema } from '../schemas.ts';
 import { hasMajority } from './majority.ts';
 import { isQuorum, type QuorumRules } from './quorum.ts';

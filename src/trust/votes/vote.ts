@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { CID } from 'multiformats/cid';
 import { z } from 'zod';
-import { encode } from '../../codec/index.ts';
+import { encode } from '../../lib/codec/index.ts';
 import {
   publicKeySchema,
   signatureSchema,

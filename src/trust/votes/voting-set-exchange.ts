@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { bytesUpTo, decodeChecked, encodeChecked, MalformedError } from '../../codec/index.ts';
+import { bytesUpTo, decodeChecked, encodeChecked, MalformedError } from '../../lib/codec/index.ts';
 import { votingSetDigestSchema } from '../schemas.ts';
 import { decodeVotingSet, encodeVotingSet, MAX_VOTING_SET_BYTES, type VotingSet } from './voting-set.ts';
 

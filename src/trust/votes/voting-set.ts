@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { dropOldest } from '../../base/index.ts';
-import { decodeChecked, encode, MalformedError } from '../../codec/index.ts';
+import { dropOldest } from '../../lib/base/index.ts';
+import { decodeChecked, encode, MalformedError } from '../../lib/codec/index.ts';
 import { publicKeySchema } from '../schemas.ts';
 import { cappedWeights } from './fault-tolerance.ts';
 import { type VotingMember, weightOf } from './quorum.ts';

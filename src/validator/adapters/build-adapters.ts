@@ -1,9 +1,9 @@
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import type { AdapterPin } from '../../api/index.ts';
-import { deepEqual } from '../../base/index.ts';
-import { namesIn } from '../../disk/index.ts';
 import { grantsOf, hubFetcher } from '../../downloads/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
+import { namesIn } from '../../lib/disk/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import { filesBytes, type HubFetch, servedLora } from '../../pretrained/index.ts';
 import { keptModels } from '../duties.ts';

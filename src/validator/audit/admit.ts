@@ -1,5 +1,5 @@
 import { decodeCommitment, differingTerm, type SignedCommitment, verifyCommitment } from '../../audit/index.ts';
-import { MalformedError } from '../../codec/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import type { Member } from '../../membership/index.ts';
 import type { Mark } from './audit-book.ts';
 import type { AuditedTask } from './audited-task.ts';

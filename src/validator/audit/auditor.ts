@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import { type AuditOutcome, drawClaims, type Findings, findingsOf } from '../../audit/index.ts';
-import type { Random } from '../../base/index.ts';
 import { LearnerStoppedError } from '../../learning/index.ts';
+import type { Random } from '../../lib/base/index.ts';
 import { type Charter, isForeign, type Member, wireName } from '../../membership/index.ts';
 import type { Report } from '../../overlay/index.ts';
 import { type Admission, admit } from './admit.ts';

@@ -6,9 +6,9 @@ import {
   type SignedCommitment,
   verifyOpening,
 } from '../../audit/index.ts';
-import { MalformedError } from '../../codec/index.ts';
 import type { PartitionSlot } from '../../data/index.ts';
 import { LearnerStoppedError, type Repeated } from '../../learning/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import { type Overlay, RequestError } from '../../overlay/index.ts';
 import type { World } from '../world.ts';
 import type { AuditedTask } from './audited-task.ts';

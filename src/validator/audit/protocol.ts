@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { MAX_OPENING_OVERHEAD_BYTES, type Opening, openingSchema } from '../../audit/index.ts';
-import { decodeChecked, encode, encodeChecked } from '../../codec/index.ts';
+import { decodeChecked, encode, encodeChecked } from '../../lib/codec/index.ts';
 import { count, digestText, uidText } from '../../membership/index.ts';
 
 /** An auditor asks for a claim that it has drawn: `{v, model, root, counter}` in, `{v, claim, proof, state}` back. */

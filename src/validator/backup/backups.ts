@@ -6,7 +6,7 @@ import {
   MAX_BACKUP_MESSAGE,
   servingPolicyOf,
 } from '../../api/index.ts';
-import { errorMessage } from '../../base/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { StoredVersions } from '../versions/stored-versions.ts';
 import { type BackUpOptions, backUp } from './back-up.ts';

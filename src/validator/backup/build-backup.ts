@@ -1,5 +1,5 @@
-import { defined } from '../../base/index.ts';
 import { grantsOf, openBucket } from '../../downloads/index.ts';
+import { defined } from '../../lib/base/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import { accusationId } from '../../audit/index.ts';
-import { dropOldest } from '../../base/index.ts';
+import { dropOldest } from '../../lib/base/index.ts';
 import { type ConvictionReport, RequestError } from '../../overlay/index.ts';
 import type { ReputationBook } from '../../trust/index.ts';
 import type { Accusations, Judgement } from './accusations.ts';

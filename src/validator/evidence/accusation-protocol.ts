@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { decodeChecked, encode } from '../../codec/index.ts';
+import { decodeChecked, encode } from '../../lib/codec/index.ts';
 import { type ConvictionReport, type Overlay, Refusal, refusingMalformed } from '../../overlay/index.ts';
 
 /** Asks for an announced accusation: `{v, id}` in, its bytes back. */

@@ -11,7 +11,7 @@ import {
   type Finding,
   isSignedByAccused,
 } from '../../audit/index.ts';
-import { MalformedError } from '../../codec/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import { type Charter, isForeign, type Member, wireName } from '../../membership/index.ts';
 import type { Problems } from '../problems.ts';
 import type { Conviction, ConvictionStore } from './conviction-store.ts';

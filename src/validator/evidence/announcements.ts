@@ -1,5 +1,5 @@
 import { hasOwnProbe } from '../../api/index.ts';
-import type { Random } from '../../base/index.ts';
+import type { Random } from '../../lib/base/index.ts';
 import { type Charter, isSeat, type Member } from '../../membership/index.ts';
 import { type ConvictionReport, MAX_REPORTED_CONVICTIONS } from '../../overlay/index.ts';
 import type { Conviction } from './conviction-store.ts';

@@ -1,4 +1,4 @@
-import { backoffMs, dropOldest } from '../../base/index.ts';
+import { backoffMs, dropOldest } from '../../lib/base/index.ts';
 
 const second = 1000;
 /** Checks take at most a fifth of the time, and those of one sender a twentieth. */

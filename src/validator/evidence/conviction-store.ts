@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { z } from 'zod';
 import { ACCUSATION_REASONS, accusationId, MAX_ACCUSATION_BYTES } from '../../audit/index.ts';
-import { oneAtATime } from '../../base/index.ts';
-import { decodeChecked, encode, MalformedError } from '../../codec/index.ts';
-import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile } from '../../disk/index.ts';
+import { oneAtATime } from '../../lib/base/index.ts';
+import { decodeChecked, encode, MalformedError } from '../../lib/codec/index.ts';
+import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile } from '../../lib/disk/index.ts';
 import type { ConvictionReport } from '../../overlay/index.ts';
 
 /** More than a charter has members. */

@@ -1,4 +1,4 @@
-import type { Random } from '../../base/index.ts';
+import type { Random } from '../../lib/base/index.ts';
 import type { Charter, Member } from '../../membership/index.ts';
 import { reportLimits } from '../../overlay/index.ts';
 import {

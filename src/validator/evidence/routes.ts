@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { z } from 'zod';
-import { MalformedError } from '../../codec/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import type { Charter } from '../../membership/index.ts';
 import { checkApiKey } from '../../serving/index.ts';
 import { type EvidenceStore, isAgainstMember, readEvidence, showEvidence } from '../../trust/index.ts';

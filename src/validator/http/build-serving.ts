@@ -1,7 +1,7 @@
 import { CID } from 'multiformats/cid';
-import { systemClock as clock } from '../../base/index.ts';
 import { type Engine, PretrainedCache, type QueueState } from '../../inference/index.ts';
 import type { BaseModel } from '../../learning/index.ts';
+import { systemClock as clock } from '../../lib/base/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import {

@@ -1,6 +1,4 @@
 import { join } from 'node:path';
-import { systemClock } from '../../base/index.ts';
-import { readIfThere, replaceFile } from '../../disk/index.ts';
 import {
   type BaseUse,
   type Engine,
@@ -11,6 +9,8 @@ import {
   VllmEngine,
   weightsOf,
 } from '../../inference/index.ts';
+import { systemClock } from '../../lib/base/index.ts';
+import { readIfThere, replaceFile } from '../../lib/disk/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import { useOf } from '../../serving/index.ts';
 import { isForVllm, whyElsewhere } from '../duties.ts';

@@ -15,7 +15,7 @@ import {
   pieceProof,
   RESULT_PROTOCOL,
 } from '../../chunks/index.ts';
-import { MalformedError } from '../../codec/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import type { CharterJob } from '../../membership/index.ts';
 import { type Overlay, Refusal, type RequestHandler } from '../../overlay/index.ts';
 import { encodeCertificate } from '../../trust/index.ts';

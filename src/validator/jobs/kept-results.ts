@@ -9,7 +9,7 @@ import {
   type Manifest,
   versionOfDigest,
 } from '../../chunks/index.ts';
-import { MalformedError, unlessMalformed } from '../../codec/index.ts';
+import { MalformedError, unlessMalformed } from '../../lib/codec/index.ts';
 import { type Charter, type CharterJob, wireName } from '../../membership/index.ts';
 
 /** Earlier versions of a result whose manifests stay, if they are still here when it is attested. */

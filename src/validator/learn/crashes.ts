@@ -1,5 +1,5 @@
 import { REASONS } from '../../api/index.ts';
-import { errorMessage } from '../../base/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import type { ProblemReport } from '../../overlay/index.ts';
 
 /** The least time that a learner must run after a crash. */

@@ -1,5 +1,5 @@
 import { REASONS } from '../../api/index.ts';
-import { errorMessage } from '../../base/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import type { Problems } from '../problems.ts';
 
 /** After how long without an accepted model this is reported. Neighbours restart faster than that. */

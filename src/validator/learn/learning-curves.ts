@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { METRIC_NAMES, type Measurements, metricOf } from '../../api/index.ts';
-import { type Disk, readIfThere, realDisk, replaceFile } from '../../disk/index.ts';
+import { type Disk, readIfThere, realDisk, replaceFile } from '../../lib/disk/index.ts';
 import { type CurvePoint, LearningCurve } from './learning-curve.ts';
 import { finiteOrNull } from './measurements.ts';
 import type { ModelTask } from './model-task.ts';

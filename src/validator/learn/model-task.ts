@@ -1,5 +1,4 @@
 import type { Logger } from 'pino';
-import { deepEqual } from '../../base/index.ts';
 import {
   type Learner,
   type LearnerInit,
@@ -9,6 +8,7 @@ import {
   TrainingDivergedError,
   type TrainingSlot,
 } from '../../learning/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
 import type { LastWeights } from '../../serving/index.ts';
 import { POLL_MS } from './data-watch.ts';

@@ -1,7 +1,5 @@
 import type { Logger } from 'pino';
 import { REASONS } from '../../api/index.ts';
-import { errorMessage } from '../../base/index.ts';
-import { isVolumeFull } from '../../disk/index.ts';
 import {
   type CheckpointStore,
   type CheckpointsUnusableError,
@@ -9,6 +7,8 @@ import {
   type Learner,
   type Snapshot,
 } from '../../learning/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
+import { isVolumeFull } from '../../lib/disk/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
 import type { Problems } from '../problems.ts';
 import type { ValidatorMetrics } from '../report/metrics.ts';

@@ -1,14 +1,14 @@
 import type { Logger } from 'pino';
 import { type Metrics, REASONS } from '../../api/index.ts';
-import { backoffMs } from '../../base/index.ts';
 import { DataError, type DataProgress, ModelError } from '../../data/index.ts';
-import { isVolumeFull } from '../../disk/index.ts';
 import {
   BackendUnavailableError,
   LearnerStoppedError,
   type TrainingBackend,
   TrainingDivergedError,
 } from '../../learning/index.ts';
+import { backoffMs } from '../../lib/base/index.ts';
+import { isVolumeFull } from '../../lib/disk/index.ts';
 import type { ProblemReport } from '../../overlay/index.ts';
 import { PretrainedError } from '../../pretrained/index.ts';
 import { NoRoomError } from '../volume/budget.ts';

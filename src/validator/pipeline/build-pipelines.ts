@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import type { LayerRange } from '../../api/index.ts';
-import { systemClock as clock } from '../../base/index.ts';
+import { systemClock as clock } from '../../lib/base/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import { Driver, type Holder, Holders, layersText, type Pipeline, sameLayers } from '../../pipeline/index.ts';

@@ -10,7 +10,7 @@ import {
   MAX_BASE_CHUNK_BYTES,
   matches,
 } from '../../chunks/index.ts';
-import { decodeChecked, encode, MalformedError } from '../../codec/index.ts';
+import { decodeChecked, encode, MalformedError } from '../../lib/codec/index.ts';
 import { count } from '../../membership/index.ts';
 import { type Overlay, Refusal, RequestError, refusingMalformed } from '../../overlay/index.ts';
 import { noteGarbage } from '../../pretrained/index.ts';

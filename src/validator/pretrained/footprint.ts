@@ -1,5 +1,4 @@
 import type { ModelSpec } from '../../api/index.ts';
-import { BLOCK_BYTES, inBlocks } from '../../disk/index.ts';
 import {
   type BaseLayout,
   OUTPUT_HEAD,
@@ -9,6 +8,7 @@ import {
   wantedPieces,
 } from '../../downloads/index.ts';
 import { convertedBytes, FLOAT_BYTES, type StoredTensor } from '../../graph/index.ts';
+import { BLOCK_BYTES, inBlocks } from '../../lib/disk/index.ts';
 import { adapterParameters, EMBEDDING_TABLE, type SizedFiles } from '../../pretrained/index.ts';
 import type { Footprint } from '../volume/budget.ts';
 

@@ -1,10 +1,7 @@
 import { rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PinnedFile, PretrainedPin } from '../../api/index.ts';
-import { oneAtATime } from '../../base/index.ts';
 import { type ChunkStore, decodeManifest, manifestCid } from '../../chunks/index.ts';
-import { unlessMalformed } from '../../codec/index.ts';
-import { type Disk, ifMissing, indexPathOf, isVolumeFull, readIfThere, replaceFile } from '../../disk/index.ts';
 import {
   encodeBase,
   type KnownBase,
@@ -14,6 +11,9 @@ import {
   wantedPieces,
 } from '../../downloads/index.ts';
 import { removeConverted } from '../../graph/index.ts';
+import { oneAtATime } from '../../lib/base/index.ts';
+import { unlessMalformed } from '../../lib/codec/index.ts';
+import { type Disk, ifMissing, indexPathOf, isVolumeFull, readIfThere, replaceFile } from '../../lib/disk/index.ts';
 import { wholeFiles } from './footprint.ts';
 import { type BaseChunk, LinkedFiles } from './linked-files.ts';
 

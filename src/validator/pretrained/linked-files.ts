@@ -3,6 +3,7 @@ import { dirname, join, relative } from 'node:path';
 import type { CID } from 'multiformats/cid';
 import type { PinnedFile } from '../../api/index.ts';
 import type { BlockLink, ChunkStore } from '../../chunks/index.ts';
+import { extentsOf, type FilePart, type KnownBase, partsOfFiles, readBaseChunk } from '../../downloads/index.ts';
 import {
   DamagedChunkError,
   type Disk,
@@ -14,8 +15,7 @@ import {
   syncFolder,
   VolumeFullError,
   WriteBehind,
-} from '../../disk/index.ts';
-import { extentsOf, type FilePart, type KnownBase, partsOfFiles, readBaseChunk } from '../../downloads/index.ts';
+} from '../../lib/disk/index.ts';
 
 /** A chunk of a base, and its place in the files. */
 export interface BaseChunk extends BlockLink {

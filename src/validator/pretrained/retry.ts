@@ -1,6 +1,6 @@
 import { REASONS } from '../../api/index.ts';
-import { backoffMs, errorMessage } from '../../base/index.ts';
-import { isVolumeFull } from '../../disk/index.ts';
+import { backoffMs, errorMessage } from '../../lib/base/index.ts';
+import { isVolumeFull } from '../../lib/disk/index.ts';
 import { type ProblemReport, reportLimits } from '../../overlay/index.ts';
 import { PretrainedError } from '../../pretrained/index.ts';
 import { NoRoomError } from '../volume/budget.ts';

@@ -1,7 +1,7 @@
 import path from 'node:path';
 import type { Pretrained } from '../../api/index.ts';
-import { systemClock } from '../../base/index.ts';
 import { type Environment, type Grants, grantsOf, hubAccess } from '../../downloads/index.ts';
+import { systemClock } from '../../lib/base/index.ts';
 import {
   checkBaseName,
   chooseAdapterFiles,

@@ -1,5 +1,5 @@
 import type { Histogram } from 'prom-client';
-import { dropOldest } from '../../base/index.ts';
+import { dropOldest } from '../../lib/base/index.ts';
 
 /** A height that is not certified is skipped, so that no more than this are open for one model. */
 const MAX_OPEN = 16;

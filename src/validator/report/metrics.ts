@@ -1,5 +1,5 @@
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
-import { gauge, processMetrics } from '../../metrics/index.ts';
+import { gauge, processMetrics } from '../../lib/metrics/index.ts';
 import { CertificationTime } from './certification-time.ts';
 
 /**

@@ -1,4 +1,4 @@
-import { MalformedError } from '../../codec/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import { encodeReport, type ModelReport, type Report } from '../../overlay/index.ts';
 
 /** Length to which messages are cut if the report is too large. */

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import path from 'node:path';
 import type { Logger } from 'pino';
-import { oneAtATime } from '../../base/index.ts';
 import type { CertifiedStatement } from '../../chain/index.ts';
-import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile } from '../../disk/index.ts';
+import { oneAtATime } from '../../lib/base/index.ts';
+import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile } from '../../lib/disk/index.ts';
 import { decodeCertified, encodeCertified, Ledger } from '../../settlement/index.ts';
 import type { Problems } from '../problems.ts';
 

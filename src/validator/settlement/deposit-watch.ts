@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { errorMessage } from '../../base/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 import { type Charter, depositIdentity } from '../../membership/index.ts';
 import type { Report } from '../../overlay/index.ts';
 import { consentDigest, type SignerClient, verifySignature } from '../../trust/index.ts';

@@ -1,5 +1,5 @@
 import { meets, metricOf } from '../../api/index.ts';
-import { encode } from '../../codec/index.ts';
+import { encode } from '../../lib/codec/index.ts';
 import { type ChainCharter, type CharterJob, isForeign } from '../../membership/index.ts';
 import {
   abandonPeriods,

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { CertifiedStatement } from '../../chain/index.ts';
 import { STATEMENT_PERIODS } from '../../chain/index.ts';
-import { bytesUpTo, decodeChecked, encode } from '../../codec/index.ts';
+import { bytesUpTo, decodeChecked, encode } from '../../lib/codec/index.ts';
 import { count } from '../../membership/index.ts';
 import { type Overlay, Refusal, refusingMalformed } from '../../overlay/index.ts';
 import {

@@ -1,5 +1,5 @@
-import { dropOldest } from '../../base/index.ts';
 import { type Address, addressOfKey } from '../../chain/index.ts';
+import { dropOldest } from '../../lib/base/index.ts';
 import { MAX_CHARTER_KEYS, type Member } from '../../membership/index.ts';
 import { isRater } from '../../overlay/index.ts';
 import type { Topology } from '../topology.ts';

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { errorCode } from '../../disk/index.ts';
+import { errorCode } from '../../lib/disk/index.ts';
 import type { World } from '../world.ts';
 
 /**

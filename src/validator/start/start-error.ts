@@ -1,4 +1,4 @@
-import { errorMessage } from '../../base/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
 
 /** A validator could not start. The message says what was tried, why it failed and what to do. */
 export class StartError extends Error {

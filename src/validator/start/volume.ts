@@ -1,7 +1,7 @@
 import { mkdir, readFile, realpath } from 'node:fs/promises';
 import path from 'node:path';
-import type { Clock } from '../../base/index.ts';
 import { ChunkStore } from '../../chunks/index.ts';
+import type { Clock } from '../../lib/base/index.ts';
 import { type CharterStore, fileCharterStore } from '../../membership/index.ts';
 import { EvidenceStore, type ReputationBook } from '../../trust/index.ts';
 import { EmbeddingStore } from '../learn/embeddings/embedding-store.ts';

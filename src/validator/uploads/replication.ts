@@ -1,6 +1,5 @@
 import { CID } from 'multiformats/cid';
 import type { Logger } from 'pino';
-import { backoffMs, errorMessage, oneAtATime, shuffle, toError } from '../../base/index.ts';
 import {
   type ChunkNetwork,
   DATA_PROTOCOL,
@@ -9,7 +8,8 @@ import {
   MAX_BLOCK_REPLY_BYTES,
   WrongBytesError,
 } from '../../chunks/index.ts';
-import { MalformedError } from '../../codec/index.ts';
+import { backoffMs, errorMessage, oneAtATime, shuffle, toError } from '../../lib/base/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import type { World } from '../world.ts';
 import type { UploadStore } from './upload-store.ts';
 import type { WantedUpload } from './wanted.ts';

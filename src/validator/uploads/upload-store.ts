@@ -1,5 +1,4 @@
 import { CID } from 'multiformats/cid';
-import { deepEqual, oneAtATime } from '../../base/index.ts';
 import {
   type ChunkStore,
   decodeUpload,
@@ -8,8 +7,9 @@ import {
   uploadLengths,
   WrongBytesError,
 } from '../../chunks/index.ts';
-import { MalformedError } from '../../codec/index.ts';
 import { DataError, DEFAULT_DATA_LIMITS, sizeText } from '../../data/index.ts';
+import { deepEqual, oneAtATime } from '../../lib/base/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import { type Demand, NO_FOOTPRINT, NoRoomError, refusalOf } from '../volume/budget.ts';
 import type { Volume } from '../volume/volume.ts';
 import type { Retention } from './retention.ts';

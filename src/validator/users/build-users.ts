@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { Counter, type Registry } from 'prom-client';
-import { gauge } from '../../metrics/index.ts';
+import { gauge } from '../../lib/metrics/index.ts';
 import { openerOf } from '../../user/index.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Service } from '../service.ts';

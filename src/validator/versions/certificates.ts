@@ -1,5 +1,5 @@
 import path from 'node:path';
-import { namesIn, readIfThere, realDisk, removeIfThere, replaceFile } from '../../disk/index.ts';
+import { namesIn, readIfThere, realDisk, removeIfThere, replaceFile } from '../../lib/disk/index.ts';
 import { type Certificate, decodeCertificate, encodeCertificate } from '../../trust/index.ts';
 
 /** The newest certificates of each model, on disk as `<model uid>/<age>.cert`. */

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { oneAtATime } from '../../base/index.ts';
-import { readIfThere, realDisk, replaceFile } from '../../disk/index.ts';
+import { oneAtATime } from '../../lib/base/index.ts';
+import { readIfThere, realDisk, replaceFile } from '../../lib/disk/index.ts';
 
 const stored = z.record(z.string().max(128), z.int().min(0));
 

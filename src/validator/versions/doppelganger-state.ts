@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { jsonIfValid } from '../../codec/index.ts';
-import { type Disk, readIfThere, replaceFile } from '../../disk/index.ts';
+import { jsonIfValid } from '../../lib/codec/index.ts';
+import { type Disk, readIfThere, replaceFile } from '../../lib/disk/index.ts';
 
 const stateSchema = z.object({
   v: z.literal(1),

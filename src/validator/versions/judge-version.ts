@@ -1,10 +1,10 @@
 import type { Logger } from 'pino';
 import { hasOwnProbe } from '../../api/index.ts';
-import { deepEqual } from '../../base/index.ts';
 import { type BestVersion, FetchStalledError, type Manifest, WrongBytesError } from '../../chunks/index.ts';
-import { MalformedError } from '../../codec/index.ts';
 import { ModelError } from '../../data/index.ts';
 import { type Learner, maxLossOf, type Snapshot } from '../../learning/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { Proposal, Verdict } from '../../trust/index.ts';
 import { hasSameBase, heldOutOf } from '../learn/training-run.ts';

@@ -1,7 +1,7 @@
 import type { CID } from 'multiformats/cid';
 import { hasOwnProbe } from '../../api/index.ts';
 import { assemble, buildVersion, type Manifest, parseBlockCid } from '../../chunks/index.ts';
-import { MalformedError } from '../../codec/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { Certificate, Proposal, Verdict, VotingSet } from '../../trust/index.ts';
 import { BestOffers } from './best-offers.ts';

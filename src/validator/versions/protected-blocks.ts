@@ -1,4 +1,4 @@
-import { dropOldest } from '../../base/index.ts';
+import { dropOldest } from '../../lib/base/index.ts';
 
 /**
  * Maximum number of heights per model with protected blocks, more than can be open. Nothing reports that a vote was given

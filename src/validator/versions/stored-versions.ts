@@ -11,7 +11,7 @@ import {
   type Manifest,
   parseBlockCid,
 } from '../../chunks/index.ts';
-import type { NamedTensor } from '../../codec/index.ts';
+import type { NamedTensor } from '../../lib/codec/index.ts';
 import type { Charter, CharterModel } from '../../membership/index.ts';
 import type { CertifiedVersion } from '../replicas/replicas.ts';
 import type { CertificateStore } from './certificates.ts';

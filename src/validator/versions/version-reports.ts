@@ -1,8 +1,8 @@
 import type { CID } from 'multiformats/cid';
 import type { Logger } from 'pino';
 import type { Metrics } from '../../api/index.ts';
-import { dropOldest } from '../../base/index.ts';
 import { updatesOf } from '../../chunks/index.ts';
+import { dropOldest } from '../../lib/base/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { ModelReport, VersionReport } from '../../overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';

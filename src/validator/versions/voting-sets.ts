@@ -1,9 +1,9 @@
 import path from 'node:path';
 import type { Logger } from 'pino';
 import { SET_FILE } from '../../api/index.ts';
-import type { Random } from '../../base/index.ts';
-import { MalformedError } from '../../codec/index.ts';
-import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile } from '../../disk/index.ts';
+import type { Random } from '../../lib/base/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
+import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile } from '../../lib/disk/index.ts';
 import { type Charter, votingRuleAt } from '../../membership/index.ts';
 import type { Overlay } from '../../overlay/index.ts';
 import {

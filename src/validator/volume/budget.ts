@@ -1,4 +1,4 @@
-import type { Space } from '../../disk/index.ts';
+import type { Space } from '../../lib/disk/index.ts';
 
 // The arithmetic of a validator's volume; see docs/operations/volumes.md. All numbers are bytes.
 

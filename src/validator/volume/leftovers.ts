@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import type { Logger } from 'pino';
-import { namesIn } from '../../disk/index.ts';
+import { namesIn } from '../../lib/disk/index.ts';
 import type { World } from '../world.ts';
 
 const minute = 60_000;

@@ -1,4 +1,4 @@
-import { decodeChecked, encode } from '../../codec/index.ts';
+import { decodeChecked, encode } from '../../lib/codec/index.ts';
 import {
   type Overlay,
   PAYROLL_MESSAGE,

@@ -1,8 +1,8 @@
 import type { Logger } from 'pino';
 import { z } from 'zod';
-import { oneAtATime } from '../../base/index.ts';
-import { jsonIfValid } from '../../codec/index.ts';
-import { type Disk, readIfThere, replaceFile } from '../../disk/index.ts';
+import { oneAtATime } from '../../lib/base/index.ts';
+import { jsonIfValid } from '../../lib/codec/index.ts';
+import { type Disk, readIfThere, replaceFile } from '../../lib/disk/index.ts';
 import { count } from '../../membership/index.ts';
 
 const counts = z.object({ tasks: count, rows: count, late: count, replays: count });

@@ -1,5 +1,5 @@
-import { shortErrorMessage } from '../../base/index.ts';
 import { LearnerStoppedError, type Updated } from '../../learning/index.ts';
+import { shortErrorMessage } from '../../lib/base/index.ts';
 import type { CharterModel, CharterWorker } from '../../membership/index.ts';
 import type { Refusal, WorkerSession } from '../../overlay/index.ts';
 import { refusalOf, refusals } from './admission.ts';

@@ -1,8 +1,8 @@
 import type { Logger } from 'pino';
 import { z } from 'zod';
-import { type Clock, oneAtATime } from '../../base/index.ts';
-import { jsonIfValid } from '../../codec/index.ts';
-import { type Disk, readIfThere, replaceFile } from '../../disk/index.ts';
+import { type Clock, oneAtATime } from '../../lib/base/index.ts';
+import { jsonIfValid } from '../../lib/codec/index.ts';
+import { type Disk, readIfThere, replaceFile } from '../../lib/disk/index.ts';
 import { type PayrollReply, type PayrollRequest, payAmount } from '../../overlay/index.ts';
 
 const content = z.object({

@@ -1,5 +1,4 @@
 import { loraSettingsOf } from '../../api/index.ts';
-import { errorMessage } from '../../base/index.ts';
 import {
   type BaseModel,
   type Learner,
@@ -7,10 +6,11 @@ import {
   startTaskThread,
   type TaskThread,
 } from '../../learning/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
+import { usedBytes } from '../../lib/threads/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import { MAX_WORK_BYTES, setupDigest } from '../../overlay/index.ts';
 import { memoryFor } from '../../pretrained/index.ts';
-import { usedBytes } from '../../threads/index.ts';
 import type { Bases, SharedBase } from '../pretrained/bases.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { Prepared } from './training.ts';

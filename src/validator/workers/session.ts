@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid';
-import { type Clock, sleep } from '../../base/index.ts';
+import { type Clock, sleep } from '../../lib/base/index.ts';
 import {
   type Assignment,
   Refusal,

@@ -8,7 +8,7 @@ import { run } from '../../../src/cli/run.ts';
 import { applyManifest, deleteManifest, parseManifest, readManifest } from '../../../src/cli/up/manifest.ts';
 import { toCommandError } from '../../../src/client/cluster/connection.ts';
 import { loadKubeConfig } from '../../../src/client/cluster/find-kubeconfig.ts';
-import { Client } from '../../../src/kube/index.ts';
+import { Client } from '../../../src/lib/kube/index.ts';
 import { fakeIo } from '../../unit/cli/fake-io.ts';
 import { apiServer, type TestApi } from '../harness.ts';
 

@@ -1,9 +1,9 @@
 import { request } from 'undici';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { systemClock } from '../../../src/base/index.ts';
 import { run } from '../../../src/cli/run.ts';
 import { connect } from '../../../src/client/cluster/connection.ts';
 import { loadKubeConfig } from '../../../src/client/cluster/find-kubeconfig.ts';
+import { systemClock } from '../../../src/lib/base/index.ts';
 import { startPage } from '../../../src/ui/index.ts';
 import { fakeIo } from '../../unit/cli/fake-io.ts';
 import { apiServer, type TestApi } from '../harness.ts';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { silent, systemClock } from '../../../src/base/index.ts';
+import { silent, systemClock } from '../../../src/lib/base/index.ts';
 import {
   Applier,
   ApplyMemory,
@@ -17,7 +17,7 @@ import {
   Secret,
   Service,
   Store,
-} from '../../../src/kube/index.ts';
+} from '../../../src/lib/kube/index.ts';
 import { patient } from '../../time-limits.ts';
 import { apiServer } from '../harness.ts';
 import { eventually } from './eventually.ts';

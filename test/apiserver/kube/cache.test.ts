@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { silent, systemClock } from '../../../src/base/index.ts';
-import { Caches, Client, ConfigMap } from '../../../src/kube/index.ts';
+import { silent, systemClock } from '../../../src/lib/base/index.ts';
+import { Caches, Client, ConfigMap } from '../../../src/lib/kube/index.ts';
 import { patient } from '../../time-limits.ts';
 import { apiServer } from '../harness.ts';
 import { eventually } from './eventually.ts';

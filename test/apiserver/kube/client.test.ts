@@ -8,7 +8,7 @@ import {
   Namespace,
   NotFound,
   Pod,
-} from '../../../src/kube/index.ts';
+} from '../../../src/lib/kube/index.ts';
 import { apiServer } from '../harness.ts';
 import { Gadget, gadget, installGadgets } from './gadget.ts';
 import { configFor } from './proxy.ts';

@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Client, ConfigMap } from '../../../src/kube/index.ts';
+import { Client, ConfigMap } from '../../../src/lib/kube/index.ts';
 import { apiServer } from '../harness.ts';
 import { eventually } from './eventually.ts';
 import { configFor } from './proxy.ts';
@@ -23,7 +23,7 @@ describe('the controller in docs/reference/kube.md', () => {
     namespace = await api.namespace('kube-docs');
     const code = /```ts\n([\s\S]*?)```/.exec(await readFile(page, 'utf8'))?.[1] ?? '';
     const placed = code
-      .replace("'../src/kube/index.ts'", `'${new URL('../../../src/kube/index.ts', import.meta.url)}'`)
+      .replace("'../src/kube/index.ts'", `'${new URL('../../../src/lib/kube/index.ts', import.meta.url)}'`)
       .replace("'@kubernetes/client-node'", `'${import.meta.resolve('@kubernetes/client-node')}'`);
     await writeFile(join(folder, 'greeter.ts'), placed);
     controller = spawn(process.execPath, [join(folder, 'greeter.ts')], {

@@ -1,4 +1,4 @@
-import { defineKind, type KubeObject } from '../../../src/kube/index.ts';
+import { defineKind, type KubeObject } from '../../../src/lib/kube/index.ts';
 import type { TestApi } from '../harness.ts';
 
 /** A custom resource for tests of the controller runtime. */

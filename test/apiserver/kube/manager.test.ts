@@ -11,7 +11,7 @@ import {
   Manager,
   type ManagerOptions,
   Wakeups,
-} from '../../../src/kube/index.ts';
+} from '../../../src/lib/kube/index.ts';
 import { patient } from '../../time-limits.ts';
 import { apiServer } from '../harness.ts';
 import { eventually } from './eventually.ts';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Client, ConfigMap, Controller, Manager } from '../../../src/kube/index.ts';
+import { Client, ConfigMap, Controller, Manager } from '../../../src/lib/kube/index.ts';
 import type { ControlPlane } from '../control-plane.ts';
 import { startOwnPlane } from '../own-plane.ts';
 import { eventually } from './eventually.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { ConfigMap, type KubeObject, Secret } from '../../../src/kube/index.ts';
+import { ConfigMap, type KubeObject, Secret } from '../../../src/lib/kube/index.ts';
 import { Model, Network, ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
 import { fleet, has, model, node, type Stage, setStage, untilSettled } from './stage.ts';
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { FLEET_CONDITIONS, MODEL_CONDITIONS, NODE_CONDITIONS } from '../../../src/api/index.ts';
-import { PersistentVolumeClaim, Pod, Secret } from '../../../src/kube/index.ts';
+import { PersistentVolumeClaim, Pod, Secret } from '../../../src/lib/kube/index.ts';
 import { Model, ModelShard, ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
 import { fleet, has, model, type Stage, setStage, untilSettled, versions } from './stage.ts';
 

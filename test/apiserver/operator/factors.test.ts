@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { systemClock } from '../../../src/base/index.ts';
+import { systemClock } from '../../../src/lib/base/index.ts';
 import { ValidatorNode } from '../../../src/operator/kinds.ts';
 import { fleet, model, type Stage, setStage, untilSettled } from './stage.ts';
 

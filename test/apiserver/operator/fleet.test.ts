@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { LABELS, NODE_CONDITIONS } from '../../../src/api/index.ts';
-import { ConfigMap, PersistentVolumeClaim, Pod, Secret, Service } from '../../../src/kube/index.ts';
+import { ConfigMap, PersistentVolumeClaim, Pod, Secret, Service } from '../../../src/lib/kube/index.ts';
 import { StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
 import { fleet, has, type Stage, setStage, untilSettled, versions } from './stage.ts';
 

@@ -11,7 +11,7 @@ import {
   quorumOf,
   votingSetOfAgreement,
 } from '../../../src/joint/index.ts';
-import { ConfigMap, Pod, Service } from '../../../src/kube/index.ts';
+import { ConfigMap, Pod, Service } from '../../../src/lib/kube/index.ts';
 import type { Charter } from '../../../src/membership/index.ts';
 import { Model, Network } from '../../../src/operator/kinds.ts';
 import { agreementOf, DIGITS, signedBy, type TestOwner, testOwner } from '../../unit/operator/joint/other-owners.ts';

@@ -9,7 +9,7 @@ import {
   Pod,
   Secret,
   Service,
-} from '../../../src/kube/index.ts';
+} from '../../../src/lib/kube/index.ts';
 import { generateIdentity } from '../../../src/membership/index.ts';
 import { StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
 import { generateStakeKey } from '../../../src/trust/index.ts';

@@ -6,7 +6,7 @@ import {
   NotFound,
   PersistentVolumeClaim,
   Pod,
-} from '../../../src/kube/index.ts';
+} from '../../../src/lib/kube/index.ts';
 
 /** What happens to a pod: it runs, its image cannot be pulled, or it stays pending. */
 export type Fate = 'runs' | 'cannot-pull' | 'waits';

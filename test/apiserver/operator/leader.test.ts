@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { ConfigMap } from '../../../src/kube/index.ts';
+import { ConfigMap } from '../../../src/lib/kube/index.ts';
 import { ValidatorFleet } from '../../../src/operator/kinds.ts';
 import { fleet, type Stage, setStage, untilSettled } from './stage.ts';
 

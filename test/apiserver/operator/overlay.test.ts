@@ -1,6 +1,6 @@
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { ConfigMap, Pod, Secret } from '../../../src/kube/index.ts';
+import { ConfigMap, Pod, Secret } from '../../../src/lib/kube/index.ts';
 import { decodeSignedCharter, memoryCharterStore } from '../../../src/membership/index.ts';
 import { ValidatorNode } from '../../../src/operator/kinds.ts';
 import { createOverlay, encodeReport, type Overlay } from '../../../src/overlay/index.ts';

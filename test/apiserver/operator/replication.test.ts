@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { findCondition, MODEL_CONDITIONS } from '../../../src/api/index.ts';
-import { type Clock, systemClock } from '../../../src/base/index.ts';
-import { Event, Node, Pod, PodDisruptionBudget } from '../../../src/kube/index.ts';
+import { type Clock, systemClock } from '../../../src/lib/base/index.ts';
+import { Event, Node, Pod, PodDisruptionBudget } from '../../../src/lib/kube/index.ts';
 import { Model, ModelShard, ValidatorNode } from '../../../src/operator/kinds.ts';
 import { STALE_MS } from '../../../src/operator/network/received-report.ts';
 import { LISTEN_MS } from '../../../src/operator/network/validator-reports.ts';

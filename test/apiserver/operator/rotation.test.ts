@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { run } from '../../../src/cli/run.ts';
-import { Pod } from '../../../src/kube/index.ts';
+import { Pod } from '../../../src/lib/kube/index.ts';
 import { StakeKeyReservation, ValidatorNode } from '../../../src/operator/kinds.ts';
 import { fakeIo } from '../../unit/cli/fake-io.ts';
 import { fleet, has, type Stage, setStage, untilSettled } from './stage.ts';

@@ -1,7 +1,7 @@
 import { KubeConfig } from '@kubernetes/client-node';
 import { pino } from 'pino';
 import { FLEET_CONDITIONS, findCondition } from '../../../src/api/index.ts';
-import { Client, type Existing, type Kind, type KubeObject, type ObjectKey, Pod } from '../../../src/kube/index.ts';
+import { Client, type Existing, type Kind, type KubeObject, type ObjectKey, Pod } from '../../../src/lib/kube/index.ts';
 import { type OperatorOptions, type RunningOperator, startOperator } from '../../../src/operator/index.ts';
 import { ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
 import { limit } from '../../time-limits.ts';

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { run } from '../../../src/cli/run.ts';
-import type { Pod as PodObject } from '../../../src/kube/index.ts';
-import { Pod } from '../../../src/kube/index.ts';
+import type { Pod as PodObject } from '../../../src/lib/kube/index.ts';
+import { Pod } from '../../../src/lib/kube/index.ts';
 import { ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
 import { fakeIo } from '../../unit/cli/fake-io.ts';
 import { fleet, has, node, type Stage, setStage, untilSettled } from './stage.ts';

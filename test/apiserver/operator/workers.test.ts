@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { run } from '../../../src/cli/run.ts';
-import { ConfigMap, Service } from '../../../src/kube/index.ts';
+import { ConfigMap, Service } from '../../../src/lib/kube/index.ts';
 import { parseIdentity, parseWorkerInvitation } from '../../../src/membership/index.ts';
 import { Model } from '../../../src/operator/kinds.ts';
 import { peerIdSuffix, type WorkersReport } from '../../../src/overlay/index.ts';

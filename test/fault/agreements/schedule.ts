@@ -2,7 +2,7 @@
  * One seeded schedule of agreements and votes. Owners use the real rules for signing, merging and counting. Only signatures are stand-ins.
  * Messages are lost, late and repeated. One owner is faulty: it lies, or its operator is restored from backups.
  */
-import { type Random, seeded } from '../../../src/base/index.ts';
+
 import {
   type Agreement,
   agreementDigest,
@@ -15,6 +15,7 @@ import {
   type SignedAgreement,
 } from '../../../src/joint/index.ts';
 import { history, isComplete, signersOf } from '../../../src/joint/succession.ts';
+import { type Random, seeded } from '../../../src/lib/base/index.ts';
 import { PARTIES } from '../../unit/joint/owners.ts';
 import { type Ballot, ballotsOf, Counting, VERSIONS } from './votes.ts';
 

@@ -1,6 +1,6 @@
 import { KubeConfig } from '@kubernetes/client-node';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { Client } from '../../../src/kube/index.ts';
+import { Client } from '../../../src/lib/kube/index.ts';
 import { FULL } from '../../full-form.ts';
 import { History } from './history.ts';
 import { Milestones } from './milestones.ts';

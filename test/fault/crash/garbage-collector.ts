@@ -1,4 +1,4 @@
-import { type AnyKind, type Client, Conflict, keyOf, NotFound, Pod, Service } from '../../../src/kube/index.ts';
+import { type AnyKind, type Client, Conflict, keyOf, NotFound, Pod, Service } from '../../../src/lib/kube/index.ts';
 import { Model, ModelShard, ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
 
 const OWNERS: readonly AnyKind[] = [ValidatorFleet, Model, ValidatorNode];

@@ -1,4 +1,4 @@
-import type { AnyKind, Client, Existing, KubeObject, ObjectKey } from '../../../src/kube/index.ts';
+import type { AnyKind, Client, Existing, KubeObject, ObjectKey } from '../../../src/lib/kube/index.ts';
 import { StakeKeyReservation } from '../../../src/operator/kinds.ts';
 import { NAMESPACED } from '../operator-kinds.ts';
 

@@ -8,7 +8,7 @@ import {
   type PersistentVolumeClaim,
   type Pod,
   type Secret,
-} from '../../../src/kube/index.ts';
+} from '../../../src/lib/kube/index.ts';
 import type { StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
 import { CHARTER_SEQ } from '../../../src/operator/network/charter-record.ts';
 import type { Change } from './history.ts';

@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { KubeConfig } from '@kubernetes/client-node';
-import { Client } from '../../../src/kube/index.ts';
+import { Client } from '../../../src/lib/kube/index.ts';
 import { type Access, startControlPlane } from '../../apiserver/control-plane.ts';
 import { installKinds } from '../../apiserver/harness.ts';
 import { History } from './history.ts';

@@ -1,5 +1,5 @@
 import { findCondition } from '../../../src/api/index.ts';
-import { type Client, type KubeObject, type ObjectKey, Pod } from '../../../src/kube/index.ts';
+import { type Client, type KubeObject, type ObjectKey, Pod } from '../../../src/lib/kube/index.ts';
 import { Model, ModelShard, StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
 
 /** The namespace in which the steps are run. */

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { KubeConfig } from '@kubernetes/client-node';
-import { Client } from '../../../src/kube/index.ts';
+import { Client } from '../../../src/lib/kube/index.ts';
 import type { Access } from '../../apiserver/control-plane.ts';
 import { connect } from '../../apiserver/harness.ts';
 import { operatorAccount } from '../../apiserver/operator/account.ts';

@@ -1,5 +1,12 @@
 import { AUTHORITY_RECORD, CHARTER_FILE, RECORD_FIELDS, SIGNER_VARIABLES } from '../../../src/api/index.ts';
-import { type Client, ConfigMap, type Existing, type KubeObject, type Pod, Secret } from '../../../src/kube/index.ts';
+import {
+  type Client,
+  ConfigMap,
+  type Existing,
+  type KubeObject,
+  type Pod,
+  Secret,
+} from '../../../src/lib/kube/index.ts';
 import { type Charter, decodeSignedCharter, openCharter } from '../../../src/membership/index.ts';
 import { StakeKeyReservation } from '../../../src/operator/kinds.ts';
 import { canonical } from '../../../src/operator/reconcile/digest.ts';

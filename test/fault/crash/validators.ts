@@ -1,4 +1,4 @@
-import type { Client } from '../../../src/kube/index.ts';
+import type { Client } from '../../../src/lib/kube/index.ts';
 import { Model, ModelShard, ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
 import type { Report } from '../../../src/overlay/index.ts';
 import type { Said } from '../../apiserver/operator/overlay.ts';

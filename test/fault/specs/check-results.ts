@@ -1,5 +1,5 @@
 import { REASONS, serviceName, ValidatorFleetSpec } from '../../../src/api/index.ts';
-import { parseQuantity, sameQuantity } from '../../../src/base/index.ts';
+import { parseQuantity, sameQuantity } from '../../../src/lib/base/index.ts';
 import type { Any } from './cluster.ts';
 import type { Snapshot } from './snapshot.ts';
 

@@ -1,5 +1,5 @@
 import { KINDS, type KindName } from '../../../src/api/index.ts';
-import { type Random, seeded } from '../../../src/base/random.ts';
+import { type Random, seeded } from '../../../src/lib/base/random.ts';
 import { type Field, fieldsOf } from './fields.ts';
 import { SAMPLES } from './samples.ts';
 import { ABSENT, QUALITIES, type Quality, valuesOf } from './values.ts';

@@ -1,5 +1,5 @@
 import type { KindName } from '../../../src/api/index.ts';
-import { type Random, seeded, seedOf } from '../../../src/base/random.ts';
+import { type Random, seeded, seedOf } from '../../../src/lib/base/random.ts';
 import type { TestApi } from '../../apiserver/harness.ts';
 import { refusalProblems } from './check-refusal.ts';
 import { isKeptSize } from './check-results.ts';

@@ -2,8 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { seeded } from '../../../src/base/index.ts';
 import { toHex } from '../../../src/chain/index.ts';
+import { seeded } from '../../../src/lib/base/index.ts';
 import { parseStakeKey, StakeKey } from '../../../src/trust/index.ts';
 import { deployForTest, TOKEN } from '../../unit/chain/anvil.ts';
 import { eventually, Flock } from '../../unit/validator/flock.ts';

@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { type Accepts, API_VERSION, ChainStatus, ModelSpec } from '../../../src/api/index.ts';
-import { silent, systemClock } from '../../../src/base/index.ts';
 import type { ChainView } from '../../../src/chain/index.ts';
 import { kubernetesResources, murmurationDefinitions, resourcesOf } from '../../../src/embedded/kinds/index.ts';
 import { parseText } from '../../../src/embedded/server/body.ts';
 import { openStore } from '../../../src/embedded/store/index.ts';
-import { jsonBody } from '../../../src/kube/client/json-body.ts';
-import type { Existing } from '../../../src/kube/index.ts';
+import { silent, systemClock } from '../../../src/lib/base/index.ts';
+import { jsonBody } from '../../../src/lib/kube/client/json-body.ts';
+import type { Existing } from '../../../src/lib/kube/index.ts';
 import {
   type Charter,
   decodeSignedCharter,

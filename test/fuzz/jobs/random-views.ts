@@ -1,6 +1,7 @@
 /** Views with any values that the contracts admit. */
-import type { Random } from '../../../src/base/index.ts';
+
 import type { Address, ChainJob, ChainView } from '../../../src/chain/index.ts';
+import type { Random } from '../../../src/lib/base/index.ts';
 import { pick } from '../../fault/specs/mutation.ts';
 import { aJob, aKey, anAddress, aView, TOKEN } from '../../unit/chain/views.ts';
 import { randomSpec, TEXTS, upTo } from './random-specs.ts';

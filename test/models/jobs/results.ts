@@ -3,8 +3,8 @@
 import { readFile } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
-import type { NamedTensor } from '../../../src/codec/index.ts';
 import { loadOnnxRuntime } from '../../../src/graph/index.ts';
+import type { NamedTensor } from '../../../src/lib/codec/index.ts';
 import {
   loadDecoder,
   loadEncoder,

@@ -1,7 +1,7 @@
 /** A Model and its fleet in an embedded cluster, as their user and a client see them. */
 import { serviceName } from '../../../src/api/index.ts';
-import { type Random, seeded } from '../../../src/base/index.ts';
-import { type Existing, Pod, Service } from '../../../src/kube/index.ts';
+import { type Random, seeded } from '../../../src/lib/base/index.ts';
+import { type Existing, Pod, Service } from '../../../src/lib/kube/index.ts';
 import { Model } from '../../../src/operator/kinds.ts';
 import { patient } from '../../time-limits.ts';
 import { condition, eventually, type Home } from '../cluster.ts';

@@ -4,7 +4,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { globSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { PersistentVolumeClaim, Pod } from '../../../src/kube/index.ts';
+import { PersistentVolumeClaim, Pod } from '../../../src/lib/kube/index.ts';
 import { ValidatorNode } from '../../../src/operator/kinds.ts';
 import { eventually } from '../cluster.ts';
 import { servedAnswer, withoutFailedRequests } from './checks.ts';

@@ -1,5 +1,5 @@
 /** A table that a model can learn by heart, so that a metric on trained rows stands out, and the ways to export it again. */
-import { type Random, shuffle } from '../../../src/base/index.ts';
+import { type Random, shuffle } from '../../../src/lib/base/index.ts';
 
 /** The first column decides the label with this probability, and the others are noise. No honest accuracy is higher. */
 export const BEST_ACCURACY = 0.65;

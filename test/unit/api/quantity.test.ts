@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { isQuantity, parseQuantity } from '../../../src/base/index.ts';
+import { isQuantity, parseQuantity } from '../../../src/lib/base/index.ts';
 
 describe('a quantity', () => {
   test.each([

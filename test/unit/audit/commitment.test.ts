@@ -9,7 +9,7 @@ import {
   verifyAsIdentity,
   verifyOpening,
 } from '../../../src/audit/index.ts';
-import { encode, MalformedError, merkleTree, verifyMerkleProof } from '../../../src/codec/index.ts';
+import { encode, MalformedError, merkleTree, verifyMerkleProof } from '../../../src/lib/codec/index.ts';
 import { generateIdentity, parseIdentity } from '../../../src/membership/index.ts';
 
 const identity = parseIdentity((await generateIdentity()).key);

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { creditOf, drawClaims, NO_TALLY, type Tally } from '../../../src/audit/index.ts';
-import { seeded } from '../../../src/base/index.ts';
+import { seeded } from '../../../src/lib/base/index.ts';
 import { FULL } from '../../full-form.ts';
 import { type Batch, type Fleet, payOf, talliesOf } from './simulation.ts';
 

@@ -7,7 +7,7 @@ import {
   type Tally,
   tallyOf,
 } from '../../../src/audit/index.ts';
-import type { Random } from '../../../src/base/index.ts';
+import type { Random } from '../../../src/lib/base/index.ts';
 
 /** Claims that a validator commits to at once, and the share of them that it has computed. */
 export interface Batch {

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
-import { type Clock, systemClock } from '../../../src/base/index.ts';
+import { type Clock, systemClock } from '../../../src/lib/base/index.ts';
 import type { Anvil } from './anvil.ts';
 
 export interface Request {

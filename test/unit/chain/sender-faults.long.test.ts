@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { parseTransaction, toFunctionSelector } from 'viem/utils';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { systemClock } from '../../../src/base/index.ts';
 import {
   type Address,
   addressOfKey,
@@ -12,6 +11,7 @@ import {
   type Sender,
   type SenderOptions,
 } from '../../../src/chain/index.ts';
+import { systemClock } from '../../../src/lib/base/index.ts';
 import { deployForTest, type TestAccount, type TestMarket, TOKEN } from './anvil.ts';
 import { newKey, submitCall } from './calls.ts';
 import { type FaultyEndpoint, on, refusal, startProxy } from './proxy.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BufferMap } from '../../../src/chunks/index.ts';
-import { MalformedError } from '../../../src/codec/index.ts';
+import { MalformedError } from '../../../src/lib/codec/index.ts';
 
 const pair = fc.nat(300).chain((length) => {
   const set = length === 0 ? fc.constant<number[]>([]) : fc.uniqueArray(fc.nat(length - 1));

@@ -9,8 +9,8 @@ import {
   FetchStalledError,
   type SwarmOptions,
 } from '../../../src/chunks/index.ts';
-import { MalformedError } from '../../../src/codec/index.ts';
-import { VolumeFullError } from '../../../src/disk/index.ts';
+import { MalformedError } from '../../../src/lib/codec/index.ts';
+import { VolumeFullError } from '../../../src/lib/disk/index.ts';
 import { fill, folder, version } from './fixtures.ts';
 import { Hub } from './swarm/hub.ts';
 

@@ -2,9 +2,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { type Clock, sleep, systemClock } from '../../../src/base/index.ts';
-import { seeded } from '../../../src/base/random.ts';
 import { type BuiltVersion, buildVersion, type ChunkNetwork, type ChunkStore } from '../../../src/chunks/index.ts';
+import { type Clock, sleep, systemClock } from '../../../src/lib/base/index.ts';
+import { seeded } from '../../../src/lib/base/random.ts';
 
 export { seeded };
 

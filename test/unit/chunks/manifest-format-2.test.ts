@@ -13,7 +13,7 @@ import {
   type Provenance,
 } from '../../../src/chunks/index.ts';
 import { merkleRoot } from '../../../src/chunks/merkle.ts';
-import { MalformedError } from '../../../src/codec/index.ts';
+import { MalformedError } from '../../../src/lib/codec/index.ts';
 import { version } from './fixtures.ts';
 
 const digest = 'a'.repeat(64);

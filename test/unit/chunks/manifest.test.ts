@@ -13,7 +13,7 @@ import {
   shardRange,
   WrongBytesError,
 } from '../../../src/chunks/index.ts';
-import { MalformedError } from '../../../src/codec/index.ts';
+import { MalformedError } from '../../../src/lib/codec/index.ts';
 import { version } from './fixtures.ts';
 
 const tensors = fc

@@ -1,4 +1,4 @@
-import type { Clock } from '../../../src/base/index.ts';
+import type { Clock } from '../../../src/lib/base/index.ts';
 
 /** A clock that stands still until it is told to go on. */
 export class ManualClock implements Clock {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { Clock } from '../../../src/base/index.ts';
 import { ChunkStore, cidOf, type Loss, WrongBytesError } from '../../../src/chunks/index.ts';
-import { VolumeFullError } from '../../../src/disk/index.ts';
+import type { Clock } from '../../../src/lib/base/index.ts';
+import { VolumeFullError } from '../../../src/lib/disk/index.ts';
 import { seeded } from './fixtures.ts';
 import { ManualClock, settled } from './manual-clock.ts';
 import { VolatileDisk } from './volatile-disk.ts';

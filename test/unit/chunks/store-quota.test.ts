@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ChunkStore, cidOf } from '../../../src/chunks/index.ts';
-import { replaceFile, VolumeFullError } from '../../../src/disk/index.ts';
+import { replaceFile, VolumeFullError } from '../../../src/lib/disk/index.ts';
 import { ManualClock, settled } from './manual-clock.ts';
 import { VolatileDisk } from './volatile-disk.ts';
 

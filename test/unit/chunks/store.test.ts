@@ -2,7 +2,7 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import { ChunkStore, cidOf, DAG_CBOR, WrongBytesError } from '../../../src/chunks/index.ts';
-import { type Disk, realDisk, VolumeFullError } from '../../../src/disk/index.ts';
+import { type Disk, realDisk, VolumeFullError } from '../../../src/lib/disk/index.ts';
 import { folder } from './fixtures.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import type { Disk, DiskFile, Space } from '../../../src/disk/index.ts';
+import type { Disk, DiskFile, Space } from '../../../src/lib/disk/index.ts';
 
 export type Step =
   | 'mkdir'

@@ -8,7 +8,7 @@ import { apiKeyOf } from '../../../src/client/predict/api-key.ts';
 import { openInput } from '../../../src/client/predict/input-file.ts';
 import { firstAnswer, type Question } from '../../../src/client/predict/predict.ts';
 import { BadInputError } from '../../../src/data/index.ts';
-import { Forbidden, type TransportRequest } from '../../../src/kube/index.ts';
+import { Forbidden, type TransportRequest } from '../../../src/lib/kube/index.ts';
 import { apiKeyDigestOf } from '../../../src/membership/index.ts';
 import { scratch } from '../data/read-data.ts';
 import { cidOf, learnerOf, Stand } from '../serving/fixtures.ts';

@@ -4,7 +4,7 @@ import { chooseValidators } from '../../../src/client/cluster/choose.ts';
 import type { Listed } from '../../../src/client/cluster/list.ts';
 import { askValidator, type PredictRequest } from '../../../src/client/predict/ask.ts';
 import { correctionOf, readInstances } from '../../../src/client/predict/instances.ts';
-import type { TransportRequest, TransportResponse } from '../../../src/kube/index.ts';
+import type { TransportRequest, TransportResponse } from '../../../src/lib/kube/index.ts';
 import { condition, model, node, readyNode } from './fleet/objects.ts';
 
 describe('rows to ask about', () => {

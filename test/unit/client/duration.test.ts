@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { parseDuration } from '../../../src/base/index.ts';
 import { duration } from '../../../src/client/numbers.ts';
+import { parseDuration } from '../../../src/lib/base/index.ts';
 
 const second = 1000;
 const minute = 60 * second;

@@ -1,11 +1,11 @@
 /** A worker thread that splits and partitions a table in each way, and posts the numbers of training rows. */
 import { parentPort, workerData } from 'node:worker_threads';
-import { seeded } from '../../../src/base/index.ts';
 import type { Dataset } from '../../../src/data/dataset.ts';
 import { Batches } from '../../../src/data/sample.ts';
 import { partitionRows, scalingOf } from '../../../src/data/split.ts';
 import { stableSplit } from '../../../src/data/stable-split.ts';
 import { withoutRepeats } from '../../../src/data/without-repeats.ts';
+import { seeded } from '../../../src/lib/base/index.ts';
 
 const rows = workerData as number;
 const table: Dataset = {

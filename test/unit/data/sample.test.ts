@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { seeded } from '../../../src/base/random.ts';
 import type { Dataset } from '../../../src/data/dataset.ts';
 import { Batches } from '../../../src/data/sample.ts';
+import { seeded } from '../../../src/lib/base/random.ts';
 
 /** A table whose rows hold their own number twice, and have it as label. */
 function numbered(rows: number): { readonly table: Dataset; readonly reads: number[] } {

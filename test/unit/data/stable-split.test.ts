@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { hasSameRanks } from '../../../src/api/index.ts';
-import { seeded, shuffle } from '../../../src/base/index.ts';
 import { keysOf, readTable, type SplitBasis, splitRows, stableSplit, withoutRepeats } from '../../../src/data/index.ts';
 import type { StableSplitOptions } from '../../../src/data/stable-split.ts';
+import { seeded, shuffle } from '../../../src/lib/base/index.ts';
 
 const range = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => from + i);
 

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { expect, it } from 'vitest';
-import type { Clock } from '../../../src/base/index.ts';
 import { RateLimits } from '../../../src/downloads/rate-limits.ts';
+import type { Clock } from '../../../src/lib/base/index.ts';
 import type { HubFetch } from '../../../src/pretrained/index.ts';
 
 const API = 'https://hub.test/api/models/a/b';

@@ -3,7 +3,6 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { seeded } from '../../../src/base/index.ts';
 import {
   elementsOf,
   type FloatType,
@@ -15,6 +14,7 @@ import {
   tensorFlowExecutor,
   type Value,
 } from '../../../src/graph/index.ts';
+import { seeded } from '../../../src/lib/base/index.ts';
 import { wasm } from '../learning/fleet.ts';
 import { EXECUTORS, onExact, scratchFolder } from './executors.ts';
 
@@ -225,7 +225,7 @@ describe('onnxruntime', () => {
       const { parentPort } = await import('node:worker_threads');
       for (;;) parentPort.postMessage(session.run(feeds).y.shape);`;
     const script = `
-      import { startWorker } from './src/threads/index.ts';
+      import { startWorker } from './src/lib/threads/index.ts';
       const entry = new URL(${JSON.stringify(`data:text/javascript,${encodeURIComponent(work)}`)});
       const worker = startWorker(entry, { name: 'test', heapMb: 256 });
       worker.once('message', () => setTimeout(() => worker.terminate().then(() => console.log('terminated')), 50));`;

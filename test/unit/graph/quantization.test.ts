@@ -2,8 +2,6 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { seeded } from '../../../src/base/index.ts';
-import { inBlocks } from '../../../src/disk/index.ts';
 import {
   convertedBytes,
   type FloatType,
@@ -16,6 +14,8 @@ import {
 import { asInt4, asInt8 } from '../../../src/graph/onnxruntime/converted-weights.ts';
 import { formatOf } from '../../../src/graph/onnxruntime/matrix-format.ts';
 import { writeHadamardInt8, writeInt4, writeInt8 } from '../../../src/graph/onnxruntime/quantize-matrix.ts';
+import { seeded } from '../../../src/lib/base/index.ts';
+import { inBlocks } from '../../../src/lib/disk/index.ts';
 import { scratchFolder } from './executors.ts';
 
 const cache = scratchFolder();

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { seeded } from '../../../src/base/index.ts';
 import { elementsOf, GraphBuilder, gradientsOf, loadOnnxRuntime, type Tensor } from '../../../src/graph/index.ts';
+import { seeded } from '../../../src/lib/base/index.ts';
 import { scratchFolder } from './executors.ts';
 
 const cache = scratchFolder();

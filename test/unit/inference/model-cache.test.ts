@@ -1,13 +1,13 @@
 import { EventEmitter } from 'node:events';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { TrainingSpec } from '../../../src/api/index.ts';
-import { silent } from '../../../src/base/index.ts';
 import { BadInputError, type Instance, ModelError } from '../../../src/data/index.ts';
 import { InferenceUnavailableError, ModelCache } from '../../../src/inference/index.ts';
 import { InferenceEngine } from '../../../src/inference/layers/inference-engine.ts';
 import type { ModelCacheOptions } from '../../../src/inference/layers/model-cache.ts';
 import type { InferenceRequest } from '../../../src/inference/layers/protocol.ts';
 import { describeModel, descriptionOf } from '../../../src/learning/index.ts';
+import { silent } from '../../../src/lib/base/index.ts';
 import { ManualClock, settled } from '../chunks/manual-clock.ts';
 import { DIGITS, engine, wasm } from '../learning/fleet.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { isOnHosts } from '../../../src/base/index.ts';
 import { encodeJobSpec, vetJobSpec } from '../../../src/joint/index.ts';
+import { isOnHosts } from '../../../src/lib/base/index.ts';
 
 const POLICY = { maxWeights: 10_000, hosts: ['data.test'] };
 const DIGITS = { data: { source: { builtin: 'digits' } } };

@@ -1,4 +1,4 @@
-import { seeded } from '../../../src/base/index.ts';
+import { seeded } from '../../../src/lib/base/index.ts';
 
 const COLUMNS = 40;
 

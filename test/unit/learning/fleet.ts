@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { TrainingSpec } from '../../../src/api/index.ts';
-import { seeded } from '../../../src/base/random.ts';
 import type { Dataset } from '../../../src/data/dataset.ts';
 import { memorySource } from '../../../src/data/files/byte-source.ts';
 import type { DataFile } from '../../../src/data/files/data-file.ts';
@@ -12,6 +11,7 @@ import { type Backend, loadBackend } from '../../../src/learning/runtime/tensorf
 import type { LearnableModelSpec } from '../../../src/learning/spec.ts';
 import type { BackendName, ModelInput, Snapshot, StartModel } from '../../../src/learning/types.ts';
 import { Engine } from '../../../src/learning/worker/engine.ts';
+import { seeded } from '../../../src/lib/base/random.ts';
 
 /** Bundled data sets, as stored. */
 export const DIGITS = readFileSync(new URL('../../../data/digits.csv.gz', import.meta.url));

@@ -5,10 +5,10 @@ import { Fleet, type FleetOptions, type Peer, UNRELIABLE } from '../../../bench/
 import { besideStragglers } from '../../../bench/learning/stragglers.ts';
 import { bundled, type Partition, softmaxes } from '../../../bench/learning/tables.ts';
 import { ModelSpec } from '../../../src/api/index.ts';
-import { seeded } from '../../../src/base/random.ts';
 import { CompiledModel } from '../../../src/learning/runtime/compiled-model.ts';
 import { buildModel } from '../../../src/learning/runtime/tensorflow/build-model.ts';
 import { taskOf } from '../../../src/learning/task/tasks.ts';
+import { seeded } from '../../../src/lib/base/random.ts';
 import { wasm } from './fleet.ts';
 
 const spambase = await bundled('spambase');

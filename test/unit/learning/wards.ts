@@ -1,4 +1,4 @@
-import { seeded } from '../../../src/base/index.ts';
+import { seeded } from '../../../src/lib/base/index.ts';
 
 /** The data of a Model without a shared file. */
 export const WARD_DATA = {

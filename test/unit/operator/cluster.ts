@@ -7,7 +7,7 @@ import {
   ValidatorFleet,
   ValidatorNode,
 } from '../../../src/api/index.ts';
-import { deepEqual } from '../../../src/base/index.ts';
+import { deepEqual } from '../../../src/lib/base/index.ts';
 import {
   type AnyKind,
   controllerOf,
@@ -20,7 +20,7 @@ import {
   type PodDisruptionBudget,
   type Service,
   type Stores,
-} from '../../../src/kube/index.ts';
+} from '../../../src/lib/kube/index.ts';
 import { isRestored } from '../../../src/operator/fleet/adoption.ts';
 import { fleetStatus } from '../../../src/operator/fleet/status.ts';
 import { followingRelease } from '../../../src/operator/fleet/upgrade/recommended-release.ts';

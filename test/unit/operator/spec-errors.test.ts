@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { findCondition, type ModelShard, type ValidatorNode } from '../../../src/api/index.ts';
-import { BadRequest, Forbidden, InternalError, Invalid, type Pod } from '../../../src/kube/index.ts';
+import { BadRequest, Forbidden, InternalError, Invalid, type Pod } from '../../../src/lib/kube/index.ts';
 import { planFleet } from '../../../src/operator/fleet/plan.ts';
 import { fleetStatus } from '../../../src/operator/fleet/status.ts';
 import { takenNames } from '../../../src/operator/model/plan.ts';

@@ -1,7 +1,7 @@
 import * as dagCbor from '@ipld/dag-cbor';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { MalformedError } from '../../../src/codec/index.ts';
+import { MalformedError } from '../../../src/lib/codec/index.ts';
 import { replaces } from '../../../src/membership/charter.ts';
 import { generateIdentity } from '../../../src/membership/index.ts';
 import { decodeReport, encodeReport, type Report, reportLimits } from '../../../src/overlay/index.ts';

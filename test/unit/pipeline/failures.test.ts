@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { systemClock } from '../../../src/base/index.ts';
-import { MalformedError } from '../../../src/codec/index.ts';
 import { loadOnnxRuntime } from '../../../src/graph/index.ts';
 import { Sessions } from '../../../src/inference/stages/sessions.ts';
+import { systemClock } from '../../../src/lib/base/index.ts';
+import { MalformedError } from '../../../src/lib/codec/index.ts';
 import { type Driver, decodeStageRequest, type StageCall, StageError } from '../../../src/pipeline/index.ts';
 import { decoderNetwork, openCheckpoint, openDecoder } from '../../../src/pretrained/index.ts';
 import { ManualClock, settled } from '../chunks/manual-clock.ts';

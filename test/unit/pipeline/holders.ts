@@ -1,8 +1,8 @@
 import type { LayerRange } from '../../../src/api/index.ts';
-import { type Clock, type Random, systemClock } from '../../../src/base/index.ts';
 import type { Executor } from '../../../src/graph/index.ts';
 import type { StageUse } from '../../../src/inference/index.ts';
 import { StageEngine } from '../../../src/inference/stages/stage-engine.ts';
+import { type Clock, type Random, systemClock } from '../../../src/lib/base/index.ts';
 import {
   Driver,
   decodeStageRequest,

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { ModelSpec } from '../../../src/api/index.ts';
-import { systemClock as clock } from '../../../src/base/index.ts';
+import { systemClock as clock } from '../../../src/lib/base/index.ts';
 import { driverBytes, stageBytes } from '../../../src/pipeline/index.ts';
 import { StageHost } from '../../../src/validator/pipeline/stage-host.ts';
 import { planStages, type StageWorld } from '../../../src/validator/pipeline/stage-plan.ts';

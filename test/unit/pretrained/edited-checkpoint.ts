@@ -1,7 +1,7 @@
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { NamedTensor } from '../../../src/codec/index.ts';
 import { readFloats } from '../../../src/graph/index.ts';
+import type { NamedTensor } from '../../../src/lib/codec/index.ts';
 import { openCheckpoint } from '../../../src/pretrained/index.ts';
 import { tinyFolder } from './recorded-encoders.ts';
 

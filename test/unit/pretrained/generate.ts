@@ -1,6 +1,7 @@
 /** One completion at a time, without the scheduler. */
-import type { NamedTensor } from '../../../src/codec/index.ts';
+
 import type { Session } from '../../../src/graph/index.ts';
+import type { NamedTensor } from '../../../src/lib/codec/index.ts';
 import { Decoding, type DecodingModel } from '../../../src/pretrained/decoder/decoding.ts';
 import type { Feeds } from '../../../src/pretrained/decoder/family.ts';
 import type { Network } from '../../../src/pretrained/decoder/network.ts';

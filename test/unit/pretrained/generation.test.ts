@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { seeded } from '../../../src/base/index.ts';
 import { BadInputError } from '../../../src/data/index.ts';
+import { seeded } from '../../../src/lib/base/index.ts';
 import { Sampler } from '../../../src/pretrained/decoder/sampler.ts';
 import { TextStream } from '../../../src/pretrained/decoder/text-stream.ts';
 import type { Sampling } from '../../../src/pretrained/index.ts';

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
 import { bodyDigest, receiptInHeader, type SignedReceipt, signReceipt } from '../../../src/audit/index.ts';
-import { silent, systemClock } from '../../../src/base/index.ts';
 import { firstForged } from '../../../src/client/evidence/verify-receipt.ts';
 import { PretrainedCache } from '../../../src/inference/index.ts';
 import { INHERITED_TOKENS_NOTE } from '../../../src/learning/worker/inherited-tokens.ts';
+import { silent, systemClock } from '../../../src/lib/base/index.ts';
 import { generateIdentity, parseIdentity } from '../../../src/membership/index.ts';
 import { forgeryCheck } from '../../../src/validator/receipts/check-forgery.ts';
 import { scratchFolder } from '../graph/executors.ts';

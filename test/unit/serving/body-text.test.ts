@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
-import { systemClock } from '../../../src/base/index.ts';
+import { systemClock } from '../../../src/lib/base/index.ts';
 import { Drain, type RoutesOptions, serveOpenAi, servePredictions } from '../../../src/serving/index.ts';
 import { createServer } from '../../../src/validator/http/json-server.ts';
 import { SigningStand } from './receipt-stand.ts';

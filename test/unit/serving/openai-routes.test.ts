@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { type Clock, systemClock } from '../../../src/base/index.ts';
+import { type Clock, systemClock } from '../../../src/lib/base/index.ts';
 import { errorAnswer } from '../../../src/serving/answers.ts';
 import { Drain, serveOpenAi } from '../../../src/serving/index.ts';
 import type { Answer, Call } from '../../../src/serving/types.ts';

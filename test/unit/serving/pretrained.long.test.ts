@@ -1,10 +1,10 @@
 import { afterAll, describe, expect, it } from 'vitest';
-import { silent, systemClock } from '../../../src/base/index.ts';
 import { PretrainedCache } from '../../../src/inference/index.ts';
 import { startPretrainedWorker } from '../../../src/inference/pretrained/thread.ts';
 import { describeModel, type ModelInput } from '../../../src/learning/index.ts';
+import { silent, systemClock } from '../../../src/lib/base/index.ts';
+import type { WorkerHandle } from '../../../src/lib/threads/index.ts';
 import type { CharterModel } from '../../../src/membership/index.ts';
-import type { WorkerHandle } from '../../../src/threads/index.ts';
 import { scratchFolder } from '../graph/executors.ts';
 import { largestDifference, tinyRecord } from '../pretrained/recorded-encoders.ts';
 import { eventually } from '../validator/flock.ts';

@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, it } from 'vitest';
-import { silent, systemClock } from '../../../src/base/index.ts';
 import { PretrainedCache } from '../../../src/inference/index.ts';
+import { silent, systemClock } from '../../../src/lib/base/index.ts';
 import { scratchFolder } from '../graph/executors.ts';
 import { largestDifference, tinyFolder, tinyRecord } from '../pretrained/recorded-encoders.ts';
 import { PretrainedStand, tinyModel } from './pretrained-stand.ts';

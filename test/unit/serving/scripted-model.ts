@@ -1,7 +1,7 @@
 import OpenAI from 'openai';
 import { onTestFinished } from 'vitest';
-import { systemClock } from '../../../src/base/index.ts';
 import type { CompletionPiece, PretrainedPredictor } from '../../../src/inference/index.ts';
+import { systemClock } from '../../../src/lib/base/index.ts';
 import { type Call, Drain, serveOpenAi } from '../../../src/serving/index.ts';
 import { pretrainedAnswer } from '../../../src/serving/pretrained/pretrained-answer.ts';
 import type { PretrainedServable } from '../../../src/serving/types.ts';

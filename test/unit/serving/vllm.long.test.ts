@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
-import { silent, systemClock } from '../../../src/base/index.ts';
-import { realDisk } from '../../../src/disk/index.ts';
 import { PretrainedCache, type PretrainedPredictor, type TrainedWeights } from '../../../src/inference/index.ts';
+import { silent, systemClock } from '../../../src/lib/base/index.ts';
+import { realDisk } from '../../../src/lib/disk/index.ts';
 import type { CharterModel } from '../../../src/membership/index.ts';
 import { useOf } from '../../../src/serving/index.ts';
 import { buildVllm } from '../../../src/validator/http/build-vllm.ts';

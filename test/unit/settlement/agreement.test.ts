@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Address, addressOfKey, type Hex, toHex } from '../../../src/chain/index.ts';
-import { encode, MalformedError } from '../../../src/codec/index.ts';
+import { encode, MalformedError } from '../../../src/lib/codec/index.ts';
 import { generateIdentity, parseIdentity } from '../../../src/membership/index.ts';
 import {
   Board,

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { DiskFile } from '../../../src/disk/index.ts';
+import type { DiskFile } from '../../../src/lib/disk/index.ts';
 import type { ProtectionDisk } from '../../../src/trust/index.ts';
 
 /** The machine lost power: nothing after this happens. */

@@ -1,6 +1,6 @@
 import type { RequestOptions } from 'node:https';
 import { expect, it } from 'vitest';
-import type { ClusterConfig, TransportRequest } from '../../../src/kube/index.ts';
+import type { ClusterConfig, TransportRequest } from '../../../src/lib/kube/index.ts';
 import { asViewer, withoutCredentials } from '../../../src/ui/as-viewer.ts';
 
 it('of the credentials of this process, viewers get only what proves the identity of the server', async () => {

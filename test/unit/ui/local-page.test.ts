@@ -1,6 +1,6 @@
 import { request } from 'undici';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { systemClock } from '../../../src/base/index.ts';
+import { systemClock } from '../../../src/lib/base/index.ts';
 import { Broadcast } from '../../../src/ui/broadcast.ts';
 import { type RunningPage, serveLocalPage } from '../../../src/ui/local-page.ts';
 import { patient } from '../../time-limits.ts';

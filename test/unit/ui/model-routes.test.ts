@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { PassThrough, Readable } from 'node:stream';
 import { request } from 'undici';
 import { expect, it, onTestFinished } from 'vitest';
-import { systemClock } from '../../../src/base/index.ts';
-import type { TransportRequest } from '../../../src/kube/index.ts';
+import { systemClock } from '../../../src/lib/base/index.ts';
+import type { TransportRequest } from '../../../src/lib/kube/index.ts';
 import { Sessions } from '../../../src/ui/sessions.ts';
 import { sharedPage } from '../../../src/ui/shared-page.ts';
 

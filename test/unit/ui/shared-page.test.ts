@@ -1,13 +1,13 @@
 import type { FastifyInstance } from 'fastify';
 import { request } from 'undici';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { silent, systemClock } from '../../../src/base/index.ts';
+import { silent, systemClock } from '../../../src/lib/base/index.ts';
 import { Broadcast } from '../../../src/ui/broadcast.ts';
 import { Sessions } from '../../../src/ui/sessions.ts';
 import { sharedPage } from '../../../src/ui/shared-page.ts';
 import { TokenCheck } from '../../../src/ui/token-check.ts';
 import { Watches } from '../../../src/ui/watches.ts';
-import { StillClock } from '../kube/clock.ts';
+import { StillClock } from '../lib/kube/clock.ts';
 
 let http: FastifyInstance;
 let url: string;

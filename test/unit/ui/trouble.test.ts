@@ -5,7 +5,7 @@ import {
   Forbidden,
   NotFound,
   Unauthorized,
-} from '../../../src/kube/index.ts';
+} from '../../../src/lib/kube/index.ts';
 import { troubleOf } from '../../../src/ui/trouble.ts';
 
 it.each([

@@ -1,8 +1,8 @@
 import { beforeEach, expect, it } from 'vitest';
-import { silent } from '../../../src/base/index.ts';
+import { silent } from '../../../src/lib/base/index.ts';
 import { Broadcast } from '../../../src/ui/broadcast.ts';
 import { type Subscription, Watches } from '../../../src/ui/watches.ts';
-import { StillClock } from '../kube/clock.ts';
+import { StillClock } from '../lib/kube/clock.ts';
 
 let clock: StillClock;
 let begun: string[];

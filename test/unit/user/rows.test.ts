@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { encode, MalformedError } from '../../../src/codec/index.ts';
+import { encode, MalformedError } from '../../../src/lib/codec/index.ts';
 import {
   decodeRegressionRows,
   decodeRows,

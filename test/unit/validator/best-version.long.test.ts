@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { seeded } from '../../../src/base/index.ts';
+import { seeded } from '../../../src/lib/base/index.ts';
 import { digits, eventually, Flock } from './flock.ts';
 
 /** A table that a network overfits within a few hundred updates: one column of ten matters, and a fifth of the labels are wrong. */

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Disk, realDisk } from '../../../src/disk/index.ts';
+import { type Disk, realDisk } from '../../../src/lib/disk/index.ts';
 import type { Member, TrainingModel } from '../../../src/membership/index.ts';
 import { digits, eventually, Flock } from './flock.ts';
 

@@ -1,8 +1,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { systemClock } from '../../../src/base/index.ts';
 import { run } from '../../../src/cli/run.ts';
+import { systemClock } from '../../../src/lib/base/index.ts';
 import { workerInvitationText } from '../../../src/membership/index.ts';
 import { startTaskProcess } from '../../../src/worker/task-process.ts';
 import { FULL } from '../../full-form.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type Clock, seeded } from '../../../src/base/index.ts';
 import { WorkerProgress } from '../../../src/cli/render/worker-progress.ts';
+import { type Clock, seeded } from '../../../src/lib/base/index.ts';
 import { type Assignment, type HostLink, RequestError } from '../../../src/overlay/index.ts';
 import { TaskError, type WorkerError } from '../../../src/worker/errors.ts';
 import { runWorker } from '../../../src/worker/run-worker.ts';

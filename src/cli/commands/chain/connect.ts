@@ -1,5 +1,4 @@
 import { type ChainSpec, KINDS, Network, type SeatSpec } from '../../../api/index.ts';
-import { deepEqual, isRecord } from '../../../base/index.ts';
 import {
   type Address,
   type ChainView,
@@ -11,6 +10,7 @@ import {
 import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
 import { failed, usageError } from '../../../client/errors.ts';
 import { duration } from '../../../client/numbers.ts';
+import { deepEqual, isRecord } from '../../../lib/base/index.ts';
 import { readTokens, tokenSummary, tokens } from '../../chain/amounts.ts';
 import { ensureGasAccount, mayHaveKey, storeRpc } from '../../chain/chain-secrets.ts';
 import { type ChainFlags, hostOf, withChain } from '../../chain/connect.ts';

@@ -8,7 +8,7 @@ import { askEvidence, type Collected } from '../../../client/evidence/ask-eviden
 import { type AnyEvidence, evidenceJson } from '../../../client/evidence/read-evidence.ts';
 import { fetchAccusation } from '../../../client/evidence/transfer.ts';
 import { apiKeyOf } from '../../../client/predict/api-key.ts';
-import { createFile } from '../../../disk/index.ts';
+import { createFile } from '../../../lib/disk/index.ts';
 import {
   type ConvictionLine,
   convictionLines,

@@ -1,5 +1,4 @@
 import { ModelSpec, specWarnings } from '../../../api/index.ts';
-import { isRecord } from '../../../base/index.ts';
 import { type Call, ChainError, type ChainView, type JobTerms } from '../../../chain/index.ts';
 import { usageError } from '../../../client/errors.ts';
 import { count, duration, plural } from '../../../client/numbers.ts';
@@ -12,6 +11,7 @@ import {
   vetJobSpec,
   withoutLocalFields,
 } from '../../../joint/index.ts';
+import { isRecord } from '../../../lib/base/index.ts';
 import { percent, startOfPeriod, timeText, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { pretrainedWarnings, publishedSpec } from '../../chain/job-offer.ts';

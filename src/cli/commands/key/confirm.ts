@@ -1,7 +1,7 @@
 import { CONFIRMATION_FILE, keySecretName } from '../../../api/index.ts';
 import { withConnection } from '../../../client/cluster/connection.ts';
 import { failed } from '../../../client/errors.ts';
-import { NotFound, Secret } from '../../../kube/index.ts';
+import { NotFound, Secret } from '../../../lib/kube/index.ts';
 import { agree } from '../../chain/transact.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';

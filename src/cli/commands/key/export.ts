@@ -1,7 +1,7 @@
 import { withConnection } from '../../../client/cluster/connection.ts';
 import { systemNamespace } from '../../../client/cluster/find-kubeconfig.ts';
 import { failed, usageError } from '../../../client/errors.ts';
-import { Secret } from '../../../kube/index.ts';
+import { Secret } from '../../../lib/kube/index.ts';
 import type { ClusterFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { type KeyFormat, type KeyKind, writeKey } from '../../keys/formats.ts';

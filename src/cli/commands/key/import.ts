@@ -4,7 +4,7 @@ import { KEY_FILE } from '../../../api/index.ts';
 import { withConnection } from '../../../client/cluster/connection.ts';
 import { listedKinds } from '../../../client/cluster/list.ts';
 import { failed, fileReason, usageError } from '../../../client/errors.ts';
-import { AlreadyExists, Secret } from '../../../kube/index.ts';
+import { AlreadyExists, Secret } from '../../../lib/kube/index.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { type KeyKind, readKey, storedKey } from '../../keys/formats.ts';

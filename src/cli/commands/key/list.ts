@@ -1,7 +1,7 @@
 import { isServer, keySecretName, type ValidatorNode } from '../../../api/index.ts';
-import { compareNames } from '../../../base/index.ts';
 import { withConnection } from '../../../client/cluster/connection.ts';
 import { listedKinds } from '../../../client/cluster/list.ts';
+import { compareNames } from '../../../lib/base/index.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { addressOf, type KeyKind, keyKinds } from '../../keys/formats.ts';

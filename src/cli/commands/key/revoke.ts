@@ -2,7 +2,7 @@ import { ANNOTATIONS, KINDS, reservationName, type StakeKeyReservation } from '.
 import { withConnection } from '../../../client/cluster/connection.ts';
 import { clientKind } from '../../../client/cluster/list.ts';
 import { failed } from '../../../client/errors.ts';
-import { AlreadyExists, type Client, NotFound } from '../../../kube/index.ts';
+import { AlreadyExists, type Client, NotFound } from '../../../lib/kube/index.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { type Replaced, replaceKey } from '../../keys/replace-key.ts';

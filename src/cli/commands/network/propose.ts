@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
 import { basename, extname } from 'node:path';
-import { FULL_FACTOR, isRecord } from '../../../base/index.ts';
 import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
 import { failed, usageError } from '../../../client/errors.ts';
 import {
@@ -13,6 +12,7 @@ import {
   resolveAgreements,
   type SignedAgreement,
 } from '../../../joint/index.ts';
+import { FULL_FACTOR, isRecord } from '../../../lib/base/index.ts';
 import { wishedChain } from '../../chain/agreed-chain.ts';
 import type { ChainFlags } from '../../chain/connect.ts';
 import { hasPolicy, type PolicyFlags } from '../../chain/policy.ts';

@@ -12,12 +12,12 @@ import {
   WORKER_NAME,
   workersServiceName,
 } from '../../../api/index.ts';
-import { compareNames } from '../../../base/index.ts';
 import { chooseModel } from '../../../client/cluster/choose.ts';
 import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
 import { type Listed, listFleets } from '../../../client/cluster/list.ts';
 import { failed, reasonOf, usageError } from '../../../client/errors.ts';
 import { quoted } from '../../../client/repeated-flags.ts';
+import { compareNames } from '../../../lib/base/index.ts';
 import {
   generateIdentity,
   MAX_WORKER_HOSTS,

@@ -3,11 +3,11 @@ import { access, constants, mkdir } from 'node:fs/promises';
 import { availableParallelism, cpus, totalmem } from 'node:os';
 import { join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { canonicalQuantity, decodeText, errorMessage, systemClock } from '../../../base/index.ts';
 import { failed, fileReason, usageError } from '../../../client/errors.ts';
 import { cacheFolder, compiledFolder, releaseVersion } from '../../../client/folders.ts';
-import { realDisk } from '../../../disk/index.ts';
 import { webGpuModeOf } from '../../../learning/index.ts';
+import { canonicalQuantity, decodeText, errorMessage, systemClock } from '../../../lib/base/index.ts';
+import { realDisk } from '../../../lib/disk/index.ts';
 import {
   parseIdentity,
   parseWorkerInvitation,

@@ -1,4 +1,4 @@
-import { isRecord } from '../../../base/index.ts';
+import { isRecord } from '../../../lib/base/index.ts';
 import type { Fields } from '../../json.ts';
 import { asRecord } from '../../json.ts';
 import { type FieldSet, fieldSet, type Path } from './field-set.ts';

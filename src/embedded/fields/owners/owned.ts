@@ -1,4 +1,4 @@
-import { isRecord } from '../../../base/index.ts';
+import { isRecord } from '../../../lib/base/index.ts';
 import type { Schema } from '../../resource.ts';
 import { itemsByStep } from '../list-items.ts';
 import { fieldSchema, isNamed, shapeOf } from '../schema/shape.ts';

@@ -1,4 +1,4 @@
-import { isRecord } from '../../../base/index.ts';
+import { isRecord } from '../../../lib/base/index.ts';
 import type { FieldManager } from '../../field-functions.ts';
 import type { ManagedFields } from '../../json.ts';
 import { type FieldSet, isEmpty } from './field-set.ts';

@@ -1,4 +1,4 @@
-import { isRecord } from '../../../base/index.ts';
+import { isRecord } from '../../../lib/base/index.ts';
 
 /** JSON Merge Patch, RFC 7386: merges objects, removes fields that are null, and replaces everything else. */
 export function mergePatch(value: unknown, patch: unknown): unknown {

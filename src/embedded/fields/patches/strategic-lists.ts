@@ -1,4 +1,4 @@
-import { deepEqual, isRecord } from '../../../base/index.ts';
+import { deepEqual, isRecord } from '../../../lib/base/index.ts';
 import type { Fields } from '../../json.ts';
 import { badRequest } from '../../status-error.ts';
 

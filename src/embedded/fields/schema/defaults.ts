@@ -1,4 +1,4 @@
-import { isRecord } from '../../../base/index.ts';
+import { isRecord } from '../../../lib/base/index.ts';
 import type { Schema } from '../../resource.ts';
 import { fieldSchema } from './shape.ts';
 

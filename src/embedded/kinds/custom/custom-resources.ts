@@ -1,4 +1,4 @@
-import { isRecord } from '../../../base/index.ts';
+import { isRecord } from '../../../lib/base/index.ts';
 import type { Cause } from '../../cause.ts';
 import { duplicateCauses } from '../../fields/index.ts';
 import { invalidValue } from '../../fields/schema/causes.ts';

@@ -1,4 +1,4 @@
-import { isRecord } from '../../../base/index.ts';
+import { isRecord } from '../../../lib/base/index.ts';
 
 /** A step of a path: a field, an item, all items, or items that match a filter. */
 type Step = (value: unknown) => readonly unknown[];

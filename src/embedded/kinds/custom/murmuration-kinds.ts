@@ -1,5 +1,5 @@
 import { customResourceDefinition, GROUP, KINDS, type Kind, type KindName, VERSION } from '../../../api/index.ts';
-import { deepEqual, isRecord } from '../../../base/index.ts';
+import { deepEqual, isRecord } from '../../../lib/base/index.ts';
 import type { Cause } from '../../cause.ts';
 import { check as checkSchema } from '../../fields/index.ts';
 import { invalidPart, invalidValue } from '../../fields/schema/causes.ts';

@@ -1,4 +1,4 @@
-import { compareQuantities } from '../../../base/index.ts';
+import { compareQuantities } from '../../../lib/base/index.ts';
 import type { KubeObject } from '../../json.ts';
 import type { Container, Pod, PodSpec, ResourceList, ResourceRequirements, Toleration, Volume } from '../../pod.ts';
 

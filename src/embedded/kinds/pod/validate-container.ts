@@ -1,4 +1,4 @@
-import { compareQuantities, isRecord } from '../../../base/index.ts';
+import { compareQuantities, isRecord } from '../../../lib/base/index.ts';
 import type { Cause } from '../../cause.ts';
 import {
   duplicate,

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
-import { isRecord } from '../../../base/index.ts';
+import { isRecord } from '../../../lib/base/index.ts';
 import type { Fields } from '../../json.ts';
 
 /** The schemas of built-in kinds, written by generate.ts. See data/README.md. */

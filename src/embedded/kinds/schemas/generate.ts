@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { isRecord } from '../../../base/index.ts';
+import { isRecord } from '../../../lib/base/index.ts';
 import type { Fields } from '../../json.ts';
 import { KINDS } from './built-in-kinds.ts';
 import { DATA, type KubernetesData, refsIn } from './data.ts';

@@ -1,4 +1,4 @@
-import { backoffMs } from '../../../base/index.ts';
+import { backoffMs } from '../../../lib/base/index.ts';
 
 const INITIAL_MS = 10_000;
 const MAX_MS = 5 * 60 * 1000;

@@ -1,5 +1,5 @@
 /** Computes the environment variables of a container. */
-import { parseQuantity } from '../../../base/index.ts';
+import { parseQuantity } from '../../../lib/base/index.ts';
 import type { Fields } from '../../json.ts';
 import type { Container, EnvVar, KeySelector, Pod } from '../../pod.ts';
 

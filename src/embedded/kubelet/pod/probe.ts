@@ -3,7 +3,7 @@
 import { request } from 'node:http';
 import { request as requestSecurely } from 'node:https';
 import { connect } from 'node:net';
-import { errorMessage } from '../../../base/index.ts';
+import { errorMessage } from '../../../lib/base/index.ts';
 import type { Container, Probe } from '../../pod.ts';
 import type { Endpoint } from '../network/files.ts';
 import type { Command, OnOutput, RunningProcess } from './process.ts';

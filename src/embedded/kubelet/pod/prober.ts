@@ -1,6 +1,6 @@
 /** Runs the startup, liveness and readiness probes of a container. */
 
-import { pause } from '../../../base/index.ts';
+import { pause } from '../../../lib/base/index.ts';
 import type { Clock } from '../../dependencies.ts';
 import type { Container, Probe } from '../../pod.ts';
 import type { ProbeFailure } from './probe.ts';

@@ -1,6 +1,6 @@
 /** Runs one container, with its probes and restarts. */
 
-import { aborted, errorMessage, pause } from '../../../base/index.ts';
+import { aborted, errorMessage, pause } from '../../../lib/base/index.ts';
 import type { Dependencies } from '../../dependencies.ts';
 import { timeText } from '../../json.ts';
 import type { ContainerState, ContainerStatus, Probe, Container as Spec, Terminated } from '../../pod.ts';

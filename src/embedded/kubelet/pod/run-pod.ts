@@ -1,7 +1,7 @@
 /** Runs one pod: volumes, init containers, containers, and shutdown. */
 
 import { join } from 'node:path';
-import { aborted, errorMessage, pause } from '../../../base/index.ts';
+import { aborted, errorMessage, pause } from '../../../lib/base/index.ts';
 import type { Dependencies } from '../../dependencies.ts';
 import {
   type Container as ContainerSpec,

@@ -1,6 +1,6 @@
 /** `pods/NAME/binding`: assigns a pod to a node, for external schedulers. */
 
-import { isRecord } from '../../../base/index.ts';
+import { isRecord } from '../../../lib/base/index.ts';
 import { asRecord, recordsIn, timeText } from '../../json.ts';
 import { badRequest, conflict, notFound } from '../../status-error.ts';
 import { writeOptions } from '../options.ts';

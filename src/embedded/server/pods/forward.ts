@@ -2,7 +2,7 @@
 
 import type { Duplex, Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
-import { errorMessage } from '../../../base/index.ts';
+import { errorMessage } from '../../../lib/base/index.ts';
 import type { Ref } from '../../json.ts';
 import type { Cluster } from '../request.ts';
 

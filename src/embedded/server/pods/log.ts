@@ -1,6 +1,6 @@
 /** `pods/NAME/log`, for `kubectl logs`. */
 import { pipeline } from 'node:stream/promises';
-import { defined } from '../../../base/index.ts';
+import { defined } from '../../../lib/base/index.ts';
 import type { LogOptions } from '../../pod-access.ts';
 import { flagOf, numberOf, textOf } from '../options.ts';
 import type { ObjectRequestContext } from '../request.ts';

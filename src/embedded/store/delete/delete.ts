@@ -1,4 +1,4 @@
-import { deepEqual } from '../../../base/index.ts';
+import { deepEqual } from '../../../lib/base/index.ts';
 import { type KubeObject, type Ref, refOf } from '../../json.ts';
 import type { DeleteOptions, DeleteResult, Selection } from '../../objects.ts';
 import { type Resource, resourceText } from '../../resource.ts';

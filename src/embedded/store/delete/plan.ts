@@ -1,4 +1,4 @@
-import { isRecord } from '../../../base/index.ts';
+import { isRecord } from '../../../lib/base/index.ts';
 import type { Fields, KubeObject, Metadata } from '../../json.ts';
 import { asRecord, timeText } from '../../json.ts';
 import type { DeleteOptions } from '../../objects.ts';

@@ -1,4 +1,4 @@
-import { defined } from '../../../base/index.ts';
+import { defined } from '../../../lib/base/index.ts';
 import { applyDefaults, check, updateManagedFields } from '../../fields/index.ts';
 import type { KubeObject, ManagedFields, Metadata } from '../../json.ts';
 import { timeText } from '../../json.ts';

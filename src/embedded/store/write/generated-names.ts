@@ -1,4 +1,4 @@
-import type { Random } from '../../../base/index.ts';
+import type { Random } from '../../../lib/base/index.ts';
 
 /** Characters for generated names, without vowels and ambiguous ones. */
 const ALPHABET = 'bcdfghjklmnpqrstvwxz2456789';

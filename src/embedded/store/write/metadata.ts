@@ -1,4 +1,4 @@
-import { deepEqual } from '../../../base/index.ts';
+import { deepEqual } from '../../../lib/base/index.ts';
 import type { Cause } from '../../cause.ts';
 import { forbiddenChange, invalidValue, required, tooLong } from '../../fields/schema/causes.ts';
 import type { Metadata, OwnerReference } from '../../json.ts';

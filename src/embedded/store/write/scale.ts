@@ -1,4 +1,4 @@
-import { isRecord } from '../../../base/index.ts';
+import { isRecord } from '../../../lib/base/index.ts';
 import { invalidValue } from '../../fields/schema/causes.ts';
 import type { Fields, KubeObject, Ref } from '../../json.ts';
 import { asRecord } from '../../json.ts';

@@ -1,4 +1,4 @@
-import { deepEqual, defined } from '../../../base/index.ts';
+import { deepEqual, defined } from '../../../lib/base/index.ts';
 import { applyDefaults, check, keepTimestamps, updateManagedFields } from '../../fields/index.ts';
 import { invalidValue } from '../../fields/schema/causes.ts';
 import type { KubeObject, Metadata, Ref } from '../../json.ts';

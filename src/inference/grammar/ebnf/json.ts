@@ -1,4 +1,4 @@
-import { deepEqual, isRecord } from '../../../base/index.ts';
+import { deepEqual, isRecord } from '../../../lib/base/index.ts';
 import { anyString } from './characters.ts';
 import { FORMATS, ZOD_EMAIL } from './formats.ts';
 import { numbersOf } from './numbers.ts';

@@ -1,6 +1,6 @@
 import { unescape as unescapeUri } from 'node:querystring';
 import { z } from 'zod';
-import { deepEqual, isRecord } from '../../../base/index.ts';
+import { deepEqual, isRecord } from '../../../lib/base/index.ts';
 import { SchemaError } from './rules.ts';
 
 /** Of schemas within each other, and of references. */

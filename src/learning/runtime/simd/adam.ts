@@ -1,4 +1,4 @@
-import { type Elementary, mathOf } from '../../../base/index.ts';
+import { type Elementary, mathOf } from '../../../lib/base/index.ts';
 import type { WasmMemory } from '../../../simd/index.ts';
 import {
   type Elementwise,

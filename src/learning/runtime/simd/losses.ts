@@ -1,5 +1,5 @@
-import { type Elementary, mathOf } from '../../../base/index.ts';
 import type { Labels } from '../../../data/index.ts';
+import { type Elementary, mathOf } from '../../../lib/base/index.ts';
 import type { Task } from '../../task/task.ts';
 import type { Images } from './placement.ts';
 

@@ -1,5 +1,5 @@
-import { allFinite } from '../../../codec/index.ts';
 import type { Labels } from '../../../data/index.ts';
+import { allFinite } from '../../../lib/codec/index.ts';
 import { createMemory, loadMultiplyAdd, ROWS, type WasmMemory } from '../../../simd/index.ts';
 import { mergeInto } from '../../model/weight-layout.ts';
 import type { MomentumOptions } from '../momentum.ts';

@@ -4,7 +4,7 @@ import util from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import type * as Core from '@tensorflow/tfjs-core';
 import type * as Layers from '@tensorflow/tfjs-layers';
-import { errorMessage } from '../../../base/index.ts';
+import { errorMessage } from '../../../lib/base/index.ts';
 import { BackendUnavailableError } from '../../errors.ts';
 import type { BackendName, LearnerLog } from '../../types.ts';
 import { runTrialStep } from './trial-step.ts';

@@ -1,7 +1,7 @@
 import type { LayersModel, SymbolicTensor } from '@tensorflow/tfjs-layers';
 import type { Architecture } from '../../../api/index.ts';
-import { errorMessage } from '../../../base/index.ts';
 import { ModelError } from '../../../data/index.ts';
+import { errorMessage } from '../../../lib/base/index.ts';
 import { graphFor } from '../../model/graph.ts';
 import { GRAPH_INPUT, type Graph, type GraphLayer } from '../../model/graph-layer.ts';
 import { inputsOf, type RecordShape } from '../../model/input-shape.ts';

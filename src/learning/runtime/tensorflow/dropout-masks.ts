@@ -1,5 +1,5 @@
 import type { Tensor } from '@tensorflow/tfjs-core';
-import { type Random, seeded } from '../../../base/index.ts';
+import { type Random, seeded } from '../../../lib/base/index.ts';
 import type { Backend } from './backend.ts';
 
 /** All randomness in the steps of one model. */

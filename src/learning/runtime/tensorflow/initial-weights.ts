@@ -1,5 +1,5 @@
 import type { Tensor } from '@tensorflow/tfjs-core';
-import { elementsOf } from '../../../codec/index.ts';
+import { elementsOf } from '../../../lib/codec/index.ts';
 import type { GraphLayer, Shape } from '../../model/graph-layer.ts';
 import { type WeightOption, weightOption } from '../../model/weight-options.ts';
 import type { Backend } from './backend.ts';

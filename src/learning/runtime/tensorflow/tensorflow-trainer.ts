@@ -1,6 +1,6 @@
 import type { NamedTensorMap, SGDOptimizer, Tensor, Variable } from '@tensorflow/tfjs-core';
-import { allFinite } from '../../../codec/index.ts';
 import type { Labels } from '../../../data/index.ts';
+import { allFinite } from '../../../lib/codec/index.ts';
 import { type Layout, mergeInto, type Slot } from '../../model/weight-layout.ts';
 import type { Task } from '../../task/task.ts';
 import { type Restorable, STATELESS, unsignZeros } from '../optimizer-state.ts';

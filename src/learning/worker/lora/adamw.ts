@@ -1,5 +1,5 @@
 import type { LoraSettings } from '../../../api/index.ts';
-import { mathOf } from '../../../base/index.ts';
+import { mathOf } from '../../../lib/base/index.ts';
 import { decodeState, encodeState, type Restorable } from '../../runtime/optimizer-state.ts';
 
 /** Lower than the usual 0.999, since runs have hundreds of steps and the first gradients are small. */

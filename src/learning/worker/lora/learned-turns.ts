@@ -1,6 +1,7 @@
 /** Which tokens of a chat count in the loss. */
-import { commonLength } from '../../../base/index.ts';
+
 import type { Conversation } from '../../../data/index.ts';
+import { commonLength } from '../../../lib/base/index.ts';
 import type { DecoderModel } from '../../../pretrained/index.ts';
 
 type Messages = Extract<Conversation, { readonly messages: unknown }>['messages'];

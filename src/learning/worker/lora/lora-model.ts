@@ -1,7 +1,7 @@
 import type { LoraSettings } from '../../../api/index.ts';
-import type { Random } from '../../../base/index.ts';
-import { allFinite } from '../../../codec/index.ts';
 import type { Labels } from '../../../data/index.ts';
+import type { Random } from '../../../lib/base/index.ts';
+import { allFinite } from '../../../lib/codec/index.ts';
 import { type AdapterNetwork, type AdapterSession, isAdapterTensor } from '../../../pretrained/index.ts';
 import { type Layout, layoutOf, mergeInto } from '../../model/weight-layout.ts';
 import type { Compiled } from '../../runtime/compiled-model.ts';

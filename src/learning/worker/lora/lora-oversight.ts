@@ -1,4 +1,4 @@
-import { shuffle } from '../../../base/index.ts';
+import { shuffle } from '../../../lib/base/index.ts';
 import { isAdapterTensor } from '../../../pretrained/index.ts';
 import { BudgetGuard } from '../../exchange/budget-guard.ts';
 import type { LearnableModelSpec } from '../../spec.ts';

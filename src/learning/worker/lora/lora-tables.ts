@@ -1,5 +1,4 @@
 import { hasOwnProbe, type Lora } from '../../../api/index.ts';
-import type { Tokenization } from '../../../base/index.ts';
 import {
   asOwn,
   type Conversation,
@@ -17,6 +16,7 @@ import {
   TableBuilder,
   type Tables,
 } from '../../../data/index.ts';
+import type { Tokenization } from '../../../lib/base/index.ts';
 import type { DecoderModel, EncoderModel } from '../../../pretrained/index.ts';
 import { checkModality } from '../check-modality.ts';
 import { inheritedTokensNotes, tokenizationFor } from '../inherited-tokens.ts';

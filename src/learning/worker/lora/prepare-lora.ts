@@ -5,8 +5,8 @@ import {
   loraSettingsOf,
   servingPolicyOf,
 } from '../../../api/index.ts';
-import { seeded, seedOf } from '../../../base/index.ts';
 import { BadInputError, DataError, isInheritedSplit } from '../../../data/index.ts';
+import { seeded, seedOf } from '../../../lib/base/index.ts';
 import {
   type AdapterNetwork,
   type AdapterSession,

@@ -1,7 +1,7 @@
 /** Lets the training worker, whose steps are synchronous, wait for a pipeline that the main thread drives. */
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
-import { errorMessage } from '../../../base/index.ts';
 import { ModelError } from '../../../data/index.ts';
+import { errorMessage } from '../../../lib/base/index.ts';
 import type { Pipeline, TrainingPass, TrainingResult } from '../../../pipeline/index.ts';
 
 const WAKE_MS = 1_000;

@@ -1,6 +1,6 @@
 /** The length of a run, and the learning rate in its course. Both follow from the age and the charter. */
 import type { Learning, LoraSettings, TrainedRows } from '../../../api/index.ts';
-import { mathOf } from '../../../base/index.ts';
+import { mathOf } from '../../../lib/base/index.ts';
 
 export interface Schedule {
   /** The age at which training ends in a fleet of this size. Infinite if the spec sets no end. */

@@ -1,6 +1,6 @@
 import type { Lora } from '../../../api/index.ts';
-import { commonLength, TOKENIZATION, type Tokenization } from '../../../base/index.ts';
 import { BadInputError, type Conversation } from '../../../data/index.ts';
+import { commonLength, TOKENIZATION, type Tokenization } from '../../../lib/base/index.ts';
 import type { DecoderModel, TokenSequence } from '../../../pretrained/index.ts';
 import { allAssistantTurns, learnedTurns, type Masked } from './learned-turns.ts';
 

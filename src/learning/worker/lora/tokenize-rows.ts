@@ -1,6 +1,6 @@
 import type { Lora } from '../../../api/index.ts';
-import { TOKENIZATION, type Tokenization } from '../../../base/index.ts';
 import { BadInputError, type Conversation, DataError } from '../../../data/index.ts';
+import { TOKENIZATION, type Tokenization } from '../../../lib/base/index.ts';
 import type { DecoderText, TokenSequence } from '../../../pretrained/index.ts';
 import { differ, INHERITED_TOKENS_NOTE } from '../inherited-tokens.ts';
 import { maxTokensOf, pieceTokensOf, tokenize } from './sequences.ts';

@@ -1,5 +1,4 @@
 import { randomInt } from 'node:crypto';
-import { errorMessage } from '../../../base/index.ts';
 import type { Address, Call, Chain, JobResult } from '../../../chain/index.ts';
 import {
   decodePieceReply,
@@ -9,6 +8,7 @@ import {
   type PieceProof,
   provesPiece,
 } from '../../../chunks/index.ts';
+import { errorMessage } from '../../../lib/base/index.ts';
 import type { RequestOptions } from '../../../overlay/index.ts';
 import { type Round, spareTokens } from '../follower.ts';
 import { holdCalls, planStorage, type StorageWorld } from './plan.ts';

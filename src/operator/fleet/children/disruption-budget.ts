@@ -1,5 +1,5 @@
 import { LABELS } from '../../../api/index.ts';
-import { ownerReference, type PodDisruptionBudget } from '../../../kube/index.ts';
+import { ownerReference, type PodDisruptionBudget } from '../../../lib/kube/index.ts';
 import type { ValidatorFleet } from '../../kinds.ts';
 import { managed } from '../../labels.ts';
 

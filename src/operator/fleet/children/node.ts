@@ -1,5 +1,5 @@
 import { API_VERSION, LABELS, nodeName } from '../../../api/index.ts';
-import { ownerReference } from '../../../kube/index.ts';
+import { ownerReference } from '../../../lib/kube/index.ts';
 import type { ValidatorFleet, ValidatorNode } from '../../kinds.ts';
 import { managed } from '../../labels.ts';
 import { digestOf } from '../../reconcile/digest.ts';

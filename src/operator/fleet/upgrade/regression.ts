@@ -8,7 +8,7 @@ import {
   REASONS,
   type ValidatorFleetStatus,
 } from '../../../api/index.ts';
-import { defined } from '../../../base/index.ts';
+import { defined } from '../../../lib/base/index.ts';
 import type { Model } from '../../kinds.ts';
 import { effectiveSpec } from '../../model/default-version.ts';
 import { isFresh, modelReport } from '../../network/received-report.ts';

@@ -1,5 +1,5 @@
 import { LABELS, PORTS, seatServiceName } from '../../../api/index.ts';
-import { controllerOf, type Existing, ownerReference, type Service } from '../../../kube/index.ts';
+import { controllerOf, type Existing, ownerReference, type Service } from '../../../lib/kube/index.ts';
 import type { Network } from '../../kinds.ts';
 import { isManaged, managed } from '../../labels.ts';
 import type { SeatWorld } from '../world.ts';

@@ -1,7 +1,7 @@
 /** What all containers of a validator's pod have in common. */
 import type { ValidatorNodeSpec } from '../../../api/index.ts';
-import { parseQuantity } from '../../../base/index.ts';
-import type { Pod } from '../../../kube/index.ts';
+import { parseQuantity } from '../../../lib/base/index.ts';
+import type { Pod } from '../../../lib/kube/index.ts';
 
 const GPU_RESOURCE = 'nvidia.com/gpu';
 

@@ -1,5 +1,5 @@
 import { type DataSource, MOUNTS } from '../../../api/index.ts';
-import type { Pod } from '../../../kube/index.ts';
+import type { Pod } from '../../../lib/kube/index.ts';
 import type { ValidatorNode } from '../../kinds.ts';
 import { digestOf } from '../../reconcile/digest.ts';
 

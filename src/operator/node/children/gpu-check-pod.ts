@@ -1,5 +1,5 @@
 import type { ValidatorNodeSpec } from '../../../api/index.ts';
-import type { Pod } from '../../../kube/index.ts';
+import type { Pod } from '../../../lib/kube/index.ts';
 import { containerResources, hardened } from './container.ts';
 import { userIds } from './user-ids.ts';
 import { withVllm } from './vllm.ts';

@@ -1,4 +1,4 @@
-import type { Secret } from '../../../kube/index.ts';
+import type { Secret } from '../../../lib/kube/index.ts';
 import type { ValidatorNode } from '../../kinds.ts';
 import { MADE_FOR, names, retainedLabels } from '../../labels.ts';
 import type { KeyKind } from '../../reconcile/action.ts';

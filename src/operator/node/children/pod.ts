@@ -9,7 +9,7 @@ import {
   PORTS,
   STAKE_KEY_VARIABLE,
 } from '../../../api/index.ts';
-import { ownerReference, type Pod } from '../../../kube/index.ts';
+import { ownerReference, type Pod } from '../../../lib/kube/index.ts';
 import type { ValidatorNode } from '../../kinds.ts';
 import { convictedLabels, names, PEER_ID, STAKE_KEY, validatorLabels } from '../../labels.ts';
 import { isConvicted } from '../../network/weights.ts';

@@ -1,4 +1,4 @@
-import type { Pod } from '../../../kube/index.ts';
+import type { Pod } from '../../../lib/kube/index.ts';
 import { isImageMissing } from '../pod-state.ts';
 
 type PodSpec = NonNullable<Pod['spec']>;

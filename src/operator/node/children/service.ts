@@ -1,5 +1,5 @@
 import { LABELS, PORTS } from '../../../api/index.ts';
-import { ownerReference, type Service } from '../../../kube/index.ts';
+import { ownerReference, type Service } from '../../../lib/kube/index.ts';
 import type { ValidatorNode } from '../../kinds.ts';
 import { validatorLabels } from '../../labels.ts';
 

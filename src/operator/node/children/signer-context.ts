@@ -1,5 +1,5 @@
 import { FILES, MOUNTS, SIGNER_VARIABLES } from '../../../api/index.ts';
-import type { Pod } from '../../../kube/index.ts';
+import type { Pod } from '../../../lib/kube/index.ts';
 
 type PodSpec = NonNullable<Pod['spec']>;
 type Container = PodSpec['containers'][number];

@@ -1,4 +1,4 @@
-import { isRecord } from '../../../base/index.ts';
+import { isRecord } from '../../../lib/base/index.ts';
 
 /**
  * The key by which Kubernetes merges the items of each list (`patchMergeKey` in its types). Other lists are replaced as a

@@ -1,5 +1,5 @@
 import { MOUNTS, type ValidatorNodeSpec, VLLM_IMAGE } from '../../../api/index.ts';
-import type { Pod } from '../../../kube/index.ts';
+import type { Pod } from '../../../lib/kube/index.ts';
 import { containerResources, hardened } from './container.ts';
 import { VLLM_SUPERVISOR } from './vllm-supervisor.ts';
 

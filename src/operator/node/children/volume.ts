@@ -1,4 +1,4 @@
-import type { PersistentVolumeClaim } from '../../../kube/index.ts';
+import type { PersistentVolumeClaim } from '../../../lib/kube/index.ts';
 import type { ValidatorNode } from '../../kinds.ts';
 import { names, retainedLabels } from '../../labels.ts';
 

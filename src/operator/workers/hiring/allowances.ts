@@ -1,4 +1,4 @@
-import { errorMessage, type Log } from '../../../base/index.ts';
+import { errorMessage, type Log } from '../../../lib/base/index.ts';
 import type { PayrollReply, PayrollRequest } from '../../../overlay/index.ts';
 import { pollMs } from '../../chain/follower.ts';
 import { isOffered } from './calls.ts';

@@ -1,5 +1,4 @@
 import { type ChainSpec, REASONS, ROWS_PER_PRICE } from '../../../api/index.ts';
-import { errorMessage, type Log } from '../../../base/index.ts';
 import {
   type Address,
   type Call,
@@ -9,7 +8,8 @@ import {
   parseAmount,
   type WorkTerms,
 } from '../../../chain/index.ts';
-import { jsonIfValid } from '../../../codec/index.ts';
+import { errorMessage, type Log } from '../../../lib/base/index.ts';
+import { jsonIfValid } from '../../../lib/codec/index.ts';
 import { type Problem, problemOf } from '../../chain/problem.ts';
 import { Allowances, type PayingHost } from './allowances.ts';
 import { hiringCalls } from './calls.ts';

@@ -7,10 +7,10 @@ import {
   REASONS,
   workersServiceName,
 } from '../../../api/index.ts';
-import { deepEqual } from '../../../base/index.ts';
 import { deploymentOf, modelDigest } from '../../../chain/index.ts';
-import { decodeChecked, encode } from '../../../codec/index.ts';
-import { keyOf, keyText, type ObjectKey, Service, type Stores } from '../../../kube/index.ts';
+import { deepEqual } from '../../../lib/base/index.ts';
+import { decodeChecked, encode } from '../../../lib/codec/index.ts';
+import { keyOf, keyText, type ObjectKey, Service, type Stores } from '../../../lib/kube/index.ts';
 import { MAX_WORKER_HOSTS } from '../../../membership/index.ts';
 import {
   PAYROLL_MESSAGE,

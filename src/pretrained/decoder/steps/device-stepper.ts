@@ -1,6 +1,6 @@
 import type { LayerRange, Lora } from '../../../api/index.ts';
-import type { NamedTensor } from '../../../codec/index.ts';
 import type { Device, DeviceTensor } from '../../../graph/index.ts';
+import type { NamedTensor } from '../../../lib/codec/index.ts';
 import { type LoadModelOptions, loadSession } from '../../checkpoint/index.ts';
 import { DeviceCache } from '../device-cache.ts';
 import type { Network } from '../network.ts';

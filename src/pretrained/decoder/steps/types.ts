@@ -1,4 +1,4 @@
-import type { NamedTensor } from '../../../codec/index.ts';
+import type { NamedTensor } from '../../../lib/codec/index.ts';
 
 /** The keys and values of one sequence. It must be freed, and works only with the stepper that made it. */
 export interface SequenceCache {

@@ -1,7 +1,7 @@
 /** Puts tools, calls and results into a conversation: as the variables of a template that knows them, or else as text. */
 import { createHash } from 'node:crypto';
-import { defined, isRecord } from '../../../base/index.ts';
 import { BadInputError } from '../../../data/index.ts';
+import { defined, isRecord } from '../../../lib/base/index.ts';
 import type { Conversation } from '../chat-template.ts';
 import type { ChatMessage, ToolCall, ToolDefinition } from '../types.ts';
 import { HERMES, startOfCall, TOOL_FORMATS, type ToolFormat } from './formats.ts';

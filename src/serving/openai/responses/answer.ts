@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import type { Clock } from '../../../base/index.ts';
 import { BadInputError } from '../../../data/index.ts';
 import { InferenceUnavailableError } from '../../../inference/index.ts';
+import type { Clock } from '../../../lib/base/index.ts';
 import type { Answer, Call } from '../../types.ts';
 import type { EventFormat } from '../event-stream.ts';
 import { newId, Output, type Status } from './output.ts';

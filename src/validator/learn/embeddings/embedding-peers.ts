@@ -8,7 +8,7 @@ import {
   MAX_BLOCK_REPLY_BYTES,
   matches,
 } from '../../../chunks/index.ts';
-import { decodeChecked, encode, MalformedError } from '../../../codec/index.ts';
+import { decodeChecked, encode, MalformedError } from '../../../lib/codec/index.ts';
 import { type Overlay, providerKey, Refusal, RequestError, refusingMalformed } from '../../../overlay/index.ts';
 import type { EmbeddingStore } from './embedding-store.ts';
 

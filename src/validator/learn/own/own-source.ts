@@ -1,5 +1,4 @@
 import { type OwnReading, ownFileOf } from '../../../api/index.ts';
-import { defined } from '../../../base/index.ts';
 import {
   type LoadedFile,
   loadLocalData,
@@ -7,6 +6,7 @@ import {
   ownFingerprint,
   type SourceContext,
 } from '../../../data/index.ts';
+import { defined } from '../../../lib/base/index.ts';
 import type { TrainingModel } from '../../../membership/index.ts';
 import type { ValidatorOptions } from '../../start/options.ts';
 

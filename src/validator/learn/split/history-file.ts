@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { HeldOutHistory } from '../../../api/index.ts';
-import { oneAtATime } from '../../../base/index.ts';
-import { decodeChecked, encode } from '../../../codec/index.ts';
-import { type Disk, readIfThere, replaceFile } from '../../../disk/index.ts';
+import { oneAtATime } from '../../../lib/base/index.ts';
+import { decodeChecked, encode } from '../../../lib/codec/index.ts';
+import { type Disk, readIfThere, replaceFile } from '../../../lib/disk/index.ts';
 
 const LIMIT = { what: 'a record of held-out rows', maxBytes: 4096 };
 const schema = z.object({

@@ -7,9 +7,9 @@ import {
   type Leak,
   type SplitRecord,
 } from '../../../api/index.ts';
-import { deepEqual } from '../../../base/index.ts';
 import type { Provenance } from '../../../chunks/index.ts';
 import type { SplitBasis, SplitSummary } from '../../../data/index.ts';
+import { deepEqual } from '../../../lib/base/index.ts';
 import type { TrainingModel } from '../../../membership/index.ts';
 import type { ModelReport } from '../../../overlay/index.ts';
 import { type TrainingRun, validationSha256Of, withHeldOut } from '../training-run.ts';

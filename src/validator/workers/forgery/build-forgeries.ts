@@ -1,8 +1,8 @@
 import path from 'node:path';
-import { deadline, systemClock } from '../../../base/index.ts';
 import type { Address } from '../../../chain/index.ts';
+import { deadline, systemClock } from '../../../lib/base/index.ts';
+import { usedBytes } from '../../../lib/threads/index.ts';
 import { type ForgeryReport, MAX_REPORTED_FORGERIES } from '../../../overlay/index.ts';
-import { usedBytes } from '../../../threads/index.ts';
 import type { Tasks } from '../../learn/model-tasks.ts';
 import type { Bases } from '../../pretrained/bases.ts';
 import type { Service } from '../../service.ts';

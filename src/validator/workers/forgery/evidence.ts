@@ -2,7 +2,6 @@
 import { z } from 'zod';
 import { identitySignature } from '../../../audit/index.ts';
 import { type Address, workerKey } from '../../../chain/index.ts';
-import { bytesUpTo, decodeChecked } from '../../../codec/index.ts';
 import {
   MAX_BATCHES_BYTES,
   MAX_SETUP_BYTES,
@@ -10,6 +9,7 @@ import {
   type TaskSetup,
   type WorkerTask,
 } from '../../../learning/index.ts';
+import { bytesUpTo, decodeChecked } from '../../../lib/codec/index.ts';
 import {
   type CharterWorker,
   chainAddressText,

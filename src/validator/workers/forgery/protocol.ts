@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { decodeChecked, encode, MalformedError } from '../../../codec/index.ts';
+import { decodeChecked, encode, MalformedError } from '../../../lib/codec/index.ts';
 import { count } from '../../../membership/index.ts';
 import { type ForgeryReport, type Overlay, Refusal, refusingMalformed, workDigest } from '../../../overlay/index.ts';
 

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { Logger } from 'pino';
-import { oneAtATime } from '../../../base/index.ts';
-import { encode } from '../../../codec/index.ts';
-import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile, syncFolder } from '../../../disk/index.ts';
+import { oneAtATime } from '../../../lib/base/index.ts';
+import { encode } from '../../../lib/codec/index.ts';
+import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile, syncFolder } from '../../../lib/disk/index.ts';
 import { type ForgeryReport, workDigest } from '../../../overlay/index.ts';
 import { accusedKey, decodeWorkEvidence, type WorkEvidence } from './evidence.ts';
 

@@ -1,4 +1,3 @@
-import { systemClock } from '../../../../src/base/index.ts';
 import {
   answerBlock,
   ChunkFetcher,
@@ -10,6 +9,7 @@ import {
   type SwarmEvents,
   type SwarmOptions,
 } from '../../../../src/chunks/index.ts';
+import { systemClock } from '../../../../src/lib/base/index.ts';
 
 type Answer = (request: Uint8Array) => Promise<Uint8Array>;
 

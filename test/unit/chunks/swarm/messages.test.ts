@@ -13,7 +13,7 @@ import {
   MAX_CHUNKS,
 } from '../../../../src/chunks/index.ts';
 import { decodeFrame, encodeBlock, encodeMessages, type Message } from '../../../../src/chunks/swarm/messages.ts';
-import { MalformedError } from '../../../../src/codec/index.ts';
+import { MalformedError } from '../../../../src/lib/codec/index.ts';
 import { fill, folder, version } from '../fixtures.ts';
 
 const built = version(4);

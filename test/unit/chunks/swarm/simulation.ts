@@ -1,4 +1,3 @@
-import type { Clock } from '../../../../src/base/index.ts';
 import {
   type BuiltVersion,
   ChunkStore,
@@ -7,8 +6,9 @@ import {
   type SwarmOptions,
   type Unit,
 } from '../../../../src/chunks/index.ts';
-import { MalformedError } from '../../../../src/codec/index.ts';
-import type { Disk } from '../../../../src/disk/index.ts';
+import type { Clock } from '../../../../src/lib/base/index.ts';
+import { MalformedError } from '../../../../src/lib/codec/index.ts';
+import type { Disk } from '../../../../src/lib/disk/index.ts';
 import { fill, seeded } from '../fixtures.ts';
 
 /** Time that passes when nothing else is left to do. */

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { BufferMap, type BuiltVersion, buildVersion, FetchStalledError } from '../../../../src/chunks/index.ts';
 import { decodeFrame, encodeBlock, encodeMessages, type Message } from '../../../../src/chunks/swarm/messages.ts';
-import { VolumeFullError } from '../../../../src/disk/index.ts';
+import { VolumeFullError } from '../../../../src/lib/disk/index.ts';
 import { fill, seeded, version } from '../fixtures.ts';
 import { follower, holder, SimNet, type SimPeer, unitsOf } from './simulation.ts';
 

@@ -1,6 +1,6 @@
 import { customResourceDefinition, KINDS, type KindName } from '../../../../src/api/index.ts';
 import type { Definition, Facts, NetworkPolicy, ResourceQuota } from '../../../../src/cli/doctor/facts.ts';
-import type { Lease, Node, Pod } from '../../../../src/kube/index.ts';
+import type { Lease, Node, Pod } from '../../../../src/lib/kube/index.ts';
 import { fleet, now, readyNode } from '../fleet/objects.ts';
 
 const meta = (name: string, more: object = {}) => ({ metadata: { name, ...more } });

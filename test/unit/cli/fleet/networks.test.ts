@@ -7,7 +7,7 @@ import { readFleets } from '../../../../src/cli/fleet/read.ts';
 import { fleetState } from '../../../../src/cli/fleet/state.ts';
 import { fleetText } from '../../../../src/cli/render/fleet.ts';
 import { loadKubeConfig } from '../../../../src/client/cluster/find-kubeconfig.ts';
-import { Client } from '../../../../src/kube/index.ts';
+import { Client } from '../../../../src/lib/kube/index.ts';
 import { viewOf } from '../../../../src/ui/view.ts';
 import { FakeApi } from '../fake-api.ts';
 import { condition, now, readyNode } from './objects.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { askCurves } from '../../../../src/cli/plot/fetch-curves.ts';
-import type { TransportRequest, TransportResponse } from '../../../../src/kube/index.ts';
+import type { TransportRequest, TransportResponse } from '../../../../src/lib/kube/index.ts';
 
 const point = (at: number, more: object = {}) => ({
   at,

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { cut } from '../../../../src/base/index.ts';
 import { bar } from '../../../../src/cli/render/bar.ts';
 import { LiveBlock } from '../../../../src/cli/render/live.ts';
 import { table } from '../../../../src/cli/render/table.ts';
+import { cut } from '../../../../src/lib/base/index.ts';
 
 describe('a bar', () => {
   it('is as wide for every share, also outside 0..1', () => {

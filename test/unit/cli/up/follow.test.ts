@@ -5,7 +5,7 @@ import { follow } from '../../../../src/cli/up/follow.ts';
 import { missingOf } from '../../../../src/cli/up/not-ready.ts';
 import type { Connection } from '../../../../src/client/cluster/connection.ts';
 import type { Listed } from '../../../../src/client/cluster/list.ts';
-import { ConnectionFailed, Forbidden } from '../../../../src/kube/index.ts';
+import { ConnectionFailed, Forbidden } from '../../../../src/lib/kube/index.ts';
 import { fakeIo } from '../fake-io.ts';
 import { condition, convergedModel, fleet, model, node, now, readyNode } from '../fleet/objects.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { applyManifest, deleteManifest, parseManifest, readManifest } from '../../../../src/cli/up/manifest.ts';
 import { appliedText } from '../../../../src/cli/up/shared-steps.ts';
-import { Client, NotFound, type Transport } from '../../../../src/kube/index.ts';
+import { Client, NotFound, type Transport } from '../../../../src/lib/kube/index.ts';
 import { fakeIo } from '../fake-io.ts';
 
 const manifest = `

@@ -7,9 +7,9 @@ import { explain } from '../../../../src/cli/errors.ts';
 import { connect, toCommandError } from '../../../../src/client/cluster/connection.ts';
 import type { PluginIo } from '../../../../src/client/cluster/exec-plugin.ts';
 import { loadKubeConfig } from '../../../../src/client/cluster/find-kubeconfig.ts';
-import { Client, CredentialsUnavailable, Namespace } from '../../../../src/kube/index.ts';
+import { Client, CredentialsUnavailable, Namespace } from '../../../../src/lib/kube/index.ts';
 import { patient } from '../../../time-limits.ts';
-import { StillClock } from '../../kube/clock.ts';
+import { StillClock } from '../../lib/kube/clock.ts';
 import { clientPair, Stage, serverPair } from './kubeconfig-stage.ts';
 
 let stage: Stage;

@@ -6,7 +6,7 @@ import { connect, withConnection } from '../../../../src/client/cluster/connecti
 import { loadKubeConfig, namespaceOf } from '../../../../src/client/cluster/find-kubeconfig.ts';
 import { podContext } from '../../../../src/client/cluster/read-kubeconfig.ts';
 import { resolveConfig } from '../../../../src/client/cluster/resolve-config.ts';
-import { Client, type ClusterConfig, InCluster, Namespace } from '../../../../src/kube/index.ts';
+import { Client, type ClusterConfig, InCluster, Namespace } from '../../../../src/lib/kube/index.ts';
 import { fakeIo } from '../../cli/fake-io.ts';
 import { cases } from './kubeconfig-cases.ts';
 import { Stage, serverPair } from './kubeconfig-stage.ts';

@@ -3,8 +3,8 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { exchange, MAX_JSON_BYTES, parseJson } from '../../../../src/client/pod/exchange.ts';
 import { ForwardFallback } from '../../../../src/client/pod/forward-fallback.ts';
 import { Tunnels } from '../../../../src/client/pod/tunnels.ts';
-import { HttpTransport } from '../../../../src/kube/index.ts';
-import { StillClock } from '../../kube/clock.ts';
+import { HttpTransport } from '../../../../src/lib/kube/index.ts';
+import { StillClock } from '../../lib/kube/clock.ts';
 import { WalledCluster } from './walled-cluster.ts';
 
 let cluster: WalledCluster;

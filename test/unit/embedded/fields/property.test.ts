@@ -1,6 +1,5 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { deepEqual } from '../../../../src/base/index.ts';
 import { apply, applyDefaults, mergePatch, prune, strategicPatch } from '../../../../src/embedded/fields/index.ts';
 import {
   difference,
@@ -13,7 +12,8 @@ import {
 import { fromFieldsV1, toFieldsV1 } from '../../../../src/embedded/fields/owners/fields-v1.ts';
 import type { KubeObject } from '../../../../src/embedded/json.ts';
 import type { Schema } from '../../../../src/embedded/resource.ts';
-import { mergePatchOf } from '../../../../src/kube/objects/difference.ts';
+import { deepEqual } from '../../../../src/lib/base/index.ts';
+import { mergePatchOf } from '../../../../src/lib/kube/objects/difference.ts';
 
 const SEED = { seed: 17, numRuns: 100 };
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { parseQuantity } from '../../../../src/base/index.ts';
-import { canonicalQuantity, compareQuantities } from '../../../../src/base/quantity.ts';
+import { parseQuantity } from '../../../../src/lib/base/index.ts';
+import { canonicalQuantity, compareQuantities } from '../../../../src/lib/base/quantity.ts';
 
 describe('a quantity is formatted as by the API server', () => {
   it.each([

@@ -1,6 +1,6 @@
-import { isRecord } from '../../../../src/base/index.ts';
 import type { KubeObject } from '../../../../src/embedded/json.ts';
 import type { Resource, Schema } from '../../../../src/embedded/resource.ts';
+import { isRecord } from '../../../../src/lib/base/index.ts';
 
 const any: Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
 const metadata: Schema = {

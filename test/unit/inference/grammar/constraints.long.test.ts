@@ -1,11 +1,11 @@
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import { seeded } from '../../../../src/base/index.ts';
 import { Constraints } from '../../../../src/inference/grammar/constraints.ts';
 import { FORMATS } from '../../../../src/inference/grammar/ebnf/formats.ts';
 import { GRAMMAR_MS } from '../../../../src/inference/grammar/grammar-thread.ts';
 import { completionOf } from '../../../../src/inference/runners/completion.ts';
 import type { CompletionPiece, CompletionRequest, Tools } from '../../../../src/inference/types.ts';
+import { seeded } from '../../../../src/lib/base/index.ts';
 import { HERMES, startOfCall, TOOL_FORMATS } from '../../../../src/pretrained/decoder/tools/formats.ts';
 import type { DecoderModel, ToolFormat } from '../../../../src/pretrained/index.ts';
 import { FULL } from '../../../full-form.ts';

@@ -1,8 +1,8 @@
 import { EventEmitter } from 'node:events';
 import { expect, it } from 'vitest';
-import { aborted } from '../../../../src/base/index.ts';
 import { GrammarPool, IDLE_MS, MAX_WAITING, WAIT_MS } from '../../../../src/inference/grammar/grammar-pool.ts';
 import { GRAMMAR_MS } from '../../../../src/inference/grammar/grammar-thread.ts';
+import { aborted } from '../../../../src/lib/base/index.ts';
 import { ManualClock, settled } from '../../chunks/manual-clock.ts';
 
 const vocabulary = { bytes: '', ends: new Int32Array(), endTokens: [] };

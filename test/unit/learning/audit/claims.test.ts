@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { seeded } from '../../../../src/base/index.ts';
 import { KEEP_MS } from '../../../../src/learning/audit/kept-states.ts';
 import { LearnerStoppedError, TrainingDivergedError } from '../../../../src/learning/index.ts';
+import { seeded } from '../../../../src/lib/base/index.ts';
 import { auditedSpec, flipBit, type Machine, machine, roundsOtherwise } from '../../../fault/audits/machine.ts';
 import { SPECS } from '../../../fault/audits/specs.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { TrainingSpec } from '../../../../src/api/index.ts';
-import { seeded } from '../../../../src/base/random.ts';
+import { seeded } from '../../../../src/lib/base/random.ts';
 import { NEUTRAL, ReputationBook } from '../../../../src/trust/index.ts';
 import { digitsSpec, fleet, gossip, leastAccuracy, messageOf, SPAMBASE } from '../fleet.ts';
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { seeded } from '../../../../src/base/random.ts';
 import { AggregatorRouting } from '../../../../src/learning/exchange/aggregator-routing.ts';
 import { PeerRouting } from '../../../../src/learning/exchange/peer-routing.ts';
 import type { View } from '../../../../src/learning/exchange/routing.ts';
+import { seeded } from '../../../../src/lib/base/random.ts';
 
 const members = Array.from({ length: 16 }, (_, i) => `v${i}`);
 const init = (self: string) => ({ self, uid: 'uid', random: seeded(1), waitMilliseconds: 1000 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { seeded } from '../../../../src/base/random.ts';
 import { STEADY, TokenAccount } from '../../../../src/learning/exchange/send-policy.ts';
+import { seeded } from '../../../../src/lib/base/random.ts';
 
 const account = (seed = 1) => new TokenAccount({ capacity: 20, reserve: 10 }, seeded(seed));
 

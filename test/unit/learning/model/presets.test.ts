@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { TrainingSpec } from '../../../../src/api/index.ts';
-import { seeded } from '../../../../src/base/random.ts';
 import { BadInputError, DataError, ModelError } from '../../../../src/data/errors.ts';
 import { decodeFrame } from '../../../../src/learning/exchange/frame.ts';
 import { layoutOf } from '../../../../src/learning/model/weight-layout.ts';
 import type { LearnableModelSpec } from '../../../../src/learning/spec.ts';
 import type { Engine } from '../../../../src/learning/worker/engine.ts';
+import { seeded } from '../../../../src/lib/base/random.ts';
 import { idx } from '../../data/data-files.ts';
 import { digits, digitsSpec, engine, featuresOf, fleet, gossip, SPAMBASE } from '../fleet.ts';
 

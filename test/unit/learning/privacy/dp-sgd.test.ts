@@ -1,13 +1,13 @@
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import type { Architecture } from '../../../../src/api/index.ts';
-import { seeded } from '../../../../src/base/index.ts';
 import { budgetOf } from '../../../../src/learning/privacy/budget.ts';
 import { DpSgd } from '../../../../src/learning/privacy/dp-sgd.ts';
 import { secureRandom } from '../../../../src/learning/privacy/noise.ts';
 import { CompiledModel } from '../../../../src/learning/runtime/compiled-model.ts';
 import { buildModel } from '../../../../src/learning/runtime/tensorflow/build-model.ts';
 import { taskOf } from '../../../../src/learning/task/tasks.ts';
+import { seeded } from '../../../../src/lib/base/index.ts';
 import { DIGITS, digitsSpec, engine, wasm } from '../fleet.ts';
 
 const [COLUMNS, ROWS] = [16, 5];

@@ -1,9 +1,9 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { seeded } from '../../../../src/base/index.ts';
 import { InferenceEngine } from '../../../../src/inference/layers/inference-engine.ts';
 import type { CompiledModel } from '../../../../src/learning/runtime/compiled-model.ts';
 import { outsideWasm } from '../../../../src/learning/runtime/tensorflow/backend.ts';
 import { TensorFlowAdam } from '../../../../src/learning/runtime/tensorflow/tensorflow-adam.ts';
+import { seeded } from '../../../../src/lib/base/index.ts';
 import { COLUMNS, SAMPLES, type Sample } from '../../../exact/architectures.ts';
 import { compile, descriptionOf, featuresOf, tensorsOf, train, weightsOf } from '../../../exact/layers.ts';
 import { FULL } from '../../../full-form.ts';

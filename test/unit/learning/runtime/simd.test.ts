@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import type { Architecture } from '../../../../src/api/index.ts';
-import { seeded } from '../../../../src/base/random.ts';
 import { mergeInto } from '../../../../src/learning/model/weight-layout.ts';
 import { CompiledModel } from '../../../../src/learning/runtime/compiled-model.ts';
 import { buildModel } from '../../../../src/learning/runtime/tensorflow/build-model.ts';
 import type { TaskOptions } from '../../../../src/learning/task/task-options.ts';
 import { taskOf } from '../../../../src/learning/task/tasks.ts';
+import { seeded } from '../../../../src/lib/base/random.ts';
 import { digitsSpec, wasm } from '../fleet.ts';
 
 const COLUMNS = 36;

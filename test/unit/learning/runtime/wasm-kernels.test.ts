@@ -1,10 +1,10 @@
 import type * as Core from '@tensorflow/tfjs-core';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { type Architecture, LAYERS } from '../../../../src/api/index.ts';
-import { seeded } from '../../../../src/base/random.ts';
 import { buildModel } from '../../../../src/learning/runtime/tensorflow/build-model.ts';
 import { patchWasmKernels } from '../../../../src/learning/runtime/tensorflow/wasm-kernels.ts';
 import { taskOf } from '../../../../src/learning/task/tasks.ts';
+import { seeded } from '../../../../src/lib/base/random.ts';
 import { wasm } from '../fleet.ts';
 import { called } from '../model/keras-layers.ts';
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { TrainingSpec } from '../../../../src/api/index.ts';
-import { seeded } from '../../../../src/base/index.ts';
 import { classWeightsOf } from '../../../../src/learning/task/class-weights.ts';
 import { taskOf } from '../../../../src/learning/task/tasks.ts';
+import { seeded } from '../../../../src/lib/base/index.ts';
 import { digitsSpec, engine, wasm } from '../fleet.ts';
 
 const LABELS = Int32Array.of(0, 0, 0, 0, 0, 1, 2, 2);

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { TrainingSpec } from '../../../../src/api/index.ts';
-import { seeded } from '../../../../src/base/index.ts';
 import { describeModel } from '../../../../src/learning/model/description.ts';
 import { targetScalingOf } from '../../../../src/learning/task/regression.ts';
 import { taskOf } from '../../../../src/learning/task/tasks.ts';
+import { seeded } from '../../../../src/lib/base/index.ts';
 import { engine, fleet, gossip } from '../fleet.ts';
 
 type Curve = (a: number, b: number) => number;

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { TrainingSpec } from '../../../../src/api/index.ts';
-import { seeded } from '../../../../src/base/index.ts';
 import { describeModel, type Snapshot } from '../../../../src/learning/index.ts';
 import { InferenceModel } from '../../../../src/learning/runtime/inference-model.ts';
 import { fitScale } from '../../../../src/learning/task/temperature.ts';
 import { BestWeights } from '../../../../src/learning/worker/best-weights.ts';
+import { seeded } from '../../../../src/lib/base/index.ts';
 import { engine, wasm } from '../fleet.ts';
 
 const sigmoid = (x: number): number => 1 / (1 + Math.exp(-x));

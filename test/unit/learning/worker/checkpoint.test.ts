@@ -3,12 +3,12 @@ import * as nodeFs from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { seeded } from '../../../../src/base/random.ts';
-import { encode } from '../../../../src/codec/index.ts';
-import { type Disk, realDisk, VolumeFullError } from '../../../../src/disk/index.ts';
 import { CheckpointsUnusableError } from '../../../../src/learning/errors.ts';
 import type { Snapshot } from '../../../../src/learning/types.ts';
 import { CheckpointStore } from '../../../../src/learning/worker/checkpoint.ts';
+import { seeded } from '../../../../src/lib/base/random.ts';
+import { encode } from '../../../../src/lib/codec/index.ts';
+import { type Disk, realDisk, VolumeFullError } from '../../../../src/lib/disk/index.ts';
 import { VolatileDisk } from '../../chunks/volatile-disk.ts';
 
 const at = (age: number): Snapshot => ({

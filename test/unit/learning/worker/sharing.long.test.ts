@@ -8,7 +8,7 @@ import {
   TrainingThreads,
 } from '../../../../src/learning/index.ts';
 import { loadMeter } from '../../../../src/learning/worker/sharing.ts';
-import { startWorker } from '../../../../src/threads/index.ts';
+import { startWorker } from '../../../../src/lib/threads/index.ts';
 import { FULL } from '../../../full-form.ts';
 import { ManualClock } from '../../chunks/manual-clock.ts';
 import { DIGITS, digitsSpec } from '../fleet.ts';

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { DataProgress } from '../../../../src/data/index.ts';
 import { createLearner } from '../../../../src/learning/worker/learner.ts';
 import { TrainingThreads } from '../../../../src/learning/worker/sharing.ts';
-import type { WorkerHandle } from '../../../../src/threads/index.ts';
+import type { WorkerHandle } from '../../../../src/lib/threads/index.ts';
 import { DIGITS, digitsSpec } from '../fleet.ts';
 
 /** Stands for the training thread: reports what the test has it report. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { silent } from '../../../../src/base/index.ts';
 import { type CertifiedStatement, ChainError, callId, type Outcome } from '../../../../src/chain/index.ts';
+import { silent } from '../../../../src/lib/base/index.ts';
 import { type CallWorld, planCalls } from '../../../../src/operator/chain/calls.ts';
 import { earnedBy, NO_EARNINGS, readEarnings, withPay } from '../../../../src/operator/chain/earnings.ts';
 import { ourKeys } from '../../../../src/operator/chain/keys.ts';

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
-import { silent } from '../../../../src/base/index.ts';
 import { type Call, ChainError, toHex } from '../../../../src/chain/index.ts';
-import { Secret } from '../../../../src/kube/index.ts';
+import { silent } from '../../../../src/lib/base/index.ts';
+import { Secret } from '../../../../src/lib/kube/index.ts';
 import { ChainFollower } from '../../../../src/operator/chain/follower.ts';
 import { hastyClock } from '../../chain/proxy.ts';
 import { aView } from '../../chain/views.ts';

@@ -1,6 +1,6 @@
-import { deepEqual } from '../../../../src/base/index.ts';
-import type { AnyKind, Existing, KubeObject, ObjectKey } from '../../../../src/kube/index.ts';
-import { controllerOf } from '../../../../src/kube/index.ts';
+import { deepEqual } from '../../../../src/lib/base/index.ts';
+import type { AnyKind, Existing, KubeObject, ObjectKey } from '../../../../src/lib/kube/index.ts';
+import { controllerOf } from '../../../../src/lib/kube/index.ts';
 import type { Action } from '../../../../src/operator/reconcile/action.ts';
 import type { Change } from '../../../fault/crash/history.ts';
 import type { Place } from '../../../fault/crash/scenario.ts';

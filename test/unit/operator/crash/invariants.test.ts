@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { KubeObject } from '../../../../src/kube/index.ts';
+import type { KubeObject } from '../../../../src/lib/kube/index.ts';
 import type { ModelShard } from '../../../../src/operator/kinds.ts';
 import { breaches } from '../../../fault/crash/invariants.ts';
 import { Volumes } from '../../../fault/crash/volumes.ts';

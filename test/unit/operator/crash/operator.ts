@@ -1,6 +1,6 @@
 import { CHARTER_FILE, serviceName } from '../../../../src/api/index.ts';
-import type { Existing, KubeObject, Pod, Service } from '../../../../src/kube/index.ts';
-import { controllerOf } from '../../../../src/kube/index.ts';
+import type { Existing, KubeObject, Pod, Service } from '../../../../src/lib/kube/index.ts';
+import { controllerOf } from '../../../../src/lib/kube/index.ts';
 import { planFleet } from '../../../../src/operator/fleet/plan.ts';
 import { fleetStatus } from '../../../../src/operator/fleet/status.ts';
 import type { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../../../../src/operator/kinds.ts';

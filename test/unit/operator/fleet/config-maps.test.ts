@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ValidatorFleet, ValidatorNode } from '../../../../src/api/index.ts';
-import type { Pod } from '../../../../src/kube/index.ts';
+import type { Pod } from '../../../../src/lib/kube/index.ts';
 import { planFleet } from '../../../../src/operator/fleet/plan.ts';
 import { mountedConfigMaps } from '../../../../src/operator/node/children/data-volumes.ts';
 import { plannedPodHash, podHashOf } from '../../../../src/operator/node/children/pod.ts';

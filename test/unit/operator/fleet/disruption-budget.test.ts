@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ModelShard } from '../../../../src/api/index.ts';
-import type { PodDisruptionBudget } from '../../../../src/kube/index.ts';
+import type { PodDisruptionBudget } from '../../../../src/lib/kube/index.ts';
 import { minAvailable, planBudget } from '../../../../src/operator/fleet/disruption-budget.ts';
 import { planFleet } from '../../../../src/operator/fleet/plan.ts';
 import type { FleetWorld } from '../../../../src/operator/fleet/world.ts';

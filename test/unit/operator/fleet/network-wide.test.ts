@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ValidatorNode } from '../../../../src/api/index.ts';
-import type { KubeObject, Pod } from '../../../../src/kube/index.ts';
+import type { KubeObject, Pod } from '../../../../src/lib/kube/index.ts';
 import { disruptionsAllowed, keepsQuorumWithout, type Voter } from '../../../../src/operator/fleet/votes.ts';
 import { isPodReady } from '../../../../src/operator/node/pod-state.ts';
 import { Cluster, fleetOf, NAMESPACE } from '../cluster.ts';

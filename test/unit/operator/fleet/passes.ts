@@ -1,5 +1,5 @@
 import type { ValidatorNode } from '../../../../src/api/index.ts';
-import type { Pod } from '../../../../src/kube/index.ts';
+import type { Pod } from '../../../../src/lib/kube/index.ts';
 import { planFleet } from '../../../../src/operator/fleet/plan.ts';
 import { isRecorded } from '../../../../src/operator/fleet/upgrade/rollout.ts';
 import { planNode } from '../../../../src/operator/node/plan.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ValidatorFleet, ValidatorNode } from '../../../../src/api/index.ts';
-import type { Pod } from '../../../../src/kube/index.ts';
+import type { Pod } from '../../../../src/lib/kube/index.ts';
 import { eventOf } from '../../../../src/operator/fleet/events.ts';
 import { MAX_PENDING_CREATES, planFleet } from '../../../../src/operator/fleet/plan.ts';
 import { Cluster, fleetOf, SETTING } from '../cluster.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { KubeObject, Pod } from '../../../../src/kube/index.ts';
+import type { KubeObject, Pod } from '../../../../src/lib/kube/index.ts';
 import { LOADING_MS } from '../../../../src/operator/fleet/serving-guard.ts';
 import { fleetStatus } from '../../../../src/operator/fleet/status.ts';
 import type { ModelReport } from '../../../../src/overlay/index.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { KubeObject } from '../../../../src/kube/index.ts';
+import type { KubeObject } from '../../../../src/lib/kube/index.ts';
 import { disruptionGuard } from '../../../../src/operator/fleet/disruption-guard.ts';
 import { Cluster, fleetOf, NAMESPACE } from '../cluster.ts';
 import { settle } from './passes.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Network, ValidatorFleet, ValidatorNode } from '../../../../src/api/index.ts';
 import { returnTo } from '../../../../src/cli/upgrade/earlier-spec.ts';
-import type { KubeObject, Pod } from '../../../../src/kube/index.ts';
+import type { KubeObject, Pod } from '../../../../src/lib/kube/index.ts';
 import { releaseRefusals } from '../../../../src/operator/fleet/upgrade/recommended-release.ts';
 import { Cluster, fleetOf, NAMESPACE, receivedReport, SETTING } from '../cluster.ts';
 import { fleetPass, nodePass, nodes, settle, up } from './passes.ts';

@@ -4,7 +4,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { findCondition, KEY_FILE } from '../../../../src/api/index.ts';
 import { addressOfKey, toHex } from '../../../../src/chain/index.ts';
 import { encodeJobSpec } from '../../../../src/joint/index.ts';
-import { Secret } from '../../../../src/kube/index.ts';
+import { Secret } from '../../../../src/lib/kube/index.ts';
 import { Model, Network } from '../../../../src/operator/kinds.ts';
 import { parseStakeKey, StakeKey } from '../../../../src/trust/index.ts';
 import { startEmbeddedPlane } from '../../../apiserver/embedded-plane.ts';

@@ -4,7 +4,7 @@ import type { Authority } from '../../../../src/operator/network/authority-keepe
 import { Overlays, type PublishedCharter } from '../../../../src/operator/network/overlays.ts';
 import { ValidatorReports } from '../../../../src/operator/network/validator-reports.ts';
 import type { Overlay } from '../../../../src/overlay/index.ts';
-import { StillClock } from '../../kube/clock.ts';
+import { StillClock } from '../../lib/kube/clock.ts';
 
 it('joins a network with a new peer if the first one could not start', async () => {
   const starts = [async () => Promise.reject(new Error('too many open files')), async () => undefined];

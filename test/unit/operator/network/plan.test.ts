@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type ModelShard, ModelSpec } from '../../../../src/api/index.ts';
-import type { Pod } from '../../../../src/kube/index.ts';
+import type { Pod } from '../../../../src/lib/kube/index.ts';
 import { MAX_MODEL_LABELS } from '../../../../src/membership/index.ts';
 import { MAX_MODELS_BYTES } from '../../../../src/operator/network/model-room.ts';
 import {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Change, Pod } from '../../../../src/kube/index.ts';
+import type { Change, Pod } from '../../../../src/lib/kube/index.ts';
 import { STAKE_KEY } from '../../../../src/operator/labels.ts';
 import { StoppedSigners } from '../../../../src/operator/network/stopped-signers.ts';
 import { trimPod } from '../../../../src/operator/watch/trim-objects.ts';

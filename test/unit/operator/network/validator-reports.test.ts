@@ -18,7 +18,7 @@ import {
   voteDigest,
   votingSetOf,
 } from '../../../../src/trust/index.ts';
-import { StillClock } from '../../kube/clock.ts';
+import { StillClock } from '../../lib/kube/clock.ts';
 import { NOW, reportOf } from '../cluster.ts';
 
 const NETWORK = 'garden/default';

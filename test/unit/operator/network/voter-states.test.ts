@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../../../src/api/index.ts';
-import { Pod } from '../../../../src/kube/index.ts';
+import { Pod } from '../../../../src/lib/kube/index.ts';
 import { STAKE_KEY } from '../../../../src/operator/labels.ts';
 import { voterStates } from '../../../../src/operator/network/voter-states.ts';
 

@@ -1,5 +1,5 @@
 import { Model } from '../../../../src/api/index.ts';
-import { seeded } from '../../../../src/base/random.ts';
+import { seeded } from '../../../../src/lib/base/random.ts';
 import {
   type Charter,
   type CharterModel,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { findCondition, type ValidatorNode } from '../../../../src/api/index.ts';
-import type { Existing, Pod } from '../../../../src/kube/index.ts';
+import type { Existing, Pod } from '../../../../src/lib/kube/index.ts';
 import { planNode } from '../../../../src/operator/node/plan.ts';
 import { PodFailures } from '../../../../src/operator/node/pod-failures.ts';
 import { Cluster, nodeOf } from '../cluster.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ValidatorNode } from '../../../../src/api/index.ts';
-import type { Existing, Pod } from '../../../../src/kube/index.ts';
+import type { Existing, Pod } from '../../../../src/lib/kube/index.ts';
 import { membersOf } from '../../../../src/operator/network/members.ts';
 import { TerminatedPods } from '../../../../src/operator/node/force-deleted-pod.ts';
 import { planNode } from '../../../../src/operator/node/plan.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { reservationName, type ValidatorNode } from '../../../../src/api/index.ts';
-import type { KubeObject, Pod } from '../../../../src/kube/index.ts';
+import type { KubeObject, Pod } from '../../../../src/lib/kube/index.ts';
 import { TerminatedPods } from '../../../../src/operator/node/force-deleted-pod.ts';
 import { planNode } from '../../../../src/operator/node/plan.ts';
 import { Cluster, nodeOf } from '../cluster.ts';

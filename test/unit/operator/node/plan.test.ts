@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ValidatorNode } from '../../../../src/api/index.ts';
-import type { Pod } from '../../../../src/kube/index.ts';
+import type { Pod } from '../../../../src/lib/kube/index.ts';
 import { buildPod } from '../../../../src/operator/node/children/pod.ts';
 import { planNode } from '../../../../src/operator/node/plan.ts';
 import { Cluster, nodeOf, SETTING } from '../cluster.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Stores } from '../../../../src/kube/index.ts';
+import type { Stores } from '../../../../src/lib/kube/index.ts';
 import { PodSettings } from '../../../../src/operator/node/pod-settings.ts';
 
 it('mounts no Secret for a Model that any validator of the namespace has in a grant', () => {

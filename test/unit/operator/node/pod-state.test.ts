@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Node, Pod } from '../../../../src/kube/index.ts';
+import type { Node, Pod } from '../../../../src/lib/kube/index.ts';
 import { podCondition } from '../../../../src/operator/node/pod-state.ts';
 
 const pod = (status: object): Pod =>

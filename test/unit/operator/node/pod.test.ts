@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ValidatorFleet, ValidatorNode } from '../../../../src/api/index.ts';
-import type { Pod } from '../../../../src/kube/index.ts';
+import type { Pod } from '../../../../src/lib/kube/index.ts';
 import { buildNode } from '../../../../src/operator/fleet/children/node.ts';
 import { changedField } from '../../../../src/operator/node/changed-field.ts';
 import { buildPod, plannedPodHash, podHashOf } from '../../../../src/operator/node/children/pod.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ValidatorNode } from '../../../../src/api/index.ts';
-import type { Pod } from '../../../../src/kube/index.ts';
+import type { Pod } from '../../../../src/lib/kube/index.ts';
 import { buildPod, podHashOf } from '../../../../src/operator/node/children/pod.ts';
 import { lacksPullSecret } from '../../../../src/operator/node/children/pull-secrets.ts';
 import { planNode } from '../../../../src/operator/node/plan.ts';

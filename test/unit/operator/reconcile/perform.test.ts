@@ -6,7 +6,7 @@ import {
   NotFound,
   Pod,
   type ReconcileContext,
-} from '../../../../src/kube/index.ts';
+} from '../../../../src/lib/kube/index.ts';
 import type { Action } from '../../../../src/operator/reconcile/action.ts';
 import { perform } from '../../../../src/operator/reconcile/perform.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { ReconcileContext } from '../../../../src/kube/index.ts';
+import type { ReconcileContext } from '../../../../src/lib/kube/index.ts';
 import { throttled } from '../../../../src/operator/reconcile/throttle.ts';
 
 it('reconciles a key at once, and again only when the interval has passed', async () => {

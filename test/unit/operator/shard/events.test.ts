@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { EventNote } from '../../../../src/kube/index.ts';
+import type { EventNote } from '../../../../src/lib/kube/index.ts';
 import { shardEvents } from '../../../../src/operator/shard/events.ts';
 import { NOW } from '../cluster.ts';
 import { ShardFlock } from './flock.ts';

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { SHAPES, type ShapeName, tensorsOf } from '../../../../bench/large/shapes.ts';
 import { findCondition } from '../../../../src/api/index.ts';
-import { parseQuantity } from '../../../../src/base/index.ts';
 import { cidOf, decodeManifest } from '../../../../src/chunks/index.ts';
 import { encodeBase, layoutOfHeaders } from '../../../../src/downloads/index.ts';
+import { parseQuantity } from '../../../../src/lib/base/index.ts';
 import type { Model, ValidatorNode } from '../../../../src/operator/kinds.ts';
 import { stagesOf } from '../../../../src/operator/model/division.ts';
 import { replicaBytes } from '../../../../src/operator/shard/sizes.ts';

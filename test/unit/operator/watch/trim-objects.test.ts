@@ -10,7 +10,7 @@ import {
   type PodDisruptionBudget,
   type Secret,
   type Service,
-} from '../../../../src/kube/index.ts';
+} from '../../../../src/lib/kube/index.ts';
 import { buildDisruptionBudget } from '../../../../src/operator/fleet/children/disruption-budget.ts';
 import type { ValidatorNode } from '../../../../src/operator/kinds.ts';
 import { dialable } from '../../../../src/operator/network/plan.ts';

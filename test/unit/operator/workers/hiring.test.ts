@@ -3,7 +3,6 @@ import fc from 'fast-check';
 import { pino } from 'pino';
 import { describe, expect, it } from 'vitest';
 import { Model } from '../../../../src/api/index.ts';
-import { systemClock } from '../../../../src/base/index.ts';
 import {
   type Address,
   type Call,
@@ -13,6 +12,7 @@ import {
   type WorkOffer,
 } from '../../../../src/chain/index.ts';
 import { modelProblems } from '../../../../src/joint/models.ts';
+import { systemClock } from '../../../../src/lib/base/index.ts';
 import type { CharterModel } from '../../../../src/membership/index.ts';
 import { workersPart } from '../../../../src/operator/workers/charter.ts';
 import type { Entry } from '../../../../src/operator/workers/entries.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { API_VERSION, LABELS, Model } from '../../../../src/api/index.ts';
-import type { ConfigMap, Existing, Service } from '../../../../src/kube/index.ts';
+import type { ConfigMap, Existing, Service } from '../../../../src/lib/kube/index.ts';
 import type { Member } from '../../../../src/membership/index.ts';
 import { workersPart } from '../../../../src/operator/workers/charter.ts';
 import { type Entry, entriesOf } from '../../../../src/operator/workers/entries.ts';

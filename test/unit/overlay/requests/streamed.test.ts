@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { aborted } from '../../../../src/base/index.ts';
+import { aborted } from '../../../../src/lib/base/index.ts';
 import type { StreamedHandler, StreamedOptions } from '../../../../src/overlay/index.ts';
 import { patient } from '../../../time-limits.ts';
 import { Fleet, type TestPeer } from '../fleet.ts';

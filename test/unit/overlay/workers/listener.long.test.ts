@@ -5,7 +5,7 @@ import { multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p } from 'libp2p';
 import { pino } from 'pino';
 import { expect, it, onTestFinished } from 'vitest';
-import { aborted } from '../../../../src/base/index.ts';
+import { aborted } from '../../../../src/lib/base/index.ts';
 import { generateIdentity } from '../../../../src/membership/index.ts';
 import {
   connectToHost,

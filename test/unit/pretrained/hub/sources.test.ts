@@ -1,8 +1,8 @@
 import { mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { systemClock } from '../../../../src/base/index.ts';
 import { hubFetcher } from '../../../../src/downloads/index.ts';
+import { systemClock } from '../../../../src/lib/base/index.ts';
 import { claimSource, downloadFiles, type HubOptions, hubSource } from '../../../../src/pretrained/index.ts';
 import { folder } from '../../validator/fixtures.ts';
 import { type HubFaults, MockHub } from '../mock-hub.ts';

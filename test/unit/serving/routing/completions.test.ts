@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { silent } from '../../../../src/base/index.ts';
-import { encode } from '../../../../src/codec/index.ts';
 import { OverloadedError } from '../../../../src/inference/index.ts';
+import { silent } from '../../../../src/lib/base/index.ts';
+import { encode } from '../../../../src/lib/codec/index.ts';
 import { RequestError, type StreamedHandler } from '../../../../src/overlay/index.ts';
 import { type Answer, type Call, Drain, Forwarder, streamForwarded } from '../../../../src/serving/index.ts';
 import type { Offer } from '../../../../src/serving/routing/rank.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { silent } from '../../../../src/base/index.ts';
-import { encode } from '../../../../src/codec/index.ts';
+import { silent } from '../../../../src/lib/base/index.ts';
+import { encode } from '../../../../src/lib/codec/index.ts';
 import { RequestError, type RequestHandler } from '../../../../src/overlay/index.ts';
 import { answerForwarded, Drain, Forwarder } from '../../../../src/serving/index.ts';
 import type { Answer, Call } from '../../../../src/serving/types.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { describe, expect, it } from 'vitest';
 import { depositDigest } from '../../../../src/chain/index.ts';
-import { realDisk } from '../../../../src/disk/index.ts';
+import { realDisk } from '../../../../src/lib/disk/index.ts';
 import { MalformedKeyError, type Vote, verifySignature, verifyVote } from '../../../../src/trust/index.ts';
 import { stakePublicKey } from '../../../../src/trust/signer/key-file.ts';
 import { PinGuard, type PinSource } from '../../../../src/trust/signer/pin-guard.ts';

@@ -3,7 +3,7 @@ import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { seeded } from '../../../../src/base/random.ts';
+import { seeded } from '../../../../src/lib/base/random.ts';
 import {
   DoubleVoteError,
   type Intent,

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { seeded } from '../../../../src/base/random.ts';
-import { encode } from '../../../../src/codec/index.ts';
+import { seeded } from '../../../../src/lib/base/random.ts';
+import { encode } from '../../../../src/lib/codec/index.ts';
 import {
   certificateOf,
   certify,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Factors } from '../../../../src/base/index.ts';
+import type { Factors } from '../../../../src/lib/base/index.ts';
 import {
   type CertifierOptions,
   certificateOf,

@@ -1,4 +1,4 @@
-import { seeded } from '../../../../src/base/random.ts';
+import { seeded } from '../../../../src/lib/base/random.ts';
 import {
   type Certificate,
   Certifier,

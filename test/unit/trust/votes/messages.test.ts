@@ -1,7 +1,7 @@
 import * as dagCbor from '@ipld/dag-cbor';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { MalformedError } from '../../../../src/codec/index.ts';
+import { MalformedError } from '../../../../src/lib/codec/index.ts';
 import {
   certify,
   decodeCertificate,

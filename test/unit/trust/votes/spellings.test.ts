@@ -6,7 +6,7 @@ import { base36 } from 'multiformats/bases/base36';
 import { base58btc } from 'multiformats/bases/base58';
 import { CID } from 'multiformats/cid';
 import { describe, expect, it } from 'vitest';
-import { encode, MalformedError } from '../../../../src/codec/index.ts';
+import { encode, MalformedError } from '../../../../src/lib/codec/index.ts';
 import { cidText } from '../../../../src/membership/schemas.ts';
 import {
   certificateOf,

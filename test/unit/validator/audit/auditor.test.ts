@@ -8,8 +8,8 @@ import {
   signCommitment,
   verifyOpening,
 } from '../../../../src/audit/index.ts';
-import { seeded } from '../../../../src/base/index.ts';
 import { LearnerStoppedError } from '../../../../src/learning/index.ts';
+import { seeded } from '../../../../src/lib/base/index.ts';
 import { Refusal, RequestError } from '../../../../src/overlay/index.ts';
 import { AuditBook } from '../../../../src/validator/audit/audit-book.ts';
 import { audited } from '../../../../src/validator/audit/audited-task.ts';

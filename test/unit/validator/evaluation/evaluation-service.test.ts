@@ -1,11 +1,11 @@
 import { Readable } from 'node:stream';
 import { CID } from 'multiformats/cid';
 import { expect, it, vi } from 'vitest';
-import { systemClock } from '../../../../src/base/index.ts';
 import { unproxied } from '../../../../src/client/pod/exchange.ts';
 import { fetchEvaluation } from '../../../../src/client/predict/fetch-evaluation.ts';
-import type { TransportRequest } from '../../../../src/kube/index.ts';
 import { LearnerStoppedError } from '../../../../src/learning/index.ts';
+import { systemClock } from '../../../../src/lib/base/index.ts';
+import type { TransportRequest } from '../../../../src/lib/kube/index.ts';
 import { apiKeyDigestOf } from '../../../../src/membership/index.ts';
 import { evaluationService } from '../../../../src/validator/evaluation/evaluation-service.ts';
 import { createServer } from '../../../../src/validator/http/json-server.ts';

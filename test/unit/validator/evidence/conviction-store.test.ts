@@ -1,7 +1,7 @@
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { type Disk, realDisk, VolumeFullError } from '../../../../src/disk/index.ts';
+import { type Disk, realDisk, VolumeFullError } from '../../../../src/lib/disk/index.ts';
 import { ConvictionStore } from '../../../../src/validator/evidence/conviction-store.ts';
 import { folder, peer } from '../fixtures.ts';
 

@@ -10,8 +10,8 @@ import {
   signReceipt,
 } from '../../../../src/audit/index.ts';
 import type { SplitBasis } from '../../../../src/data/index.ts';
-import { realDisk } from '../../../../src/disk/index.ts';
 import { createLearner } from '../../../../src/learning/index.ts';
+import { realDisk } from '../../../../src/lib/disk/index.ts';
 import { type Charter, generateIdentity, type Identity, parseIdentity } from '../../../../src/membership/index.ts';
 import { Accusations } from '../../../../src/validator/evidence/accusations.ts';
 import { ConvictionStore } from '../../../../src/validator/evidence/conviction-store.ts';

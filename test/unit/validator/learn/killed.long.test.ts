@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { seeded } from '../../../../src/base/random.ts';
+import { seeded } from '../../../../src/lib/base/random.ts';
 import { FULL } from '../../../full-form.ts';
 import { folder } from '../fixtures.ts';
 

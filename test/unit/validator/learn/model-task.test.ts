@@ -1,6 +1,5 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { DataError, ModelError, type PartitionSlot } from '../../../../src/data/index.ts';
-import { type Disk, realDisk } from '../../../../src/disk/index.ts';
 import {
   BackendUnavailableError,
   CheckpointStore,
@@ -12,6 +11,7 @@ import {
   type Snapshot,
   TrainingDivergedError,
 } from '../../../../src/learning/index.ts';
+import { type Disk, realDisk } from '../../../../src/lib/disk/index.ts';
 import type { ModelReport } from '../../../../src/overlay/index.ts';
 import { DataWatch, POLL_MS } from '../../../../src/validator/learn/data-watch.ts';
 import { ModelTask } from '../../../../src/validator/learn/model-task.ts';

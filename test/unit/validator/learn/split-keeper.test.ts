@@ -1,9 +1,9 @@
 import { pino } from 'pino';
 import { describe, expect, it } from 'vitest';
-import { seeded } from '../../../../src/base/index.ts';
 import { memoryTable } from '../../../../src/data/index.ts';
 import { sha256OfJson } from '../../../../src/learning/index.ts';
 import { heldOutRows } from '../../../../src/learning/worker/held-out-rows.ts';
+import { seeded } from '../../../../src/lib/base/index.ts';
 import type { StoredHistory } from '../../../../src/validator/learn/split/history-file.ts';
 import {
   type CertifiedRows,

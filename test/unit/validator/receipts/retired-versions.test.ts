@@ -1,9 +1,9 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { silent } from '../../../../src/base/index.ts';
 import { type BuiltVersion, buildVersion } from '../../../../src/chunks/index.ts';
-import { BLOCK_BYTES, realDisk } from '../../../../src/disk/index.ts';
+import { silent } from '../../../../src/lib/base/index.ts';
+import { BLOCK_BYTES, realDisk } from '../../../../src/lib/disk/index.ts';
 import { MAX_RETIRED, RETIRED_MS, RetiredVersions } from '../../../../src/validator/receipts/retired-versions.ts';
 import { folder } from '../../chunks/fixtures.ts';
 import { digits } from '../flock.ts';

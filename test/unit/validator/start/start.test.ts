@@ -5,7 +5,7 @@ import { pino } from 'pino';
 import { expect, it, onTestFinished } from 'vitest';
 import { generateIdentity } from '../../../../src/membership/index.ts';
 import { startValidator, type ValidatorOptions } from '../../../../src/validator/index.ts';
-import { declared, ofValidator } from '../../metrics/registries.ts';
+import { declared, ofValidator } from '../../lib/metrics/registries.ts';
 import { folder, silent } from '../fixtures.ts';
 
 /** Options of a validator that could start. */

@@ -7,7 +7,7 @@ import { setImmediate } from 'node:timers/promises';
 import { onTestFinished } from 'vitest';
 import { answerBlock, ChunkStore, UPLOAD_CHUNK_BYTES } from '../../../../src/chunks/index.ts';
 import { type PackedUpload, type PackOptions, packUpload } from '../../../../src/client/upload/pack.ts';
-import { realDisk } from '../../../../src/disk/index.ts';
+import { realDisk } from '../../../../src/lib/disk/index.ts';
 import { uploadOpener } from '../../../../src/validator/uploads/open-upload.ts';
 import { Replication } from '../../../../src/validator/uploads/replication.ts';
 import { Retention } from '../../../../src/validator/uploads/retention.ts';

@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { cidOf, DAG_CBOR, WrongBytesError } from '../../../../src/chunks/index.ts';
-import { encode } from '../../../../src/codec/index.ts';
+import { encode } from '../../../../src/lib/codec/index.ts';
 import type { Charter } from '../../../../src/membership/index.ts';
 import { NotWantedError } from '../../../../src/validator/uploads/upload-store.ts';
 import { namesAllUploads } from '../../../../src/validator/uploads/wanted.ts';

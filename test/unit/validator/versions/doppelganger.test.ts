@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { seeded } from '../../../../src/base/random.ts';
-import { VolumeFullError } from '../../../../src/disk/index.ts';
+import { seeded } from '../../../../src/lib/base/random.ts';
+import { VolumeFullError } from '../../../../src/lib/disk/index.ts';
 import { ProtectionStore, SignerRefusedError, type Vote } from '../../../../src/trust/index.ts';
 import { Problems } from '../../../../src/validator/problems.ts';
 import { DoppelgangerProtection } from '../../../../src/validator/versions/doppelganger.ts';

@@ -6,8 +6,8 @@ import {
   type Provenance,
   WrongBytesError,
 } from '../../../../src/chunks/index.ts';
-import { MalformedError } from '../../../../src/codec/index.ts';
 import { ModelError } from '../../../../src/data/index.ts';
+import { MalformedError } from '../../../../src/lib/codec/index.ts';
 import type { Proposal } from '../../../../src/trust/index.ts';
 import { checkNorm } from '../../../../src/validator/audit/usual-norms.ts';
 import { type JudgeOptions, judge, type VoterContext } from '../../../../src/validator/versions/judge-version.ts';

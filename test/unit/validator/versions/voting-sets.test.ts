@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { realDisk } from '../../../../src/disk/index.ts';
+import { realDisk } from '../../../../src/lib/disk/index.ts';
 import type { Charter } from '../../../../src/membership/index.ts';
 import type { RequestHandler } from '../../../../src/overlay/index.ts';
 import {

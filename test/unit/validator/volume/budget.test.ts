@@ -5,8 +5,8 @@ import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { SHAPES, tensorsOf } from '../../../../bench/large/shapes.ts';
 import { ModelSpec } from '../../../../src/api/index.ts';
-import { parseQuantity } from '../../../../src/base/index.ts';
 import { layoutOfHeaders } from '../../../../src/downloads/base-format.ts';
+import { parseQuantity } from '../../../../src/lib/base/index.ts';
 import type { SafetensorsEntry } from '../../../../src/pretrained/index.ts';
 import { footprintOf } from '../../../../src/validator/pretrained/footprint.ts';
 import {

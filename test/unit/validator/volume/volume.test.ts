@@ -4,7 +4,7 @@ import { mkdir, readdir, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { ChunkStore } from '../../../../src/chunks/index.ts';
-import { realDisk, VolumeFullError } from '../../../../src/disk/index.ts';
+import { realDisk, VolumeFullError } from '../../../../src/lib/disk/index.ts';
 import { overflowOf } from '../../../../src/validator/volume/budget.ts';
 import { Leftovers } from '../../../../src/validator/volume/leftovers.ts';
 import { Volume } from '../../../../src/validator/volume/volume.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { systemClock } from '../../../../src/base/index.ts';
+import { systemClock } from '../../../../src/lib/base/index.ts';
 import type { PayrollRequest } from '../../../../src/overlay/index.ts';
 import { Payroll } from '../../../../src/validator/workers/payroll.ts';
 import { type Behaviour, RESULTS, Simulation } from './simulation.ts';

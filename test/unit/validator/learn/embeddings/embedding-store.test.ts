@@ -2,7 +2,7 @@ import { readdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { ChunkStore, cidOf } from '../../../../../src/chunks/index.ts';
-import { realDisk, VolumeFullError } from '../../../../../src/disk/index.ts';
+import { realDisk, VolumeFullError } from '../../../../../src/lib/disk/index.ts';
 import { EmbeddingStore, setOf } from '../../../../../src/validator/learn/embeddings/embedding-store.ts';
 import { folder } from '../../fixtures.ts';
 

@@ -2,7 +2,7 @@ import { mkdir, rm, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { DataError } from '../../../../../src/data/index.ts';
-import { realDisk } from '../../../../../src/disk/index.ts';
+import { realDisk } from '../../../../../src/lib/disk/index.ts';
 import { POLL_MS } from '../../../../../src/validator/learn/data-watch.ts';
 import { loadFiles } from '../../../../../src/validator/learn/load-files.ts';
 import { OwnData } from '../../../../../src/validator/learn/own/own-data.ts';
