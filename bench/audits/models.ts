@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { parseAllDocuments } from 'yaml';
 import { TrainingSpec } from '../../src/api/index.ts';
-import type { TrainingModel } from '../../src/membership/index.ts';
+import type { TrainingModel } from '../../src/network/membership/index.ts';
 import { TASKS, type TaskName } from '../learning/tasks.ts';
 
 const MANIFEST = new URL('../../manifests/audits.yaml', import.meta.url);

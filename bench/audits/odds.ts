@@ -1,5 +1,12 @@
-import { type AuditOutcome, creditOf, drawClaims, findingsOf, sumOfFindings, tallyOf } from '../../src/audit/index.ts';
 import { type Random, seeded } from '../../src/lib/base/index.ts';
+import {
+  type AuditOutcome,
+  creditOf,
+  drawClaims,
+  findingsOf,
+  sumOfFindings,
+  tallyOf,
+} from '../../src/network/audit/index.ts';
 import { grid } from '../figures.ts';
 
 const AUDITORS = 8;

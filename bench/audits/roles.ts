@@ -1,6 +1,6 @@
-import type { Findings } from '../../src/audit/index.ts';
 import { createLearner, type Learner } from '../../src/learning/index.ts';
-import { Refusal } from '../../src/overlay/index.ts';
+import type { Findings } from '../../src/network/audit/index.ts';
+import { Refusal } from '../../src/network/overlay/index.ts';
 import { AuditBook } from '../../src/validator/audit/audit-book.ts';
 import { Claimant } from '../../src/validator/audit/claimant.ts';
 import { OwnClaims } from '../../src/validator/audit/own-claims.ts';

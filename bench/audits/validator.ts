@@ -5,7 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseIdentity } from '../../src/membership/index.ts';
+import { parseIdentity } from '../../src/network/membership/index.ts';
 import { eagerCheckerWorld } from '../../test/unit/validator/forger.ts';
 import type { ValidatorConfig } from '../learning/processes/messages.ts';
 import { serve } from '../learning/processes/validator.ts';

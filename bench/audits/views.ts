@@ -1,4 +1,4 @@
-import { type Credit, creditOf, NO_TALLY, type Tally } from '../../src/audit/index.ts';
+import { type Credit, creditOf, NO_TALLY, type Tally } from '../../src/network/audit/index.ts';
 import type { Fleet } from '../learning/processes/fleet.ts';
 
 /** What one validator reports of the others, by their names. */

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { decodeAgreements } from '../../src/joint/index.ts';
+import { decodeAgreements } from '../../src/network/joint/index.ts';
 import type { Point } from '../learning/processes/curve.ts';
 import { BenchProcess } from '../process.ts';
 import type { Links } from '../swarm/links.ts';

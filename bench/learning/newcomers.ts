@@ -1,4 +1,4 @@
-import { NEUTRAL, trustInModels } from '../../src/trust/index.ts';
+import { NEUTRAL, trustInModels } from '../../src/network/trust/index.ts';
 import { grid } from '../figures.ts';
 import type { Row } from './figures.ts';
 import { softmaxError } from './linear.ts';

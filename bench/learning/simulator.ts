@@ -15,7 +15,7 @@ import { STEADY, TokenAccount } from '../../src/learning/index.ts';
 import type { Layout } from '../../src/learning/model/weight-layout.ts';
 import { oneAtATime } from '../../src/lib/base/index.ts';
 import { type Random, seeded } from '../../src/lib/base/random.ts';
-import { ReputationBook, trustInModels } from '../../src/trust/index.ts';
+import { ReputationBook, trustInModels } from '../../src/network/trust/index.ts';
 import { ExchangeLoop } from '../../src/validator/learn/exchange-loop.ts';
 import { VirtualClock } from './clock.ts';
 import type { Partition } from './tables.ts';

@@ -17,9 +17,9 @@ import { peerIdFromPrivateKey } from '@libp2p/peer-id';
 import { pino } from 'pino';
 import { CHARTER_FILE, KEY_FILE, LABELS } from '../../src/api/index.ts';
 import { Client, ConfigMap, Pod, Secret } from '../../src/lib/kube/index.ts';
-import { decodeSignedCharter, memoryCharterStore } from '../../src/membership/index.ts';
+import { decodeSignedCharter, memoryCharterStore } from '../../src/network/membership/index.ts';
+import { createOverlay, encodeReport, type Overlay, type Report } from '../../src/network/overlay/index.ts';
 import { Model } from '../../src/operator/kinds.ts';
-import { createOverlay, encodeReport, type Overlay, type Report } from '../../src/overlay/index.ts';
 import { POD_IPS } from './kubelet.ts';
 
 /** Message to the parent process. */

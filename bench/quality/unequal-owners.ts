@@ -4,7 +4,7 @@ import type { Snapshot } from '../../src/learning/index.ts';
 import type { Backend } from '../../src/learning/runtime/tensorflow/backend.ts';
 import { Engine } from '../../src/learning/worker/engine.ts';
 import { seeded, shuffle } from '../../src/lib/base/index.ts';
-import { ReputationBook, trustInModels } from '../../src/trust/index.ts';
+import { ReputationBook, trustInModels } from '../../src/network/trust/index.ts';
 import { RowWeights } from '../../src/validator/learn/row-weights.ts';
 import { BestOffers } from '../../src/validator/versions/best-offers.ts';
 import { election } from './owners.ts';

@@ -1,5 +1,5 @@
 import { CID } from 'multiformats/cid';
-import { decodeManifest, type Manifest } from '../../src/chunks/index.ts';
+import { decodeManifest, type Manifest } from '../../src/network/chunks/index.ts';
 import { type Cluster, command } from '../../test/e2e/cluster.ts';
 
 /** Folder of the volumes on a kind node. */

@@ -1,5 +1,5 @@
 import { Pool } from 'undici';
-import { RECEIPT_HEADER } from '../../src/audit/index.ts';
+import { RECEIPT_HEADER } from '../../src/network/audit/index.ts';
 
 export interface LoadOptions {
   readonly connections: number;

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Block, cidOf } from '../../src/chunks/index.ts';
+import { type Block, cidOf } from '../../src/network/chunks/index.ts';
 
 /** Creates blocks of random bytes. */
 export const randomBlocks = (count: number, size: number): readonly Block[] =>

@@ -2,7 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { ChunkStore, type ChunkStoreOptions, cidOf } from '../../src/chunks/index.ts';
+import { ChunkStore, type ChunkStoreOptions, cidOf } from '../../src/network/chunks/index.ts';
 import { round } from '../figures.ts';
 import { each, inFolder, randomBlocks, timed } from './blocks.ts';
 import { type Row, row } from './figures.ts';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { open, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Block } from '../../src/chunks/index.ts';
+import type { Block } from '../../src/network/chunks/index.ts';
 import { each } from './blocks.ts';
 
 /** The file operations of the store in plain form, without CIDs, limits, caches, events and error handling, for comparison. */

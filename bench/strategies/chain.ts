@@ -1,6 +1,6 @@
 import type { Address, ChainJob, ChainKey, ChainView, ContractsRelease, JobReport } from '../../src/chain/index.ts';
-import { encodeJobSpec } from '../../src/joint/index.ts';
-import type { ChainCharter, CharterJob } from '../../src/membership/index.ts';
+import { encodeJobSpec } from '../../src/network/joint/index.ts';
+import type { ChainCharter, CharterJob } from '../../src/network/membership/index.ts';
 import { type Draft, type Facts, periodsFrom, quote } from '../../src/settlement/index.ts';
 import { totalOf, workIn } from '../../src/settlement/job-account.ts';
 import { aJob, aView, TOKEN } from '../../test/unit/chain/views.ts';

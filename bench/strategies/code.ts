@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import * as audit from '../../src/audit/index.ts';
+import * as audit from '../../src/network/audit/index.ts';
 import { planBonds } from '../../src/operator/jobs/calls.ts';
 import { charterJobs } from '../../src/operator/jobs/charter-jobs.ts';
 import { matchJobs } from '../../src/operator/jobs/match.ts';

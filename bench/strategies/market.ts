@@ -1,6 +1,6 @@
 import type { Accepts } from '../../src/api/index.ts';
 import { type Random, seeded, seedOf, shuffle } from '../../src/lib/base/index.ts';
-import type { ChainCharter } from '../../src/membership/index.ts';
+import type { ChainCharter } from '../../src/network/membership/index.ts';
 import type { Match } from '../../src/operator/jobs/match.ts';
 import { aKey, anAddress, TOKEN } from '../../test/unit/chain/views.ts';
 import { versionOf } from '../../test/unit/settlement/fixtures.ts';

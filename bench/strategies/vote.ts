@@ -1,4 +1,4 @@
-import type { ChainCharter } from '../../src/membership/index.ts';
+import type { ChainCharter } from '../../src/network/membership/index.ts';
 import type { Draft, Facts, Sheet } from '../../src/settlement/index.ts';
 import { NEWEST_RULES, type PayRules, sheetSchema } from '../../src/settlement/sheet.ts';
 import { CURRENT } from './code.ts';

@@ -1,5 +1,5 @@
 /**
- * A peer with the code of `src/chunks` and `src/overlay`, set up as in src/validator/replicas/build-chunks.ts, but
+ * A peer with the code of `src/network/chunks` and `src/network/overlay`, set up as in src/validator/replicas/build-chunks.ts, but
  * without training and votes.
  */
 
@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CID } from 'multiformats/cid';
 import { pino } from 'pino';
+import { systemClock } from '../../src/lib/base/index.ts';
 import {
   answerBlock,
   BLOCK_PROTOCOL,
@@ -25,8 +26,7 @@ import {
   type Manifest,
   parseBlockCid,
   Swarm,
-} from '../../src/chunks/index.ts';
-import { systemClock } from '../../src/lib/base/index.ts';
+} from '../../src/network/chunks/index.ts';
 import {
   decodeSignedCharter,
   encodeSignedCharter,
@@ -34,8 +34,8 @@ import {
   type Member,
   memoryCharterStore,
   signCharter,
-} from '../../src/membership/index.ts';
-import { createOverlay, encodeReport, type Report } from '../../src/overlay/index.ts';
+} from '../../src/network/membership/index.ts';
+import { createOverlay, encodeReport, type Report } from '../../src/network/overlay/index.ts';
 import { Reporter, reportChunks } from '../../src/validator/report/reporter.ts';
 import type { BlockStats, FileConfig, PeerConfig } from './messages.ts';
 
@@ -43,7 +43,7 @@ const NETWORK = 'bench/swarm';
 const MODEL = 'bench-model';
 /** The same values as in src/validator/replicas/build-chunks.ts. */
 const CHANNEL = { frameTimeoutMs: 60_000, maxFramesPerSecond: 20_000, maxBufferedBytes: 2 * 1024 * 1024 };
-/** Up to this number of members all are connected with each other, see src/overlay/peers/choose-neighbours.ts. */
+/** Up to this number of members all are connected with each other, see src/network/overlay/peers/choose-neighbours.ts. */
 const MAX_FULL_MESH_PEERS = 16;
 const TARGET_NEIGHBOURS = 8;
 

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { decodeCertificate, decodeVotingSet, type VotingSet, votesOf } from '../../src/trust/index.ts';
-import { readState } from '../../src/trust/signer/protection-state.ts';
-import { UNKNOWN_VERSION } from '../../src/trust/signer/signed-ages.ts';
+import { decodeCertificate, decodeVotingSet, type VotingSet, votesOf } from '../../src/network/trust/index.ts';
+import { readState } from '../../src/network/trust/signer/protection-state.ts';
+import { UNKNOWN_VERSION } from '../../src/network/trust/signer/signed-ages.ts';
 import { type Census, copies, onMachine, readManifest, takeCensus, VOLUMES } from '../replication/list-chunks.ts';
 import { KEPT } from './fleet.ts';
 import type { Stage } from './stage.ts';

@@ -9,7 +9,7 @@ import {
   verifyVote,
   voteDigest,
   votingSetOf,
-} from '../../src/trust/index.ts';
+} from '../../src/network/trust/index.ts';
 import { versionOf } from './versions.ts';
 
 const MODEL = 'model';

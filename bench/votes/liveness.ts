@@ -1,5 +1,5 @@
 import { seeded } from '../../src/lib/base/index.ts';
-import { isMajority, type RatedVoter } from '../../src/trust/index.ts';
+import { isMajority, type RatedVoter } from '../../src/network/trust/index.ts';
 import { type Row, row } from '../figures.ts';
 import { VotingFleet } from './fleet.ts';
 

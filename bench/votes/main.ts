@@ -1,4 +1,4 @@
-import { encodeCertificate } from '../../src/trust/index.ts';
+import { encodeCertificate } from '../../src/network/trust/index.ts';
 import { median, type Row, row, writeFigures } from '../figures.ts';
 import { commandLine, wholeNumber } from '../parts.ts';
 import { type Height, VotingFleet } from './fleet.ts';

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { CID } from 'multiformats/cid';
 import { create as multihash } from 'multiformats/hashes/digest';
-import { cidOf, DAG_CBOR, merkleRoot } from '../../src/chunks/index.ts';
+import { cidOf, DAG_CBOR, merkleRoot } from '../../src/network/chunks/index.ts';
 import {
   addressOf,
   evidenceOf,
@@ -13,8 +13,8 @@ import {
   uncompressedKey,
   type Vote,
   voteDigest,
-} from '../../src/trust/index.ts';
-import { keccak, stringWord, uintWord } from '../../src/trust/votes/typed-data.ts';
+} from '../../src/network/trust/index.ts';
+import { keccak, stringWord, uintWord } from '../../src/network/trust/votes/typed-data.ts';
 import { writeOrCheck } from './generated-file.ts';
 
 // As in test/support/Market.sol, whose keys have the secrets 1, 2, 3 and so on, and whose Stakes is the third contract of its deployer.

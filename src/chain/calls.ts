@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import type { WorkerPlace } from '../membership/index.ts';
-import type { Evidence } from '../trust/index.ts';
+import type { WorkerPlace } from '../network/membership/index.ts';
+import type { Evidence } from '../network/trust/index.ts';
 import { addressOfKey } from './keys.ts';
 import type { Address, CertifiedStatement, Hex, Holder, JobTerms, RuleChange, Spender, Statement } from './types.ts';
 

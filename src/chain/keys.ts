@@ -1,5 +1,5 @@
 import { keccak_256 } from '@noble/hashes/sha3.js';
-import { addressOf, consentDigest, publicKeyOf } from '../trust/index.ts';
+import { addressOf, consentDigest, publicKeyOf } from '../network/trust/index.ts';
 import type { Address, Hex } from './types.ts';
 
 export const ZERO_ADDRESS: Address = `0x${'0'.repeat(40)}`;

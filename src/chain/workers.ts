@@ -1,7 +1,7 @@
 // What the contract Workers holds, and what can be computed about it without a chain.
 import { peerIdFromString } from '@libp2p/peer-id';
 import { keccak_256 } from '@noble/hashes/sha3.js';
-import { depositIdentity, type Identity, type WorkerPlace } from '../membership/index.ts';
+import { depositIdentity, type Identity, type WorkerPlace } from '../network/membership/index.ts';
 import { fromHex, toHex } from './keys.ts';
 import type { Address, ChainView, DepositState, Hex } from './types.ts';
 

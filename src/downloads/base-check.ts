@@ -1,5 +1,5 @@
 import type { PinnedFile, PretrainedPin } from '../api/index.ts';
-import { chunkLength, manifestCid } from '../chunks/index.ts';
+import { chunkLength, manifestCid } from '../network/chunks/index.ts';
 import { hasDigest, hashFor, PretrainedError, parseSafetensorsHeader } from '../pretrained/index.ts';
 import { type FilePart, partsOfFiles } from './base-files.ts';
 import { type Extent, encodeBase, extentsOf, type KnownBase, layoutOfHeaders } from './base-format.ts';

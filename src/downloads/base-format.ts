@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
 import type { BaseVersion, PretrainedPin } from '../api/index.ts';
+import { ifMissing } from '../lib/disk/index.ts';
 import {
   BASE_OWNER,
   cidOf,
@@ -13,8 +14,7 @@ import {
   type Manifest,
   manifestCid,
   merkleRoot,
-} from '../chunks/index.ts';
-import { ifMissing } from '../lib/disk/index.ts';
+} from '../network/chunks/index.ts';
 import {
   filesBytes,
   PretrainedError,

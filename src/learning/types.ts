@@ -1,5 +1,4 @@
 import type { Architecture, Metrics, ModelEvaluation, OwnReading, PinnedFile, TrainedRows } from '../api/index.ts';
-import type { Claim } from '../audit/index.ts';
 import type {
   DataFile,
   DataLimits,
@@ -14,6 +13,7 @@ import type {
   TableSchema,
 } from '../data/index.ts';
 import type { NamedTensor } from '../lib/codec/index.ts';
+import type { Claim } from '../network/audit/index.ts';
 import type { Pipeline } from '../pipeline/index.ts';
 import type { Auditability, Claimant, ClaimedUpdate, Committed, Repeated } from './audit/types.ts';
 import type { Relation, Way } from './exchange/strategy.ts';

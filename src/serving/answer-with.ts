@@ -1,7 +1,7 @@
 import { BadInputError } from '../data/index.ts';
 import { BaseUnusableError, InferenceUnavailableError, OverloadedError } from '../inference/index.ts';
 import { LearnerStoppedError, TrainingDivergedError } from '../learning/index.ts';
-import type { CharterModel } from '../membership/index.ts';
+import type { CharterModel } from '../network/membership/index.ts';
 import { errorAnswer, labelOf, metadataAnswer, predictAnswer, statusAnswer } from './answers.ts';
 import { pretrainedAnswer, refusalOf } from './pretrained/pretrained-answer.ts';
 import { signedAnswer } from './receipts/answer-twice.ts';

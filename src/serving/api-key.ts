@@ -1,6 +1,6 @@
 import { timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
-import { apiKeyDigestOf, type CharterModel } from '../membership/index.ts';
+import { apiKeyDigestOf, type CharterModel } from '../network/membership/index.ts';
 import { errorAnswer } from './answers.ts';
 import type { Answer } from './types.ts';
 

@@ -1,7 +1,7 @@
-import { type Manifest, updatesOf } from '../chunks/index.ts';
 import type { TrainedWeights } from '../inference/index.ts';
 import { descriptionOf, type ModelDescription } from '../learning/index.ts';
 import { backoffMs, type Clock, deadline, errorMessage, type Log } from '../lib/base/index.ts';
+import { type Manifest, updatesOf } from '../network/chunks/index.ts';
 import type { Servable, VersionId, VersionName, VersionStore } from './types.ts';
 
 /** Time limit for fetching the chunks of a version. What has arrived is not lost for the next attempt. */

@@ -1,8 +1,8 @@
 import { servingPolicyOf } from '../api/index.ts';
 import { BadInputError } from '../data/index.ts';
 import { deadline, sleep } from '../lib/base/index.ts';
-import type { CharterModel } from '../membership/index.ts';
-import type { ProblemReport } from '../overlay/index.ts';
+import type { CharterModel } from '../network/membership/index.ts';
+import type { ProblemReport } from '../network/overlay/index.ts';
 import { answerWith } from './answer-with.ts';
 import { errorAnswer, labelOf, statusAnswer } from './answers.ts';
 import { refusalOf } from './pretrained/pretrained-answer.ts';

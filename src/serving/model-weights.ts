@@ -1,6 +1,6 @@
 import type { BaseModel, ModelDescription } from '../learning/index.ts';
-import type { CharterModel } from '../membership/index.ts';
-import type { ProblemReport } from '../overlay/index.ts';
+import type { CharterModel } from '../network/membership/index.ts';
+import type { ProblemReport } from '../network/overlay/index.ts';
 import type { LoadedVersion, StoredWeights } from './loaded-versions.ts';
 import type { Call, Servable, Training, VersionName } from './types.ts';
 

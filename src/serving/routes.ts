@@ -1,6 +1,6 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { RECEIPT_HEADER, receiptHeaderOf } from '../audit/index.ts';
-import type { CharterModel } from '../membership/index.ts';
+import { RECEIPT_HEADER, receiptHeaderOf } from '../network/audit/index.ts';
+import type { CharterModel } from '../network/membership/index.ts';
 import { errorAnswer } from './answers.ts';
 import { checkApiKey } from './api-key.ts';
 import { bodyText } from './body-text.ts';

@@ -1,6 +1,6 @@
 import type { BaseModel } from '../learning/index.ts';
-import type { CharterModel } from '../membership/index.ts';
-import type { ProblemReport } from '../overlay/index.ts';
+import type { CharterModel } from '../network/membership/index.ts';
+import type { ProblemReport } from '../network/overlay/index.ts';
 import { isReceiptVerb, signsAlways } from './receipts/signable.ts';
 import { type Selection, ServedModel, type ServedModelOptions, withoutBase } from './served-model.ts';
 import type { Call, Servable } from './types.ts';

@@ -2,7 +2,7 @@ import { BadInputError } from '../data/index.ts';
 import type { ModelCache, Predictor } from '../inference/index.ts';
 import { type BaseModel, describeModel, type ModelDescription } from '../learning/index.ts';
 import { errorMessage, type Log } from '../lib/base/index.ts';
-import type { CharterModel } from '../membership/index.ts';
+import type { CharterModel } from '../network/membership/index.ts';
 import type { LoadedVersion, StoredWeights } from './loaded-versions.ts';
 import type { ModelWeights } from './model-weights.ts';
 import type { LastWeights, LayersServable, Training, VersionName } from './types.ts';

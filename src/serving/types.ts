@@ -1,11 +1,11 @@
-import type { SignedReceipt } from '../audit/index.ts';
-import type { Manifest } from '../chunks/index.ts';
 import type { Instance } from '../data/index.ts';
 import type { BaseInfo, PretrainedPredictor, Repeatable, TrainedWeights } from '../inference/index.ts';
 import type { Learner, ModelDescription } from '../learning/index.ts';
 import type { Tokenization } from '../lib/base/index.ts';
 import type { NamedTensor } from '../lib/codec/index.ts';
-import type { CharterModel } from '../membership/index.ts';
+import type { SignedReceipt } from '../network/audit/index.ts';
+import type { Manifest } from '../network/chunks/index.ts';
+import type { CharterModel } from '../network/membership/index.ts';
 import type { Verb } from './verbs.ts';
 
 /** A certified version. */

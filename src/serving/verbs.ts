@@ -1,4 +1,4 @@
-import type { CharterModel } from '../membership/index.ts';
+import type { CharterModel } from '../network/membership/index.ts';
 
 export type OpenAiVerb = 'embeddings' | 'completions' | 'chat' | 'rerank';
 

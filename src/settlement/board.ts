@@ -1,5 +1,5 @@
 import type { Address, CertifiedStatement, Hex } from '../chain/index.ts';
-import { type Evidence, evidenceOf, type SignedVote, verifyVote } from '../trust/index.ts';
+import { type Evidence, evidenceOf, type SignedVote, verifyVote } from '../network/trust/index.ts';
 import type { Proposed, StatementVotes } from './certificate.ts';
 import { type Body, messageId, openMessage } from './messages.ts';
 import type { Sheet } from './sheet.ts';

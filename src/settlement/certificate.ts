@@ -6,9 +6,9 @@ import {
   type Hex,
   type Statement,
 } from '../chain/index.ts';
-import { versionOfDigest } from '../chunks/index.ts';
-import { type ChainCharter, SETTLEMENT_MODEL } from '../membership/index.ts';
-import { type SetVote, verifyVote } from '../trust/index.ts';
+import { versionOfDigest } from '../network/chunks/index.ts';
+import { type ChainCharter, SETTLEMENT_MODEL } from '../network/membership/index.ts';
+import { type SetVote, verifyVote } from '../network/trust/index.ts';
 import type { Electorate } from './electorate.ts';
 import type { Draft } from './facts.ts';
 

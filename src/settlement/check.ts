@@ -1,5 +1,5 @@
 import type { Address, Attestation, JobReport } from '../chain/index.ts';
-import type { CharterJob } from '../membership/index.ts';
+import type { CharterJob } from '../network/membership/index.ts';
 import { Credits } from './credits.ts';
 import { isNeeded, membersOf, offenceOf, reportableJobs, verdictDigest, verdictsOf, versionsOf } from './draft.ts';
 import type { Draft, Facts } from './facts.ts';

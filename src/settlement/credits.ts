@@ -1,5 +1,5 @@
 import type { Address } from '../chain/index.ts';
-import type { CharterJob } from '../membership/index.ts';
+import type { CharterJob } from '../network/membership/index.ts';
 import type { Facts } from './facts.ts';
 import type { Credited, Measure } from './measure.ts';
 import { MedianMeasure } from './median-measure.ts';

@@ -1,5 +1,5 @@
 import type { Address } from '../chain/index.ts';
-import type { ChainCharter, CharterJob } from '../membership/index.ts';
+import type { ChainCharter, CharterJob } from '../network/membership/index.ts';
 import type { Credits } from './credits.ts';
 import type { Draft, Facts } from './facts.ts';
 import { endOf, KEPT_PERIODS, periodsFrom, turnAt } from './periods.ts';

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type Address, type Attestation, type Hex, type JobReport, toHex, type Verdict } from '../chain/index.ts';
-import type { CharterJob } from '../membership/index.ts';
+import type { CharterJob } from '../network/membership/index.ts';
 import { Credits } from './credits.ts';
 import { assignedOf } from './deferred-pay.ts';
 import { byKey, type Draft, type Facts, whoSays } from './facts.ts';

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type Address, type Hex, toHex } from '../chain/index.ts';
-import type { CharterSnapshot } from '../membership/index.ts';
+import type { CharterSnapshot } from '../network/membership/index.ts';
 
 /** The weights that decide the statement of one period: the deposits at its start. */
 export class Electorate {

@@ -1,5 +1,5 @@
 import type { Accounts, Address, Attestation, Member, Verdict } from '../chain/index.ts';
-import type { ChainCharter } from '../membership/index.ts';
+import type { ChainCharter } from '../network/membership/index.ts';
 import type { Electorate } from './electorate.ts';
 import type { PayRules, Sheet } from './sheet.ts';
 

@@ -1,6 +1,6 @@
 import type { Address, JobReport, Pay } from '../chain/index.ts';
 import { STATEMENT_PERIODS } from '../chain/index.ts';
-import type { CharterJob } from '../membership/index.ts';
+import type { CharterJob } from '../network/membership/index.ts';
 import type { Credits } from './credits.ts';
 import { backlogParts, isBacklog, isDeferred } from './deferred-pay.ts';
 import { byKey, type Facts, whoSays } from './facts.ts';

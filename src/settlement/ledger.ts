@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import type { Findings } from '../audit/index.ts';
 import type { Address } from '../chain/index.ts';
-import { chainAddressText, count } from '../membership/index.ts';
+import type { Findings } from '../network/audit/index.ts';
+import { chainAddressText, count } from '../network/membership/index.ts';
 import { KEPT_PERIODS } from './periods.ts';
 import { MAX_WORK, type PayRules, type Row } from './sheet.ts';
 

@@ -1,5 +1,5 @@
 import type { Address } from '../chain/index.ts';
-import type { CharterJob } from '../membership/index.ts';
+import type { CharterJob } from '../network/membership/index.ts';
 import type { Parts } from './shares.ts';
 
 /** The work of all keys on a job in one period. */

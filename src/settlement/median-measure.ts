@@ -1,7 +1,7 @@
-import { creditOf } from '../audit/index.ts';
 import type { Address } from '../chain/index.ts';
-import type { CharterJob } from '../membership/index.ts';
-import { median } from '../trust/index.ts';
+import { creditOf } from '../network/audit/index.ts';
+import type { CharterJob } from '../network/membership/index.ts';
+import { median } from '../network/trust/index.ts';
 import type { Credited, Measure } from './measure.ts';
 import { sumOf } from './shares.ts';
 import { STRIDES_IN_A_PERIOD } from './support.ts';

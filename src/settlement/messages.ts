@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { identitySignature, signAsIdentity, verifyAsIdentity } from '../audit/index.ts';
 import { bytesUpTo, decodeChecked, encode, MalformedError } from '../lib/codec/index.ts';
-import { count, type Identity, peerIdText } from '../membership/index.ts';
+import { identitySignature, signAsIdentity, verifyAsIdentity } from '../network/audit/index.ts';
+import { count, type Identity, peerIdText } from '../network/membership/index.ts';
 import { sheetSchema } from './sheet.ts';
 import {
   accountsForWire,

@@ -1,5 +1,5 @@
 import type { Address } from '../chain/index.ts';
-import type { CharterJob } from '../membership/index.ts';
+import type { CharterJob } from '../network/membership/index.ts';
 import type { Ledger } from './ledger.ts';
 import { fairParts, SURPLUS, sumOf } from './shares.ts';
 

@@ -1,4 +1,4 @@
-import type { ChainCharter } from '../membership/index.ts';
+import type { ChainCharter } from '../network/membership/index.ts';
 
 /** Periods and the turns of proposers, by the wall clock. Times are unix milliseconds. */
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { chainAddressText, count, MAX_ACCUSED, MAX_CHARTER_JOBS } from '../membership/index.ts';
+import { chainAddressText, count, MAX_ACCUSED, MAX_CHARTER_JOBS } from '../network/membership/index.ts';
 import { KEPT_PERIODS } from './periods.ts';
 import { memberSchema, perKey } from './statement-schemas.ts';
 

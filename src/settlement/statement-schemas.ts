@@ -1,8 +1,14 @@
 import { z } from 'zod';
-import { identitySignature } from '../audit/index.ts';
 import type { Accounts, CertifiedStatement, Hex, Statement } from '../chain/index.ts';
 import { decodeChecked, encode } from '../lib/codec/index.ts';
-import { chainAddressText, count, MAX_CHARTER_JOBS, MAX_CHARTER_KEYS, stakeKeyText } from '../membership/index.ts';
+import { identitySignature } from '../network/audit/index.ts';
+import {
+  chainAddressText,
+  count,
+  MAX_CHARTER_JOBS,
+  MAX_CHARTER_KEYS,
+  stakeKeyText,
+} from '../network/membership/index.ts';
 
 /** In CBOR. What fits into a transaction is smaller. */
 export const MAX_STATEMENT_BYTES = 512 * 1024;

@@ -1,5 +1,5 @@
-import { balanceOf, creditOf, type Tally } from '../audit/index.ts';
-import { median } from '../trust/index.ts';
+import { balanceOf, creditOf, type Tally } from '../network/audit/index.ts';
+import { median } from '../network/trust/index.ts';
 
 /** How the figures of many voters become one, which less than a third of the weight can neither raise nor lower much. */
 

@@ -1,6 +1,6 @@
-import { NO_TALLY, type Tally } from '../audit/index.ts';
 import type { Address } from '../chain/index.ts';
-import type { CharterJob } from '../membership/index.ts';
+import { NO_TALLY, type Tally } from '../network/audit/index.ts';
+import type { CharterJob } from '../network/membership/index.ts';
 import { type Facts, whoSays } from './facts.ts';
 import type { Row } from './sheet.ts';
 import type { Testimony } from './support.ts';

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { TableSchema } from '../data/index.ts';
-import type { TrainingModel } from '../membership/index.ts';
-import { RequestError } from '../overlay/index.ts';
+import type { TrainingModel } from '../network/membership/index.ts';
+import { RequestError } from '../network/overlay/index.ts';
 import { askValidator, type Dialer, failureText } from './ask-validator.ts';
 import { UserError } from './errors.ts';
 import type { FoundValidator } from './find-validators.ts';

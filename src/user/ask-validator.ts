@@ -1,6 +1,6 @@
 import { errorMessage } from '../lib/base/index.ts';
-import { type Charter, currentMembers, type Member } from '../membership/index.ts';
-import { type Overlay, RequestError } from '../overlay/index.ts';
+import { type Charter, currentMembers, type Member } from '../network/membership/index.ts';
+import { type Overlay, RequestError } from '../network/overlay/index.ts';
 import { MAX_USER_REPLY_BYTES, USER_PROTOCOL, type UserQuestion, userQuestion } from './protocol.ts';
 
 const REQUEST_TIMEOUT_MS = 20_000;

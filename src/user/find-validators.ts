@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LearnerLog } from '../learning/index.ts';
-import type { CharterModel, Member } from '../membership/index.ts';
-import { type Overlay, providerKey, type Report } from '../overlay/index.ts';
+import type { CharterModel, Member } from '../network/membership/index.ts';
+import { type Overlay, providerKey, type Report } from '../network/overlay/index.ts';
 import { askValidator, connectTo, type Dialer, failureText, validatorsOf } from './ask-validator.ts';
 import { type Candidate, neutralReputation, reputationsOf } from './choose.ts';
 import { UserError } from './errors.ts';

@@ -40,7 +40,7 @@ export type {
   Role,
   SignedCharter,
   UnreadableModel,
-} from '../membership/index.ts';
+} from '../network/membership/index.ts';
 export type {
   CertifiedReport,
   ChannelEvents,
@@ -58,7 +58,7 @@ export type {
   RequestOptions,
   Spoken,
   Topic,
-} from '../overlay/index.ts';
+} from '../network/overlay/index.ts';
 export * from './choose.ts';
 export * from './errors.ts';
 export * from './invitation.ts';

@@ -9,7 +9,7 @@ import {
   parseIdentity,
   peerIdText,
   type SignedCharter,
-} from '../membership/index.ts';
+} from '../network/membership/index.ts';
 import { UserError } from './errors.ts';
 import { startPeer, type UserPeer } from './peer.ts';
 

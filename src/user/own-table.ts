@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { DataError, type DataFile, type Dataset, readTable, type TableSchema } from '../data/index.ts';
-import type { TrainingModel } from '../membership/index.ts';
+import type { TrainingModel } from '../network/membership/index.ts';
 import { UserError } from './errors.ts';
 
 /** The user's file, and how it is shared. */

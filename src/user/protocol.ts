@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { Layers, ModelSpec } from '../api/index.ts';
 import { encodingSchema, tableSchema } from '../data/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../lib/codec/index.ts';
-import { count, uidText } from '../membership/index.ts';
+import { count, uidText } from '../network/membership/index.ts';
 
 /** The protocol between users and validators: one request, one response. */
 export const USER_PROTOCOL = '/murmuration/user/1.0.0';

@@ -1,5 +1,5 @@
 import { type Dataset, labelsAt } from '../data/index.ts';
-import type { Overlay } from '../overlay/index.ts';
+import type { Overlay } from '../network/overlay/index.ts';
 import { askValidator, type Dialer } from './ask-validator.ts';
 import { type DataTaken, type UserOffer, userAnswer } from './protocol.ts';
 import { encodeRows, rowsPerBox } from './rows.ts';

@@ -7,7 +7,7 @@ import {
   type LearnerLog,
   TrainingDivergedError,
 } from '../learning/index.ts';
-import type { TrainingModel } from '../membership/index.ts';
+import type { TrainingModel } from '../network/membership/index.ts';
 import { askValidator, type Dialer, failureText } from './ask-validator.ts';
 import { UserError } from './errors.ts';
 import type { LocalRows } from './own-table.ts';

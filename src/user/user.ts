@@ -1,7 +1,7 @@
 import { DataError, type DataFile } from '../data/index.ts';
 import type { BackendName, Learner, LearnerInit, LearnerLog } from '../learning/index.ts';
-import { hasData, type Member, type TrainingModel } from '../membership/index.ts';
-import type { Overlay } from '../overlay/index.ts';
+import { hasData, type Member, type TrainingModel } from '../network/membership/index.ts';
+import type { Overlay } from '../network/overlay/index.ts';
 import { agreedSchema, withAgreedClasses } from './agree-schema.ts';
 import { askValidator, connectTo, failureText, validatorsOf } from './ask-validator.ts';
 import { rankValidators } from './choose.ts';

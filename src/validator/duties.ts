@@ -1,7 +1,7 @@
 /** What the active charter asks of this process besides training, by its role and the selectors of the models. */
 import { serves } from '../api/index.ts';
-import type { CharterModel, Member } from '../membership/index.ts';
-import type { Overlay } from '../overlay/index.ts';
+import type { CharterModel, Member } from '../network/membership/index.ts';
+import type { Overlay } from '../network/overlay/index.ts';
 import type { Roster } from './roster.ts';
 
 interface Membership {

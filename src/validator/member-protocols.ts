@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../lib/codec/index.ts';
-import { count, uidText } from '../membership/index.ts';
+import { count, uidText } from '../network/membership/index.ts';
 
 /** Messages of the two protocols between validators. */
 

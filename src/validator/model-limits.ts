@@ -1,6 +1,6 @@
 import type { DataLimits } from '../data/index.ts';
 import type { Reach } from '../downloads/index.ts';
-import type { Charter } from '../membership/index.ts';
+import type { Charter } from '../network/membership/index.ts';
 
 /** What the model of a stranger may use. Its spec cannot show the sizes of files, nor where their addresses lead. */
 export interface ModelLimits {

@@ -1,7 +1,7 @@
 import { SPLIT_FORMAT } from '../api/index.ts';
-import { BufferMap, MANIFEST_FORMAT } from '../chunks/index.ts';
 import { unlessMalformed } from '../lib/codec/index.ts';
-import { type HeldReport, type ModelReport, ModelsInTurn, type Report } from '../overlay/index.ts';
+import { BufferMap, MANIFEST_FORMAT } from '../network/chunks/index.ts';
+import { type HeldReport, type ModelReport, ModelsInTurn, type Report } from '../network/overlay/index.ts';
 
 /** Reports that are older than this are ignored. */
 const STALE_MS = 20_000;

@@ -1,6 +1,6 @@
 import { REASONS } from '../api/index.ts';
 import { isVolumeFull, VolumeFullError } from '../lib/disk/index.ts';
-import { type ProblemReport, reportLimits } from '../overlay/index.ts';
+import { type ProblemReport, reportLimits } from '../network/overlay/index.ts';
 
 /** Maximum length of a message, in characters. */
 const MAX_LENGTH = 500;

@@ -7,8 +7,8 @@ import {
   MAX_CHARTER_MODELS,
   type Member,
   trainersOf,
-} from '../membership/index.ts';
-import type { Overlay } from '../overlay/index.ts';
+} from '../network/membership/index.ts';
+import type { Overlay } from '../network/overlay/index.ts';
 
 /** Compares numbers within names as numbers. */
 const byName = new Intl.Collator('en', { numeric: true });

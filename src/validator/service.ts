@@ -1,6 +1,6 @@
 import type { FastifyInstance } from 'fastify';
-import type { CharterModel } from '../membership/index.ts';
-import type { ModelReport, Report } from '../overlay/index.ts';
+import type { CharterModel } from '../network/membership/index.ts';
+import type { ModelReport, Report } from '../network/overlay/index.ts';
 import type { LearnerHooks } from './learn/task-options.ts';
 import type { TrainingGate } from './learn/training-gate.ts';
 import type { WeightsCheck } from './versions/judge-version.ts';

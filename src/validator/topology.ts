@@ -1,8 +1,8 @@
 import type { CID } from 'multiformats/cid';
-import type { Manifest } from '../chunks/index.ts';
 import type { SeatView } from '../learning/index.ts';
-import type { Member } from '../membership/index.ts';
-import type { Report } from '../overlay/index.ts';
+import type { Manifest } from '../network/chunks/index.ts';
+import type { Member } from '../network/membership/index.ts';
+import type { Report } from '../network/overlay/index.ts';
 import type { Neighbours } from './neighbours.ts';
 import type { Roster } from './roster.ts';
 

@@ -3,7 +3,6 @@ import { constants, mkdir, open, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { CID } from 'multiformats/cid';
 import type { Architecture, PretrainedPin } from '../api/index.ts';
-import { decodeManifest, manifestCid, matches, parseBlockCid } from '../chunks/index.ts';
 import {
   type Extent,
   encodeBase,
@@ -17,6 +16,7 @@ import { convertedBytes, removeUnfinished } from '../graph/index.ts';
 import type { BaseModel } from '../learning/index.ts';
 import { MalformedError } from '../lib/codec/index.ts';
 import { BLOCK_BYTES, inBlocks, namesIn } from '../lib/disk/index.ts';
+import { decodeManifest, manifestCid, matches, parseBlockCid } from '../network/chunks/index.ts';
 import { checkPin, EMBEDDING_TABLE, noteGarbage } from '../pretrained/index.ts';
 import { type CacheOptions, reserve } from './cache-space.ts';
 

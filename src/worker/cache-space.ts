@@ -1,9 +1,9 @@
 /** Keeps the folders of a cache within a size. Processes share it without locks: a folder is in use while its time is recent. */
 import { mkdir, rm, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
-import { parseBlockCid } from '../chunks/index.ts';
 import type { Clock } from '../lib/base/index.ts';
 import { allocatedBytes, type Disk, ifMissing, namesIn } from '../lib/disk/index.ts';
+import { parseBlockCid } from '../network/chunks/index.ts';
 import { mebibytes, WorkerError } from './errors.ts';
 
 const LEASE_MS = 60_000;

@@ -1,8 +1,8 @@
 import { MIN_DEPOSIT_PRICES, payFor } from '../api/index.ts';
 import { type Address, type Chain, ChainError, formatAmount, type WorkersView } from '../chain/index.ts';
-import { printable } from '../joint/index.ts';
 import { type Clock, pause, sleep } from '../lib/base/index.ts';
-import type { WorkerPlace } from '../membership/index.ts';
+import { printable } from '../network/joint/index.ts';
+import type { WorkerPlace } from '../network/membership/index.ts';
 import { LEAVE, OfferClosedError, TELL_OWNER, WorkerError } from './errors.ts';
 import { EMPTY_LEDGER, earnedOf, type Ledger, unpaidBefore, withPaid, withWork, writeOff } from './ledger.ts';
 import { keyOfWork, type WorkFile } from './work-file.ts';

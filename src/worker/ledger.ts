@@ -1,6 +1,6 @@
 /** What an enlisted worker has earned by its own count, against what the chain shows as paid. Pure. */
 import { z } from 'zod';
-import { payAmount } from '../overlay/index.ts';
+import { payAmount } from '../network/overlay/index.ts';
 
 /** A host that crashes forgets its last tasks. So one part in so many of the pay may be missing. */
 const TOLERATED_PARTS = 10n;

@@ -1,10 +1,10 @@
 /** Decides whether a worker tries again after an error, and what it tells the lender. Pure. */
 
 import { ModelError } from '../data/index.ts';
-import { shown } from '../joint/index.ts';
 import { errorMessage } from '../lib/base/index.ts';
 import { MalformedError } from '../lib/codec/index.ts';
-import { RequestError, type WorkerRefusal } from '../overlay/index.ts';
+import { shown } from '../network/joint/index.ts';
+import { RequestError, type WorkerRefusal } from '../network/overlay/index.ts';
 import { PretrainedError } from '../pretrained/index.ts';
 import { LEAVE, TaskError, TELL_OWNER, WorkerError } from './errors.ts';
 

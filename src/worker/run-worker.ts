@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import { shown } from '../joint/index.ts';
 import { Backoff, deadline, pause } from '../lib/base/index.ts';
-import { connectToHost } from '../overlay/index.ts';
+import { shown } from '../network/joint/index.ts';
+import { connectToHost } from '../network/overlay/index.ts';
 import { WorkerError } from './errors.ts';
 import { ASK_AGAIN, Retries } from './retries.ts';
 import { TaskLoop } from './task-loop.ts';

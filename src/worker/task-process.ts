@@ -3,10 +3,10 @@ import { fork } from 'node:child_process';
 import { EventEmitter } from 'node:events';
 import { availableParallelism } from 'node:os';
 import { extname } from 'node:path';
-import { shown } from '../joint/index.ts';
 import type { startTaskThread, WorkerTask } from '../learning/index.ts';
 import { deadline, untilAborted } from '../lib/base/index.ts';
 import { Thread, type WireError, type WorkerHandle } from '../lib/threads/index.ts';
+import { shown } from '../network/joint/index.ts';
 import { mebibytes, TaskError, TELL_OWNER, WorkerError } from './errors.ts';
 import type { TaskProcess, TaskProcessOptions } from './types.ts';
 

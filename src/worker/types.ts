@@ -1,7 +1,7 @@
 import type { BaseModel, WorkerTask } from '../learning/index.ts';
 import type { Clock, Random } from '../lib/base/index.ts';
-import type { WorkerInvitation, WorkerPlace } from '../membership/index.ts';
-import type { connectToHost, ResultOutcome } from '../overlay/index.ts';
+import type { WorkerInvitation, WorkerPlace } from '../network/membership/index.ts';
+import type { connectToHost, ResultOutcome } from '../network/overlay/index.ts';
 
 export interface WorkerLimits {
   /** Cores, on average over a task and the rest after it. */

@@ -2,8 +2,8 @@
 import { z } from 'zod';
 import { type Address, addressSchema, type Deployment, type Hex, hashSchema, workerKey } from '../chain/index.ts';
 import { jsonIfValid } from '../lib/codec/index.ts';
-import { parseIdentity, parseWithIdentity } from '../membership/index.ts';
-import { payAmount } from '../overlay/index.ts';
+import { parseIdentity, parseWithIdentity } from '../network/membership/index.ts';
+import { payAmount } from '../network/overlay/index.ts';
 import { WorkerError } from './errors.ts';
 import { jsonWithAmounts } from './ledger.ts';
 

@@ -5,7 +5,7 @@ import { request } from 'undici';
 import { unproxied } from '../../src/client/pod/exchange.ts';
 import { seeded } from '../../src/lib/base/index.ts';
 import type { Transport } from '../../src/lib/kube/index.ts';
-import { apiKeyDigestOf, type CharterModel } from '../../src/membership/index.ts';
+import { apiKeyDigestOf, type CharterModel } from '../../src/network/membership/index.ts';
 import type { TestApi } from '../apiserver/harness.ts';
 import { MockHub } from '../unit/pretrained/mock-hub.ts';
 import { tinyFolder } from '../unit/pretrained/recorded-encoders.ts';

@@ -1,5 +1,5 @@
 import { afterAll, describe, expect, inject, test } from 'vitest';
-import { generateIdentity } from '../../src/membership/index.ts';
+import { generateIdentity } from '../../src/network/membership/index.ts';
 import { patient } from '../time-limits.ts';
 import { Cluster, eventually } from './cluster.ts';
 import { startScript } from './script-pod.ts';

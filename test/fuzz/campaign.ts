@@ -19,19 +19,19 @@ import {
   CHUNKS_PROTOCOL,
   cidOf,
   encodeBlockRequest,
-} from '../../src/chunks/index.ts';
-import { encodeMessages as encodeWords, type Message } from '../../src/chunks/swarm/messages.ts';
-import { decodeSignedCharter, type Member, openCharter } from '../../src/membership/index.ts';
-import { DirectSockets, TICKET_PROTOCOL } from '../../src/overlay/direct-channels/sockets.ts';
-import { reportProtocol } from '../../src/overlay/gossip/reports.ts';
-import { encodeHello } from '../../src/overlay/peers/hello.ts';
-import { createNode, type OverlayNode } from '../../src/overlay/peers/libp2p-node.ts';
-import { sendRequest, streamTransport } from '../../src/overlay/requests/ask.ts';
-import { lengthPrefix } from '../../src/overlay/requests/frame-reader.ts';
-import { ReputationBook } from '../../src/trust/index.ts';
+} from '../../src/network/chunks/index.ts';
+import { encodeMessages as encodeWords, type Message } from '../../src/network/chunks/swarm/messages.ts';
+import { decodeSignedCharter, type Member, openCharter } from '../../src/network/membership/index.ts';
+import { DirectSockets, TICKET_PROTOCOL } from '../../src/network/overlay/direct-channels/sockets.ts';
+import { reportProtocol } from '../../src/network/overlay/gossip/reports.ts';
+import { encodeHello } from '../../src/network/overlay/peers/hello.ts';
+import { createNode, type OverlayNode } from '../../src/network/overlay/peers/libp2p-node.ts';
+import { sendRequest, streamTransport } from '../../src/network/overlay/requests/ask.ts';
+import { lengthPrefix } from '../../src/network/overlay/requests/frame-reader.ts';
+import { ReputationBook } from '../../src/network/trust/index.ts';
 import { USER_PROTOCOL } from '../../src/user/index.ts';
 import { encodeLatest, LEARN_PROTOCOL, VERSIONS_PROTOCOL } from '../../src/validator/member-protocols.ts';
-import { seeded } from '../unit/chunks/fixtures.ts';
+import { seeded } from '../unit/network/chunks/fixtures.ts';
 import { digits, eventually, Flock } from '../unit/validator/flock.ts';
 
 const NETWORK = 'test/default';

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { enlistedName } from '../../src/api/index.ts';
 import { type Chain, connectChain } from '../../src/chain/index.ts';
 import { ConfigMap, Pod } from '../../src/lib/kube/index.ts';
-import { workerInvitationText } from '../../src/membership/index.ts';
+import { workerInvitationText } from '../../src/network/membership/index.ts';
 import { Model } from '../../src/operator/kinds.ts';
 import { keyOfWork, parseWorkFile } from '../../src/worker/index.ts';
 import { FULL } from '../full-form.ts';

@@ -63,7 +63,7 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   user: ['api', 'audit', 'codec', 'data', 'learning', 'membership', 'overlay'],
 };
 /** The users' library computes reputation, but must not load signers and votes. */
-const reputation = 'src/trust/reputation/reputation.ts';
+const reputation = 'src/network/trust/reputation/reputation.ts';
 /** The operator computes the spent epsilon, but must not load the rest of learning. */
 const privacyBudget = 'src/learning/privacy/budget.ts';
 /** Worker threads compute with TensorFlow.js, which the users' library must not reach through learning's index.ts. */

@@ -5,8 +5,8 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { deploymentFileSchema } from '../../src/chain/index.ts';
-import { cidOf, DAG_CBOR } from '../../src/chunks/index.ts';
-import { checkedEvidence, parseStakeKey, StakeKey, showEvidence, voteDigest } from '../../src/trust/index.ts';
+import { cidOf, DAG_CBOR } from '../../src/network/chunks/index.ts';
+import { checkedEvidence, parseStakeKey, StakeKey, showEvidence, voteDigest } from '../../src/network/trust/index.ts';
 
 const [keyFile = '', deploymentFile = ''] = process.argv.slice(2);
 const key = new StakeKey(parseStakeKey(readFileSync(keyFile)));

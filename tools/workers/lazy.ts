@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { releaseVersion } from '../../src/client/folders.ts';
 import { systemClock } from '../../src/lib/base/index.ts';
-import { parseWorkerInvitation } from '../../src/membership/index.ts';
+import { parseWorkerInvitation } from '../../src/network/membership/index.ts';
 import { runWorker, WorkerError } from '../../src/worker/index.ts';
 import { startTaskProcess } from '../../src/worker/task-process.ts';
 import type { TaskProcess, TaskProcessOptions } from '../../src/worker/types.ts';

@@ -4,7 +4,7 @@ import { DEFAULT_DATA_LIMITS } from '../../../src/data/files/limits.ts';
 import { applyScaling, partitionRows, scalingOf, splitRows } from '../../../src/data/split.ts';
 import { prepareData } from '../../../src/data/tables.ts';
 import { createLearner, type Evaluation, type Learner, type Snapshot } from '../../../src/learning/index.ts';
-import type { TrainingModel } from '../../../src/membership/index.ts';
+import type { TrainingModel } from '../../../src/network/membership/index.ts';
 import { loadFiles } from '../../../src/validator/learn/load-files.ts';
 
 /** Evaluates weights on the held-out rows. */

@@ -9,8 +9,8 @@ import {
   type Member,
   type Placement,
   signCharter,
-} from '../../../src/membership/index.ts';
-import { generateStakeKey, publicKeyOf } from '../../../src/trust/index.ts';
+} from '../../../src/network/membership/index.ts';
+import { generateStakeKey, publicKeyOf } from '../../../src/network/trust/index.ts';
 import { samplesOf, sum } from '../../operator/parse-metrics.ts';
 import type { ValidatorConfig } from './messages.ts';
 import { ValidatorProcess } from './process.ts';

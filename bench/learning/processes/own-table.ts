@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { parse } from 'yaml';
 import { TrainingSpec } from '../../../src/api/index.ts';
-import type { TrainingModel } from '../../../src/membership/index.ts';
+import type { TrainingModel } from '../../../src/network/membership/index.ts';
 import { grid } from '../../figures.ts';
 import { refuse } from '../../parts.ts';
 import { evaluate, exportData } from './data.ts';

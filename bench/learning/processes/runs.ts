@@ -1,5 +1,5 @@
 import { TrainingSpec } from '../../../src/api/index.ts';
-import type { TrainingModel } from '../../../src/membership/index.ts';
+import type { TrainingModel } from '../../../src/network/membership/index.ts';
 import { TASKS, type TaskName } from '../tasks.ts';
 
 /** The shortest allowed time from one exchange to the next, which keeps the CPUs busy. */

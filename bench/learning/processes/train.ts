@@ -1,4 +1,4 @@
-import type { TrainingModel } from '../../../src/membership/index.ts';
+import type { TrainingModel } from '../../../src/network/membership/index.ts';
 import { mean } from '../mean.ts';
 import { evaluationPoints, type Point } from './curve.ts';
 import { evaluate, withLearner } from './data.ts';

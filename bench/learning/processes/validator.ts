@@ -5,7 +5,7 @@
  */
 import { join } from 'node:path';
 import { pino } from 'pino';
-import { startSigner } from '../../../src/trust/index.ts';
+import { startSigner } from '../../../src/network/trust/index.ts';
 import { startValidator } from '../../../src/validator/index.ts';
 import { realWorld, type World } from '../../../src/validator/world.ts';
 import { type Command, type Event, monotonicMs, type ValidatorConfig } from './messages.ts';

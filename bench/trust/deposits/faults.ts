@@ -3,9 +3,9 @@ import { cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { CONFIRMATION_FILE } from '../../../src/api/index.ts';
-import { SETTLEMENT_MODEL } from '../../../src/membership/index.ts';
-import { type GapCause, SignerRefusedError, startSigner, type Vote } from '../../../src/trust/index.ts';
-import { versionCid } from '../../../test/unit/trust/fixtures.ts';
+import { SETTLEMENT_MODEL } from '../../../src/network/membership/index.ts';
+import { type GapCause, SignerRefusedError, startSigner, type Vote } from '../../../src/network/trust/index.ts';
+import { versionCid } from '../../../test/unit/network/trust/fixtures.ts';
 import { eventually } from '../../../test/unit/validator/flock.ts';
 import type { StakedFlock, Staker } from './staked-flock.ts';
 

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, request } from 'node:http';
 import { buffer } from 'node:stream/consumers';
-import { type Evidence, evidenceOf, type SignedVote, signedVoteSchema } from '../../../src/trust/index.ts';
+import { type Evidence, evidenceOf, type SignedVote, signedVoteSchema } from '../../../src/network/trust/index.ts';
 
 /** Everything that signers have signed, as somebody would keep it who hears all votes and wants the reward for a slash. */
 export class Signatures {

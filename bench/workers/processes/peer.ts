@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { TaskRunner } from '../../../src/learning/compute.ts';
 import { readTaskSetup, type WorkerTask } from '../../../src/learning/index.ts';
 import { systemClock } from '../../../src/lib/base/index.ts';
-import type { WorkerInvitation } from '../../../src/membership/index.ts';
+import type { WorkerInvitation } from '../../../src/network/membership/index.ts';
 import { PROBATION_TASKS } from '../../../src/validator/workers/plan.ts';
 import { runWorker, WorkerError } from '../../../src/worker/index.ts';
 import { SLOW_LINK, slowDown } from '../../models/slow-link.ts';

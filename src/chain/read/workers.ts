@@ -2,7 +2,7 @@ import { publicKeyFromRaw } from '@libp2p/crypto/keys';
 import { peerIdFromPublicKey } from '@libp2p/peer-id';
 import { z } from 'zod';
 import { jsonIfValid } from '../../lib/codec/index.ts';
-import { workerPlaceSchema } from '../../membership/index.ts';
+import { workerPlaceSchema } from '../../network/membership/index.ts';
 import type { WorkersOptions } from '../chain.ts';
 import { ChainError } from '../errors.ts';
 import { fromHex, modelDigest } from '../keys.ts';

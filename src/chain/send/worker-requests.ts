@@ -1,5 +1,5 @@
 // The calls of the contract Workers. Readers here are those of `Reader.withWorkers`.
-import { depositIdentity, type WorkerPlace, workerPlaceSchema } from '../../membership/index.ts';
+import { depositIdentity, type WorkerPlace, workerPlaceSchema } from '../../network/membership/index.ts';
 import { encodeCall } from '../abi.ts';
 import type { WorkersCall } from '../calls.ts';
 import { statementValue } from '../encodings.ts';

@@ -3,8 +3,8 @@
 import { deploymentOf } from '../../chain/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { usageError } from '../../client/errors.ts';
-import { type AgreedChain, printable } from '../../joint/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
+import { type AgreedChain, printable } from '../../network/joint/index.ts';
 import type { Io } from '../io.ts';
 import type { JointNetwork } from '../network/joint-network.ts';
 import { type ChainFlags, withChain } from './connect.ts';

@@ -1,6 +1,6 @@
 /** Says whether each Network can use its chain, from its conditions. Pure. */
 import { findCondition, NETWORK_CONDITIONS, type Network, REASONS } from '../../api/index.ts';
-import { printable } from '../../joint/index.ts';
+import { printable } from '../../network/joint/index.ts';
 import type { Facts } from '../doctor/facts.ts';
 import { type Finding, findingsOf } from '../doctor/finding.ts';
 

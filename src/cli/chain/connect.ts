@@ -3,7 +3,7 @@ import { type Chain, ChainError, connectChain, type Deployment, type DeploymentF
 import { withConnection } from '../../client/cluster/connection.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { given } from '../../client/repeated-flags.ts';
-import { printable } from '../../joint/index.ts';
+import { printable } from '../../network/joint/index.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { readDeployment } from './deployment-file.ts';

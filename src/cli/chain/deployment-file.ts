@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type DeploymentFile, deploymentFileSchema } from '../../chain/index.ts';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
-import { printable } from '../../joint/index.ts';
 import { realDisk, replaceFile } from '../../lib/disk/index.ts';
+import { printable } from '../../network/joint/index.ts';
 import type { Io } from '../io.ts';
 import { readText } from '../network/files.ts';
 

@@ -10,7 +10,7 @@ import {
   dueDeposit,
 } from '../../chain/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
-import { verifySignature } from '../../trust/index.ts';
+import { verifySignature } from '../../network/trust/index.ts';
 import { tokens } from './amounts.ts';
 import type { StakeKey } from './stake-keys.ts';
 

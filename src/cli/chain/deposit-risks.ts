@@ -1,7 +1,7 @@
 /** What an owner can lose by a deposit. Pure. */
 import { type Address, type ChainKey, type ChainView, type Deposit, dueDeposit, ZERO_HASH } from '../../chain/index.ts';
 import { duration } from '../../client/numbers.ts';
-import type { Agreement } from '../../joint/index.ts';
+import type { Agreement } from '../../network/joint/index.ts';
 import { percent, tokens, WHOLE } from './amounts.ts';
 import { exposuresOf, MOVE_FIX } from './exposures.ts';
 import { agreementPowers, ownerNames, quorumWithout, statementPowers } from './quorums.ts';

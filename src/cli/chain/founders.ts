@@ -4,7 +4,7 @@ import { addressOfKey, type Member, wantedLimits } from '../../chain/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
 import { failed, usageError } from '../../client/errors.ts';
-import { resolveAgreements, seatsOf } from '../../joint/index.ts';
+import { resolveAgreements, seatsOf } from '../../network/joint/index.ts';
 import { listNetworks, readNetwork } from '../network/joint-network.ts';
 import { validatorsOf } from './stake-keys.ts';
 

@@ -8,7 +8,7 @@ import {
   STATEMENT_PERIODS,
 } from '../../chain/index.ts';
 import { failed } from '../../client/errors.ts';
-import { shown, vetJobSpec } from '../../joint/index.ts';
+import { shown, vetJobSpec } from '../../network/joint/index.ts';
 import { startOfPeriod, timeText, WHOLE } from './amounts.ts';
 
 export type JobPhase = 'Waiting' | 'Running' | 'Settling' | 'Ended' | 'Closed';

@@ -1,7 +1,7 @@
 /** Finds proposals by the beginning of their ids, and describes them. Pure. */
 import type { Proposal } from '../../chain/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
-import { shown } from '../../joint/index.ts';
+import { shown } from '../../network/joint/index.ts';
 import { ether, type Token, timeText } from './amounts.ts';
 import { changeValue } from './rule-changes.ts';
 import type { Rows } from './transact.ts';

@@ -1,9 +1,9 @@
 /** Who holds the weight of a deployment, and which of them together make a quorum. Pure. */
 
 import { type Address, addressOfKey, type ChainKey, type ChainView } from '../../chain/index.ts';
-import { type Agreement, quorumOf, seatsOf } from '../../joint/index.ts';
 import { compareNames } from '../../lib/base/index.ts';
-import { quorumWeight } from '../../trust/index.ts';
+import { type Agreement, quorumOf, seatsOf } from '../../network/joint/index.ts';
+import { quorumWeight } from '../../network/trust/index.ts';
 
 /** The names of owners, by the addresses of their stake keys. */
 export type OwnerNames = ReadonlyMap<Address, string>;

@@ -3,8 +3,14 @@ import { findCondition, isJointNetwork, NETWORK_CONDITIONS, REASONS } from '../.
 import { type DeploymentFile, deploymentOf } from '../../chain/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { failed, usageError } from '../../client/errors.ts';
-import { addedSpentSeats, NEW_SEATS_FIX, resolveAgreements, spentKeysText, spentSeats } from '../../joint/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
+import {
+  addedSpentSeats,
+  NEW_SEATS_FIX,
+  resolveAgreements,
+  spentKeysText,
+  spentSeats,
+} from '../../network/joint/index.ts';
 import { readNetwork } from '../network/joint-network.ts';
 import type { ChosenNetwork } from './founders.ts';
 import { validatorsOf } from './stake-keys.ts';

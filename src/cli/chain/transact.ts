@@ -2,7 +2,7 @@
 import type { Address, Call, Deployment, Receipt } from '../../chain/index.ts';
 import { failed, timedOut } from '../../client/errors.ts';
 import { duration } from '../../client/numbers.ts';
-import { printable } from '../../joint/index.ts';
+import { printable } from '../../network/joint/index.ts';
 import type { Io } from '../io.ts';
 import { confirm } from '../io.ts';
 import { ether, type Token, tokens } from './amounts.ts';

@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
 import type { Logger } from 'pino';
 import { CONFIRMATION_FILE, SIGNER_VARIABLES, STAKE_KEY_VARIABLE } from '../../api/pod-layout.ts';
-import type { SignerOptions } from '../../trust/index.ts';
+import type { SignerOptions } from '../../network/trust/index.ts';
 import type { Io } from '../io.ts';
 import { podLogger } from './pod-logger.ts';
 
@@ -19,7 +19,7 @@ export interface SignerFlags {
 /** Runs the signer until it is stopped. */
 export async function signer(flags: SignerFlags, io: Io): Promise<void> {
   const log = podLogger('signer', flags.debug, io);
-  const { startSigner } = await import('../../trust/index.ts');
+  const { startSigner } = await import('../../network/trust/index.ts');
   const protectionDir = join(flags.stateDir, 'protection');
   const running = await startSigner({
     keyFile: flags.key,
@@ -41,7 +41,7 @@ export async function signer(flags: SignerFlags, io: Io): Promise<void> {
 async function termsOf(env: Io['env'], log: Logger): Promise<SignerOptions['terms']> {
   const file = env[SIGNER_VARIABLES.charter];
   if (file === undefined) return undefined;
-  const { mountedTerms } = await import('../../membership/index.ts');
+  const { mountedTerms } = await import('../../network/membership/index.ts');
   const [authority = '', network = ''] = [env[SIGNER_VARIABLES.authority], env[SIGNER_VARIABLES.network]];
   return mountedTerms({ file, authority, network, log });
 }

@@ -5,7 +5,7 @@ import { plural } from '../../client/numbers.ts';
 import { admitPeer, checkAcceptsUsers, checkName, removeMembership } from '../../client/user/admission.ts';
 import { type ModelConnection, type SessionOptions, withModel } from '../../client/user/join-overlay.ts';
 import { Pod } from '../../lib/kube/index.ts';
-import { addressText, generateIdentity } from '../../membership/index.ts';
+import { addressText, generateIdentity } from '../../network/membership/index.ts';
 import { invitationText } from '../../user/index.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';

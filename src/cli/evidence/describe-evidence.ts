@@ -3,7 +3,7 @@ import { shortCid } from '../../api/index.ts';
 import type { SaidConviction } from '../../client/evidence/ask-evidence.ts';
 import type { AccusationLine } from '../../client/evidence/verdict.ts';
 import { printable } from '../../client/pod/exchange.ts';
-import { type Evidence, evidenceId, showEvidence } from '../../trust/index.ts';
+import { type Evidence, evidenceId, showEvidence } from '../../network/trust/index.ts';
 import { table } from '../render/table.ts';
 
 /** One double vote, with the fields of `-o json`. */

@@ -4,8 +4,8 @@ import { generateKeyPairFromSeed, privateKeyToProtobuf } from '@libp2p/crypto/ke
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { decryptKeystore, encryptKeystore, KeystoreError, looksLikeKeystore } from '../../chain/index.ts';
 import { failed, reasonOf, usageError } from '../../client/errors.ts';
-import { parseIdentity } from '../../membership/index.ts';
-import { addressOf as addressBytes, parseStakeKey, publicKeyOf } from '../../trust/index.ts';
+import { parseIdentity } from '../../network/membership/index.ts';
+import { addressOf as addressBytes, parseStakeKey, publicKeyOf } from '../../network/trust/index.ts';
 
 export const keyKinds = ['stake', 'identity'] as const;
 export type KeyKind = (typeof keyKinds)[number];

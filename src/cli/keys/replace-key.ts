@@ -1,8 +1,8 @@
 import { KEY_FILE, ROTATION_FILE, type ValidatorNode } from '../../api/index.ts';
 import { failed } from '../../client/errors.ts';
 import { Conflict, type Existing, Secret } from '../../lib/kube/index.ts';
-import { announceIdentity, generateIdentity } from '../../membership/index.ts';
-import { announceKey, generateStakeKey } from '../../trust/index.ts';
+import { announceIdentity, generateIdentity } from '../../network/membership/index.ts';
+import { announceKey, generateStakeKey } from '../../network/trust/index.ts';
 import { type KeyKind, storedKey, type ValidatorKey } from './formats.ts';
 import { readValidatorKey, type Scope } from './validator-keys.ts';
 

@@ -3,7 +3,7 @@ import { isServer, KEY_FILE, keySecretName, type ValidatorNode } from '../../api
 import { listedKinds } from '../../client/cluster/list.ts';
 import { failed } from '../../client/errors.ts';
 import { type Client, type Existing, Secret } from '../../lib/kube/index.ts';
-import { stakePublicKey } from '../../trust/index.ts';
+import { stakePublicKey } from '../../network/trust/index.ts';
 import { type KeyKind, storedKey, type ValidatorKey } from './formats.ts';
 
 /** The cluster and namespace of a command. */

@@ -2,6 +2,7 @@
 
 import type { Connection } from '../../client/cluster/connection.ts';
 import { failed, usageError } from '../../client/errors.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import {
   type Agreement,
   agreementDigest,
@@ -11,8 +12,7 @@ import {
   printable,
   resolveAgreements,
   type SignedAgreement,
-} from '../../joint/index.ts';
-import { deepEqual } from '../../lib/base/index.ts';
+} from '../../network/joint/index.ts';
 import type { Io } from '../io.ts';
 import { confirm } from '../io.ts';
 import {

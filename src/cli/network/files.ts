@@ -4,6 +4,9 @@ import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
+import { decodeText } from '../../lib/base/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
+import { errorCode } from '../../lib/disk/index.ts';
 import {
   type Card,
   decodeAgreements,
@@ -11,10 +14,7 @@ import {
   decodeInvitation,
   type Invitation,
   type SignedAgreement,
-} from '../../joint/index.ts';
-import { decodeText } from '../../lib/base/index.ts';
-import { MalformedError } from '../../lib/codec/index.ts';
-import { errorCode } from '../../lib/disk/index.ts';
+} from '../../network/joint/index.ts';
 import type { Io } from '../io.ts';
 import { type ManifestObject, parseManifest } from '../up/manifest.ts';
 

@@ -9,7 +9,7 @@ import {
   mergeAgreements,
   resolveAgreements,
   type SignedAgreement,
-} from '../../joint/index.ts';
+} from '../../network/joint/index.ts';
 import type { Io } from '../io.ts';
 import { type ApprovalFlags, approve, choosePending, entryOf, type Progress, progressOf } from './approval.ts';
 import { writeOwnFile } from './files.ts';

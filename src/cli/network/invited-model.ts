@@ -2,8 +2,14 @@
 import { ANNOTATIONS, TrainingSpec, withValue } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { failed } from '../../client/errors.ts';
-import { type AgreedModel, type Agreement, decodeInvitation, type Invitation, printable } from '../../joint/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
+import {
+  type AgreedModel,
+  type Agreement,
+  decodeInvitation,
+  type Invitation,
+  printable,
+} from '../../network/joint/index.ts';
 import { type JointNetwork, NetworkKind, readNetwork } from './joint-network.ts';
 import { changesOf } from './review.ts';
 

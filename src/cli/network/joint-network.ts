@@ -11,6 +11,7 @@ import type { Connection } from '../../client/cluster/connection.ts';
 import { clientKind, listedKinds } from '../../client/cluster/list.ts';
 import { failed, timedOut, usageError } from '../../client/errors.ts';
 import { duration } from '../../client/numbers.ts';
+import { ConfigMap, Conflict, type Existing, NotFound } from '../../lib/kube/index.ts';
 import {
   type Agreement,
   type Card,
@@ -19,8 +20,7 @@ import {
   modelsInTheWay,
   printable,
   type SignedAgreement,
-} from '../../joint/index.ts';
-import { ConfigMap, Conflict, type Existing, NotFound } from '../../lib/kube/index.ts';
+} from '../../network/joint/index.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 

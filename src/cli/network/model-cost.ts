@@ -2,9 +2,9 @@
 import { DEFAULT_HUB, ModelSpec, urlsOf } from '../../api/index.ts';
 import { reasonOf } from '../../client/errors.ts';
 import { declaredEncoding, ModelError } from '../../data/index.ts';
-import { type AgreedModel, modelProblems, printable } from '../../joint/index.ts';
 import { graphOf } from '../../learning/index.ts';
 import { systemClock } from '../../lib/base/index.ts';
+import { type AgreedModel, modelProblems, printable } from '../../network/joint/index.ts';
 import type { PretrainedSource } from '../../pretrained/index.ts';
 import type { Io } from '../io.ts';
 

@@ -2,7 +2,7 @@
 import { KINDS, Network, type SeatSpec } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { usageError } from '../../client/errors.ts';
-import type { Card } from '../../joint/index.ts';
+import type { Card } from '../../network/joint/index.ts';
 import type { Io } from '../io.ts';
 import { changeSpec, isObserved, type JointNetwork, listNetworks, NetworkKind, waitFor } from './joint-network.ts';
 

@@ -3,8 +3,8 @@ import { hasOwnProbe, type OwnReading, TrainingSpec, withValue } from '../../api
 import { failed, usageError } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
 import { asOwn, DataError, misfitsOf, newCategories, readTable, suggestSchema, tableSpecOf } from '../../data/index.ts';
-import { type AgreedModel, printable } from '../../joint/index.ts';
 import { defined } from '../../lib/base/index.ts';
+import { type AgreedModel, printable } from '../../network/joint/index.ts';
 import { type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
 import type { Io } from '../io.ts';
 import { type InspectFlags, inspectFile, taskText } from '../train/inspect.ts';

@@ -1,6 +1,8 @@
 /** Makes a first agreement, or a successor, from what an administrator asks for. Pure. */
 import { ModelSpec, specWarnings } from '../../api/index.ts';
 import { usageError } from '../../client/errors.ts';
+import { FULL_FACTOR, isRecord } from '../../lib/base/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import {
   type AgreedChain,
   type AgreedModel,
@@ -13,9 +15,7 @@ import {
   modelProblems,
   type Owner,
   withoutLocalFields,
-} from '../../joint/index.ts';
-import { FULL_FACTOR, isRecord } from '../../lib/base/index.ts';
-import { MalformedError } from '../../lib/codec/index.ts';
+} from '../../network/joint/index.ts';
 import type { ManifestObject } from '../up/manifest.ts';
 import { changesOf } from './review.ts';
 

@@ -9,6 +9,7 @@ import {
   weighsByRows,
 } from '../../api/index.ts';
 import { bytes, count, plural } from '../../client/numbers.ts';
+import { cut, deepEqual, FULL_FACTOR, isRecord } from '../../lib/base/index.ts';
 import {
   type AgreedChain,
   type AgreedModel,
@@ -18,9 +19,8 @@ import {
   type Owner,
   printable,
   quorumOf,
-} from '../../joint/index.ts';
-import { cut, deepEqual, FULL_FACTOR, isRecord } from '../../lib/base/index.ts';
-import { isMajority, quorumWeight } from '../../trust/index.ts';
+} from '../../network/joint/index.ts';
+import { isMajority, quorumWeight } from '../../network/trust/index.ts';
 import { LEAVING_RISK } from '../chain/exposures.ts';
 import { policyRows } from '../chain/policy.ts';
 import { rowLines } from '../chain/transact.ts';

@@ -1,8 +1,8 @@
 /** Chooses the seats of a new Network, and how they are reached. Pure. */
 import type { SeatSpec, ValidatorNode } from '../../api/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
-import { MAX_SEATS } from '../../joint/index.ts';
 import { compareNames } from '../../lib/base/index.ts';
+import { MAX_SEATS } from '../../network/joint/index.ts';
 
 export interface SeatFlags {
   readonly seats?: readonly string[];

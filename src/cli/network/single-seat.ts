@@ -3,7 +3,7 @@ import { API_VERSION, FLEET_NAME_MAX, type Network, nodeName } from '../../api/i
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
 import { listFleets } from '../../client/cluster/list.ts';
 import { reasonOf, usageError } from '../../client/errors.ts';
-import { type AgreedModel, type Card, modelsInTheWay } from '../../joint/index.ts';
+import { type AgreedModel, type Card, modelsInTheWay } from '../../network/joint/index.ts';
 import type { Io } from '../io.ts';
 import { type Cluster, confirmSending, findCluster, startCluster } from '../train/cluster.ts';
 import { newFleet } from '../train/fleet.ts';

@@ -1,7 +1,7 @@
 /** What all models of an agreement cost an owner together: memory, disk and privacy. Pure. */
 import { ModelSpec } from '../../api/index.ts';
 import { bytes, plural } from '../../client/numbers.ts';
-import type { AgreedModel, Agreement } from '../../joint/index.ts';
+import type { AgreedModel, Agreement } from '../../network/joint/index.ts';
 import { type ModelCost, PROCESS_BYTES } from './model-cost.ts';
 
 export const privacyOf = ({ spec }: AgreedModel): ModelSpec['learning']['privacy'] =>

@@ -1,6 +1,5 @@
 /** The steps that `murmur pull` shows. Each waits for the one before. */
 import { shortCid } from '../../api/index.ts';
-import type { Manifest } from '../../chunks/index.ts';
 import { bytes as bytesText, count, duration, plural } from '../../client/numbers.ts';
 import { signedText } from '../../client/pull/check-certificate.ts';
 import { type FetchedChunks, fetchChunks, type OnProgress, type PullContext } from '../../client/pull/fetch-version.ts';
@@ -13,6 +12,7 @@ import {
   type PullOptions,
   verifyVersion,
 } from '../../client/pull/pull-version.ts';
+import type { Manifest } from '../../network/chunks/index.ts';
 import { bar } from '../render/bar.ts';
 import type { Report, Step } from '../up/show-steps.ts';
 

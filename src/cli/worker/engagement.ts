@@ -2,7 +2,7 @@
 import { enlistedName } from '../../api/index.ts';
 import { usageError } from '../../client/errors.ts';
 import { systemClock } from '../../lib/base/index.ts';
-import type { WorkerInvitation } from '../../membership/index.ts';
+import type { WorkerInvitation } from '../../network/membership/index.ts';
 import {
   type ContributionFile,
   Employment,

@@ -13,7 +13,7 @@ import {
 } from '../../api/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { defined } from '../../lib/base/index.ts';
-import { multiaddrsOf } from '../../membership/index.ts';
+import { multiaddrsOf } from '../../network/membership/index.ts';
 import { serviceOf } from '../network/seat-specs.ts';
 
 export interface OptInFlags {

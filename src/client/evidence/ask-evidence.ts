@@ -1,9 +1,9 @@
 /** Collects evidence from the validators of a namespace. Double votes are verified here, so one honest validator is enough. */
 import { z } from 'zod';
-import { ACCUSATION_REASONS } from '../../audit/index.ts';
 import { unlessMalformed } from '../../lib/codec/index.ts';
-import { count, peerIdText, stakeKeyText, uidText, wireNameText } from '../../membership/index.ts';
-import { type Evidence, evidenceId, readEvidence } from '../../trust/index.ts';
+import { ACCUSATION_REASONS } from '../../network/audit/index.ts';
+import { count, peerIdText, stakeKeyText, uidText, wireNameText } from '../../network/membership/index.ts';
+import { type Evidence, evidenceId, readEvidence } from '../../network/trust/index.ts';
 import { withSource } from '../errors.ts';
 import { fetchJson, type Pod } from '../pod/exchange.ts';
 

@@ -1,15 +1,15 @@
 /** Reads a file with evidence, and checks its signatures without a cluster. */
 import { readFile, stat } from 'node:fs/promises';
+import { decodeText, isRecord } from '../../lib/base/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import {
   type Accusation,
   accusationId,
   decodeAccusation,
   isSignedByAccused,
   MAX_ACCUSATION_BYTES,
-} from '../../audit/index.ts';
-import { decodeText, isRecord } from '../../lib/base/index.ts';
-import { MalformedError } from '../../lib/codec/index.ts';
-import { decodeEvidence, type Evidence, readEvidence, showEvidence } from '../../trust/index.ts';
+} from '../../network/audit/index.ts';
+import { decodeEvidence, type Evidence, readEvidence, showEvidence } from '../../network/trust/index.ts';
 import { failed, fileReason, reasonOf, usageError } from '../errors.ts';
 import { namedFile } from '../folders.ts';
 import type { InputIo } from '../io.ts';

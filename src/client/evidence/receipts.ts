@@ -1,8 +1,14 @@
 /** `murmur predict --verify`: accepts only signed answers, and computes them again. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { accusationId, encodeAccusation, RECEIPT_HEADER, receiptInHeader, verifyReceipt } from '../../audit/index.ts';
-import { isCurrent, wireName } from '../../membership/index.ts';
+import {
+  accusationId,
+  encodeAccusation,
+  RECEIPT_HEADER,
+  receiptInHeader,
+  verifyReceipt,
+} from '../../network/audit/index.ts';
+import { isCurrent, wireName } from '../../network/membership/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { failed, fileReason } from '../errors.ts';
 import type { ClientIo } from '../io.ts';

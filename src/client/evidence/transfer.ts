@@ -1,7 +1,7 @@
 /** Gets an accusation from validators, and gives evidence to them. */
 import { z } from 'zod';
-import { MAX_ACCUSATION_BYTES } from '../../audit/index.ts';
 import { jsonIfValid, unlessMalformed } from '../../lib/codec/index.ts';
+import { MAX_ACCUSATION_BYTES } from '../../network/audit/index.ts';
 import { failed, reasonOf, withSource } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import { exchange, keyHeaders, type Pod, type PodRequest, printable, refusalOf } from '../pod/exchange.ts';

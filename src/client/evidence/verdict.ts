@@ -1,5 +1,5 @@
 /** The verdict on a false claim or a forged answer. Pure. */
-import { type Accusation, type AccusationReason, accusedBy, type Finding } from '../../audit/index.ts';
+import { type Accusation, type AccusationReason, accusedBy, type Finding } from '../../network/audit/index.ts';
 import { printable } from '../pod/exchange.ts';
 
 /** The outcome of computing again. */

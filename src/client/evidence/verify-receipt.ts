@@ -4,6 +4,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { modelUid } from '../../api/index.ts';
+import { BadInputError, ModelError } from '../../data/index.ts';
+import { BaseUnusableError } from '../../inference/index.ts';
+import { silent, systemClock, TOKENIZATION } from '../../lib/base/index.ts';
 import {
   arithmeticOf,
   bodyDigest,
@@ -11,10 +14,7 @@ import {
   type Receipt,
   tokenizationOf,
   verifyReceipt,
-} from '../../audit/index.ts';
-import { BadInputError, ModelError } from '../../data/index.ts';
-import { BaseUnusableError } from '../../inference/index.ts';
-import { silent, systemClock, TOKENIZATION } from '../../lib/base/index.ts';
+} from '../../network/audit/index.ts';
 import { Repeater } from '../../serving/index.ts';
 import { withConnection } from '../cluster/connection.ts';
 import type { ClusterOptions } from '../cluster/find-kubeconfig.ts';

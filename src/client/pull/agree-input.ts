@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { Layers, ModelSpec } from '../../api/index.ts';
 import { encodingSchema, type TableSchema, tableSchema } from '../../data/index.ts';
 import type { ModelInput } from '../../learning/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
 
 const finite = z.number();
 /** Number of columns of the input, with the limit for data files. */

@@ -9,7 +9,7 @@ import {
   isVouchedFor,
   trainersOf,
   votingRuleAt,
-} from '../../membership/index.ts';
+} from '../../network/membership/index.ts';
 import {
   type Certificate,
   MAX_SIGNATURES,
@@ -20,7 +20,7 @@ import {
   type VotingSet,
   verifyCertificate,
   votesOf,
-} from '../../trust/index.ts';
+} from '../../network/trust/index.ts';
 import { chunkRanges, count, printableText } from '../pod/shapes.ts';
 import { inputSchema } from './agree-input.ts';
 import { readSetAnswer, setAnswerFields } from './set-answer.ts';

@@ -1,6 +1,6 @@
 /** Finds the version that was asked for, or the one that answers predictions, and the proof that it is certified. */
 import { hasOwnProbe, servingPolicyOf } from '../../api/index.ts';
-import { bestVersionOf, parseBlockCid } from '../../chunks/index.ts';
+import { bestVersionOf, parseBlockCid } from '../../network/chunks/index.ts';
 import { type CommandError, failed, usageError } from '../errors.ts';
 import type { Certified } from './check-certificate.ts';
 import { cidOf, type FetchedManifest, type PullContext, readManifest } from './fetch-version.ts';

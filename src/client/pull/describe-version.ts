@@ -3,7 +3,7 @@ import { shortCid } from '../../api/index.ts';
 import { ModelError } from '../../data/index.ts';
 import { checkTensors, describeModel, descriptionOf, type ModelDescription } from '../../learning/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
 import { failed } from '../errors.ts';
 import { type Input, inputOf } from './agree-input.ts';
 import type { VerifiedVersion } from './choose-version.ts';

@@ -1,6 +1,6 @@
 /** Downloads blocks from several validators at once. Checks each against its CID, and tries other validators if one fails. */
 import type { CID } from 'multiformats/cid';
-import { matches } from '../../chunks/index.ts';
+import { matches } from '../../network/chunks/index.ts';
 import { reasonOf, withSource } from '../errors.ts';
 
 /** Parallel requests: per validator, and in total. */

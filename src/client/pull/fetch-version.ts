@@ -1,9 +1,15 @@
 /** Downloads a certified version: its manifest, then its chunks into a folder. */
 import type { CID } from 'multiformats/cid';
 import { PORTS, shortCid } from '../../api/index.ts';
-import { chunkLength, decodeManifest, MAX_MANIFEST_BYTES, type Manifest, parseBlockCid } from '../../chunks/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
-import { type Charter, type CharterModel, isVersionName } from '../../membership/index.ts';
+import {
+  chunkLength,
+  decodeManifest,
+  MAX_MANIFEST_BYTES,
+  type Manifest,
+  parseBlockCid,
+} from '../../network/chunks/index.ts';
+import { type Charter, type CharterModel, isVersionName } from '../../network/membership/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { CommandError, failed, reasonOf, usageError } from '../errors.ts';
 import type { ClientIo } from '../io.ts';

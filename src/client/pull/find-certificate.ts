@@ -1,6 +1,6 @@
 /** Asks validators for the certificate of a version, and for the version that has a number. */
 import { z } from 'zod';
-import type { Charter, CharterModel } from '../../membership/index.ts';
+import type { Charter, CharterModel } from '../../network/membership/index.ts';
 import { withSource } from '../errors.ts';
 import { fetchJson, type Pod } from '../pod/exchange.ts';
 import { count, printableText } from '../pod/shapes.ts';

@@ -4,9 +4,9 @@
  */
 import { type FileHandle, mkdir, open, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { chunkLength, type Manifest, matches } from '../../chunks/index.ts';
 import { weightFilesOf } from '../../learning/index.ts';
 import { errorCode, realDisk, syncFolder } from '../../lib/disk/index.ts';
+import { chunkLength, type Manifest, matches } from '../../network/chunks/index.ts';
 
 /** A file that is added when all chunks are there. */
 export interface PulledFile {

@@ -2,7 +2,6 @@
 import { access } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { ModelSpec } from '../../api/index.ts';
-import { assemble } from '../../chunks/index.ts';
 import { ModelError } from '../../data/index.ts';
 import {
   headFiles,
@@ -14,6 +13,7 @@ import {
   pulledField,
 } from '../../learning/index.ts';
 import { littleEndian } from '../../lib/codec/index.ts';
+import { assemble } from '../../network/chunks/index.ts';
 import { failed, usageError } from '../errors.ts';
 import { type PulledFile, readChunk, Shards } from './folder.ts';
 import { classNamesOf, json, type PulledVersion } from './model-files.ts';

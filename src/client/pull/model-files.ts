@@ -1,8 +1,9 @@
 /** The files that every pulled folder has beside the weights: their meaning, and a record of what was verified. Pure. */
-import { type Manifest, manifestCid, updatesOf } from '../../chunks/index.ts';
+
 import { MANIFEST_FILE, type ModelDescription } from '../../learning/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
-import { showCertificate } from '../../trust/index.ts';
+import { type Manifest, manifestCid, updatesOf } from '../../network/chunks/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import { showCertificate } from '../../network/trust/index.ts';
 import type { VerifiedVersion } from './choose-version.ts';
 import type { Described } from './describe-version.ts';
 import type { PulledFile } from './folder.ts';

@@ -2,8 +2,8 @@
 
 import { resolve } from 'node:path';
 import { modelUid, shortCid, type TaskName } from '../../api/index.ts';
-import { updatesOf } from '../../chunks/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import { updatesOf } from '../../network/chunks/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
 import { chooseModel, runningFor } from '../cluster/choose.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { listFleets } from '../cluster/list.ts';

@@ -8,7 +8,7 @@ import {
   openCharter,
   peerIdText,
   type SignedCharter,
-} from '../../membership/index.ts';
+} from '../../network/membership/index.ts';
 import { unlessForbidden } from '../cluster/connection.ts';
 import { systemNamespace } from '../cluster/find-kubeconfig.ts';
 import { failed, reasonOf, usageError } from '../errors.ts';

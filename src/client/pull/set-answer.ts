@@ -1,6 +1,6 @@
 /** Reads certificates of version 2 from the answers of validators. */
 import { z } from 'zod';
-import { stakeKeyText } from '../../membership/index.ts';
+import { stakeKeyText } from '../../network/membership/index.ts';
 import {
   certificateOf,
   exactVotingSet,
@@ -10,7 +10,7 @@ import {
   type SignedVote,
   signedVoteV2Schema,
   type VotingSet,
-} from '../../trust/index.ts';
+} from '../../network/trust/index.ts';
 
 const signature = z
   .string()

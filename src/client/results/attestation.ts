@@ -2,10 +2,10 @@
 import { join } from 'node:path';
 import type { Chain, ChainJob, Hex } from '../../chain/index.ts';
 import { ZERO_HASH } from '../../chain/index.ts';
-import { versionOfDigest } from '../../chunks/index.ts';
 import { loadData, sha256OfData } from '../../data/index.ts';
-import { vetJobSpec } from '../../joint/index.ts';
 import { specSha256Of } from '../../learning/index.ts';
+import { versionOfDigest } from '../../network/chunks/index.ts';
+import { vetJobSpec } from '../../network/joint/index.ts';
 import { projectFolder } from '../folders.ts';
 import type { Attested, JobDigests } from './verdict.ts';
 

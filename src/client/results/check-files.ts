@@ -2,9 +2,9 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { MAX_MANIFEST_BYTES, manifestCid } from '../../chunks/index.ts';
 import { jsonIfValid } from '../../lib/codec/index.ts';
 import { errorCode } from '../../lib/disk/index.ts';
+import { MAX_MANIFEST_BYTES, manifestCid } from '../../network/chunks/index.ts';
 import { CommandError, fileReason, usageError } from '../errors.ts';
 import { missingIn, type PulledFile, Shards } from '../pull/folder.ts';
 import { type Exported, FORMATS, type Format, formatFiles } from '../pull/formats.ts';

@@ -1,10 +1,15 @@
 /** Gets the blocks of a job's result from the endpoints of a network. */
 import type { CID } from 'multiformats/cid';
-import { decodeBlockReply, encodeResultRequest, MAX_BLOCK_REPLY_BYTES, RESULT_PROTOCOL } from '../../chunks/index.ts';
-import { shown } from '../../joint/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
-import { type BuyerNode, RequestError } from '../../overlay/index.ts';
-import { decodeCertificate, MAX_CERTIFICATE_BYTES } from '../../trust/index.ts';
+import {
+  decodeBlockReply,
+  encodeResultRequest,
+  MAX_BLOCK_REPLY_BYTES,
+  RESULT_PROTOCOL,
+} from '../../network/chunks/index.ts';
+import { shown } from '../../network/joint/index.ts';
+import { type BuyerNode, RequestError } from '../../network/overlay/index.ts';
+import { decodeCertificate, MAX_CERTIFICATE_BYTES } from '../../network/trust/index.ts';
 import { reasonOf } from '../errors.ts';
 import type { BlockOptions } from '../pull/fetch-blocks.ts';
 

@@ -1,6 +1,6 @@
 /** Compares a version with what the chain says about it. Pure. */
 import { type Attestation, type ChainJob, modelDigest, ZERO_HASH } from '../../chain/index.ts';
-import { digestOfVersion, type PieceRoot } from '../../chunks/index.ts';
+import { digestOfVersion, type PieceRoot } from '../../network/chunks/index.ts';
 import type { CheckedFiles } from './check-files.ts';
 import type { DescribedManifest } from './job-folder.ts';
 

@@ -1,7 +1,7 @@
 /** Computes the CID by which a Model names local data. */
 import path from 'node:path';
 import type { CID } from 'multiformats/cid';
-import { describeUpload, matches, type Upload, uploadChunks } from '../../chunks/index.ts';
+import { describeUpload, matches, type Upload, uploadChunks } from '../../network/chunks/index.ts';
 import { changedError, openLocalData } from './local-data.ts';
 
 export interface PackOptions {

@@ -2,7 +2,7 @@
 import type { CID } from 'multiformats/cid';
 import { Pool } from 'undici';
 import { z } from 'zod';
-import { uploadLengths } from '../../chunks/index.ts';
+import { uploadLengths } from '../../network/chunks/index.ts';
 import { errorIn, MAX_JSON_BYTES, parseJson, readBytes } from '../pod/exchange.ts';
 import type { PackedUpload } from './pack.ts';
 

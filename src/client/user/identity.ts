@@ -3,7 +3,7 @@ import { mkdir, readFile, rm, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { createFile } from '../../lib/disk/index.ts';
-import { generateIdentity, MalformedKeyError, parseIdentity } from '../../membership/index.ts';
+import { generateIdentity, MalformedKeyError, parseIdentity } from '../../network/membership/index.ts';
 import { failed, fileReason } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 

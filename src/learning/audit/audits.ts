@@ -1,5 +1,5 @@
-import { type AuditTerms, type Claim, differingTerm } from '../../audit/index.ts';
 import type { Examples, PartitionSlot } from '../../data/index.ts';
+import { type AuditTerms, type Claim, differingTerm } from '../../network/audit/index.ts';
 import { LearnerStoppedError } from '../errors.ts';
 import type { Payload } from '../exchange/strategy.ts';
 import { normOf } from '../model/weight-layout.ts';

@@ -1,5 +1,5 @@
-import type { Claim } from '../../audit/index.ts';
 import { allFinite } from '../../lib/codec/index.ts';
+import type { Claim } from '../../network/audit/index.ts';
 import { encodeFrame, MAX_AGE } from '../exchange/frame.ts';
 import { packingOf } from '../exchange/strategies.ts';
 import { rangeOf } from '../exchange/strategy.ts';

@@ -1,7 +1,7 @@
 import { viewOf } from '../../api/index.ts';
-import type { AuditTerms } from '../../audit/index.ts';
 import type { Dataset } from '../../data/index.ts';
 import { ARITHMETIC } from '../../lib/base/index.ts';
+import type { AuditTerms } from '../../network/audit/index.ts';
 import { sha256OfJson } from '../model/spec-digest.ts';
 import type { LearnableModelSpec } from '../spec.ts';
 import type { Task } from '../task/task.ts';

@@ -1,5 +1,5 @@
 import type { Unaudited } from '../../api/index.ts';
-import type { AuditTerms, Claim } from '../../audit/index.ts';
+import type { AuditTerms, Claim } from '../../network/audit/index.ts';
 
 /** Who trains. With the model and the counter of an update, it selects the rows. */
 export interface Claimant {

@@ -1,8 +1,8 @@
 /** Reads the version in a folder of `murmur pull`, for `architecture.from`; see docs/adr/0040. */
 import { z } from 'zod';
-import { assemble, decodeManifest, type Manifest, manifestCid, WrongBytesError } from '../../chunks/index.ts';
 import { DataError, ModelError } from '../../data/index.ts';
 import { elementsOf, fromLittleEndian, MalformedError } from '../../lib/codec/index.ts';
+import { assemble, decodeManifest, type Manifest, manifestCid, WrongBytesError } from '../../network/chunks/index.ts';
 import type { PulledModel } from '../types.ts';
 import { descriptionOf, type ModelDescription } from './description.ts';
 import { MAX_WEIGHTS } from './layer-sizes.ts';

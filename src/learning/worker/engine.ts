@@ -1,7 +1,7 @@
 import { hasOwnProbe, type Unaudited } from '../../api/index.ts';
-import type { Claim } from '../../audit/index.ts';
 import { BadInputError, type Instance, ModelError, type Sample, type Tables } from '../../data/index.ts';
 import { seeded, seedOf } from '../../lib/base/index.ts';
+import type { Claim } from '../../network/audit/index.ts';
 import type { Audits } from '../audit/audits.ts';
 import type { Auditability, ClaimedUpdate, Committed, Repeated } from '../audit/types.ts';
 import { Participant } from '../exchange/participant.ts';

@@ -1,5 +1,5 @@
-import type { Opening } from '../../audit/index.ts';
 import { DataError } from '../../data/index.ts';
+import type { Opening } from '../../network/audit/index.ts';
 import type { Repeated } from '../audit/types.ts';
 import type { LearnerInit } from '../types.ts';
 import { createLearner } from './learner.ts';

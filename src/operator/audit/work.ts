@@ -1,6 +1,6 @@
 import { type Model, modelUid, unauditedBySpec, type ValidatorNodeStatus, type WorkStatus } from '../../api/index.ts';
-import type { Credit } from '../../audit/index.ts';
 import type { EventNote } from '../../lib/kube/index.ts';
+import type { Credit } from '../../network/audit/index.ts';
 import { isCurrent } from '../model/world.ts';
 import { modelReport } from '../network/received-report.ts';
 import type { NodeWorld } from '../node/world.ts';

@@ -6,8 +6,8 @@ import {
   type ChainView,
   STATEMENT_PERIODS,
 } from '../../chain/index.ts';
+import type { Evidence } from '../../network/trust/index.ts';
 import { periodAt } from '../../settlement/index.ts';
-import type { Evidence } from '../../trust/index.ts';
 
 const MAX_TURN_MS = 300_000;
 

@@ -8,7 +8,7 @@ import {
   MAX_CHARTER_KEYS,
   MAX_WORKER_CONTRACTS,
   type Member,
-} from '../../membership/index.ts';
+} from '../../network/membership/index.ts';
 import type { Terms } from '../joint/terms.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import type { CharterPart } from '../network/part.ts';

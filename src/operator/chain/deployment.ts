@@ -1,5 +1,5 @@
 import type { Deployment } from '../../chain/index.ts';
-import type { ChainCharter } from '../../membership/index.ts';
+import type { ChainCharter } from '../../network/membership/index.ts';
 
 /** Whether a charter is about this deployment. */
 export const isAbout = (chain: ChainCharter | undefined, { chainId, contracts }: Deployment): chain is ChainCharter =>

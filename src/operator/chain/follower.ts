@@ -14,7 +14,7 @@ import {
 } from '../../chain/index.ts';
 import { type Clock, deepEqual, type Log, sleep } from '../../lib/base/index.ts';
 import type { Client, EventRecorder, Existing } from '../../lib/kube/index.ts';
-import type { AccusedDeposit } from '../../membership/index.ts';
+import type { AccusedDeposit } from '../../network/membership/index.ts';
 import type { Network } from '../kinds.ts';
 import { type BondRecord, lossText, NO_BONDS, readBonds, withCalls, withView } from './bonds.ts';
 import { type Earnings, NO_EARNINGS, readEarnings, withPay } from './earnings.ts';

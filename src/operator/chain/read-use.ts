@@ -1,6 +1,6 @@
 import { modelUid } from '../../api/index.ts';
 import type { Stores } from '../../lib/kube/index.ts';
-import type { Charter } from '../../membership/index.ts';
+import type { Charter } from '../../network/membership/index.ts';
 import { readLastCharter, readTerms } from '../joint/read-terms.ts';
 import type { Terms } from '../joint/terms.ts';
 import type { Authority } from '../network/authority-keeper.ts';

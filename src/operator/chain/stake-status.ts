@@ -1,9 +1,9 @@
 import type { DepositStatus, ValidatorNodeStatus } from '../../api/index.ts';
 import { type Address, depositDigest, formatAmount, toHex } from '../../chain/index.ts';
 import { dropOldest } from '../../lib/base/index.ts';
-import { type ChainCharter, depositIdentity } from '../../membership/index.ts';
-import type { Report } from '../../overlay/index.ts';
-import { verifySignature } from '../../trust/index.ts';
+import { type ChainCharter, depositIdentity } from '../../network/membership/index.ts';
+import type { Report } from '../../network/overlay/index.ts';
+import { verifySignature } from '../../network/trust/index.ts';
 import { timeText } from '../reconcile/time-text.ts';
 import { isAbout } from './deployment.ts';
 import { earnedBy } from './earnings.ts';

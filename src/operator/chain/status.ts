@@ -1,6 +1,6 @@
 import { type ChainStatus, type JobStatus, NETWORK_CONDITIONS, REASONS } from '../../api/index.ts';
 import { type ChainView, formatAmount, STATEMENT_PERIODS } from '../../chain/index.ts';
-import { printable } from '../../joint/index.ts';
+import { printable } from '../../network/joint/index.ts';
 import { periodAt } from '../../settlement/index.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';

@@ -1,8 +1,8 @@
 import type { CID } from 'multiformats/cid';
 import type { ModelSpec } from '../../api/index.ts';
-import { cidOf, describeUpload } from '../../chunks/index.ts';
 import { type Clock, errorMessage, type Log } from '../../lib/base/index.ts';
 import { type Client, ConfigMap, KubeError } from '../../lib/kube/index.ts';
+import { cidOf, describeUpload } from '../../network/chunks/index.ts';
 import type { CharterPart } from '../network/part.ts';
 
 /** How often a ConfigMap is read. A watch would bring the operator all ConfigMaps of the namespace. */

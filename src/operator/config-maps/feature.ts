@@ -1,7 +1,7 @@
-import { answerBlock, DATA_PROTOCOL, MAX_BLOCK_REQUEST_BYTES } from '../../chunks/index.ts';
 import { keyOf, keyText, type ObjectKey, Pod, type Stores } from '../../lib/kube/index.ts';
-import { localMembers } from '../../membership/index.ts';
-import { Refusal, refusingMalformed } from '../../overlay/index.ts';
+import { answerBlock, DATA_PROTOCOL, MAX_BLOCK_REQUEST_BYTES } from '../../network/chunks/index.ts';
+import { localMembers } from '../../network/membership/index.ts';
+import { Refusal, refusingMalformed } from '../../network/overlay/index.ts';
 import type { Feature } from '../feature.ts';
 import type { Overlays } from '../network/overlays.ts';
 import { mountedConfigMaps } from '../node/children/data-volumes.ts';

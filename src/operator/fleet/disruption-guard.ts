@@ -1,5 +1,5 @@
 import { isTrue, SHARD_CONDITIONS, selectable, trains } from '../../api/index.ts';
-import { cappedWeights } from '../../trust/index.ts';
+import { cappedWeights } from '../../network/trust/index.ts';
 import type { ModelShard } from '../kinds.ts';
 import { isCertified, isWanted } from '../shard/holders.ts';
 import { type ServingWorld, servingBlocker } from './serving-guard.ts';

@@ -1,6 +1,6 @@
 import { findCondition, isTraining, LABELS, maxUnavailableOf, NODE_CONDITIONS } from '../../api/index.ts';
 import { type Existing, Pod, type Stores } from '../../lib/kube/index.ts';
-import { cappedWeights } from '../../trust/index.ts';
+import { cappedWeights } from '../../network/trust/index.ts';
 import { type Network, ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { REPLACE_POD } from '../labels.ts';
 import { isConvicted, minimumVotersOf, trustedVoters } from '../network/weights.ts';

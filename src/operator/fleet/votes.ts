@@ -1,4 +1,4 @@
-import { isMajority, ratedWeightOf } from '../../trust/index.ts';
+import { isMajority, ratedWeightOf } from '../../network/trust/index.ts';
 
 /** A validator with a vote in the network, of this fleet or of another one. */
 export interface Voter {

@@ -1,6 +1,6 @@
 import { type Address, type Call, type ChainJob, type ChainView, formatAmount } from '../../chain/index.ts';
-import type { CharterJob } from '../../membership/index.ts';
-import type { ModelReport } from '../../overlay/index.ts';
+import type { CharterJob } from '../../network/membership/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
 import type { Match } from './match.ts';
 import { bondRefusal } from './max-bond.ts';
 

@@ -1,6 +1,6 @@
 import { ANNOTATIONS, API_VERSION, type ModelSpec, readSpec } from '../../api/index.ts';
-import { withLocalFields } from '../../joint/index.ts';
 import { type Existing, keyOf, mergePatchOf } from '../../lib/kube/index.ts';
+import { withLocalFields } from '../../network/joint/index.ts';
 import { Model } from '../kinds.ts';
 import { type Action, deletion } from '../reconcile/action.ts';
 import { type JobModel, jobModelName } from './match.ts';

@@ -1,5 +1,5 @@
 import { agreedUidOf, REASONS } from '../../api/index.ts';
-import type { Charter } from '../../membership/index.ts';
+import type { Charter } from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
 import type { ModelPart } from '../model/part.ts';
 import type { CharterPart } from '../network/part.ts';

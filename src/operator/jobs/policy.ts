@@ -1,6 +1,6 @@
 import type { Accepts, ModelSpec } from '../../api/index.ts';
 import { type ChainJob, type ChainView, formatAmount, parseAmount } from '../../chain/index.ts';
-import { type VettedJobSpec, vetJobSpec } from '../../joint/index.ts';
+import { type VettedJobSpec, vetJobSpec } from '../../network/joint/index.ts';
 import { WORK_UNITS } from '../../settlement/index.ts';
 
 /** A smaller job would take a place, and earn next to nothing. */

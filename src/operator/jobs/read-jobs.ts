@@ -1,5 +1,5 @@
-import { quorumOf } from '../../joint/index.ts';
 import type { ObjectKey, Stores } from '../../lib/kube/index.ts';
+import { quorumOf } from '../../network/joint/index.ts';
 import { ourKeys } from '../chain/keys.ts';
 import type { UsedChain } from '../chain/read-use.ts';
 import type { Terms } from '../joint/terms.ts';

@@ -7,7 +7,7 @@ import {
   MAX_CHARTER_KEYS,
   MAX_CHARTER_MODELS,
   MAX_LEASES,
-} from '../../membership/index.ts';
+} from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
 import { charterBytesOf, fittingModels, MAX_MODELS_BYTES } from '../network/model-room.ts';
 import type { Match } from './match.ts';

@@ -1,5 +1,5 @@
 import { agreedUidOf } from '../../api/index.ts';
-import type { CharterModel, Member } from '../../membership/index.ts';
+import type { CharterModel, Member } from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
 import type { CharterPart } from '../network/part.ts';
 import { specOf, standsFor, type Terms } from './terms.ts';

@@ -1,5 +1,4 @@
 import { isJointNetwork, LABELS, NETWORK_CONDITIONS, type NetworkStatus } from '../../api/index.ts';
-import { exchangeAgreements } from '../../joint/index.ts';
 import {
   ConfigMap,
   Controller,
@@ -13,7 +12,8 @@ import {
   Service,
   Wakeups,
 } from '../../lib/kube/index.ts';
-import { isSeat } from '../../membership/index.ts';
+import { exchangeAgreements } from '../../network/joint/index.ts';
+import { isSeat } from '../../network/membership/index.ts';
 import type { ChainDependencies } from '../chain/followers.ts';
 import { observeChain } from '../chain/observe.ts';
 import { chainFindings } from '../chain/status.ts';

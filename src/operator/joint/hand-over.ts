@@ -1,4 +1,4 @@
-import { type Agreement, agreementDigest, type ResolvedAgreements } from '../../joint/index.ts';
+import { type Agreement, agreementDigest, type ResolvedAgreements } from '../../network/joint/index.ts';
 
 /** Time for a complete agreement to reach all operators. */
 export const HAND_OVER_MS = 30_000;

@@ -1,6 +1,6 @@
-import { encodeAgreements, mergeRecord, type SignedAgreement } from '../../joint/index.ts';
 import { errorMessage, type Log } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
+import { encodeAgreements, mergeRecord, type SignedAgreement } from '../../network/joint/index.ts';
 import { tryDecode } from './record.ts';
 
 /** Time between two attempts to exchange the same things with a seat. */

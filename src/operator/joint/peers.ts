@@ -1,5 +1,5 @@
 import type { ValidatorNodeStatus } from '../../api/index.ts';
-import { MAX_SEATS } from '../../joint/index.ts';
+import { MAX_SEATS } from '../../network/joint/index.ts';
 import { isFresh } from '../network/received-report.ts';
 import { mustStop } from '../node/stopped.ts';
 import type { NodeWorld } from '../node/world.ts';

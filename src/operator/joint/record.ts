@@ -1,5 +1,7 @@
 import { createHmac } from 'node:crypto';
 import { AGREEMENTS_FILE, LABELS } from '../../api/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
+import { ConfigMap, controllerOf, type Existing, ownerReference, type Stores } from '../../lib/kube/index.ts';
 import {
   agreementDigest,
   decodeAgreements,
@@ -7,9 +9,7 @@ import {
   mergeAgreements,
   resolveAgreements,
   type SignedAgreement,
-} from '../../joint/index.ts';
-import { MalformedError } from '../../lib/codec/index.ts';
-import { ConfigMap, controllerOf, type Existing, ownerReference, type Stores } from '../../lib/kube/index.ts';
+} from '../../network/joint/index.ts';
 import type { Network } from '../kinds.ts';
 import { managed, names } from '../labels.ts';
 import type { Authority } from '../network/authority-keeper.ts';

@@ -1,6 +1,6 @@
 import { PORTS, REASONS, seatServiceName } from '../../api/index.ts';
-import type { Agreement, Card, Seat } from '../../joint/index.ts';
-import { multiaddrOf, multiaddrsOf } from '../../membership/index.ts';
+import type { Agreement, Card, Seat } from '../../network/joint/index.ts';
+import { multiaddrOf, multiaddrsOf } from '../../network/membership/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { mustStop } from '../node/stopped.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';

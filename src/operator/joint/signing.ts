@@ -1,4 +1,5 @@
 import { findCondition, REASONS } from '../../api/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import {
   type Agreement,
   agreementDigest,
@@ -6,8 +7,7 @@ import {
   maySign,
   modelsInTheWay,
   type PendingAgreement,
-} from '../../joint/index.ts';
-import { deepEqual } from '../../lib/base/index.ts';
+} from '../../network/joint/index.ts';
 import { cardOf } from './seats.ts';
 import type { JointWorld } from './world.ts';
 

@@ -1,5 +1,5 @@
 import { findCondition, MAX_PENDING, type NetworkStatus, REASONS, readyText } from '../../api/index.ts';
-import { agreementDigest, modelsInTheWay, type PendingAgreement } from '../../joint/index.ts';
+import { agreementDigest, modelsInTheWay, type PendingAgreement } from '../../network/joint/index.ts';
 import type { ChainFindings } from '../chain/status.ts';
 import {
   type DesiredCondition,

@@ -9,9 +9,9 @@ import {
   spentSeats,
   votingSetOfAgreement,
   withLocalFields,
-} from '../../joint/index.ts';
-import { type Charter, type JointCharter, jobOf, multiaddrsOf } from '../../membership/index.ts';
-import { exactVotingSet, type VotingSet } from '../../trust/index.ts';
+} from '../../network/joint/index.ts';
+import { type Charter, type JointCharter, jobOf, multiaddrsOf } from '../../network/membership/index.ts';
+import { exactVotingSet, type VotingSet } from '../../network/trust/index.ts';
 import { jobIdOf } from '../jobs/models.ts';
 import type { Model } from '../kinds.ts';
 import type { FixedVoting } from '../network/part.ts';

@@ -1,6 +1,6 @@
 import { FIELD_MANAGER, REASONS } from '../../api/index.ts';
-import { encodeAgreements, mergeAgreements, signAgreement } from '../../joint/index.ts';
 import { AlreadyExists, ConfigMap, difference, keyOf, type ReconcileContext, selects } from '../../lib/kube/index.ts';
+import { encodeAgreements, mergeAgreements, signAgreement } from '../../network/joint/index.ts';
 import type { Authority } from '../network/authority-keeper.ts';
 import { dialable } from '../network/plan.ts';
 import { isFresh } from '../network/received-report.ts';

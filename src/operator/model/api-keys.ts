@@ -1,7 +1,7 @@
 import { modelUid, REASONS } from '../../api/index.ts';
 import { defined, errorMessage } from '../../lib/base/index.ts';
 import { type Client, KubeError, Secret } from '../../lib/kube/index.ts';
-import { apiKeyDigestOf, type CharterModel } from '../../membership/index.ts';
+import { apiKeyDigestOf, type CharterModel } from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
 
 /** Shorter keys could be guessed from their digest, which all members of the network know. */

@@ -1,5 +1,5 @@
 import { LABELS, type ModelStatus } from '../../api/index.ts';
-import type { ModelReport } from '../../overlay/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
 
 /** What one validator says of a model's data. */

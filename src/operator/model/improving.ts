@@ -7,7 +7,7 @@ import {
   REASONS,
   type ServingPolicy,
 } from '../../api/index.ts';
-import { median } from '../../trust/index.ts';
+import { median } from '../../network/trust/index.ts';
 import type { Model } from '../kinds.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';

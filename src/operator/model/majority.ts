@@ -1,5 +1,5 @@
-import type { ModelReport } from '../../overlay/index.ts';
-import { cappedWeights, weightOf } from '../../trust/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
+import { cappedWeights, weightOf } from '../../network/trust/index.ts';
 import { counts, type RecentReport, type Reported } from './world.ts';
 
 /** A claim, and the reports that make it. Their weights are capped, as in certificates. */

@@ -1,6 +1,6 @@
 import { METRIC_NAMES, type Metrics, type ModelStatus, metricOf, worstOf } from '../../api/index.ts';
-import type { ModelReport } from '../../overlay/index.ts';
-import { median } from '../../trust/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
+import { median } from '../../network/trust/index.ts';
 import { formatMeasurement } from '../reconcile/numbers.ts';
 
 /** For each metric that a validator reports, the worst value of all. */

@@ -2,7 +2,7 @@ import { API_VERSION, LABELS, type LayerRange, ordinalOf, shardName } from '../.
 import { deepEqual } from '../../lib/base/index.ts';
 import { UNENCODABLE } from '../../lib/codec/index.ts';
 import { controllerOf, type Existing, type KubeObject, ownerReference } from '../../lib/kube/index.ts';
-import { MAX_CHARTER_MODELS } from '../../membership/index.ts';
+import { MAX_CHARTER_MODELS } from '../../network/membership/index.ts';
 import { type Model, ModelShard } from '../kinds.ts';
 import { isManaged, managed } from '../labels.ts';
 import { charterBytesOf, fittingModels, MAX_MODELS_BYTES, type RoomRule } from '../network/model-room.ts';

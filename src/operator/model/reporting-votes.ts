@@ -1,5 +1,5 @@
 import { agreedUidOf } from '../../api/index.ts';
-import { cappedWeights, isMajority, quorumWeight, ratedWeightOf, weightOf } from '../../trust/index.ts';
+import { cappedWeights, isMajority, quorumWeight, ratedWeightOf, weightOf } from '../../network/trust/index.ts';
 import { isDistrusted, isFresh } from '../network/received-report.ts';
 import type { Learner, RecentReport, Reported } from './world.ts';
 

@@ -1,7 +1,7 @@
 import { METRIC_NAMES, type Metrics, type ModelStatus, type ServingPolicy, shortCid } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
-import type { ModelReport } from '../../overlay/index.ts';
-import { median } from '../../trust/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
+import { median } from '../../network/trust/index.ts';
 import type { FindMajority } from './majority.ts';
 import { formatMetrics } from './measurements.ts';
 

@@ -11,8 +11,8 @@ import {
   servingPolicyOf,
 } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
-import type { ModelReport } from '../../overlay/index.ts';
-import { faultTolerance } from '../../trust/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
+import { faultTolerance } from '../../network/trust/index.ts';
 import { updateConditions } from '../reconcile/conditions.ts';
 import { formatMeasurement, mean } from '../reconcile/numbers.ts';
 import type { Refusal } from '../reconcile/refusal.ts';

@@ -1,5 +1,5 @@
 import { type BaseVersion, type ModelStatus, modelUid, shortCid } from '../../api/index.ts';
-import type { ModelReport } from '../../overlay/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
 import type { CertifiedVersion } from '../network/certified-versions.ts';
 import { isFresh, modelReport } from '../network/received-report.ts';
 import { timeText } from '../reconcile/time-text.ts';

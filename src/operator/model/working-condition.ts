@@ -1,5 +1,5 @@
 import { findCondition, modelUid, REASONS } from '../../api/index.ts';
-import type { ModelReport } from '../../overlay/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
 import { isFresh, modelReport } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
 import type { Findings } from './findings.ts';

@@ -1,6 +1,6 @@
 import { modelUid } from '../../api/index.ts';
-import type { ModelReport } from '../../overlay/index.ts';
-import type { RatedVoter } from '../../trust/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
+import type { RatedVoter } from '../../network/trust/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
 import type { CertifiedVersion } from '../network/certified-versions.ts';
 import { isDistrusted, isFresh, modelReport, type ReceivedReport } from '../network/received-report.ts';

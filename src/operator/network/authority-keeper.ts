@@ -9,7 +9,7 @@ import {
   generateIdentity,
   parseIdentity,
   planAuthority,
-} from '../../membership/index.ts';
+} from '../../network/membership/index.ts';
 import { managed } from '../labels.ts';
 
 /** The operator's own keys. They never appear in a log or a status. */

@@ -6,8 +6,8 @@ import {
   trainersOf,
   votingRuleAt,
   wireName,
-} from '../../membership/index.ts';
-import type { CertifiedReport, Report } from '../../overlay/index.ts';
+} from '../../network/membership/index.ts';
+import type { CertifiedReport, Report } from '../../network/overlay/index.ts';
 import {
   type Certificate,
   cappedWeights,
@@ -17,7 +17,7 @@ import {
   type VotingSet,
   verifyCertificate,
   weightOf,
-} from '../../trust/index.ts';
+} from '../../network/trust/index.ts';
 
 /** A version of a model that a quorum of the stake has certified. */
 export interface CertifiedVersion {

@@ -7,8 +7,8 @@ import {
   encodeSignedCharter,
   openCharter,
   type SignedCharter,
-} from '../../membership/index.ts';
-import { encodeVotingSet, type VotingSet, votingSetWith } from '../../trust/index.ts';
+} from '../../network/membership/index.ts';
+import { encodeVotingSet, type VotingSet, votingSetWith } from '../../network/trust/index.ts';
 import { managed, names } from '../labels.ts';
 import { withNewerModels } from './newer-models.ts';
 import type { PublishedCharter } from './overlays.ts';

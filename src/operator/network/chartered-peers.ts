@@ -1,7 +1,7 @@
 import { trains } from '../../api/index.ts';
 import { deepEqual, FULL_FACTOR } from '../../lib/base/index.ts';
-import type { Charter } from '../../membership/index.ts';
-import { cappedWeights, type VotingSet, weightIn } from '../../trust/index.ts';
+import type { Charter } from '../../network/membership/index.ts';
+import { cappedWeights, type VotingSet, weightIn } from '../../network/trust/index.ts';
 
 /** How much the vote of a member counts. */
 export interface CharteredVote {

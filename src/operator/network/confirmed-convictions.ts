@@ -1,7 +1,7 @@
 import type { ValidatorNodeStatus } from '../../api/index.ts';
-import type { Charter, Member } from '../../membership/index.ts';
-import type { ConvictionReport } from '../../overlay/index.ts';
-import { weightOf } from '../../trust/index.ts';
+import type { Charter, Member } from '../../network/membership/index.ts';
+import type { ConvictionReport } from '../../network/overlay/index.ts';
+import { weightOf } from '../../network/trust/index.ts';
 import { modelNameOf } from './proven-evidence.ts';
 
 /** A false claim or a forged answer, as the status of a ValidatorNode shows it. */

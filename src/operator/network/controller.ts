@@ -11,7 +11,7 @@ import {
   type ReconcileResult,
   Secret,
 } from '../../lib/kube/index.ts';
-import { type Charter, localMembers, signCharter, untilRenewal } from '../../membership/index.ts';
+import { type Charter, localMembers, signCharter, untilRenewal } from '../../network/membership/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import type { Feature } from '../feature.ts';
 import { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';

@@ -1,6 +1,6 @@
 import { FULL_FACTOR, MIN_FACTOR } from '../../lib/base/index.ts';
-import { type Charter, type CharterModel, hasData, type Member } from '../../membership/index.ts';
-import { cappedWeights, isMajority } from '../../trust/index.ts';
+import { type Charter, type CharterModel, hasData, type Member } from '../../network/membership/index.ts';
+import { cappedWeights, isMajority } from '../../network/trust/index.ts';
 import { ageOf, heightAfterNext, type VoterStates } from './voting-sets.ts';
 import { weighted } from './weights.ts';
 

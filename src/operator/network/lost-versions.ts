@@ -1,5 +1,5 @@
 import { agreedUidOf, modelUid } from '../../api/index.ts';
-import type { CharterModel, Member, RecordedCharter } from '../../membership/index.ts';
+import type { CharterModel, Member, RecordedCharter } from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
 
 type Certified = CharterModel['certified'];

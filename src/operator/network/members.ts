@@ -1,7 +1,7 @@
 import { isServer, PORTS, selectedLabels } from '../../api/index.ts';
 import { parseQuantity } from '../../lib/base/index.ts';
 import type { ConfigMap, Pod } from '../../lib/kube/index.ts';
-import type { Member } from '../../membership/index.ts';
+import type { Member } from '../../network/membership/index.ts';
 import type { Model, ValidatorNode } from '../kinds.ts';
 import { isInLongGrace } from '../node/grace-period.ts';
 import { withdrawn } from '../node/stopped.ts';
@@ -30,7 +30,7 @@ export interface MemberWorld {
   readonly operator: string;
 }
 
-/** Maximum number of members that the charter schema allows, see src/membership. */
+/** Maximum number of members that the charter schema allows, see src/network/membership. */
 const MAX_MEMBERS = 2000;
 
 /** The operator, the validators, the servers and the users of the next charter. */

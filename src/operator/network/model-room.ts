@@ -1,7 +1,7 @@
 /** Which Models fit into a charter. A charter is signed as a whole, so each is encoded, decoded and measured alone before. Pure. */
 import { pinOf } from '../../api/index.ts';
 import { roundTrip } from '../../lib/codec/index.ts';
-import { type CharterModel, MAX_CHARTER_MODELS, MAX_MODEL_LABELS } from '../../membership/index.ts';
+import { type CharterModel, MAX_CHARTER_MODELS, MAX_MODEL_LABELS } from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
 
 /** Space for the specs, labels and pins of all models in a charter. The whole charter has to fit into a ConfigMap. */

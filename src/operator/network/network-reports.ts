@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type Charter, localMembers, type Member } from '../../membership/index.ts';
-import { type FullReport, ModelsInTurn, type Report } from '../../overlay/index.ts';
-import { convicted, type Evidence, NEUTRAL, type VotingSet } from '../../trust/index.ts';
+import { type Charter, localMembers, type Member } from '../../network/membership/index.ts';
+import { type FullReport, ModelsInTurn, type Report } from '../../network/overlay/index.ts';
+import { convicted, type Evidence, NEUTRAL, type VotingSet } from '../../network/trust/index.ts';
 import { statusIntervalMs } from '../reconcile/numbers.ts';
 import { type CertifiedVersion, CertifiedVersions } from './certified-versions.ts';
 import { ConfirmedConvictions, type Conviction } from './confirmed-convictions.ts';

@@ -1,5 +1,5 @@
 import type { ModelSpec } from '../../api/index.ts';
-import type { Charter } from '../../membership/index.ts';
+import type { Charter } from '../../network/membership/index.ts';
 
 /**
  * An opened charter as its operator wrote it, with the models that only a newer release can read. After a rollback they must be passed on,

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from 'pino';
 import { errorMessage } from '../../lib/base/index.ts';
-import { type Charter, memoryCharterStore, type SignedCharter } from '../../membership/index.ts';
-import { createOverlay as createRealOverlay, type Overlay, type OverlayOptions } from '../../overlay/index.ts';
-import { answerVotingSet, VOTING_SET_LIMITS, VOTING_SET_PROTOCOL, type VotingSet } from '../../trust/index.ts';
+import { type Charter, memoryCharterStore, type SignedCharter } from '../../network/membership/index.ts';
+import { createOverlay as createRealOverlay, type Overlay, type OverlayOptions } from '../../network/overlay/index.ts';
+import { answerVotingSet, VOTING_SET_LIMITS, VOTING_SET_PROTOCOL, type VotingSet } from '../../network/trust/index.ts';
 import type { Authority } from './authority-keeper.ts';
 import { networkKey } from './network-key.ts';
 import type { Stakes } from './network-reports.ts';

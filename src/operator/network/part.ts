@@ -1,5 +1,5 @@
-import type { Charter, CharterModel, Member } from '../../membership/index.ts';
-import type { VotingSet } from '../../trust/index.ts';
+import type { Charter, CharterModel, Member } from '../../network/membership/index.ts';
+import type { VotingSet } from '../../network/trust/index.ts';
 import type { Model } from '../kinds.ts';
 import type { Action } from '../reconcile/action.ts';
 import type { RoomRule } from './model-room.ts';

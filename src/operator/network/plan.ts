@@ -7,7 +7,7 @@ import {
   type Member,
   type Placement,
   type RecordedCharter,
-} from '../../membership/index.ts';
+} from '../../network/membership/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
 import { isManaged } from '../labels.ts';
 import type { ApiKeyDigests } from '../model/api-keys.ts';

@@ -1,5 +1,5 @@
-import type { Charter } from '../../membership/index.ts';
-import { type Evidence, EvidenceInbox, evidenceId, isAgainstMember } from '../../trust/index.ts';
+import type { Charter } from '../../network/membership/index.ts';
+import { type Evidence, EvidenceInbox, evidenceId, isAgainstMember } from '../../network/trust/index.ts';
 
 /** A double vote that is proven, as the status of a ValidatorNode shows it. */
 export interface DoubleVote {

@@ -1,5 +1,5 @@
 import type { Release } from '../../api/index.ts';
-import type { FullReport, ModelReport, Report } from '../../overlay/index.ts';
+import type { FullReport, ModelReport, Report } from '../../network/overlay/index.ts';
 
 /** A validator whose last report is older than this counts as silent. */
 export const STALE_MS = 15_000;

@@ -1,5 +1,5 @@
-import type { Charter } from '../../membership/index.ts';
-import type { FullReport } from '../../overlay/index.ts';
+import type { Charter } from '../../network/membership/index.ts';
+import type { FullReport } from '../../network/overlay/index.ts';
 
 /** Time that a validator is given to stop training by the earlier spec, after it has got a new one. */
 const RESTART_MS = 10_000;

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Member } from '../../membership/index.ts';
-import { isRater, type ReputationReport } from '../../overlay/index.ts';
-import { aggregate } from '../../trust/index.ts';
+import type { Member } from '../../network/membership/index.ts';
+import { isRater, type ReputationReport } from '../../network/overlay/index.ts';
+import { aggregate } from '../../network/trust/index.ts';
 import type { Reputation } from './received-report.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { dropOldest } from '../../lib/base/index.ts';
 import type { Change, Pod } from '../../lib/kube/index.ts';
-import { readLastVotes } from '../../trust/index.ts';
+import { readLastVotes } from '../../network/trust/index.ts';
 import { stakeKeyOf } from '../node/children/pod.ts';
 import { isPodTerminal } from '../node/pod-state.ts';
 

@@ -1,6 +1,6 @@
 /** Keeps the count of rows that `learning.epochs` needs when a fleet or a batch changes. Pure. */
 import { loraSettingsOf } from '../../api/index.ts';
-import { type CharterModel, type Member, trainersOf } from '../../membership/index.ts';
+import { type CharterModel, type Member, trainersOf } from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
 
 /** @param next the entry of the Model in the next charter */

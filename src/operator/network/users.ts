@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { USER_ENTRY_FIELDS, USER_NAME } from '../../api/index.ts';
 import type { ConfigMap } from '../../lib/kube/index.ts';
-import type { Member } from '../../membership/index.ts';
-import { peerIdText } from '../../membership/index.ts';
+import type { Member } from '../../network/membership/index.ts';
+import { peerIdText } from '../../network/membership/index.ts';
 
 /** Maximum number of users in a network, since the size of a charter is limited. */
 export const MAX_USERS = 256;

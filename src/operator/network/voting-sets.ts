@@ -1,8 +1,19 @@
 import { everyAgeOf, trains } from '../../api/index.ts';
 import { dropOldest } from '../../lib/base/index.ts';
-import { type CharterModel, MAX_VOTING_ENTRIES, type Member, type VotingEntry } from '../../membership/index.ts';
-import type { FullReport, Report } from '../../overlay/index.ts';
-import { highestCorroborated, type VotingMember, type VotingSet, votingSetOf, weightOf } from '../../trust/index.ts';
+import {
+  type CharterModel,
+  MAX_VOTING_ENTRIES,
+  type Member,
+  type VotingEntry,
+} from '../../network/membership/index.ts';
+import type { FullReport, Report } from '../../network/overlay/index.ts';
+import {
+  highestCorroborated,
+  type VotingMember,
+  type VotingSet,
+  votingSetOf,
+  weightOf,
+} from '../../network/trust/index.ts';
 import { isTwoThirds, minimumVotersOf, trustedVoters, type Weighted, weighted } from './weights.ts';
 
 /** The version of votes that names a voting set. */

@@ -1,5 +1,5 @@
 import type { ValidatorNodeStatus } from '../../api/index.ts';
-import { areTwoVersions, type VotingMember, weightOf } from '../../trust/index.ts';
+import { areTwoVersions, type VotingMember, weightOf } from '../../network/trust/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
 
 /** Voters and the sum of their weights. */

@@ -1,7 +1,7 @@
 /** Counts the chunks that shards assign to a validator, and those of them that it reports. Pure. */
 import type { ValidatorNodeStatus } from '../../api/index.ts';
-import { shardRange } from '../../chunks/index.ts';
-import type { Report } from '../../overlay/index.ts';
+import { shardRange } from '../../network/chunks/index.ts';
+import type { Report } from '../../network/overlay/index.ts';
 import type { ModelShard } from '../kinds.ts';
 import { heldOf } from '../shard/held-chunks.ts';
 

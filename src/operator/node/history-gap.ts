@@ -1,5 +1,5 @@
 import { REASONS, type ValidatorNodeStatus } from '../../api/index.ts';
-import type { GapCause } from '../../trust/index.ts';
+import type { GapCause } from '../../network/trust/index.ts';
 import { isFresh } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
 import type { NodeWorld } from './world.ts';

@@ -17,8 +17,8 @@ import {
   Secret,
   Service,
 } from '../../lib/kube/index.ts';
-import { identityAnnouncedBy, parseIdentity } from '../../membership/index.ts';
-import { announcedBy, stakePublicKey } from '../../trust/index.ts';
+import { identityAnnouncedBy, parseIdentity } from '../../network/membership/index.ts';
+import { announcedBy, stakePublicKey } from '../../network/trust/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { disruptionGuard } from '../fleet/disruption-guard.ts';
 import { electorateOf, networkMemberOf } from '../fleet/electorate.ts';

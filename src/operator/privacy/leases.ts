@@ -1,7 +1,7 @@
 import type { Privacy } from '../../api/index.ts';
 import { termsOf } from '../../learning/privacy/budget.ts';
-import { MAX_LEASES, type PrivacyLedger } from '../../membership/index.ts';
-import type { ModelReport } from '../../overlay/index.ts';
+import { MAX_LEASES, type PrivacyLedger } from '../../network/membership/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
 import type { CharterPart } from '../network/part.ts';
 import type { NewReport } from '../network/validator-reports.ts';

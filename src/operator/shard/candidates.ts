@@ -1,6 +1,6 @@
 import { isTrue, NODE_CONDITIONS } from '../../api/index.ts';
 import type { Stores } from '../../lib/kube/index.ts';
-import { NEUTRAL } from '../../trust/index.ts';
+import { NEUTRAL } from '../../network/trust/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { isFresh, type ReceivedReport } from '../network/received-report.ts';

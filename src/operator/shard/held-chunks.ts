@@ -1,4 +1,4 @@
-import type { Report } from '../../overlay/index.ts';
+import type { Report } from '../../network/overlay/index.ts';
 
 /** The chunks of one version that a validator reports. */
 export interface Held {

@@ -1,6 +1,6 @@
 import { findCondition, type ModelShardStatus, REASONS } from '../../api/index.ts';
 import { parseQuantity } from '../../lib/base/index.ts';
-import type { Report } from '../../overlay/index.ts';
+import type { Report } from '../../network/overlay/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import { isFresh, type ReceivedReport } from '../network/received-report.ts';
 import { isConvicted } from '../network/weights.ts';

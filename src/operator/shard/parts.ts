@@ -1,6 +1,6 @@
 /** Which chunks a shard consists of. Pure. */
-import { shardRange } from '../../chunks/index.ts';
-import type { Report } from '../../overlay/index.ts';
+import { shardRange } from '../../network/chunks/index.ts';
+import type { Report } from '../../network/overlay/index.ts';
 import type { ModelShard } from '../kinds.ts';
 import { heldOf } from './held-chunks.ts';
 

@@ -1,6 +1,6 @@
 import { servingPolicyOf } from '../../api/index.ts';
-import { shardRange } from '../../chunks/index.ts';
-import type { Report } from '../../overlay/index.ts';
+import { shardRange } from '../../network/chunks/index.ts';
+import type { Report } from '../../network/overlay/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
 import { type Held, heldOf } from './held-chunks.ts';
 

@@ -1,6 +1,6 @@
 /** Puts invited and enlisted workers into the charter. Pure. */
 import { MAX_WORKERS } from '../../api/index.ts';
-import type { CharterModel, CharterWorker } from '../../membership/index.ts';
+import type { CharterModel, CharterWorker } from '../../network/membership/index.ts';
 import type { CharterPart } from '../network/part.ts';
 import { type Entry, isExpired } from './entries.ts';
 import { enlistedOf } from './hiring/enlisted.ts';

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { LABELS, WORKER_ENTRY_LABELS, WORKER_NAME, type WorkerEntryData, workerEntryName } from '../../api/index.ts';
 import { ConfigMap, type Existing, type Stores, type WatchDeclaration } from '../../lib/kube/index.ts';
-import { peerIdText, uidText } from '../../membership/index.ts';
+import { peerIdText, uidText } from '../../network/membership/index.ts';
 
 const schema = z.object({
   name: z.string().regex(WORKER_NAME),

@@ -2,7 +2,7 @@
 import { LABELS, type ModelWorkers, PORTS, workersServiceName } from '../../api/index.ts';
 import { compareNames } from '../../lib/base/index.ts';
 import { ConfigMap, controllerOf, difference, ownerReference, Service } from '../../lib/kube/index.ts';
-import { peerIdSuffix } from '../../overlay/index.ts';
+import { peerIdSuffix } from '../../network/overlay/index.ts';
 import { managed, validatorsOf } from '../labels.ts';
 import { isRestored } from '../model/plan.ts';
 import { SETTINGS, settingsOf } from '../model/service.ts';

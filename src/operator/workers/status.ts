@@ -13,8 +13,8 @@ import {
 } from '../../api/index.ts';
 import { formatAmount } from '../../chain/index.ts';
 import { compareNames, defined } from '../../lib/base/index.ts';
-import { multiaddrOf, multiaddrsOf } from '../../membership/index.ts';
-import { peerIdSuffix } from '../../overlay/index.ts';
+import { multiaddrOf, multiaddrsOf } from '../../network/membership/index.ts';
+import { peerIdSuffix } from '../../network/overlay/index.ts';
 import { effectiveSpec } from '../model/default-version.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';

@@ -1,6 +1,6 @@
 import type { Existing, Service } from '../../lib/kube/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
-import type { WorkersReport } from '../../overlay/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import type { WorkersReport } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
 import type { Entry } from './entries.ts';
 import type { HiringState } from './hiring/world.ts';

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import { bodyDigest } from '../../audit/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import type { CompletionPiece } from '../../inference/index.ts';
+import { bodyDigest } from '../../network/audit/index.ts';
 import { labelOf } from '../answers.ts';
 import type { Answering } from '../pretrained/types.ts';
 import type { Answer } from '../types.ts';

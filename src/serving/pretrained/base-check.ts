@@ -1,7 +1,7 @@
 import { REASONS } from '../../api/index.ts';
 import { type BaseInfo, BaseUnusableError, OverloadedError, type PretrainedPredictor } from '../../inference/index.ts';
 import { backoffMs, type Clock, errorMessage, type Log } from '../../lib/base/index.ts';
-import type { ProblemReport } from '../../overlay/index.ts';
+import type { ProblemReport } from '../../network/overlay/index.ts';
 
 const BACKOFF_MS = 5_000;
 const MAX_BACKOFF_MS = 300_000;

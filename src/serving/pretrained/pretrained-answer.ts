@@ -1,7 +1,7 @@
 import { BadInputError } from '../../data/index.ts';
 import { InferenceUnavailableError, OverloadedError } from '../../inference/index.ts';
 import type { Clock } from '../../lib/base/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
 import { errorAnswer, signatureOf, tensorInfo, versionedAnswer } from '../answers.ts';
 import { completionAnswer } from '../openai/completions.ts';
 import { embeddingsAnswer } from '../openai/embeddings.ts';

@@ -1,7 +1,7 @@
 import type { BaseInfo, Engine } from '../../inference/index.ts';
 import type { BaseModel } from '../../learning/index.ts';
 import type { Clock, Random } from '../../lib/base/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
 import type { Call, Opened } from '../types.ts';
 
 /** Counts for metrics, by the name of the model. */

@@ -1,7 +1,13 @@
-import { arithmeticOf, bodyDigest, type Receipt, type ReceiptVerb, type SignedReceipt } from '../../audit/index.ts';
 import { InferenceUnavailableError, OverloadedError } from '../../inference/index.ts';
 import { type Clock, TOKENIZATION } from '../../lib/base/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import {
+  arithmeticOf,
+  bodyDigest,
+  type Receipt,
+  type ReceiptVerb,
+  type SignedReceipt,
+} from '../../network/audit/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
 import { labelOf, predictAnswer } from '../answers.ts';
 import { modelNameIn } from '../openai/requests.ts';
 import { pretrainedAnswer } from '../pretrained/pretrained-answer.ts';

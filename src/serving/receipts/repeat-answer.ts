@@ -1,10 +1,10 @@
-import type { Receipt } from '../../audit/index.ts';
-import { type Manifest, updatesOf } from '../../chunks/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import { type BaseUse, ModelCache, PretrainedCache, type TrainedWeights } from '../../inference/index.ts';
 import { type BaseModel, descriptionOf } from '../../learning/index.ts';
 import type { Clock, Log, Tokenization } from '../../lib/base/index.ts';
 import type { NamedTensor } from '../../lib/codec/index.ts';
+import type { Receipt } from '../../network/audit/index.ts';
+import { type Manifest, updatesOf } from '../../network/chunks/index.ts';
 import type { SingleServable } from '../types.ts';
 import { repeatableAnswer } from './answer-twice.ts';
 import { exactLayers } from './exact-layers.ts';

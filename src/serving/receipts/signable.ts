@@ -1,8 +1,8 @@
 import { conflictsOf, servingPolicyOf } from '../../api/index.ts';
-import { RECEIPT_VERBS, type ReceiptVerb } from '../../audit/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import type { CompletionRequest } from '../../inference/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import { RECEIPT_VERBS, type ReceiptVerb } from '../../network/audit/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
 import { completionCallIn } from '../openai/completion-request.ts';
 import { objectIn, ParameterError } from '../openai/requests.ts';
 import type { Call } from '../types.ts';

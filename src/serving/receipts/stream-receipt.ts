@@ -1,5 +1,5 @@
-import { receiptHeaderOf, receiptInHeader, type SignedReceipt } from '../../audit/index.ts';
 import { InferenceUnavailableError } from '../../inference/index.ts';
+import { receiptHeaderOf, receiptInHeader, type SignedReceipt } from '../../network/audit/index.ts';
 import type { Answer } from '../types.ts';
 
 /** The receipt of a stream is its last event. It signs the transcript: the JSON of the events before it, one on each line. */

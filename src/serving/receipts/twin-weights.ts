@@ -1,8 +1,8 @@
-import { manifestCid } from '../../chunks/index.ts';
 import type { BaseModel } from '../../learning/index.ts';
 import { encode } from '../../lib/codec/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
-import type { ProblemReport } from '../../overlay/index.ts';
+import { manifestCid } from '../../network/chunks/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import type { ProblemReport } from '../../network/overlay/index.ts';
 import type { LoadedVersion, StoredWeights } from '../loaded-versions.ts';
 import type { ModelWeights } from '../model-weights.ts';
 import type { Call, Servable, Training, TwinServable, VersionName } from '../types.ts';

@@ -1,5 +1,5 @@
 import { aborted } from '../../lib/base/index.ts';
-import { type HandleOptions, type Overlay, Refusal, refusingMalformed } from '../../overlay/index.ts';
+import { type HandleOptions, type Overlay, Refusal, refusingMalformed } from '../../network/overlay/index.ts';
 import type { Drain } from '../drain.ts';
 import type { Answer, Call } from '../types.ts';
 import { isCompletion } from './conversation.ts';

@@ -5,7 +5,7 @@ import { BadInputError } from '../../data/index.ts';
 import { BaseUnusableError, InferenceUnavailableError, OverloadedError } from '../../inference/index.ts';
 import { errorMessage, isRecord } from '../../lib/base/index.ts';
 import { decodeChecked, encodeChecked, MalformedError } from '../../lib/codec/index.ts';
-import { RequestError } from '../../overlay/index.ts';
+import { RequestError } from '../../network/overlay/index.ts';
 import { refusalOf } from '../pretrained/pretrained-answer.ts';
 import type { Answer } from '../types.ts';
 import { ALL_BUSY, jsonObjectIn, MAX_MESSAGE_BYTES } from './messages.ts';

@@ -1,8 +1,8 @@
-import { type Receipt, type SignedReceipt, verifyReceipt } from '../../audit/index.ts';
 import { aborted, type Clock, deadline, errorMessage, type Log, type Random } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
-import { type Overlay, RequestError } from '../../overlay/index.ts';
+import { type Receipt, type SignedReceipt, verifyReceipt } from '../../network/audit/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import { type Overlay, RequestError } from '../../network/overlay/index.ts';
 import { checkedStream } from '../receipts/stream-receipt.ts';
 import { isPretrained } from '../served-models.ts';
 import type { Answer, Call } from '../types.ts';

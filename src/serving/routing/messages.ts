@@ -1,11 +1,11 @@
 /** The protocols for a client's call that another validator answers: see docs/reference/protocols.md. */
 
 import { z } from 'zod';
-import { signedReceiptSchema } from '../../audit/index.ts';
 import { isRecord } from '../../lib/base/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../../lib/codec/index.ts';
-import { cidText, uidText } from '../../membership/index.ts';
-import type { StreamedOptions } from '../../overlay/index.ts';
+import { signedReceiptSchema } from '../../network/audit/index.ts';
+import { cidText, uidText } from '../../network/membership/index.ts';
+import type { StreamedOptions } from '../../network/overlay/index.ts';
 import { errorAnswer } from '../answers.ts';
 import type { Answer, Call } from '../types.ts';
 import { VERBS } from '../verbs.ts';

@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import type { Random } from '../../lib/base/index.ts';
-import type { ModelReport } from '../../overlay/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
 
 /** A validator is overloaded from this factor of the least load on, */
 const LOAD_FACTOR = 1.25;

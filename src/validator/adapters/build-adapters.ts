@@ -4,7 +4,7 @@ import type { AdapterPin } from '../../api/index.ts';
 import { grantsOf, hubFetcher } from '../../downloads/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import { namesIn } from '../../lib/disk/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
 import { filesBytes, type HubFetch, servedLora } from '../../pretrained/index.ts';
 import { keptModels } from '../duties.ts';
 import { reachOf } from '../model-limits.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Logger } from 'pino';
 import type { AdapterPin, Lora } from '../../api/index.ts';
-import { type ProblemReport, RequestError } from '../../overlay/index.ts';
+import { type ProblemReport, RequestError } from '../../network/overlay/index.ts';
 import {
   checkAdapter,
   downloadFiles,

@@ -1,6 +1,6 @@
-import { decodeCommitment, differingTerm, type SignedCommitment, verifyCommitment } from '../../audit/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
-import type { Member } from '../../membership/index.ts';
+import { decodeCommitment, differingTerm, type SignedCommitment, verifyCommitment } from '../../network/audit/index.ts';
+import type { Member } from '../../network/membership/index.ts';
 import type { Mark } from './audit-book.ts';
 import type { AuditedTask } from './audited-task.ts';
 

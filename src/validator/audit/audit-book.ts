@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { type Findings, findingsSchema, standingOf, sumOfFindings } from '../../audit/index.ts';
-import { count } from '../../membership/index.ts';
+import { type Findings, findingsSchema, standingOf, sumOfFindings } from '../../network/audit/index.ts';
+import { count } from '../../network/membership/index.ts';
 
 const HOUR_MS = 3_600_000;
 /** Findings are kept by the hour, for this many. */

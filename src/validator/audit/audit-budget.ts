@@ -1,4 +1,4 @@
-import { AUDITED_SHARE } from '../../audit/index.ts';
+import { AUDITED_SHARE } from '../../network/audit/index.ts';
 import type { AuditedTask } from './audited-task.ts';
 
 /** Claims of this time are accepted at once. */

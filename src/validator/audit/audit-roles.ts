@@ -1,6 +1,6 @@
 import type { PartitionSlot } from '../../data/index.ts';
-import { isSeat, type Member } from '../../membership/index.ts';
-import { expectedRaters, isRater } from '../../overlay/index.ts';
+import { isSeat, type Member } from '../../network/membership/index.ts';
+import { expectedRaters, isRater } from '../../network/overlay/index.ts';
 import type { Roster } from '../roster.ts';
 
 /** How long a validator may claim updates on a partition that it no longer has. */

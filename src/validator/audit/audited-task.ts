@@ -1,7 +1,7 @@
 import { loraSettingsOf, type TrainingSpec } from '../../api/index.ts';
-import type { AuditTerms } from '../../audit/index.ts';
 import type { Learner } from '../../learning/index.ts';
-import type { TrainingModel } from '../../membership/index.ts';
+import type { AuditTerms } from '../../network/audit/index.ts';
+import type { TrainingModel } from '../../network/membership/index.ts';
 
 export type AuditedLearner = Pick<
   Learner,

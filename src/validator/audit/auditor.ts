@@ -1,9 +1,9 @@
 import type { Logger } from 'pino';
-import { type AuditOutcome, drawClaims, type Findings, findingsOf } from '../../audit/index.ts';
 import { LearnerStoppedError } from '../../learning/index.ts';
 import type { Random } from '../../lib/base/index.ts';
-import { type Charter, isForeign, type Member, wireName } from '../../membership/index.ts';
-import type { Report } from '../../overlay/index.ts';
+import { type AuditOutcome, drawClaims, type Findings, findingsOf } from '../../network/audit/index.ts';
+import { type Charter, isForeign, type Member, wireName } from '../../network/membership/index.ts';
+import type { Report } from '../../network/overlay/index.ts';
 import { type Admission, admit } from './admit.ts';
 import { type AuditBook, keyOf, type Subject } from './audit-book.ts';
 import { AuditBudget } from './audit-budget.ts';

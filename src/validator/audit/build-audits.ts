@@ -1,9 +1,9 @@
 import { type Unaudited, unauditedBySpec } from '../../api/index.ts';
-import { tallyOf } from '../../audit/index.ts';
-import { updatesOf } from '../../chunks/index.ts';
 import type { Snapshot } from '../../learning/index.ts';
-import { parseIdentity, wireName } from '../../membership/index.ts';
-import { type AuditReport, reportLimits } from '../../overlay/index.ts';
+import { tallyOf } from '../../network/audit/index.ts';
+import { updatesOf } from '../../network/chunks/index.ts';
+import { parseIdentity, wireName } from '../../network/membership/index.ts';
+import { type AuditReport, reportLimits } from '../../network/overlay/index.ts';
 import type { Accusations } from '../evidence/accusations.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import { fittingProblem } from '../problems.ts';

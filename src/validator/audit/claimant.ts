@@ -1,6 +1,6 @@
-import { AUDITED_SHARE, type CommitmentHead } from '../../audit/index.ts';
-import type { Identity } from '../../membership/index.ts';
-import { Refusal, refusingMalformed } from '../../overlay/index.ts';
+import { AUDITED_SHARE, type CommitmentHead } from '../../network/audit/index.ts';
+import type { Identity } from '../../network/membership/index.ts';
+import { Refusal, refusingMalformed } from '../../network/overlay/index.ts';
 import { type AuditedLearner, audited, type Task } from './audited-task.ts';
 import { OwnClaims } from './own-claims.ts';
 import { decodeDrawn, encodeOpened } from './protocol.ts';

@@ -1,3 +1,6 @@
+import type { PartitionSlot } from '../../data/index.ts';
+import { LearnerStoppedError, type Repeated } from '../../learning/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import {
   type AuditOutcome,
   type FalseClaim,
@@ -5,11 +8,8 @@ import {
   type Opening,
   type SignedCommitment,
   verifyOpening,
-} from '../../audit/index.ts';
-import type { PartitionSlot } from '../../data/index.ts';
-import { LearnerStoppedError, type Repeated } from '../../learning/index.ts';
-import { MalformedError } from '../../lib/codec/index.ts';
-import { type Overlay, RequestError } from '../../overlay/index.ts';
+} from '../../network/audit/index.ts';
+import { type Overlay, RequestError } from '../../network/overlay/index.ts';
 import type { World } from '../world.ts';
 import type { AuditedTask } from './audited-task.ts';
 import { AUDIT_PROTOCOL, decodeOpened, encodeDrawn, maxOpenedBytes, OPENING_TIMEOUT_MS } from './protocol.ts';

@@ -1,3 +1,4 @@
+import { LearnerStoppedError } from '../../learning/index.ts';
 import {
   type Claim,
   type CommitmentHead,
@@ -5,9 +6,8 @@ import {
   commitTo,
   encodeCommitment,
   MAX_COMMITTED_CLAIMS,
-} from '../../audit/index.ts';
-import { LearnerStoppedError } from '../../learning/index.ts';
-import type { Identity } from '../../membership/index.ts';
+} from '../../network/audit/index.ts';
+import type { Identity } from '../../network/membership/index.ts';
 import type { AuditedTask } from './audited-task.ts';
 import { type Drawn, OPENING_TIMEOUT_MS, type Opened } from './protocol.ts';
 

@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { MAX_OPENING_OVERHEAD_BYTES, type Opening, openingSchema } from '../../audit/index.ts';
 import { decodeChecked, encode, encodeChecked } from '../../lib/codec/index.ts';
-import { count, digestText, uidText } from '../../membership/index.ts';
+import { MAX_OPENING_OVERHEAD_BYTES, type Opening, openingSchema } from '../../network/audit/index.ts';
+import { count, digestText, uidText } from '../../network/membership/index.ts';
 
 /** An auditor asks for a claim that it has drawn: `{v, model, root, counter}` in, `{v, claim, proof, state}` back. */
 export const AUDIT_PROTOCOL = '/murmuration/audit/1.0.0';

@@ -7,7 +7,7 @@ import {
   servingPolicyOf,
 } from '../../api/index.ts';
 import { errorMessage } from '../../lib/base/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
 import type { StoredVersions } from '../versions/stored-versions.ts';
 import { type BackUpOptions, backUp } from './back-up.ts';
 

@@ -1,6 +1,6 @@
 import { grantsOf, openBucket } from '../../downloads/index.ts';
 import { defined } from '../../lib/base/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
 import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { StoredVersions } from '../versions/stored-versions.ts';

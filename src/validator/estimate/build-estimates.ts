@@ -1,5 +1,5 @@
 import type { SizeEstimate } from '../../api/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
 import { isForVllm } from '../duties.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import type { Service } from '../service.ts';

@@ -3,10 +3,10 @@
  * report, so they never reach users or other owners through the overlay.
  */
 import { hasOwnProbe, type ModelEvaluation, servingPolicyOf } from '../../api/index.ts';
-import { FetchStalledError } from '../../chunks/index.ts';
 import { type Learner, LearnerStoppedError } from '../../learning/index.ts';
 import type { Clock } from '../../lib/base/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import { FetchStalledError } from '../../network/chunks/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
 import { checkApiKey, noSuchModel } from '../../serving/index.ts';
 import { refuse } from '../http/json-server.ts';
 import { isComparable, type TrainingRun } from '../learn/training-run.ts';

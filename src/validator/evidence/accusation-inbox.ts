@@ -1,8 +1,8 @@
 import type { Logger } from 'pino';
-import { accusationId } from '../../audit/index.ts';
 import { dropOldest } from '../../lib/base/index.ts';
-import { type ConvictionReport, RequestError } from '../../overlay/index.ts';
-import type { ReputationBook } from '../../trust/index.ts';
+import { accusationId } from '../../network/audit/index.ts';
+import { type ConvictionReport, RequestError } from '../../network/overlay/index.ts';
+import type { ReputationBook } from '../../network/trust/index.ts';
 import type { Accusations, Judgement } from './accusations.ts';
 import { CheckBudget, type Outcome } from './check-budget.ts';
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { decodeChecked, encode } from '../../lib/codec/index.ts';
-import { type ConvictionReport, type Overlay, Refusal, refusingMalformed } from '../../overlay/index.ts';
+import { type ConvictionReport, type Overlay, Refusal, refusingMalformed } from '../../network/overlay/index.ts';
 
 /** Asks for an announced accusation: `{v, id}` in, its bytes back. */
 export const ACCUSATIONS_PROTOCOL = '/murmuration/accusations/1.0.0';

@@ -1,5 +1,6 @@
 import type { Logger } from 'pino';
 import type { SplitRecord } from '../../api/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import {
   type Accusation,
   type AccusationReason,
@@ -10,9 +11,8 @@ import {
   encodeAccusation,
   type Finding,
   isSignedByAccused,
-} from '../../audit/index.ts';
-import { MalformedError } from '../../lib/codec/index.ts';
-import { type Charter, isForeign, type Member, wireName } from '../../membership/index.ts';
+} from '../../network/audit/index.ts';
+import { type Charter, isForeign, type Member, wireName } from '../../network/membership/index.ts';
 import type { Problems } from '../problems.ts';
 import type { Conviction, ConvictionStore } from './conviction-store.ts';
 import { publicModel } from './public-model.ts';

@@ -1,7 +1,7 @@
 import { hasOwnProbe } from '../../api/index.ts';
 import type { Random } from '../../lib/base/index.ts';
-import { type Charter, isSeat, type Member } from '../../membership/index.ts';
-import { type ConvictionReport, MAX_REPORTED_CONVICTIONS } from '../../overlay/index.ts';
+import { type Charter, isSeat, type Member } from '../../network/membership/index.ts';
+import { type ConvictionReport, MAX_REPORTED_CONVICTIONS } from '../../network/overlay/index.ts';
 import type { Conviction } from './conviction-store.ts';
 
 /** Who gets a report or an accusation: the own fleet, or the other owners of a joint network. */

@@ -1,6 +1,10 @@
 import path from 'node:path';
-import { MAX_ACCUSATION_BYTES, MAX_ACCUSATION_OVERHEAD_BYTES, MAX_ACCUSED_INPUT_BYTES } from '../../audit/index.ts';
-import type { ConvictionReport, Report } from '../../overlay/index.ts';
+import {
+  MAX_ACCUSATION_BYTES,
+  MAX_ACCUSATION_OVERHEAD_BYTES,
+  MAX_ACCUSED_INPUT_BYTES,
+} from '../../network/audit/index.ts';
+import type { ConvictionReport, Report } from '../../network/overlay/index.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';

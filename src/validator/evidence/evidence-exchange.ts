@@ -1,13 +1,13 @@
 import type { Random } from '../../lib/base/index.ts';
-import type { Charter, Member } from '../../membership/index.ts';
-import { reportLimits } from '../../overlay/index.ts';
+import type { Charter, Member } from '../../network/membership/index.ts';
+import { reportLimits } from '../../network/overlay/index.ts';
 import {
   EvidenceInbox,
   type EvidenceStore,
   encodeEvidence,
   isAgainstMember,
   type ReputationBook,
-} from '../../trust/index.ts';
+} from '../../network/trust/index.ts';
 
 export interface EvidenceExchangeOptions {
   readonly store: EvidenceStore;

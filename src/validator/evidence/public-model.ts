@@ -1,6 +1,6 @@
 import { ModelSpec, urlsOf, viewOf, withValue } from '../../api/index.ts';
-import type { FalseClaim } from '../../audit/index.ts';
 import { redactedUrl } from '../../data/index.ts';
+import type { FalseClaim } from '../../network/audit/index.ts';
 
 /**
  * A model as evidence may show it: other owners and clients get it. Addresses lose passwords and queries, and what no update depends on

@@ -1,6 +1,6 @@
 import type { FastifyInstance } from 'fastify';
 import { CID } from 'multiformats/cid';
-import { isBlockCid } from '../../chunks/index.ts';
+import { isBlockCid } from '../../network/chunks/index.ts';
 import { createServer } from './json-server.ts';
 
 const RAW_BLOCK = 'application/vnd.ipld.raw';

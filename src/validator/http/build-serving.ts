@@ -2,8 +2,8 @@ import { CID } from 'multiformats/cid';
 import { type Engine, PretrainedCache, type QueueState } from '../../inference/index.ts';
 import type { BaseModel } from '../../learning/index.ts';
 import { systemClock as clock } from '../../lib/base/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
-import type { ModelReport } from '../../overlay/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
 import {
   answerForwarded,
   Drain,

@@ -11,7 +11,7 @@ import {
 } from '../../inference/index.ts';
 import { systemClock } from '../../lib/base/index.ts';
 import { readIfThere, replaceFile } from '../../lib/disk/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
 import { useOf } from '../../serving/index.ts';
 import { isForVllm, whyElsewhere } from '../duties.ts';
 import { steadyBases } from '../pretrained/steady-bases.ts';

@@ -1,4 +1,5 @@
 import type { CID } from 'multiformats/cid';
+import { MalformedError } from '../../lib/codec/index.ts';
 import {
   type ChunkStore,
   checkedChunks,
@@ -14,11 +15,10 @@ import {
   PIECE_PROTOCOL,
   pieceProof,
   RESULT_PROTOCOL,
-} from '../../chunks/index.ts';
-import { MalformedError } from '../../lib/codec/index.ts';
-import type { CharterJob } from '../../membership/index.ts';
-import { type Overlay, Refusal, type RequestHandler } from '../../overlay/index.ts';
-import { encodeCertificate } from '../../trust/index.ts';
+} from '../../network/chunks/index.ts';
+import type { CharterJob } from '../../network/membership/index.ts';
+import { type Overlay, Refusal, type RequestHandler } from '../../network/overlay/index.ts';
+import { encodeCertificate } from '../../network/trust/index.ts';
 import type { CertificateStore } from '../versions/certificates.ts';
 import type { KeptResults, Result } from './kept-results.ts';
 

@@ -1,5 +1,5 @@
 import { type DataLimits, DEFAULT_DATA_LIMITS } from '../../data/index.ts';
-import { type Charter, jobOf } from '../../membership/index.ts';
+import { type Charter, jobOf } from '../../network/membership/index.ts';
 import type { ModelLimits } from '../model-limits.ts';
 
 const mebibyte = 1024 * 1024;

@@ -1,4 +1,4 @@
-import type { ChainCharter, CharterJob } from '../../membership/index.ts';
+import type { ChainCharter, CharterJob } from '../../network/membership/index.ts';
 import { SURPLUS, WORK_UNITS } from '../../settlement/index.ts';
 import { OPENING_TIMEOUT_MS } from '../audit/protocol.ts';
 

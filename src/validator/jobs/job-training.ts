@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import { everyAgeOf, loraSettingsOf } from '../../api/index.ts';
-import { type Charter, jobOf, type TrainingModel } from '../../membership/index.ts';
-import type { ModelReport } from '../../overlay/index.ts';
+import { type Charter, jobOf, type TrainingModel } from '../../network/membership/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Exchanging, TrainingGate, TrainingState } from '../learn/training-gate.ts';
 import type { SettlementLink } from '../settlement/link.ts';

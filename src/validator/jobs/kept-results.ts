@@ -1,5 +1,6 @@
 import type { CID } from 'multiformats/cid';
 import type { Logger } from 'pino';
+import { MalformedError, unlessMalformed } from '../../lib/codec/index.ts';
 import {
   type ChunkFetcher,
   type ChunkStore,
@@ -8,9 +9,8 @@ import {
   type Holdings,
   type Manifest,
   versionOfDigest,
-} from '../../chunks/index.ts';
-import { MalformedError, unlessMalformed } from '../../lib/codec/index.ts';
-import { type Charter, type CharterJob, wireName } from '../../membership/index.ts';
+} from '../../network/chunks/index.ts';
+import { type Charter, type CharterJob, wireName } from '../../network/membership/index.ts';
 
 /** Earlier versions of a result whose manifests stay, if they are still here when it is attested. */
 const MAX_PARENTS = 16;

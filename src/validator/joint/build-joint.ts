@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid';
-import type { Holdings, Manifest } from '../../chunks/index.ts';
+import type { Holdings, Manifest } from '../../network/chunks/index.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { Topology } from '../topology.ts';
 import { jointTopology } from './joint-topology.ts';

@@ -1,6 +1,6 @@
 import { SPLIT_FORMAT } from '../../api/index.ts';
-import type { JointCharter } from '../../membership/index.ts';
-import type { ModelReport, Report } from '../../overlay/index.ts';
+import type { JointCharter } from '../../network/membership/index.ts';
+import type { ModelReport, Report } from '../../network/overlay/index.ts';
 
 export interface JointReportOptions {
   readonly joint: JointCharter;

@@ -1,6 +1,6 @@
-import { MANIFEST_FORMAT } from '../../chunks/index.ts';
-import { isSeat } from '../../membership/index.ts';
-import type { Overlay } from '../../overlay/index.ts';
+import { MANIFEST_FORMAT } from '../../network/chunks/index.ts';
+import { isSeat } from '../../network/membership/index.ts';
+import type { Overlay } from '../../network/overlay/index.ts';
 import type { Neighbours } from '../neighbours.ts';
 import type { Roster } from '../roster.ts';
 import type { Topology } from '../topology.ts';

@@ -1,6 +1,12 @@
-import { type Credit, creditOf, type Tally } from '../../audit/index.ts';
-import type { Member } from '../../membership/index.ts';
-import { type ModelReport, type Overlay, type OwnerReport, type Report, reportLimits } from '../../overlay/index.ts';
+import { type Credit, creditOf, type Tally } from '../../network/audit/index.ts';
+import type { Member } from '../../network/membership/index.ts';
+import {
+  type ModelReport,
+  type Overlay,
+  type OwnerReport,
+  type Report,
+  reportLimits,
+} from '../../network/overlay/index.ts';
 import { Neighbours } from '../neighbours.ts';
 import type { SeatRoster } from './seat-roster.ts';
 

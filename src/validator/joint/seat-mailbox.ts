@@ -7,8 +7,8 @@ import {
   exchangeMail,
   MAIL_TIMEOUT_MS,
   MAX_MAIL_REQUEST_BYTES,
-} from '../../joint/index.ts';
-import { type Overlay, Refusal, refusingMalformed } from '../../overlay/index.ts';
+} from '../../network/joint/index.ts';
+import { type Overlay, Refusal, refusingMalformed } from '../../network/overlay/index.ts';
 import type { SeatRoster } from './seat-roster.ts';
 
 /** An owner can replace its record only this often. Each change makes the operator verify signatures. */

@@ -1,4 +1,4 @@
-import type { Report } from '../../overlay/index.ts';
+import type { Report } from '../../network/overlay/index.ts';
 import type { Evidence } from '../evidence/build-evidence.ts';
 import { encodeFitting } from '../report/report-size.ts';
 import type { Service } from '../service.ts';

@@ -1,5 +1,5 @@
-import { type Charter, isForeign, isSeat, type Member } from '../../membership/index.ts';
-import type { Overlay } from '../../overlay/index.ts';
+import { type Charter, isForeign, isSeat, type Member } from '../../network/membership/index.ts';
+import type { Overlay } from '../../network/overlay/index.ts';
 
 /** The seats of one charter, as one validator sees them. */
 interface Seating {

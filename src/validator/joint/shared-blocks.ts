@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
-import type { Holdings, Manifest } from '../../chunks/index.ts';
-import { type Charter, jobOf } from '../../membership/index.ts';
+import type { Holdings, Manifest } from '../../network/chunks/index.ts';
+import { type Charter, jobOf } from '../../network/membership/index.ts';
 
 export interface SharedBlocksOptions {
   readonly charter: () => Charter | undefined;

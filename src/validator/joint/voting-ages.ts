@@ -1,7 +1,7 @@
 import { everyAgeOf } from '../../api/index.ts';
-import { type Charter, type CharterModel, jobOf, type Member } from '../../membership/index.ts';
-import type { Report } from '../../overlay/index.ts';
-import { isMajority, isQuorum, weightOf } from '../../trust/index.ts';
+import { type Charter, type CharterModel, jobOf, type Member } from '../../network/membership/index.ts';
+import type { Report } from '../../network/overlay/index.ts';
+import { isMajority, isQuorum, weightOf } from '../../network/trust/index.ts';
 import { Neighbours } from '../neighbours.ts';
 
 export interface VotingAgesOptions {

@@ -1,7 +1,7 @@
 import type { OnDataProgress, OpenUpload } from '../../data/index.ts';
 import { CheckpointStore, type TrainingSlot } from '../../learning/index.ts';
-import { hasData, type TrainingModel } from '../../membership/index.ts';
-import { trustInModels } from '../../trust/index.ts';
+import { hasData, type TrainingModel } from '../../network/membership/index.ts';
+import { trustInModels } from '../../network/trust/index.ts';
 import { encodeLearn, LEARN_PROTOCOL } from '../member-protocols.ts';
 import { reachOf } from '../model-limits.ts';
 import type { BaseSource } from '../pretrained/types.ts';

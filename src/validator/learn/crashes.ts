@@ -1,6 +1,6 @@
 import { REASONS } from '../../api/index.ts';
 import { errorMessage } from '../../lib/base/index.ts';
-import type { ProblemReport } from '../../overlay/index.ts';
+import type { ProblemReport } from '../../network/overlay/index.ts';
 
 /** The least time that a learner must run after a crash. */
 const MIN_PROOF_MS = 10_000;

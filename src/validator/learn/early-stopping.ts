@@ -1,6 +1,6 @@
 import { isPlateau, type ModelSpec } from '../../api/index.ts';
-import type { Manifest } from '../../chunks/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
+import type { Manifest } from '../../network/chunks/index.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { StoredVersions } from '../versions/stored-versions.ts';
 import type { Tasks } from './model-tasks.ts';

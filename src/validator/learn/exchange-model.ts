@@ -9,8 +9,8 @@ import {
   STEADY,
   TokenAccount,
 } from '../../learning/index.ts';
-import type { TrainingModel } from '../../membership/index.ts';
-import type { ModelReport } from '../../overlay/index.ts';
+import type { TrainingModel } from '../../network/membership/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
 import type { ValidatorMetrics } from '../report/metrics.ts';
 import type { World } from '../world.ts';
 import type { Deliveries } from './deliveries.ts';

@@ -1,6 +1,5 @@
 import type { Logger } from 'pino';
 import type { TrainingSpec } from '../../api/index.ts';
-import type { Manifest } from '../../chunks/index.ts';
 import { ModelError } from '../../data/index.ts';
 import {
   checkTensors,
@@ -12,6 +11,7 @@ import {
   type Snapshot,
 } from '../../learning/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
+import type { Manifest } from '../../network/chunks/index.ts';
 
 /**
  * Keeps what a learner's weights have learned, if the data now have another order or scaling than those of the newest version.

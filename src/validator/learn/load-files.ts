@@ -13,7 +13,7 @@ import {
 } from '../../data/index.ts';
 import { dataFetcher, type Reach } from '../../downloads/index.ts';
 import { loadStart } from '../../learning/index.ts';
-import type { TrainingModel } from '../../membership/index.ts';
+import type { TrainingModel } from '../../network/membership/index.ts';
 import type { ModelLimits } from '../model-limits.ts';
 import type { ValidatorOptions } from '../start/options.ts';
 import { DataWatch } from './data-watch.ts';

@@ -9,7 +9,7 @@ import {
   type TrainingSlot,
 } from '../../learning/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
-import type { TrainingModel } from '../../membership/index.ts';
+import type { TrainingModel } from '../../network/membership/index.ts';
 import type { LastWeights } from '../../serving/index.ts';
 import { POLL_MS } from './data-watch.ts';
 import { Deliveries } from './deliveries.ts';

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import type { TrainingSlot } from '../../learning/index.ts';
-import type { TrainingModel } from '../../membership/index.ts';
+import type { TrainingModel } from '../../network/membership/index.ts';
 import type { ModelTask } from './model-task.ts';
 
 /** The part of a task that is used here. */

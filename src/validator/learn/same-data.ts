@@ -1,7 +1,7 @@
 import { LABELS } from '../../api/index.ts';
 import { DataError } from '../../data/index.ts';
-import type { TrainingModel } from '../../membership/index.ts';
-import type { ModelReport } from '../../overlay/index.ts';
+import type { TrainingModel } from '../../network/membership/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
 import { type DataWatch, POLL_MS } from './data-watch.ts';
 import type { LoadedData } from './start-learner.ts';
 

@@ -9,7 +9,7 @@ import {
 } from '../../learning/index.ts';
 import { errorMessage } from '../../lib/base/index.ts';
 import { isVolumeFull } from '../../lib/disk/index.ts';
-import type { TrainingModel } from '../../membership/index.ts';
+import type { TrainingModel } from '../../network/membership/index.ts';
 import type { Problems } from '../problems.ts';
 import type { ValidatorMetrics } from '../report/metrics.ts';
 

@@ -11,7 +11,7 @@ import {
   type Snapshot,
   type TrainingSlot,
 } from '../../learning/index.ts';
-import type { TrainingModel } from '../../membership/index.ts';
+import type { TrainingModel } from '../../network/membership/index.ts';
 
 /** The data files of a model, as stored. */
 export interface LoadedData {

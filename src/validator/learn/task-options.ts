@@ -1,7 +1,7 @@
-import type { Manifest } from '../../chunks/index.ts';
 import type { OnDataProgress } from '../../data/index.ts';
 import type { CheckpointStore, Learner, LearnerInit, Snapshot } from '../../learning/index.ts';
-import type { TrainingModel } from '../../membership/index.ts';
+import type { Manifest } from '../../network/chunks/index.ts';
+import type { TrainingModel } from '../../network/membership/index.ts';
 import type { Problems } from '../problems.ts';
 import type { DataWatch } from './data-watch.ts';
 import type { NeighbourOptions } from './exchange-model.ts';

@@ -9,7 +9,7 @@ import {
 } from '../../learning/index.ts';
 import { backoffMs } from '../../lib/base/index.ts';
 import { isVolumeFull } from '../../lib/disk/index.ts';
-import type { ProblemReport } from '../../overlay/index.ts';
+import type { ProblemReport } from '../../network/overlay/index.ts';
 import { PretrainedError } from '../../pretrained/index.ts';
 import { NoRoomError } from '../volume/budget.ts';
 import { Crashes } from './crashes.ts';

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { CID } from 'multiformats/cid';
 import { HeldOutHistory, hasOwnProbe, type TrainingSpec, viewOf } from '../../api/index.ts';
-import type { Provenance } from '../../chunks/index.ts';
 import { describeModel, type ModelInput, sha256OfJson, specSha256Of } from '../../learning/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
+import type { Provenance } from '../../network/chunks/index.ts';
 import type { LoadedData } from './start-learner.ts';
 
 /** What is trained, on which data and how. It is equal on all validators with the same spec and data, and versions carry it. */

@@ -2,8 +2,8 @@
 import { type LayerRange, type LayerSizes, REASONS } from '../../api/index.ts';
 import type { StageUse } from '../../inference/index.ts';
 import type { BaseModel } from '../../learning/index.ts';
-import type { Charter, CharterModel } from '../../membership/index.ts';
-import type { ProblemReport } from '../../overlay/index.ts';
+import type { Charter, CharterModel } from '../../network/membership/index.ts';
+import type { ProblemReport } from '../../network/overlay/index.ts';
 import {
   type DriverOptions,
   driverBytes,

@@ -1,5 +1,5 @@
 /** Calls of stages over the overlay. */
-import { type Overlay, Refusal, RequestError } from '../../overlay/index.ts';
+import { type Overlay, Refusal, RequestError } from '../../network/overlay/index.ts';
 import {
   decodeStageRequest,
   decodeStageResult,

@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
-import type { ChunkFetcher, ChunkStore } from '../../chunks/index.ts';
 import type { WantedLayers } from '../../downloads/index.ts';
-import type { PretrainedReport, ProblemReport } from '../../overlay/index.ts';
+import type { ChunkFetcher, ChunkStore } from '../../network/chunks/index.ts';
+import type { PretrainedReport, ProblemReport } from '../../network/overlay/index.ts';
 import { filesBytes, PretrainedError, type PretrainedSource } from '../../pretrained/index.ts';
 import { NoRoomError } from '../volume/budget.ts';
 import type { World } from '../world.ts';

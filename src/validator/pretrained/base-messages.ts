@@ -1,6 +1,6 @@
 import { REASONS } from '../../api/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
-import type { PretrainedReport, ProblemReport } from '../../overlay/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import type { PretrainedReport, ProblemReport } from '../../network/overlay/index.ts';
 
 export function otherBase({ base }: CharterModel, cid: string | undefined): ProblemReport | undefined {
   if (base === undefined || cid === undefined || base.cid === cid) return undefined;

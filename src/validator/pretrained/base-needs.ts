@@ -1,6 +1,6 @@
 /** What a validator needs of a base. Pure. */
 import type { WantedLayers } from '../../downloads/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
 
 /** What a Model needs to take requests. The driver of a pipeline reads no layers. */
 export const leastOf = ({ spec }: CharterModel): WantedLayers => (spec.pipeline === undefined ? 'all' : []);

@@ -1,6 +1,7 @@
 /** What validators ask each other while they download and check a base. */
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
+import { decodeChecked, encode, MalformedError } from '../../lib/codec/index.ts';
 import {
   BLOCK_PROTOCOL,
   type ChunkStore,
@@ -9,10 +10,9 @@ import {
   encodeBlockRequest,
   MAX_BASE_CHUNK_BYTES,
   matches,
-} from '../../chunks/index.ts';
-import { decodeChecked, encode, MalformedError } from '../../lib/codec/index.ts';
-import { count } from '../../membership/index.ts';
-import { type Overlay, Refusal, RequestError, refusingMalformed } from '../../overlay/index.ts';
+} from '../../network/chunks/index.ts';
+import { count } from '../../network/membership/index.ts';
+import { type Overlay, Refusal, RequestError, refusingMalformed } from '../../network/overlay/index.ts';
 import { noteGarbage } from '../../pretrained/index.ts';
 import { type OwnShare, SHARE_LIMIT, type ShareCursor, type SharePage, shareEntries } from './own-share.ts';
 

@@ -1,5 +1,4 @@
 import type { CID } from 'multiformats/cid';
-import { DAG_CBOR, decodeManifest, FetchStalledError, manifestCid, parseBlockCid } from '../../chunks/index.ts';
 import {
   checkBase,
   encodeBase,
@@ -9,6 +8,7 @@ import {
   type Mismatch,
 } from '../../downloads/index.ts';
 import { MalformedError, unlessMalformed } from '../../lib/codec/index.ts';
+import { DAG_CBOR, decodeManifest, FetchStalledError, manifestCid, parseBlockCid } from '../../network/chunks/index.ts';
 import { filesBytes, readSourceHeader } from '../../pretrained/index.ts';
 import { type Attempts, type BaseContext, type Origin, POLL_MS } from './base-context.ts';
 import { awaitsReports } from './download-shares.ts';

@@ -4,8 +4,8 @@ import { type LayerRange, type PretrainedPin, REASONS } from '../../api/index.ts
 import { versionOf, type WantedLayers } from '../../downloads/index.ts';
 import type { BaseModel } from '../../learning/index.ts';
 import { namesIn } from '../../lib/disk/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
-import type { ModelReport, PretrainedReport } from '../../overlay/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import type { ModelReport, PretrainedReport } from '../../network/overlay/index.ts';
 import { keepersOf, keptModels } from '../duties.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { Volume } from '../volume/volume.ts';

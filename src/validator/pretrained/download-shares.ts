@@ -1,7 +1,7 @@
 /** Which validator downloads which chunks of a base. Pure. */
 import { createHash } from 'node:crypto';
 import { PRETRAINED_REASONS, REASONS } from '../../api/index.ts';
-import type { ModelReport } from '../../overlay/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
 
 /** A validator that has not reported for this long after the own start is away. */
 const FIRST_REPORT_MS = 10_000;

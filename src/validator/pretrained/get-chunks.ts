@@ -1,6 +1,7 @@
 /** The two ways in which chunks of a base get into the store. */
-import { chunkLength } from '../../chunks/index.ts';
+
 import { type KnownBase, type ReadChunksOptions, readChunks } from '../../downloads/index.ts';
+import { chunkLength } from '../../network/chunks/index.ts';
 import type { Attempts, BaseContext } from './base-context.ts';
 
 /** Chunks that are being written while the next one arrives. */

@@ -1,7 +1,6 @@
 import { rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PinnedFile, PretrainedPin } from '../../api/index.ts';
-import { type ChunkStore, decodeManifest, manifestCid } from '../../chunks/index.ts';
 import {
   encodeBase,
   type KnownBase,
@@ -14,6 +13,7 @@ import { removeConverted } from '../../graph/index.ts';
 import { oneAtATime } from '../../lib/base/index.ts';
 import { unlessMalformed } from '../../lib/codec/index.ts';
 import { type Disk, ifMissing, indexPathOf, isVolumeFull, readIfThere, replaceFile } from '../../lib/disk/index.ts';
+import { type ChunkStore, decodeManifest, manifestCid } from '../../network/chunks/index.ts';
 import { wholeFiles } from './footprint.ts';
 import { type BaseChunk, LinkedFiles } from './linked-files.ts';
 

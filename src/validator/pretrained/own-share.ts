@@ -1,9 +1,9 @@
 import { rm } from 'node:fs/promises';
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
-import { cidSchema, MAX_CHUNKS } from '../../chunks/index.ts';
 import { decodeChecked, encode, unlessMalformed } from '../../lib/codec/index.ts';
 import { type Disk, readIfThere, replaceFile } from '../../lib/disk/index.ts';
+import { cidSchema, MAX_CHUNKS } from '../../network/chunks/index.ts';
 import type { World } from '../world.ts';
 
 export const shareEntries = z.array(z.tuple([z.int().min(0).max(MAX_CHUNKS), cidSchema])).max(MAX_CHUNKS);

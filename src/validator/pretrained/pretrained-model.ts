@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import type { Logger } from 'pino';
 import type { LayerSizes, Pretrained, PretrainedPin } from '../../api/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
-import type { ProblemReport } from '../../overlay/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import type { ProblemReport } from '../../network/overlay/index.ts';
 import { checkSettings, inspectCheckpoint, type PretrainedSource } from '../../pretrained/index.ts';
 import { Retry } from './retry.ts';
 

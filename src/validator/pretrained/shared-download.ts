@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
-import { isBlockCid, matches, RAW } from '../../chunks/index.ts';
 import { type BaseLayout, type Mismatch, type ReadChunksOptions, readChunks } from '../../downloads/index.ts';
+import { isBlockCid, matches, RAW } from '../../network/chunks/index.ts';
 import { digestMismatch } from '../../pretrained/index.ts';
 import { type Attempts, type BaseContext, type Origin, POLL_MS } from './base-context.ts';
 import { unionOf } from './base-needs.ts';

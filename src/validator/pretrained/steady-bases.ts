@@ -1,4 +1,4 @@
-import type { CharterModel } from '../../membership/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
 import type { BaseSource, BaseState } from './types.ts';
 
 /** The states of bases for serving: one that was ready stays so while it is checked against a changed spec. */

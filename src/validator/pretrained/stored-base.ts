@@ -1,10 +1,10 @@
 import type { CID } from 'multiformats/cid';
 import { REASONS } from '../../api/index.ts';
-import { FetchStalledError, WrongBytesError } from '../../chunks/index.ts';
 import { encodeBase, extentsOf, type KnownBase, type WantedLayers, wantedChunks } from '../../downloads/index.ts';
 import { removeUnfinished } from '../../graph/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
-import type { PretrainedReport, ProblemReport } from '../../overlay/index.ts';
+import { FetchStalledError, WrongBytesError } from '../../network/chunks/index.ts';
+import type { PretrainedReport, ProblemReport } from '../../network/overlay/index.ts';
 import { checkPin, digestMismatch } from '../../pretrained/index.ts';
 import { Attempts, type BaseContext, type Origin, POLL_MS } from './base-context.ts';
 import { covers, unionOf } from './base-needs.ts';

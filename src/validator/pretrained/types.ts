@@ -1,6 +1,6 @@
 import type { BaseModel } from '../../learning/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
-import type { ProblemReport } from '../../overlay/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import type { ProblemReport } from '../../network/overlay/index.ts';
 
 /** How far this validator is with the base of a model. */
 export type BaseState =

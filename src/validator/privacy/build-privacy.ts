@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import type { CharterModel } from '../../membership/index.ts';
-import type { ModelReport } from '../../overlay/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';

@@ -1,6 +1,6 @@
 import { everyAgeOf, loraSettingsOf } from '../../api/index.ts';
-import type { TrainingModel } from '../../membership/index.ts';
-import type { LeaseReport, ModelReport } from '../../overlay/index.ts';
+import type { TrainingModel } from '../../network/membership/index.ts';
+import type { LeaseReport, ModelReport } from '../../network/overlay/index.ts';
 import type { Exchanging, TrainingGate, TrainingState } from '../learn/training-gate.ts';
 import type { StepLease } from './step-leases.ts';
 

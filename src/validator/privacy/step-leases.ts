@@ -1,5 +1,5 @@
-import type { CharterModel, PrivacyLedger } from '../../membership/index.ts';
-import type { LeaseReport } from '../../overlay/index.ts';
+import type { CharterModel, PrivacyLedger } from '../../network/membership/index.ts';
+import type { LeaseReport } from '../../network/overlay/index.ts';
 
 /**
  * The steps of DP-SGD that this process may still take for one model. The operator has recorded them as spent before they arrive.

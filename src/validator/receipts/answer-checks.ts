@@ -1,8 +1,13 @@
 import { hasOwnProbe } from '../../api/index.ts';
-import { type ForgedAnswer, MAX_RECEIPT_INPUT_BYTES, type SignedReceipt, tokenizationOf } from '../../audit/index.ts';
 import { LearnerStoppedError } from '../../learning/index.ts';
 import type { Log, Random } from '../../lib/base/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import {
+  type ForgedAnswer,
+  MAX_RECEIPT_INPUT_BYTES,
+  type SignedReceipt,
+  tokenizationOf,
+} from '../../network/audit/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
 import { type Call, type Forwarder, type ModelServer, signsAlways, type VersionStore } from '../../serving/index.ts';
 import type { World } from '../world.ts';
 import { testRequest } from './test-request.ts';

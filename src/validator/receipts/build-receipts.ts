@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { Counter, type Registry } from 'prom-client';
-import { parseIdentity } from '../../membership/index.ts';
+import { parseIdentity } from '../../network/membership/index.ts';
 import { answerChecks } from '../../serving/index.ts';
 import { whyElsewhere } from '../duties.ts';
 import type { Accusations } from '../evidence/accusations.ts';

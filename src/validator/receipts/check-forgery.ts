@@ -6,7 +6,7 @@ import {
   MAX_RECEIPT_INPUT_BYTES,
   tokenizationOf,
   verifyReceipt,
-} from '../../audit/index.ts';
+} from '../../network/audit/index.ts';
 import type { ModelServer } from '../../serving/index.ts';
 
 /**

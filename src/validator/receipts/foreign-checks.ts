@@ -1,4 +1,4 @@
-import type { CharterModel } from '../../membership/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
 import type { Answer, Call, ModelServer } from '../../serving/index.ts';
 
 /** Another owner gets at most this share of the time, */

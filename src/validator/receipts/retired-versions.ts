@@ -1,10 +1,10 @@
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
-import { type ChunkFetcher, type ChunkStore, type Holdings, parseBlockCid } from '../../chunks/index.ts';
 import type { Log } from '../../lib/base/index.ts';
 import { decodeChecked, encode, MalformedError } from '../../lib/codec/index.ts';
 import { type Disk, inBlocks, readIfThere, replaceFile } from '../../lib/disk/index.ts';
-import { type Charter, cidText, count } from '../../membership/index.ts';
+import { type ChunkFetcher, type ChunkStore, type Holdings, parseBlockCid } from '../../network/chunks/index.ts';
+import { type Charter, cidText, count } from '../../network/membership/index.ts';
 import type { CertifiedVersion } from '../replicas/replicas.ts';
 import { isChecked } from './answer-checks.ts';
 

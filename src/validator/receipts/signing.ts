@@ -1,5 +1,5 @@
-import { type Receipt, signReceipt } from '../../audit/index.ts';
-import { type Charter, type Identity, wireName } from '../../membership/index.ts';
+import { type Receipt, signReceipt } from '../../network/audit/index.ts';
+import { type Charter, type Identity, wireName } from '../../network/membership/index.ts';
 import type { Sign } from '../../serving/index.ts';
 
 /** What the receipts of a validator must name to count as evidence; undefined if the charter does not have it. */

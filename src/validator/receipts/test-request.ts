@@ -1,8 +1,8 @@
 import { crc32, deflateSync } from 'node:zlib';
 import { z } from 'zod';
-import type { ReceiptVerb } from '../../audit/index.ts';
 import { type Cell, type SourceColumn, tableSchema } from '../../data/index.ts';
 import type { Random } from '../../lib/base/index.ts';
+import type { ReceiptVerb } from '../../network/audit/index.ts';
 
 /** Makes the requests with which validators check each other. Pure. */
 

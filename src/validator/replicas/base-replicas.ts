@@ -1,13 +1,13 @@
 import type { CID } from 'multiformats/cid';
+import { encodeBase, type KnownBase, layoutOfManifest } from '../../downloads/index.ts';
 import {
   type ChunkFetcher,
   type ChunkStore,
   FetchStalledError,
   type Holdings,
   parseBlockCid,
-} from '../../chunks/index.ts';
-import { encodeBase, type KnownBase, layoutOfManifest } from '../../downloads/index.ts';
-import type { Charter } from '../../membership/index.ts';
+} from '../../network/chunks/index.ts';
+import type { Charter } from '../../network/membership/index.ts';
 import type { Neighbours } from '../neighbours.ts';
 import type { BasePeers } from '../pretrained/base-peers.ts';
 import type { Bases, SharedBase } from '../pretrained/bases.ts';

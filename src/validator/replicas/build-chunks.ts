@@ -1,5 +1,5 @@
-import { CHUNKS_PROTOCOL, ChunkFetcher, Holdings, MAX_CHUNKS_FRAME_BYTES, Swarm } from '../../chunks/index.ts';
 import { systemClock } from '../../lib/base/index.ts';
+import { CHUNKS_PROTOCOL, ChunkFetcher, Holdings, MAX_CHUNKS_FRAME_BYTES, Swarm } from '../../network/chunks/index.ts';
 import { keptModels } from '../duties.ts';
 import { basePeers } from '../pretrained/base-peers.ts';
 import type { Bases } from '../pretrained/bases.ts';

@@ -1,7 +1,7 @@
 import type { BaseVersion } from '../../api/index.ts';
-import { type ChunkStore, type Holding, type Holdings, shardRange } from '../../chunks/index.ts';
-import { hasData, type Member, type Placement } from '../../membership/index.ts';
-import { MAX_PROVIDED_KEYS, type Overlay, providerKey } from '../../overlay/index.ts';
+import { type ChunkStore, type Holding, type Holdings, shardRange } from '../../network/chunks/index.ts';
+import { hasData, type Member, type Placement } from '../../network/membership/index.ts';
+import { MAX_PROVIDED_KEYS, type Overlay, providerKey } from '../../network/overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { BaseSource } from '../pretrained/types.ts';
 import type { Versions } from '../versions/versions.ts';

@@ -1,5 +1,5 @@
-import { type BufferMap, shardRange } from '../../chunks/index.ts';
-import type { Charter, Placement } from '../../membership/index.ts';
+import { type BufferMap, shardRange } from '../../network/chunks/index.ts';
+import type { Charter, Placement } from '../../network/membership/index.ts';
 
 /** A version whose chunks may be placed. */
 export interface PlacedVersion {

@@ -9,8 +9,8 @@ import {
   type KeptVersion,
   parseBlockCid,
   unneededBlocks,
-} from '../../chunks/index.ts';
-import type { Charter } from '../../membership/index.ts';
+} from '../../network/chunks/index.ts';
+import type { Charter } from '../../network/membership/index.ts';
 import type { Neighbours } from '../neighbours.ts';
 import type { Problems } from '../problems.ts';
 import type { BaseReplicas } from './base-replicas.ts';

@@ -1,6 +1,6 @@
-import { type ChunkStore, challenge, type Holdings, NONCE_BYTES } from '../../chunks/index.ts';
-import type { Overlay } from '../../overlay/index.ts';
-import type { ReputationBook } from '../../trust/index.ts';
+import { type ChunkStore, challenge, type Holdings, NONCE_BYTES } from '../../network/chunks/index.ts';
+import type { Overlay } from '../../network/overlay/index.ts';
+import type { ReputationBook } from '../../network/trust/index.ts';
 import type { Neighbours } from '../neighbours.ts';
 
 /**

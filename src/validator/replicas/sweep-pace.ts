@@ -1,4 +1,4 @@
-import type { ChunkStore } from '../../chunks/index.ts';
+import type { ChunkStore } from '../../network/chunks/index.ts';
 
 const BYTES_PER_TURN = 2 ** 30;
 const MAX_TURNS = 30;

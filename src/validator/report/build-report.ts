@@ -1,5 +1,5 @@
-import { hasData } from '../../membership/index.ts';
-import { type ModelReport, type Report, reportLimits, roundRobin } from '../../overlay/index.ts';
+import { hasData } from '../../network/membership/index.ts';
+import { type ModelReport, type Report, reportLimits, roundRobin } from '../../network/overlay/index.ts';
 import { keptModels } from '../duties.ts';
 import type { Serving } from '../http/build-serving.ts';
 import type { Tasks } from '../learn/model-tasks.ts';

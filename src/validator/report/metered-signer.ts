@@ -3,7 +3,7 @@ import {
   type SignerClientOptions,
   SignerRefusedError,
   SignerUnavailableError,
-} from '../../trust/index.ts';
+} from '../../network/trust/index.ts';
 
 /** A {@link SignerClient} that reports how each request for a signature ended: `signed`, or the code of the refusal. */
 export class MeteredSigner extends SignerClient {

@@ -1,6 +1,6 @@
 import { METRIC_NAMES, metricOf } from '../../api/index.ts';
-import type { ChunkStore, Swarm } from '../../chunks/index.ts';
-import type { Member } from '../../membership/index.ts';
+import type { ChunkStore, Swarm } from '../../network/chunks/index.ts';
+import type { Member } from '../../network/membership/index.ts';
 import { filesBytes } from '../../pretrained/index.ts';
 import type { Replicas } from '../replicas/replicas.ts';
 import type { ValidatorMetrics } from './metrics.ts';

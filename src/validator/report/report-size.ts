@@ -1,5 +1,5 @@
 import { MalformedError } from '../../lib/codec/index.ts';
-import { encodeReport, type ModelReport, type Report } from '../../overlay/index.ts';
+import { encodeReport, type ModelReport, type Report } from '../../network/overlay/index.ts';
 
 /** Length to which messages are cut if the report is too large. */
 const MAX_SHORT_MESSAGE = 120;

@@ -1,16 +1,16 @@
 import { REASONS, SPLIT_FORMAT } from '../../api/index.ts';
-import { type Holding, type Holdings, MANIFEST_FORMAT } from '../../chunks/index.ts';
 import { BASE_OWNER } from '../../downloads/index.ts';
 import { reportedBackend } from '../../learning/index.ts';
-import { type CharterModel, hasData, type UnreadableModel } from '../../membership/index.ts';
+import { type Holding, type Holdings, MANIFEST_FORMAT } from '../../network/chunks/index.ts';
+import { type CharterModel, hasData, type UnreadableModel } from '../../network/membership/index.ts';
 import {
   type HeldReport,
   type ModelReport,
   type Report,
   type ReputationReport,
   reportLimits,
-} from '../../overlay/index.ts';
-import type { Certificate, ReputationBook } from '../../trust/index.ts';
+} from '../../network/overlay/index.ts';
+import type { Certificate, ReputationBook } from '../../network/trust/index.ts';
 import { progressText } from '../learn/log-progress.ts';
 import { finiteOrNull } from '../learn/measurements.ts';
 import type { ModelTask } from '../learn/model-task.ts';

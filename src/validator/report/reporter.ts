@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid';
-import type { HoldingsEvents, Swarm } from '../../chunks/index.ts';
+import type { HoldingsEvents, Swarm } from '../../network/chunks/index.ts';
 import type { World } from '../world.ts';
 
 /** Interval between two reports, per connected peer: in a larger fleet each validator reports less often. */

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import { readIfThere, realDisk, replaceFile } from '../../lib/disk/index.ts';
-import { ReputationBook } from '../../trust/index.ts';
+import { ReputationBook } from '../../network/trust/index.ts';
 import type { Problems } from '../problems.ts';
 import type { Service } from '../service.ts';
 

@@ -1,4 +1,4 @@
-import type { Overlay } from '../../overlay/index.ts';
+import type { Overlay } from '../../network/overlay/index.ts';
 import type { Replicas } from '../replicas/replicas.ts';
 import { fieldsOf, modelsWithoutTask, type ReportOptions, servingProblemOf } from './report.ts';
 

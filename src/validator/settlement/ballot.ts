@@ -1,6 +1,7 @@
 import type { Logger } from 'pino';
 import type { Hex } from '../../chain/index.ts';
-import type { ChainCharter, Identity } from '../../membership/index.ts';
+import type { ChainCharter, Identity } from '../../network/membership/index.ts';
+import type { Vote } from '../../network/trust/index.ts';
 import {
   awaitsResult,
   Board,
@@ -19,7 +20,6 @@ import {
   signMessage,
   triesForgers,
 } from '../../settlement/index.ts';
-import type { Vote } from '../../trust/index.ts';
 import type { Attestations } from './attestations.ts';
 import type { Books } from './books.ts';
 import type { Voter, Voters } from './voters.ts';

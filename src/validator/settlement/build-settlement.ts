@@ -1,6 +1,6 @@
 import { loadEncodings } from '../../chain/index.ts';
-import type { ChainCharter } from '../../membership/index.ts';
-import { Refusal } from '../../overlay/index.ts';
+import type { ChainCharter } from '../../network/membership/index.ts';
+import { Refusal } from '../../network/overlay/index.ts';
 import { encodeStatements, STATEMENTS_PROTOCOL, STATEMENTS_TIMEOUT_MS } from '../../settlement/index.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import { Books } from './books.ts';

@@ -1,8 +1,8 @@
 import type { Logger } from 'pino';
 import { errorMessage } from '../../lib/base/index.ts';
-import { type Charter, depositIdentity } from '../../membership/index.ts';
-import type { Report } from '../../overlay/index.ts';
-import { consentDigest, type SignerClient, verifySignature } from '../../trust/index.ts';
+import { type Charter, depositIdentity } from '../../network/membership/index.ts';
+import type { Report } from '../../network/overlay/index.ts';
+import { consentDigest, type SignerClient, verifySignature } from '../../network/trust/index.ts';
 
 export interface DepositWatchOptions {
   readonly signer: Pick<SignerClient, 'describe' | 'consent'>;

@@ -1,7 +1,7 @@
-import type { Findings } from '../../audit/index.ts';
 import type { MergeOutcome } from '../../learning/index.ts';
-import type { CharterJob } from '../../membership/index.ts';
-import type { Report } from '../../overlay/index.ts';
+import type { Findings } from '../../network/audit/index.ts';
+import type { CharterJob } from '../../network/membership/index.ts';
+import type { Report } from '../../network/overlay/index.ts';
 
 /** What the rest of a validator needs of the making of statements. Models are named by uid. */
 export interface Settling {

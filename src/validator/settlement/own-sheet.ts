@@ -1,6 +1,6 @@
 import { meets, metricOf } from '../../api/index.ts';
 import { encode } from '../../lib/codec/index.ts';
-import { type ChainCharter, type CharterJob, isForeign } from '../../membership/index.ts';
+import { type ChainCharter, type CharterJob, isForeign } from '../../network/membership/index.ts';
 import {
   abandonPeriods,
   type Ledger,

@@ -2,8 +2,8 @@ import { z } from 'zod';
 import type { CertifiedStatement } from '../../chain/index.ts';
 import { STATEMENT_PERIODS } from '../../chain/index.ts';
 import { bytesUpTo, decodeChecked, encode } from '../../lib/codec/index.ts';
-import { count } from '../../membership/index.ts';
-import { type Overlay, Refusal, refusingMalformed } from '../../overlay/index.ts';
+import { count } from '../../network/membership/index.ts';
+import { type Overlay, Refusal, refusingMalformed } from '../../network/overlay/index.ts';
 import {
   decodeCertified,
   encodeCertified,

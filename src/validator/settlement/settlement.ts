@@ -1,9 +1,9 @@
-import type { Findings } from '../../audit/index.ts';
 import type { CertifiedStatement, Encodings } from '../../chain/index.ts';
 import { STATEMENT_PERIODS } from '../../chain/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
-import { type ChainCharter, type CharterJob, jobOf, parseIdentity } from '../../membership/index.ts';
-import { RequestError } from '../../overlay/index.ts';
+import type { Findings } from '../../network/audit/index.ts';
+import { type ChainCharter, type CharterJob, jobOf, parseIdentity } from '../../network/membership/index.ts';
+import { RequestError } from '../../network/overlay/index.ts';
 import {
   Electorate,
   type Entry,

@@ -1,7 +1,7 @@
 import { type Address, addressOfKey } from '../../chain/index.ts';
 import { dropOldest } from '../../lib/base/index.ts';
-import { MAX_CHARTER_KEYS, type Member } from '../../membership/index.ts';
-import { isRater } from '../../overlay/index.ts';
+import { MAX_CHARTER_KEYS, type Member } from '../../network/membership/index.ts';
+import { isRater } from '../../network/overlay/index.ts';
 import type { Topology } from '../topology.ts';
 
 /** A validator that can have a deposit. */

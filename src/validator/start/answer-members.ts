@@ -6,8 +6,8 @@ import {
   CHALLENGE_PROTOCOL,
   type ChunkStore,
   MAX_BLOCK_REQUEST_BYTES,
-} from '../../chunks/index.ts';
-import { type Overlay, Refusal, refusingMalformed } from '../../overlay/index.ts';
+} from '../../network/chunks/index.ts';
+import { type Overlay, Refusal, refusingMalformed } from '../../network/overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import { decodeLearn, encodeLearned, LEARN_PROTOCOL, MAX_LEARN_BYTES } from '../member-protocols.ts';
 import type { World } from '../world.ts';

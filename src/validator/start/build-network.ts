@@ -1,4 +1,4 @@
-import { decodeSignedCharter } from '../../membership/index.ts';
+import { decodeSignedCharter } from '../../network/membership/index.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Service } from '../service.ts';
 import { answerMembers } from './answer-members.ts';

@@ -1,9 +1,9 @@
 import { mkdir, readFile, realpath } from 'node:fs/promises';
 import path from 'node:path';
-import { ChunkStore } from '../../chunks/index.ts';
 import type { Clock } from '../../lib/base/index.ts';
-import { type CharterStore, fileCharterStore } from '../../membership/index.ts';
-import { EvidenceStore, type ReputationBook } from '../../trust/index.ts';
+import { ChunkStore } from '../../network/chunks/index.ts';
+import { type CharterStore, fileCharterStore } from '../../network/membership/index.ts';
+import { EvidenceStore, type ReputationBook } from '../../network/trust/index.ts';
 import { EmbeddingStore } from '../learn/embeddings/embedding-store.ts';
 import { loadReputation } from '../report/reputation-file.ts';
 import { CertificateStore } from '../versions/certificates.ts';

@@ -1,8 +1,8 @@
 import path from 'node:path';
 import type { FastifyInstance } from 'fastify';
-import { answerBlock, ChunkStore, DATA_PROTOCOL, MAX_BLOCK_REQUEST_BYTES } from '../../chunks/index.ts';
 import type { OpenUpload } from '../../data/index.ts';
-import { Refusal, refusingMalformed } from '../../overlay/index.ts';
+import { answerBlock, ChunkStore, DATA_PROTOCOL, MAX_BLOCK_REQUEST_BYTES } from '../../network/chunks/index.ts';
+import { Refusal, refusingMalformed } from '../../network/overlay/index.ts';
 import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import { step, VOLUME_FIX } from '../start/start-error.ts';

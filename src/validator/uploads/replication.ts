@@ -1,5 +1,7 @@
 import { CID } from 'multiformats/cid';
 import type { Logger } from 'pino';
+import { backoffMs, errorMessage, oneAtATime, shuffle, toError } from '../../lib/base/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import {
   type ChunkNetwork,
   DATA_PROTOCOL,
@@ -7,9 +9,7 @@ import {
   encodeBlockRequest,
   MAX_BLOCK_REPLY_BYTES,
   WrongBytesError,
-} from '../../chunks/index.ts';
-import { backoffMs, errorMessage, oneAtATime, shuffle, toError } from '../../lib/base/index.ts';
-import { MalformedError } from '../../lib/codec/index.ts';
+} from '../../network/chunks/index.ts';
 import type { World } from '../world.ts';
 import type { UploadStore } from './upload-store.ts';
 import type { WantedUpload } from './wanted.ts';

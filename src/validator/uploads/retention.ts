@@ -1,9 +1,9 @@
 import type { Logger } from 'pino';
 import { z } from 'zod';
-import { parseBlockCid } from '../../chunks/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import { decodeChecked, encode, MalformedError } from '../../lib/codec/index.ts';
 import { isVolumeFull, readIfThere, replaceFile } from '../../lib/disk/index.ts';
+import { parseBlockCid } from '../../network/chunks/index.ts';
 import type { World } from '../world.ts';
 import type { WantedUpload } from './wanted.ts';
 

@@ -1,9 +1,9 @@
 import type { FastifyInstance } from 'fastify';
-import { UPLOAD_CHUNK_BYTES, WrongBytesError } from '../../chunks/index.ts';
 import { DataError } from '../../data/index.ts';
 import { errorMessage } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
 import { isVolumeFull } from '../../lib/disk/index.ts';
+import { UPLOAD_CHUNK_BYTES, WrongBytesError } from '../../network/chunks/index.ts';
 import { refuse } from '../http/json-server.ts';
 import { NoRoomError } from '../volume/budget.ts';
 import { NotWantedError, type UploadStore } from './upload-store.ts';

@@ -1,4 +1,7 @@
 import { CID } from 'multiformats/cid';
+import { DataError, DEFAULT_DATA_LIMITS, sizeText } from '../../data/index.ts';
+import { deepEqual, oneAtATime } from '../../lib/base/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import {
   type ChunkStore,
   decodeUpload,
@@ -6,10 +9,7 @@ import {
   type UploadManifest,
   uploadLengths,
   WrongBytesError,
-} from '../../chunks/index.ts';
-import { DataError, DEFAULT_DATA_LIMITS, sizeText } from '../../data/index.ts';
-import { deepEqual, oneAtATime } from '../../lib/base/index.ts';
-import { MalformedError } from '../../lib/codec/index.ts';
+} from '../../network/chunks/index.ts';
 import { type Demand, NO_FOOTPRINT, NoRoomError, refusalOf } from '../volume/budget.ts';
 import type { Volume } from '../volume/volume.ts';
 import type { Retention } from './retention.ts';

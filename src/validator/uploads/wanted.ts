@@ -1,6 +1,6 @@
 /** Which uploads a charter asks a validator to hold. Pure. */
 import { ownFileOf } from '../../api/index.ts';
-import type { Charter } from '../../membership/index.ts';
+import type { Charter } from '../../network/membership/index.ts';
 
 export interface WantedUpload {
   /** uid of the Model. */

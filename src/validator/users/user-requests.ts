@@ -2,8 +2,8 @@ import type { Logger } from 'pino';
 import type { ModelUsers } from '../../api/index.ts';
 import type { Learner, ModelInput } from '../../learning/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
-import { hasData, isCurrent, type Member, type TrainingModel } from '../../membership/index.ts';
-import { type Overlay, Refusal } from '../../overlay/index.ts';
+import { hasData, isCurrent, type Member, type TrainingModel } from '../../network/membership/index.ts';
+import { type Overlay, Refusal } from '../../network/overlay/index.ts';
 import {
   MAX_USER_PAYLOAD_BYTES,
   MAX_USER_REQUEST_BYTES,

@@ -15,8 +15,8 @@ import {
   peerIdText,
   type TrainingModel,
   uidText,
-} from '../../membership/index.ts';
-import { Refusal } from '../../overlay/index.ts';
+} from '../../network/membership/index.ts';
+import { Refusal } from '../../network/overlay/index.ts';
 import {
   type DataTaken,
   decodeRegressionRows,

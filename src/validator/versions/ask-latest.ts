@@ -1,5 +1,5 @@
-import type { Overlay } from '../../overlay/index.ts';
-import { type Certificate, decodeCertificate } from '../../trust/index.ts';
+import type { Overlay } from '../../network/overlay/index.ts';
+import { type Certificate, decodeCertificate } from '../../network/trust/index.ts';
 import { decodeLatestReply, encodeLatest, MAX_CERTIFICATE_BYTES, VERSIONS_PROTOCOL } from '../member-protocols.ts';
 
 /**

@@ -1,4 +1,4 @@
-import { wireName } from '../../membership/index.ts';
+import { wireName } from '../../network/membership/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { Service } from '../service.ts';

@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { everyAgeOf } from '../../api/index.ts';
-import type { SignerClient } from '../../trust/index.ts';
+import type { SignerClient } from '../../network/trust/index.ts';
 import { MeteredSigner } from '../report/metered-signer.ts';
 import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';

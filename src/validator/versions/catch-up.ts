@@ -1,8 +1,8 @@
 import type { Logger } from 'pino';
-import { FetchStalledError } from '../../chunks/index.ts';
 import type { Snapshot } from '../../learning/index.ts';
-import { type CharterModel, isVouchedFor } from '../../membership/index.ts';
-import type { Overlay } from '../../overlay/index.ts';
+import { FetchStalledError } from '../../network/chunks/index.ts';
+import { type CharterModel, isVouchedFor } from '../../network/membership/index.ts';
+import type { Overlay } from '../../network/overlay/index.ts';
 import {
   type Certificate,
   type CertifyingMember,
@@ -11,7 +11,7 @@ import {
   type VotingSet,
   verifyCertificate,
   weightOf,
-} from '../../trust/index.ts';
+} from '../../network/trust/index.ts';
 import { askLatest } from './ask-latest.ts';
 
 /** How long a starting validator waits for a certified version without any progress. */

@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { namesIn, readIfThere, realDisk, removeIfThere, replaceFile } from '../../lib/disk/index.ts';
-import { type Certificate, decodeCertificate, encodeCertificate } from '../../trust/index.ts';
+import { type Certificate, decodeCertificate, encodeCertificate } from '../../network/trust/index.ts';
 
 /** The newest certificates of each model, on disk as `<model uid>/<age>.cert`. */
 export class CertificateStore {

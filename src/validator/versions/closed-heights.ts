@@ -1,4 +1,4 @@
-import type { ClosedReport, Overlay } from '../../overlay/index.ts';
+import type { ClosedReport, Overlay } from '../../network/overlay/index.ts';
 
 /** Heights on which this validator has stopped voting until the charter names their voting set. */
 export interface ClosedHeights {

@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import { REASONS } from '../../api/index.ts';
 import { oneAtATime } from '../../lib/base/index.ts';
-import { type SignerClient, type SignerHistory, SignerRefusedError, type Vote } from '../../trust/index.ts';
+import { type SignerClient, type SignerHistory, SignerRefusedError, type Vote } from '../../network/trust/index.ts';
 import type { Problems } from '../problems.ts';
 import type { DoppelgangerState, DoppelgangerStateFile } from './doppelganger-state.ts';
 import type { VoteFloor } from './vote-floor.ts';

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
-import { parseBlockCid } from '../../chunks/index.ts';
-import type { Certificate } from '../../trust/index.ts';
+import { parseBlockCid } from '../../network/chunks/index.ts';
+import type { Certificate } from '../../network/trust/index.ts';
 import type { StoredVersions } from './stored-versions.ts';
 
 export interface FirstCertificatesOptions {

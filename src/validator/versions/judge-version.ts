@@ -1,12 +1,12 @@
 import type { Logger } from 'pino';
 import { hasOwnProbe } from '../../api/index.ts';
-import { type BestVersion, FetchStalledError, type Manifest, WrongBytesError } from '../../chunks/index.ts';
 import { ModelError } from '../../data/index.ts';
 import { type Learner, maxLossOf, type Snapshot } from '../../learning/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
-import type { Proposal, Verdict } from '../../trust/index.ts';
+import { type BestVersion, FetchStalledError, type Manifest, WrongBytesError } from '../../network/chunks/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import type { Proposal, Verdict } from '../../network/trust/index.ts';
 import { hasSameBase, heldOutOf } from '../learn/training-run.ts';
 import { canDescribe, type VersionContext } from './propose-version.ts';
 

@@ -1,4 +1,4 @@
-import type { Report } from '../../overlay/index.ts';
+import type { Report } from '../../network/overlay/index.ts';
 import { corroboratedValue, type VoteFloorOptions } from './vote-floor.ts';
 
 export interface NetworkTimeOptions extends Pick<VoteFloorOptions, 'self' | 'validators'> {

@@ -1,8 +1,8 @@
 import type { Logger } from 'pino';
 import { hasOwnProbe, hasValidationRows, servingPolicyOf } from '../../api/index.ts';
-import { parseBlockCid } from '../../chunks/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
-import { type ModelReport, reportLimits } from '../../overlay/index.ts';
+import { parseBlockCid } from '../../network/chunks/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import { type ModelReport, reportLimits } from '../../network/overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import { isComparable, type TrainingRun } from '../learn/training-run.ts';
 import { type Ballot, type Candidate, chooseBest, type Election, incumbentOf } from './choose-best.ts';

@@ -1,9 +1,9 @@
 import type { CID } from 'multiformats/cid';
 import { hasOwnProbe } from '../../api/index.ts';
-import { assemble, buildVersion, type Manifest, parseBlockCid } from '../../chunks/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
-import type { Certificate, Proposal, Verdict, VotingSet } from '../../trust/index.ts';
+import { assemble, buildVersion, type Manifest, parseBlockCid } from '../../network/chunks/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import type { Certificate, Proposal, Verdict, VotingSet } from '../../network/trust/index.ts';
 import { BestOffers } from './best-offers.ts';
 import { JUDGE_MS, judge, type OpenedVersion, type VoterContext } from './judge-version.ts';
 import { contentOf } from './propose-version.ts';

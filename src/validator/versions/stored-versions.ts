@@ -1,5 +1,6 @@
 import type { CID } from 'multiformats/cid';
 import { hasOwnProbe, servingPolicyOf } from '../../api/index.ts';
+import type { NamedTensor } from '../../lib/codec/index.ts';
 import {
   assemble,
   type BestVersion,
@@ -10,9 +11,8 @@ import {
   type Holdings,
   type Manifest,
   parseBlockCid,
-} from '../../chunks/index.ts';
-import type { NamedTensor } from '../../lib/codec/index.ts';
-import type { Charter, CharterModel } from '../../membership/index.ts';
+} from '../../network/chunks/index.ts';
+import type { Charter, CharterModel } from '../../network/membership/index.ts';
 import type { CertifiedVersion } from '../replicas/replicas.ts';
 import type { CertificateStore } from './certificates.ts';
 

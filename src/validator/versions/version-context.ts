@@ -1,5 +1,5 @@
-import { type ChunkFetcher, FetchStalledError, type Holdings, MANIFEST_FORMAT } from '../../chunks/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
+import { type ChunkFetcher, FetchStalledError, type Holdings, MANIFEST_FORMAT } from '../../network/chunks/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import { isComparable } from '../learn/training-run.ts';
 import type { VoterContext } from './judge-version.ts';

@@ -1,10 +1,10 @@
 import type { CID } from 'multiformats/cid';
 import type { Logger } from 'pino';
 import type { Metrics } from '../../api/index.ts';
-import { updatesOf } from '../../chunks/index.ts';
 import { dropOldest } from '../../lib/base/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
-import type { ModelReport, VersionReport } from '../../overlay/index.ts';
+import { updatesOf } from '../../network/chunks/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import type { ModelReport, VersionReport } from '../../network/overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import { isComparable, type TrainingRun } from '../learn/training-run.ts';
 import type { OwnBest } from './own-best.ts';

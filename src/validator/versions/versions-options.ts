@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
-import type { ChunkFetcher, ChunkStore, Holdings } from '../../chunks/index.ts';
-import type { Overlay } from '../../overlay/index.ts';
-import type { Certificate, EvidenceStore, ReputationBook, Vote, VotingRule } from '../../trust/index.ts';
+import type { ChunkFetcher, ChunkStore, Holdings } from '../../network/chunks/index.ts';
+import type { Overlay } from '../../network/overlay/index.ts';
+import type { Certificate, EvidenceStore, ReputationBook, Vote, VotingRule } from '../../network/trust/index.ts';
 import type { EmbeddingStore } from '../learn/embeddings/embedding-store.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Problems } from '../problems.ts';

@@ -1,8 +1,14 @@
 import { everyAgeOf } from '../../api/index.ts';
-import { versionOfDigest } from '../../chunks/index.ts';
 import type { Snapshot } from '../../learning/index.ts';
-import { type CharterModel, factorsOfHeight, isVersionName } from '../../membership/index.ts';
-import { type Certificate, Certifier, encodeCertificate, VOTES_TOPIC, type VotingSet } from '../../trust/index.ts';
+import { versionOfDigest } from '../../network/chunks/index.ts';
+import { type CharterModel, factorsOfHeight, isVersionName } from '../../network/membership/index.ts';
+import {
+  type Certificate,
+  Certifier,
+  encodeCertificate,
+  VOTES_TOPIC,
+  type VotingSet,
+} from '../../network/trust/index.ts';
 import { decodeLatest, encodeLatestReply, VERSIONS_PROTOCOL } from '../member-protocols.ts';
 import { Wakeup } from '../wakeup.ts';
 import { askLatest } from './ask-latest.ts';

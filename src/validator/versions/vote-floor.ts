@@ -1,6 +1,6 @@
-import type { Member } from '../../membership/index.ts';
-import type { Report } from '../../overlay/index.ts';
-import { cappedWeights, highestCorroborated, weightOf } from '../../trust/index.ts';
+import type { Member } from '../../network/membership/index.ts';
+import type { Report } from '../../network/overlay/index.ts';
+import { cappedWeights, highestCorroborated, weightOf } from '../../network/trust/index.ts';
 
 export interface VoteFloorOptions {
   /** Local peer id. */

@@ -4,8 +4,8 @@ import { SET_FILE } from '../../api/index.ts';
 import type { Random } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
 import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile } from '../../lib/disk/index.ts';
-import { type Charter, votingRuleAt } from '../../membership/index.ts';
-import type { Overlay } from '../../overlay/index.ts';
+import { type Charter, votingRuleAt } from '../../network/membership/index.ts';
+import type { Overlay } from '../../network/overlay/index.ts';
 import {
   answerVotingSet,
   decodeVotingSetReply,
@@ -20,7 +20,7 @@ import {
   type VotingSet,
   votingSetOf,
   votingSetWith,
-} from '../../trust/index.ts';
+} from '../../network/trust/index.ts';
 
 /** Maximum number of voting sets kept besides those that the charter names, to check older certificates. */
 const MAX_OLD = 32;

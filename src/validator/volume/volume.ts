@@ -1,7 +1,7 @@
 import path from 'node:path';
-import type { ChunkStore } from '../../chunks/index.ts';
 import { oneAtATime } from '../../lib/base/index.ts';
 import { allocatedBytes, type Disk, isVolumeFull, namesIn, replaceFile, type Space } from '../../lib/disk/index.ts';
+import type { ChunkStore } from '../../network/chunks/index.ts';
 import { type Budget, type Demand, promisedBytes, roomForChunks } from './budget.ts';
 
 /** An empty file on volumes that were held to their size from the start. */

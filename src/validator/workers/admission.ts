@@ -1,5 +1,5 @@
-import type { CharterWorker } from '../../membership/index.ts';
-import { Refusal, type WorkerRefusal } from '../../overlay/index.ts';
+import type { CharterWorker } from '../../network/membership/index.ts';
+import { Refusal, type WorkerRefusal } from '../../network/overlay/index.ts';
 import type { DropReason } from './book.ts';
 
 const WHY: Readonly<Record<DropReason, string>> = {

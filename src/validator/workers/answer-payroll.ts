@@ -9,7 +9,7 @@ import {
   payrollRequest,
   Refusal,
   refusingMalformed,
-} from '../../overlay/index.ts';
+} from '../../network/overlay/index.ts';
 import type { Payroll } from './payroll.ts';
 
 export function answerPayroll(

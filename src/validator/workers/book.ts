@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { oneAtATime } from '../../lib/base/index.ts';
 import { jsonIfValid } from '../../lib/codec/index.ts';
 import { type Disk, readIfThere, replaceFile } from '../../lib/disk/index.ts';
-import { count } from '../../membership/index.ts';
+import { count } from '../../network/membership/index.ts';
 
 const counts = z.object({ tasks: count, rows: count, late: count, replays: count });
 const record = counts.extend({ passed: count, dropped: z.enum(['replay', 'malformed']).exactOptional() });

@@ -1,8 +1,8 @@
 import path from 'node:path';
 import type { Learner } from '../../learning/index.ts';
 import { type Clock, systemClock } from '../../lib/base/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
-import { type JoinRequest, type ModelReport, Refusal, type WorkerSession } from '../../overlay/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import { type JoinRequest, type ModelReport, Refusal, type WorkerSession } from '../../network/overlay/index.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Exchanging } from '../learn/training-gate.ts';
 import type { Bases } from '../pretrained/bases.ts';

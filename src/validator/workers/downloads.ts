@@ -1,7 +1,7 @@
 import type { CID } from 'multiformats/cid';
-import type { ChunkStore } from '../../chunks/index.ts';
 import { encodeBase, type KnownBase } from '../../downloads/index.ts';
 import { type Clock, sleep } from '../../lib/base/index.ts';
+import type { ChunkStore } from '../../network/chunks/index.ts';
 import { noteGarbage } from '../../pretrained/index.ts';
 
 /** What all workers together get of setups and bases. A smaller answer counts as {@link MIN_BYTES}, which limits the number of requests. */

@@ -1,7 +1,7 @@
 import { LearnerStoppedError, type Updated } from '../../learning/index.ts';
 import { shortErrorMessage } from '../../lib/base/index.ts';
-import type { CharterModel, CharterWorker } from '../../membership/index.ts';
-import type { Refusal, WorkerSession } from '../../overlay/index.ts';
+import type { CharterModel, CharterWorker } from '../../network/membership/index.ts';
+import type { Refusal, WorkerSession } from '../../network/overlay/index.ts';
 import { refusalOf, refusals } from './admission.ts';
 import type { DropReason, WorkerBook } from './book.ts';
 import type { Forgeries } from './forgery/build-forgeries.ts';

@@ -1,6 +1,6 @@
 import { MIN_DEPOSIT_PRICES, payFor, ROWS_PER_PRICE } from '../../api/index.ts';
 import { MAX_TASK_SHARE } from '../../learning/index.ts';
-import type { CharterWorker } from '../../membership/index.ts';
+import type { CharterWorker } from '../../network/membership/index.ts';
 import type { Payroll, Release } from './payroll.ts';
 import type { PlannedRound } from './plan.ts';
 import type { Prepared } from './training.ts';

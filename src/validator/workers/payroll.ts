@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { type Clock, oneAtATime } from '../../lib/base/index.ts';
 import { jsonIfValid } from '../../lib/codec/index.ts';
 import { type Disk, readIfThere, replaceFile } from '../../lib/disk/index.ts';
-import { type PayrollReply, type PayrollRequest, payAmount } from '../../overlay/index.ts';
+import { type PayrollReply, type PayrollRequest, payAmount } from '../../network/overlay/index.ts';
 
 const content = z.object({
   contract: z.string(),

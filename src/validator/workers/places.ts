@@ -1,4 +1,4 @@
-import type { CharterModel } from '../../membership/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
 import type { Worker } from './worker.ts';
 
 /** Invited workers come first, as they have queued. Then come the oldest deposits, and last those that have lost a place by missing tasks. */

@@ -1,5 +1,5 @@
 import { PORTS } from '../../api/index.ts';
-import { listenForWorkers, type WorkerListener, type WorkerListenerOptions } from '../../overlay/index.ts';
+import { listenForWorkers, type WorkerListener, type WorkerListenerOptions } from '../../network/overlay/index.ts';
 
 /** Where a validator listens for workers, given the address of its internal node. Port 0 stays. */
 export const workersAddress = (internal: string): string =>

@@ -8,8 +8,8 @@ import {
 } from '../../learning/index.ts';
 import { errorMessage } from '../../lib/base/index.ts';
 import { usedBytes } from '../../lib/threads/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
-import { MAX_WORK_BYTES, setupDigest } from '../../overlay/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import { MAX_WORK_BYTES, setupDigest } from '../../network/overlay/index.ts';
 import { memoryFor } from '../../pretrained/index.ts';
 import type { Bases, SharedBase } from '../pretrained/bases.ts';
 import type { ValidatorContext } from '../start/context.ts';

@@ -1,4 +1,4 @@
-import { MAX_REPORTED_WORKERS, peerIdSuffix, type WorkersReport } from '../../overlay/index.ts';
+import { MAX_REPORTED_WORKERS, peerIdSuffix, type WorkersReport } from '../../network/overlay/index.ts';
 import type { WorkerBook } from './book.ts';
 
 export type WorkerState = WorkersReport['peers'][number]['state'];

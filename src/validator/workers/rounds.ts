@@ -1,6 +1,6 @@
 import { LearnerStoppedError, type RoundHost, type Updated } from '../../learning/index.ts';
 import { type Clock, sleep } from '../../lib/base/index.ts';
-import { workDigest } from '../../overlay/index.ts';
+import { workDigest } from '../../network/overlay/index.ts';
 import { Wakeup } from '../wakeup.ts';
 import { graceMs, type PlannedRound } from './plan.ts';
 import type { Worker } from './worker.ts';

@@ -8,7 +8,7 @@ import {
   verifyWork,
   type WorkerSession,
   workDigest,
-} from '../../overlay/index.ts';
+} from '../../network/overlay/index.ts';
 import { Wakeup } from '../wakeup.ts';
 import { refusals } from './admission.ts';
 import type { Throttle } from './downloads.ts';

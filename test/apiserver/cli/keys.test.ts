@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { run } from '../../../src/cli/run.ts';
-import { generateStakeKey, publicKeyOf } from '../../../src/trust/index.ts';
+import { generateStakeKey, publicKeyOf } from '../../../src/network/trust/index.ts';
 import { fakeIo } from '../../unit/cli/fake-io.ts';
 import { apiServer, type TestApi } from '../harness.ts';
 

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { AGREEMENTS_FILE, API_VERSION, LABELS } from '../../../src/api/index.ts';
+import { ConfigMap, Pod, Service } from '../../../src/lib/kube/index.ts';
 import {
   type Agreement,
   agreementDigest,
@@ -10,9 +11,8 @@ import {
   encodeMailReply,
   quorumOf,
   votingSetOfAgreement,
-} from '../../../src/joint/index.ts';
-import { ConfigMap, Pod, Service } from '../../../src/lib/kube/index.ts';
-import type { Charter } from '../../../src/membership/index.ts';
+} from '../../../src/network/joint/index.ts';
+import type { Charter } from '../../../src/network/membership/index.ts';
 import { Model, Network } from '../../../src/operator/kinds.ts';
 import { agreementOf, DIGITS, signedBy, type TestOwner, testOwner } from '../../unit/operator/joint/other-owners.ts';
 import { fleet, has, model, type Stage, setStage } from './stage.ts';

@@ -10,9 +10,9 @@ import {
   Secret,
   Service,
 } from '../../../src/lib/kube/index.ts';
-import { generateIdentity } from '../../../src/membership/index.ts';
+import { generateIdentity } from '../../../src/network/membership/index.ts';
+import { generateStakeKey } from '../../../src/network/trust/index.ts';
 import { StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
-import { generateStakeKey } from '../../../src/trust/index.ts';
 import { fleet, has, node, type Stage, setStage, untilSettled } from './stage.ts';
 
 let stage: Stage;

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { MODEL_CONDITIONS, SHARD_CONDITIONS } from '../../../src/api/index.ts';
 import { ConfigMap, Event, Secret } from '../../../src/lib/kube/index.ts';
-import { type Charter, decodeSignedCharter, openCharter } from '../../../src/membership/index.ts';
+import { type Charter, decodeSignedCharter, openCharter } from '../../../src/network/membership/index.ts';
 import { Model, ModelShard, ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
 import type { Said } from './overlay.ts';
 import { fleet, has, model, type Stage, setStage, untilSettled } from './stage.ts';

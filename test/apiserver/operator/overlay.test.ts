@@ -1,9 +1,9 @@
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { ConfigMap, Pod, Secret } from '../../../src/lib/kube/index.ts';
-import { decodeSignedCharter, memoryCharterStore } from '../../../src/membership/index.ts';
+import { decodeSignedCharter, memoryCharterStore } from '../../../src/network/membership/index.ts';
+import { createOverlay, encodeReport, type Overlay } from '../../../src/network/overlay/index.ts';
 import { ValidatorNode } from '../../../src/operator/kinds.ts';
-import { createOverlay, encodeReport, type Overlay } from '../../../src/overlay/index.ts';
 import { has, node, type Stage, setStage } from './stage.ts';
 
 let stage: Stage;

@@ -1,5 +1,5 @@
-import { type Charter, openCharter } from '../../../src/membership/index.ts';
-import type { Channels, Overlay, OverlayOptions, Report, Spoken, Topic } from '../../../src/overlay/index.ts';
+import { type Charter, openCharter } from '../../../src/network/membership/index.ts';
+import type { Channels, Overlay, OverlayOptions, Report, Spoken, Topic } from '../../../src/network/overlay/index.ts';
 
 /** The report of a simulated validator. Missing fields get defaults. */
 export type Said = Partial<Omit<Report, 'v' | 'node' | 'at'>>;

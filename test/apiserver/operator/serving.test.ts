@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Pod, Secret, Service } from '../../../src/lib/kube/index.ts';
-import { apiKeyDigestOf } from '../../../src/membership/index.ts';
+import { apiKeyDigestOf } from '../../../src/network/membership/index.ts';
 import { Model, ValidatorNode } from '../../../src/operator/kinds.ts';
 import { fleet, has, model, type Stage, setStage, untilSettled } from './stage.ts';
 

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { USER_ENTRY_LABELS, userEntryName } from '../../../src/api/index.ts';
 import { removeEntry, writeEntry } from '../../../src/client/user/membership.ts';
 import { ConfigMap } from '../../../src/lib/kube/index.ts';
-import { generateIdentity, type Member } from '../../../src/membership/index.ts';
+import { generateIdentity, type Member } from '../../../src/network/membership/index.ts';
 import { patient } from '../../time-limits.ts';
 import { fleet, type Stage, setStage, untilSettled } from './stage.ts';
 

@@ -6,9 +6,9 @@ import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { run } from '../../../src/cli/run.ts';
 import { ConfigMap, Service } from '../../../src/lib/kube/index.ts';
-import { parseIdentity, parseWorkerInvitation } from '../../../src/membership/index.ts';
+import { parseIdentity, parseWorkerInvitation } from '../../../src/network/membership/index.ts';
+import { peerIdSuffix, type WorkersReport } from '../../../src/network/overlay/index.ts';
 import { Model } from '../../../src/operator/kinds.ts';
-import { peerIdSuffix, type WorkersReport } from '../../../src/overlay/index.ts';
 import { fakeIo } from '../../unit/cli/fake-io.ts';
 import { fleet, model, type Stage, setStage, untilSettled } from './stage.ts';
 

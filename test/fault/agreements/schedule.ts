@@ -3,6 +3,7 @@
  * Messages are lost, late and repeated. One owner is faulty: it lies, or its operator is restored from backups.
  */
 
+import { type Random, seeded } from '../../../src/lib/base/index.ts';
 import {
   type Agreement,
   agreementDigest,
@@ -13,10 +14,9 @@ import {
   quorumOf,
   resolveAgreements,
   type SignedAgreement,
-} from '../../../src/joint/index.ts';
-import { history, isComplete, signersOf } from '../../../src/joint/succession.ts';
-import { type Random, seeded } from '../../../src/lib/base/index.ts';
-import { PARTIES } from '../../unit/joint/owners.ts';
+} from '../../../src/network/joint/index.ts';
+import { history, isComplete, signersOf } from '../../../src/network/joint/succession.ts';
+import { PARTIES } from '../../unit/network/joint/owners.ts';
 import { type Ballot, ballotsOf, Counting, VERSIONS } from './votes.ts';
 
 const STEPS = 150;

@@ -1,5 +1,11 @@
-import { type Agreement, agreementDigest, seatsOf, votingSetOfAgreement } from '../../../src/joint/index.ts';
-import { type SignedVote, Tally, type VotingSet, verifyCertificate, weightIn } from '../../../src/trust/index.ts';
+import { type Agreement, agreementDigest, seatsOf, votingSetOfAgreement } from '../../../src/network/joint/index.ts';
+import {
+  type SignedVote,
+  Tally,
+  type VotingSet,
+  verifyCertificate,
+  weightIn,
+} from '../../../src/network/trust/index.ts';
 
 export const VERSIONS = ['one version', 'another version'] as const;
 

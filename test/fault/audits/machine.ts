@@ -1,5 +1,4 @@
 import { TrainingSpec } from '../../../src/api/index.ts';
-import type { Claim } from '../../../src/audit/index.ts';
 import type { Dataset } from '../../../src/data/index.ts';
 import { KeptStates } from '../../../src/learning/audit/kept-states.ts';
 import { bytesOf } from '../../../src/learning/audit/start-state.ts';
@@ -9,6 +8,7 @@ import type { LearnableModelSpec } from '../../../src/learning/spec.ts';
 import { Engine, type EngineOptions } from '../../../src/learning/worker/engine.ts';
 import { prepare } from '../../../src/learning/worker/prepare.ts';
 import { type Random, seeded } from '../../../src/lib/base/index.ts';
+import type { Claim } from '../../../src/network/audit/index.ts';
 import { wasm } from '../../unit/learning/fleet.ts';
 
 /** A table with six features and three classes that can be learned. */

@@ -7,7 +7,7 @@ import {
   type Pod,
   Secret,
 } from '../../../src/lib/kube/index.ts';
-import { type Charter, decodeSignedCharter, openCharter } from '../../../src/membership/index.ts';
+import { type Charter, decodeSignedCharter, openCharter } from '../../../src/network/membership/index.ts';
 import { StakeKeyReservation } from '../../../src/operator/kinds.ts';
 import { canonical } from '../../../src/operator/reconcile/digest.ts';
 import { NAMESPACED } from '../operator-kinds.ts';

@@ -1,6 +1,6 @@
 import type { Client } from '../../../src/lib/kube/index.ts';
+import type { Report } from '../../../src/network/overlay/index.ts';
 import { Model, ModelShard, ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
-import type { Report } from '../../../src/overlay/index.ts';
 import type { Said } from '../../apiserver/operator/overlay.ts';
 import { Volumes } from './volumes.ts';
 

@@ -1,4 +1,4 @@
-import { shardRange } from '../../../src/chunks/index.ts';
+import { shardRange } from '../../../src/network/chunks/index.ts';
 import type { ModelShard } from '../../../src/operator/kinds.ts';
 
 /** Simulates the stored chunks of the certified version, by model and validator. */

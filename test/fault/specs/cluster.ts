@@ -1,6 +1,6 @@
 import { KEY_FILE, reservationName } from '../../../src/api/index.ts';
-import { generateIdentity } from '../../../src/membership/index.ts';
-import { generateStakeKey } from '../../../src/trust/index.ts';
+import { generateIdentity } from '../../../src/network/membership/index.ts';
+import { generateStakeKey } from '../../../src/network/trust/index.ts';
 import type { TestApi } from '../../apiserver/harness.ts';
 import { BROUGHT } from './samples.ts';
 

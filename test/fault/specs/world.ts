@@ -1,5 +1,5 @@
 import { API_VERSION, KINDS, type KindName } from '../../../src/api/index.ts';
-import { cidOf } from '../../../src/chunks/index.ts';
+import { cidOf } from '../../../src/network/chunks/index.ts';
 import type { Answer, TestApi } from '../../apiserver/harness.ts';
 import { type Stage, setStage } from '../../apiserver/operator/stage.ts';
 import { limit } from '../../time-limits.ts';

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { toHex } from '../../../src/chain/index.ts';
 import { seeded } from '../../../src/lib/base/index.ts';
-import { parseStakeKey, StakeKey } from '../../../src/trust/index.ts';
+import { parseStakeKey, StakeKey } from '../../../src/network/trust/index.ts';
 import { deployForTest, TOKEN } from '../../unit/chain/anvil.ts';
 import { eventually, Flock } from '../../unit/validator/flock.ts';
 import { OWN, startOwner } from './owner.ts';

@@ -16,7 +16,7 @@ import {
   generateIdentity,
   openCharter,
   signCharter,
-} from '../../../src/membership/index.ts';
+} from '../../../src/network/membership/index.ts';
 import { chainCharterOf, chainPart } from '../../../src/operator/chain/charter.ts';
 import { chainFindings } from '../../../src/operator/chain/status.ts';
 import { planBonds } from '../../../src/operator/jobs/calls.ts';

@@ -4,7 +4,7 @@ import { jobSummary } from '../../../src/cli/chain/job-summary.ts';
 import { ModelError } from '../../../src/data/index.ts';
 import { graphOf } from '../../../src/learning/index.ts';
 import { seeded } from '../../../src/lib/base/index.ts';
-import type { CharterModel } from '../../../src/membership/index.ts';
+import type { CharterModel } from '../../../src/network/membership/index.ts';
 import { assertPrintable, startOwner } from './owner.ts';
 import { randomView } from './random-views.ts';
 

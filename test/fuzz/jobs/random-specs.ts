@@ -1,7 +1,7 @@
 /** The bytes that a buyer may publish as a spec. Most are valid or nearly so, since the others end at the first check. */
 import { LAYERS } from '../../../src/api/index.ts';
-import { agreedSpecOf, MAX_JOB_SPEC_BYTES } from '../../../src/joint/index.ts';
 import type { Random } from '../../../src/lib/base/index.ts';
+import { agreedSpecOf, MAX_JOB_SPEC_BYTES } from '../../../src/network/joint/index.ts';
 import { fieldsOf } from '../../fault/specs/fields.ts';
 import { mutated, pick, type Spec } from '../../fault/specs/mutation.ts';
 import { QUALITIES, valuesOf } from '../../fault/specs/values.ts';

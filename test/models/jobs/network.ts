@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connectChain, deploymentFileSchema } from '../../../src/chain/index.ts';
 import { run } from '../../../src/cli/run.ts';
-import { generateStakeKey, StakeKey } from '../../../src/trust/index.ts';
+import { generateStakeKey, StakeKey } from '../../../src/network/trust/index.ts';
 import { freePort, Home } from '../../scenario/cluster.ts';
 import { deployForTest, startAnvil } from '../../unit/chain/anvil.ts';
 import { fakeIo } from '../../unit/cli/fake-io.ts';

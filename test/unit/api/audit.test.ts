@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ModelSpec, unauditedBySpec } from '../../../src/api/index.ts';
-import { agreedSpecOf } from '../../../src/joint/index.ts';
-import { encodedModels } from '../../../src/membership/charter-schemas.ts';
+import { agreedSpecOf } from '../../../src/network/joint/index.ts';
+import { encodedModels } from '../../../src/network/membership/charter-schemas.ts';
 
 const data = { source: { builtin: 'digits' } };
 

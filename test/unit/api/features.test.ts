@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { hasAdaptivePace, ModelSpec, specWarnings, unauditedBySpec, withValue } from '../../../src/api/index.ts';
 import { FEATURES, type FeatureName, PAIRS } from '../../../src/api/model/features.ts';
-import { agreedSpecOf, encodeJobSpec, modelProblems, vetJobSpec } from '../../../src/joint/index.ts';
+import { agreedSpecOf, encodeJobSpec, modelProblems, vetJobSpec } from '../../../src/network/joint/index.ts';
 
 type Values = Readonly<Record<string, unknown>>;
 

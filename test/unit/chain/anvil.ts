@@ -32,7 +32,7 @@ import {
   toHex,
   ZERO_HASH,
 } from '../../../src/chain/index.ts';
-import { generateStakeKey, type StakeKey, voteDigest } from '../../../src/trust/index.ts';
+import { generateStakeKey, type StakeKey, voteDigest } from '../../../src/network/trust/index.ts';
 import { unpack } from '../releases/sources.ts';
 import { TOKEN } from './views.ts';
 

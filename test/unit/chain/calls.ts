@@ -11,7 +11,7 @@ import {
   StakeKey,
   type Vote,
   voteDigest,
-} from '../../../src/trust/index.ts';
+} from '../../../src/network/trust/index.ts';
 import { type TestMarket, TOKEN, versionOf } from './anvil.ts';
 
 export const newKey = (): StakeKey => new StakeKey(generateStakeKey());

@@ -8,8 +8,8 @@ import {
   signEnlistment,
   workerKey,
 } from '../../../src/chain/index.ts';
-import { generateIdentity, parseIdentity, type WorkerPlace } from '../../../src/membership/index.ts';
-import { generateStakeKey, StakeKey } from '../../../src/trust/index.ts';
+import { generateIdentity, parseIdentity, type WorkerPlace } from '../../../src/network/membership/index.ts';
+import { generateStakeKey, StakeKey } from '../../../src/network/trust/index.ts';
 import { deployForTest, type TestAccount, TOKEN } from './anvil.ts';
 import { aHash } from './calls.ts';
 

@@ -1,7 +1,7 @@
 // A closed job whose result one key keeps.
 import { randomBytes } from 'node:crypto';
 import { addressOfKey, ZERO_HASH } from '../../../src/chain/index.ts';
-import { pieceRootOf } from '../../../src/chunks/index.ts';
+import { pieceRootOf } from '../../../src/network/chunks/index.ts';
 import { deployForTest, type TestOptions, TOKEN } from './anvil.ts';
 import { aHash, newKey, submitCall } from './calls.ts';
 

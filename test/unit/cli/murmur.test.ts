@@ -112,7 +112,13 @@ describe('murmur --help', () => {
   it('loads no module but its own', async () => {
     const end = await started(['--help'], { NODE_DEBUG: 'esm' });
     expect(end.err).toContain('src/cli/program.ts');
-    for (const folder of ['src/lib/kube/', 'src/operator/', 'src/validator/', 'src/trust/', 'src/overlay/']) {
+    for (const folder of [
+      'src/lib/kube/',
+      'src/operator/',
+      'src/validator/',
+      'src/network/trust/',
+      'src/network/overlay/',
+    ]) {
       expect(end.err).not.toContain(folder);
     }
   });

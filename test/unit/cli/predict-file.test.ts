@@ -9,7 +9,7 @@ import { openInput } from '../../../src/client/predict/input-file.ts';
 import { firstAnswer, type Question } from '../../../src/client/predict/predict.ts';
 import { BadInputError } from '../../../src/data/index.ts';
 import { Forbidden, type TransportRequest } from '../../../src/lib/kube/index.ts';
-import { apiKeyDigestOf } from '../../../src/membership/index.ts';
+import { apiKeyDigestOf } from '../../../src/network/membership/index.ts';
 import { scratch } from '../data/read-data.ts';
 import { cidOf, learnerOf, Stand } from '../serving/fixtures.ts';
 import { digits } from '../validator/flock.ts';

@@ -1,7 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION, Model } from '../../../src/api/index.ts';
 import { workersFor } from '../../../src/cli/worker/opt-in.ts';
-import { generateIdentity, parseWorkerInvitation, workerInvitationText } from '../../../src/membership/index.ts';
+import {
+  generateIdentity,
+  parseWorkerInvitation,
+  workerInvitationText,
+} from '../../../src/network/membership/index.ts';
 
 const model = (learning: object, more: object = {}): Model =>
   Model.parse({

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Refusal } from '../../../src/data/problems.ts';
 import { readTable, type TableSpec } from '../../../src/data/tables.ts';
-import { reportLimits } from '../../../src/overlay/gossip/messages.ts';
+import { reportLimits } from '../../../src/network/overlay/gossip/messages.ts';
 import { npy } from './data-files.ts';
 
 const times = <T>(count: number, each: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => each(i));

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { onTestFinished } from 'vitest';
 import { GRANTS_VARIABLE, type Grant, TrainingSpec } from '../../../src/api/index.ts';
-import type { TrainingModel } from '../../../src/membership/index.ts';
+import type { TrainingModel } from '../../../src/network/membership/index.ts';
 import { type LoadFilesOptions, loadFiles } from '../../../src/validator/learn/load-files.ts';
 
 export const { signal } = new AbortController();

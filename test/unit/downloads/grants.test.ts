@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { type Grant, type Pretrained, requiredAfter } from '../../../src/api/index.ts';
 import { covers, grantFor } from '../../../src/downloads/grants.ts';
 import { grantsOf, hubFetcher, type Reach } from '../../../src/downloads/index.ts';
-import { modelProblems } from '../../../src/joint/models.ts';
+import { modelProblems } from '../../../src/network/joint/models.ts';
 import { sourceOf } from '../../../src/validator/pretrained/sources.ts';
 import { granted, load, secretRef, serve, signal } from './granted.ts';
 

@@ -7,7 +7,7 @@ import { ALLOWED_ADDRESSES, AllowedAddresses } from '../../../src/downloads/allo
 import { type Dialer, type Environment, type Reach, systemDialer } from '../../../src/downloads/dispatcher.ts';
 import { fileFetcher } from '../../../src/downloads/file-fetcher.ts';
 import { hubFetcher } from '../../../src/downloads/index.ts';
-import type { Charter } from '../../../src/membership/index.ts';
+import type { Charter } from '../../../src/network/membership/index.ts';
 import { jobLimitsOf } from '../../../src/validator/jobs/job-limits.ts';
 import { reachOf } from '../../../src/validator/model-limits.ts';
 

@@ -8,8 +8,8 @@ import type { ModelCacheOptions } from '../../../src/inference/layers/model-cach
 import type { InferenceRequest } from '../../../src/inference/layers/protocol.ts';
 import { describeModel, descriptionOf } from '../../../src/learning/index.ts';
 import { silent } from '../../../src/lib/base/index.ts';
-import { ManualClock, settled } from '../chunks/manual-clock.ts';
 import { DIGITS, engine, wasm } from '../learning/fleet.ts';
+import { ManualClock, settled } from '../network/chunks/manual-clock.ts';
 
 /** The inference worker on this thread. */
 class InlineWorker extends EventEmitter {

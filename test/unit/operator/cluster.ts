@@ -21,6 +21,7 @@ import {
   type Service,
   type Stores,
 } from '../../../src/lib/kube/index.ts';
+import type { Report } from '../../../src/network/overlay/index.ts';
 import { isRestored } from '../../../src/operator/fleet/adoption.ts';
 import { fleetStatus } from '../../../src/operator/fleet/status.ts';
 import { followingRelease } from '../../../src/operator/fleet/upgrade/recommended-release.ts';
@@ -39,7 +40,6 @@ import type { NodeWorld } from '../../../src/operator/node/world.ts';
 import type { Action } from '../../../src/operator/reconcile/action.ts';
 import { ReleasedKeys } from '../../../src/operator/reservation/released-keys.ts';
 import { watched } from '../../../src/operator/watch/watched.ts';
-import type { Report } from '../../../src/overlay/index.ts';
 
 export const NAMESPACE = 'garden';
 export const NOW = Date.parse('2026-11-21T12:00:00Z');

@@ -1,6 +1,7 @@
 import { Registry } from 'prom-client';
 import { describe, expect, it } from 'vitest';
 import { findCondition, Model } from '../../../src/api/index.ts';
+import type { ModelReport } from '../../../src/network/overlay/index.ts';
 import { operatorMetrics } from '../../../src/operator/metrics.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../src/operator/model/status.ts';
 import type { ReceivedReport } from '../../../src/operator/network/received-report.ts';
@@ -10,8 +11,7 @@ import type { NodeWorld } from '../../../src/operator/node/world.ts';
 import type { Copy } from '../../../src/operator/shard/holders.ts';
 import type { ShardAssignment } from '../../../src/operator/shard/plan.ts';
 import { type ShardWorld, shardStatus } from '../../../src/operator/shard/status.ts';
-import type { ModelReport } from '../../../src/overlay/index.ts';
-import { versionCid } from '../trust/fixtures.ts';
+import { versionCid } from '../network/trust/fixtures.ts';
 import { Cluster, NOW, nodeOf, receivedReport } from './cluster.ts';
 
 const SECOND = 1000;

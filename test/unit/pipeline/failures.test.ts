@@ -6,8 +6,8 @@ import { systemClock } from '../../../src/lib/base/index.ts';
 import { MalformedError } from '../../../src/lib/codec/index.ts';
 import { type Driver, decodeStageRequest, type StageCall, StageError } from '../../../src/pipeline/index.ts';
 import { decoderNetwork, openCheckpoint, openDecoder } from '../../../src/pretrained/index.ts';
-import { ManualClock, settled } from '../chunks/manual-clock.ts';
 import { scratchFolder } from '../graph/executors.ts';
+import { ManualClock, settled } from '../network/chunks/manual-clock.ts';
 import { deepLlama } from './deep-model.ts';
 import { type Fault, Staged } from './holders.ts';
 

@@ -6,7 +6,7 @@ import { StageHost } from '../../../src/validator/pipeline/stage-host.ts';
 import { planStages, type StageWorld } from '../../../src/validator/pipeline/stage-plan.ts';
 import { answerStageCalls, callStage } from '../../../src/validator/pipeline/stage-protocol.ts';
 import { FULL } from '../../full-form.ts';
-import { Fleet } from '../overlay/fleet.ts';
+import { Fleet } from '../network/overlay/fleet.ts';
 import { silent } from '../validator/fixtures.ts';
 
 // Rows of 4096 tokens in a quarter of a model with 8 billion weights, on a validator with the least memory for that.

@@ -7,7 +7,7 @@ import {
   generateIdentity,
   openCharter,
   signCharter,
-} from '../../../src/membership/index.ts';
+} from '../../../src/network/membership/index.ts';
 import type { SpecChanges } from '../../fault/audits/machine.ts';
 import { digestsOf, firstUpdate, storedSpec, type Written } from './observe.ts';
 

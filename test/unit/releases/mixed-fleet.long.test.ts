@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { votingSetOf } from '../../../src/trust/index.ts';
+import { votingSetOf } from '../../../src/network/trust/index.ts';
 import type { startValidator } from '../../../src/validator/index.ts';
 import { FULL } from '../../full-form.ts';
 import { folder } from '../validator/fixtures.ts';

@@ -2,7 +2,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { isAfter, ModelSpec, requiredAfter, setFieldsOf } from '../../../src/api/index.ts';
-import * as current from '../../../src/membership/charter-schemas.ts';
+import * as current from '../../../src/network/membership/charter-schemas.ts';
 import { sampleSpecs } from '../api/spec-samples.ts';
 import { folder } from '../validator/fixtures.ts';
 import { hasHistory, unpack } from './sources.ts';

@@ -13,8 +13,8 @@ import {
   generateIdentity,
   openCharter,
   signCharter,
-} from '../../../src/membership/index.ts';
-import { generateStakeKey, publicKeyOf } from '../../../src/trust/index.ts';
+} from '../../../src/network/membership/index.ts';
+import { generateStakeKey, publicKeyOf } from '../../../src/network/trust/index.ts';
 import { SPECS } from '../../fault/audits/specs.ts';
 import { digestsOf, firstUpdate, storedSpec, type Written } from './observe.ts';
 

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
-import { bodyDigest, receiptInHeader, type SignedReceipt, signReceipt } from '../../../src/audit/index.ts';
 import { firstForged } from '../../../src/client/evidence/verify-receipt.ts';
 import { PretrainedCache } from '../../../src/inference/index.ts';
 import { INHERITED_TOKENS_NOTE } from '../../../src/learning/worker/inherited-tokens.ts';
 import { silent, systemClock } from '../../../src/lib/base/index.ts';
-import { generateIdentity, parseIdentity } from '../../../src/membership/index.ts';
+import { bodyDigest, receiptInHeader, type SignedReceipt, signReceipt } from '../../../src/network/audit/index.ts';
+import { generateIdentity, parseIdentity } from '../../../src/network/membership/index.ts';
 import { forgeryCheck } from '../../../src/validator/receipts/check-forgery.ts';
 import { scratchFolder } from '../graph/executors.ts';
 import { jsonLines } from '../learning/lora/engines.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Drain } from '../../../src/serving/index.ts';
-import { ManualClock } from '../chunks/manual-clock.ts';
+import { ManualClock } from '../network/chunks/manual-clock.ts';
 import { Stand } from './fixtures.ts';
 
 /** Milliseconds from the start of draining until the server stops listening, and until it may be closed. */

@@ -1,10 +1,10 @@
 import { onTestFinished } from 'vitest';
-import { type Manifest, manifestCid } from '../../../src/chunks/manifest.ts';
 import { BadInputError } from '../../../src/data/index.ts';
 import type { Engine, ModelCache } from '../../../src/inference/index.ts';
 import type { BaseModel, ModelDescription, ModelInput } from '../../../src/learning/index.ts';
 import { type Clock, silent, systemClock } from '../../../src/lib/base/index.ts';
-import type { CharterModel } from '../../../src/membership/index.ts';
+import { type Manifest, manifestCid } from '../../../src/network/chunks/manifest.ts';
+import type { CharterModel } from '../../../src/network/membership/index.ts';
 import {
   Drain,
   ModelServer,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { LearnerStoppedError } from '../../../src/learning/index.ts';
 import type { Call } from '../../../src/serving/types.ts';
-import { ManualClock, settled } from '../chunks/manual-clock.ts';
+import { ManualClock, settled } from '../network/chunks/manual-clock.ts';
 import { cidOf, learnerOf, Stand } from './fixtures.ts';
 
 const never = () => new Promise<never>(() => undefined);

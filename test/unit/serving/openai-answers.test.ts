@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { Readable } from 'node:stream';
 import { describe, expect, it, vi } from 'vitest';
-import { signReceipt, verifyReceipt } from '../../../src/audit/index.ts';
 import { OverloadedError } from '../../../src/inference/index.ts';
-import { generateIdentity, parseIdentity } from '../../../src/membership/index.ts';
+import { signReceipt, verifyReceipt } from '../../../src/network/audit/index.ts';
+import { generateIdentity, parseIdentity } from '../../../src/network/membership/index.ts';
 import { type Sign, signedAnswer } from '../../../src/serving/receipts/answer-twice.ts';
 import { checkedStream } from '../../../src/serving/receipts/stream-receipt.ts';
 import { SigningStand } from './receipt-stand.ts';

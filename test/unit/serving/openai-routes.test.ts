@@ -6,7 +6,7 @@ import { errorAnswer } from '../../../src/serving/answers.ts';
 import { Drain, serveOpenAi } from '../../../src/serving/index.ts';
 import type { Answer, Call } from '../../../src/serving/types.ts';
 import { createServer } from '../../../src/validator/http/json-server.ts';
-import { ManualClock } from '../chunks/manual-clock.ts';
+import { ManualClock } from '../network/chunks/manual-clock.ts';
 import { digits } from '../validator/flock.ts';
 
 const BODY = '{"model": "m"}';

@@ -4,7 +4,7 @@ import { startPretrainedWorker } from '../../../src/inference/pretrained/thread.
 import { describeModel, type ModelInput } from '../../../src/learning/index.ts';
 import { silent, systemClock } from '../../../src/lib/base/index.ts';
 import type { WorkerHandle } from '../../../src/lib/threads/index.ts';
-import type { CharterModel } from '../../../src/membership/index.ts';
+import type { CharterModel } from '../../../src/network/membership/index.ts';
 import { scratchFolder } from '../graph/executors.ts';
 import { largestDifference, tinyRecord } from '../pretrained/recorded-encoders.ts';
 import { eventually } from '../validator/flock.ts';

@@ -4,7 +4,7 @@ import { ModelSpec } from '../../../src/api/index.ts';
 import { InferenceUnavailableError, OverloadedError, type PretrainedPredictor } from '../../../src/inference/index.ts';
 import { serveOpenAi } from '../../../src/serving/index.ts';
 import { createServer } from '../../../src/validator/http/json-server.ts';
-import { ManualClock, settled } from '../chunks/manual-clock.ts';
+import { ManualClock, settled } from '../network/chunks/manual-clock.ts';
 import { Stand } from './fixtures.ts';
 
 const call = { verb: 'completions', body: '{"model": "digits", "prompt": "Once"}' } as const;

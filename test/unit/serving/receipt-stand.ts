@@ -1,10 +1,15 @@
-import { type Manifest, manifestCid } from '../../../src/chunks/index.ts';
 import type { ModelCache } from '../../../src/inference/index.ts';
 import type { ModelDescription } from '../../../src/learning/index.ts';
 import { silent, systemClock } from '../../../src/lib/base/index.ts';
 import { encode, type NamedTensor } from '../../../src/lib/codec/index.ts';
-import { type Charter, type CharterModel, generateIdentity, parseIdentity } from '../../../src/membership/index.ts';
-import type { RequestHandler, StreamedHandler } from '../../../src/overlay/index.ts';
+import { type Manifest, manifestCid } from '../../../src/network/chunks/index.ts';
+import {
+  type Charter,
+  type CharterModel,
+  generateIdentity,
+  parseIdentity,
+} from '../../../src/network/membership/index.ts';
+import type { RequestHandler, StreamedHandler } from '../../../src/network/overlay/index.ts';
 import {
   answerForwarded,
   type Call,

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { BadInputError } from '../../../src/data/index.ts';
 import { featuresOf } from '../../../src/data/instances.ts';
 import { type ModelInput, TrainingDivergedError } from '../../../src/learning/index.ts';
-import { apiKeyDigestOf } from '../../../src/membership/index.ts';
+import { apiKeyDigestOf } from '../../../src/network/membership/index.ts';
 import { digits } from '../validator/flock.ts';
 import { cidOf, learnerOf, Stand } from './fixtures.ts';
 

@@ -4,7 +4,7 @@ import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
 import { PretrainedCache, type PretrainedPredictor, type TrainedWeights } from '../../../src/inference/index.ts';
 import { silent, systemClock } from '../../../src/lib/base/index.ts';
 import { realDisk } from '../../../src/lib/disk/index.ts';
-import type { CharterModel } from '../../../src/membership/index.ts';
+import type { CharterModel } from '../../../src/network/membership/index.ts';
 import { useOf } from '../../../src/serving/index.ts';
 import { buildVllm } from '../../../src/validator/http/build-vllm.ts';
 import type { BaseState } from '../../../src/validator/pretrained/types.ts';

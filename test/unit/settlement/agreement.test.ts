@@ -3,7 +3,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Address, addressOfKey, type Hex, toHex } from '../../../src/chain/index.ts';
 import { encode, MalformedError } from '../../../src/lib/codec/index.ts';
-import { generateIdentity, parseIdentity } from '../../../src/membership/index.ts';
+import { generateIdentity, parseIdentity } from '../../../src/network/membership/index.ts';
+import { generateStakeKey, StakeKey, voteDigest } from '../../../src/network/trust/index.ts';
 import {
   Board,
   type Body,
@@ -17,7 +18,6 @@ import {
   signMessage,
   turnAt,
 } from '../../../src/settlement/index.ts';
-import { generateStakeKey, StakeKey, voteDigest } from '../../../src/trust/index.ts';
 import { chainOf, sheetOf, versionOf, word } from './fixtures.ts';
 
 const chain = chainOf();

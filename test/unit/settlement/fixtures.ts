@@ -1,5 +1,5 @@
 import { type Address, type Attestation, type Hex, ZERO_HASH } from '../../../src/chain/index.ts';
-import type { ChainCharter, CharterJob } from '../../../src/membership/index.ts';
+import type { ChainCharter, CharterJob } from '../../../src/network/membership/index.ts';
 import {
   type Draft,
   Electorate,

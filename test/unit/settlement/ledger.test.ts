@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { balanceOf, findingsOf } from '../../../src/audit/index.ts';
 import { seeded } from '../../../src/lib/base/index.ts';
+import { balanceOf, findingsOf } from '../../../src/network/audit/index.ts';
 import { Ledger } from '../../../src/settlement/index.ts';
 import { KEYS } from './fixtures.ts';
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { findingsOf } from '../../../src/audit/index.ts';
+import { findingsOf } from '../../../src/network/audit/index.ts';
 import { draftOf, type Facts, Ledger, type Sheet } from '../../../src/settlement/index.ts';
 import { address, attested, chainOf, electorateOf, jobOf, KEYS, paysIn, rowOf, sheetOf } from './fixtures.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Report } from '../../../src/overlay/index.ts';
+import type { Report } from '../../../src/network/overlay/index.ts';
 import { type Candidate, rankValidators, reputationsOf } from '../../../src/user/index.ts';
 
 const candidate = (peerId: string, change: Partial<Candidate> = {}): Candidate => ({

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { generateIdentity } from '../../../src/membership/index.ts';
+import { generateIdentity } from '../../../src/network/membership/index.ts';
 import { type BoxFor, openerOf, seal, UserError } from '../../../src/user/index.ts';
 
 const network = 'test/default';

@@ -3,7 +3,7 @@ import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ModelSpec, withValue } from '../../../src/api/index.ts';
-import type { CharterModel } from '../../../src/membership/index.ts';
+import type { CharterModel } from '../../../src/network/membership/index.ts';
 import { mergeAdapter, readAdapter } from '../../../src/pretrained/index.ts';
 import { FakeCluster } from '../cli/pull/fake-cluster.ts';
 import { jsonLines, modelFolder } from '../learning/lora/engines.ts';

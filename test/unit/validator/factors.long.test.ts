@@ -2,8 +2,8 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { SET_FILE } from '../../../src/api/index.ts';
-import { encodeVotingSet, votingSetOf } from '../../../src/trust/index.ts';
-import { key } from '../trust/fixtures.ts';
+import { encodeVotingSet, votingSetOf } from '../../../src/network/trust/index.ts';
+import { key } from '../network/trust/fixtures.ts';
 import { type Bird, digits, eventually, Flock } from './flock.ts';
 
 async function hasAccepted({ running }: Bird): Promise<true | undefined> {

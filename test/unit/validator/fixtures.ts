@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { type Logger, pino } from 'pino';
 import { onTestFinished } from 'vitest';
-import { BufferMap, type BuiltVersion, buildVersion } from '../../../src/chunks/index.ts';
-import type { Charter, Member, Placement } from '../../../src/membership/index.ts';
-import type { HeldReport, Report } from '../../../src/overlay/index.ts';
+import { BufferMap, type BuiltVersion, buildVersion } from '../../../src/network/chunks/index.ts';
+import type { Charter, Member, Placement } from '../../../src/network/membership/index.ts';
+import type { HeldReport, Report } from '../../../src/network/overlay/index.ts';
 import {
   type CertifyingMember,
   certify as certifyVotes,
@@ -14,7 +14,7 @@ import {
   StakeKey,
   type Vote,
   voteDigest,
-} from '../../../src/trust/index.ts';
+} from '../../../src/network/trust/index.ts';
 import { digits } from './flock.ts';
 
 /** A folder that is removed when the test ends. */

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Disk, realDisk } from '../../../src/lib/disk/index.ts';
-import type { Member, TrainingModel } from '../../../src/membership/index.ts';
+import type { Member, TrainingModel } from '../../../src/network/membership/index.ts';
 import { digits, eventually, Flock } from './flock.ts';
 
 /** A disk that has no room while it is told so. */

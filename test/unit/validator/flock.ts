@@ -14,14 +14,14 @@ import {
   type Placement,
   signCharter,
   type TrainingModel,
-} from '../../../src/membership/index.ts';
+} from '../../../src/network/membership/index.ts';
 import {
   generateStakeKey,
   publicKeyOf,
   type Signer,
   type SignerOptions,
   startSigner,
-} from '../../../src/trust/index.ts';
+} from '../../../src/network/trust/index.ts';
 import { type RunningValidator, startValidator } from '../../../src/validator/index.ts';
 import type { World } from '../../../src/validator/world.ts';
 import { freePort } from '../../free-port.ts';

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import { ModelSpec } from '../../../src/api/index.ts';
 import { StageThread } from '../../../src/inference/index.ts';
-import type { CharterModel, Placement } from '../../../src/membership/index.ts';
+import type { CharterModel, Placement } from '../../../src/network/membership/index.ts';
 import type { StageCall } from '../../../src/pipeline/index.ts';
 import type { World } from '../../../src/validator/world.ts';
 import { FULL } from '../../full-form.ts';

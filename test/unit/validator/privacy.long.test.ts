@@ -3,7 +3,7 @@ import path from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { createLearner, type LearnerInit } from '../../../src/learning/index.ts';
-import type { PrivacyLedger } from '../../../src/membership/index.ts';
+import type { PrivacyLedger } from '../../../src/network/membership/index.ts';
 import { planLeases } from '../../../src/operator/privacy/leases.ts';
 import { patient } from '../../time-limits.ts';
 import { DIGITS } from '../learning/fleet.ts';

@@ -1,4 +1,4 @@
-import type { TrainingModel } from '../../../src/membership/index.ts';
+import type { TrainingModel } from '../../../src/network/membership/index.ts';
 import { digits, eventually } from './flock.ts';
 
 /** Logistic regressions of 650 weights, which one validator certifies by itself. */

@@ -1,9 +1,9 @@
 import { mkdir, open, readdir, readFile, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { cidOf } from '../../../src/chunks/index.ts';
 import { systemClock } from '../../../src/lib/base/index.ts';
 import { realDisk } from '../../../src/lib/disk/index.ts';
+import { cidOf } from '../../../src/network/chunks/index.ts';
 import { type BaseOptions, openBase } from '../../../src/worker/base-cache.ts';
 import { type CacheOptions, reserve } from '../../../src/worker/cache-space.ts';
 import { scratch, servedBase } from './fixtures.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { run } from '../../../src/cli/run.ts';
 import { systemClock } from '../../../src/lib/base/index.ts';
-import { workerInvitationText } from '../../../src/membership/index.ts';
+import { workerInvitationText } from '../../../src/network/membership/index.ts';
 import { startTaskProcess } from '../../../src/worker/task-process.ts';
 import { FULL } from '../../full-form.ts';
 import { eventually } from '../../scenario/cluster.ts';

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ChainError, type DepositState, type WorkersView, ZERO_ADDRESS, ZERO_HASH } from '../../../src/chain/index.ts';
 import type { Clock } from '../../../src/lib/base/index.ts';
-import { RequestError } from '../../../src/overlay/index.ts';
+import { RequestError } from '../../../src/network/overlay/index.ts';
 import { Employment, type EmploymentOptions } from '../../../src/worker/employment.ts';
 import { EMPTY_LEDGER, earnedOf, withPaid, withWork, writeOff } from '../../../src/worker/ledger.ts';
 import { Retries } from '../../../src/worker/retries.ts';

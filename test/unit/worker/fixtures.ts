@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import type { PretrainedPin } from '../../../src/api/index.ts';
-import { cidOf, manifestCid } from '../../../src/chunks/index.ts';
 import { type BaseLayout, encodeBase, extentsOf, layoutOfFiles, readBaseChunk } from '../../../src/downloads/index.ts';
-import { generateIdentity, type WorkerInvitation } from '../../../src/membership/index.ts';
+import { cidOf, manifestCid } from '../../../src/network/chunks/index.ts';
+import { generateIdentity, type WorkerInvitation } from '../../../src/network/membership/index.ts';
 
 export async function scratch(): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'murmur-worker-'));

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { WorkerProgress } from '../../../src/cli/render/worker-progress.ts';
 import { type Clock, seeded } from '../../../src/lib/base/index.ts';
-import { type Assignment, type HostLink, RequestError } from '../../../src/overlay/index.ts';
+import { type Assignment, type HostLink, RequestError } from '../../../src/network/overlay/index.ts';
 import { TaskError, type WorkerError } from '../../../src/worker/errors.ts';
 import { runWorker } from '../../../src/worker/run-worker.ts';
 import type { WorkerEvent } from '../../../src/worker/types.ts';

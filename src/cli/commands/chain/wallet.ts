@@ -1,7 +1,7 @@
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { addressOfKey, encryptKeystore } from '../../../chain/index.ts';
 import { usageError } from '../../../client/errors.ts';
-import { publicKeyOf } from '../../../trust/index.ts';
+import { publicKeyOf } from '../../../network/trust/index.ts';
 import type { OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { writeKeyFile } from '../../keys/key-file.ts';

@@ -1,11 +1,11 @@
 import { modelUid } from '../../../api/index.ts';
-import { accusedBy } from '../../../audit/index.ts';
 import { runningIn } from '../../../client/cluster/choose.ts';
 import { withConnection } from '../../../client/cluster/connection.ts';
 import { type Listed, listFleets, listNetworks } from '../../../client/cluster/list.ts';
 import { failed, usageError } from '../../../client/errors.ts';
 import { type AnyEvidence, evidenceIn, shownFile } from '../../../client/evidence/read-evidence.ts';
 import { submitTo } from '../../../client/evidence/transfer.ts';
+import { accusedBy } from '../../../network/audit/index.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { printJson } from '../../render/json.ts';

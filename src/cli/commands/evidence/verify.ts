@@ -1,10 +1,10 @@
-import type { AccusationReason } from '../../../audit/index.ts';
 import { type CommandError, failed, usageError } from '../../../client/errors.ts';
 import type { ClaimFiles } from '../../../client/evidence/claim-files.ts';
 import { evidenceIn, shownFile } from '../../../client/evidence/read-evidence.ts';
 import { type AccusationLine, accusationLine, type Verdict } from '../../../client/evidence/verdict.ts';
 import { computeAgain } from '../../../client/evidence/verify.ts';
 import type { VersionSource } from '../../../client/evidence/verify-receipt.ts';
+import type { AccusationReason } from '../../../network/audit/index.ts';
 import { evidenceLine, verdictText } from '../../evidence/describe-evidence.ts';
 import type { OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';

@@ -1,5 +1,5 @@
 import { formatAmount, type Proposal } from '../../../chain/index.ts';
-import { shown } from '../../../joint/index.ts';
+import { shown } from '../../../network/joint/index.ts';
 import { type Token, tokenSummary, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { gapText, listProposals } from '../../chain/find-proposals.ts';

@@ -1,5 +1,4 @@
 import { resolve } from 'node:path';
-import { checkedChunks, digestOfVersion, pieceRootOf } from '../../../chunks/index.ts';
 import { failed } from '../../../client/errors.ts';
 import { releaseVersion } from '../../../client/folders.ts';
 import { cidOf } from '../../../client/pull/fetch-version.ts';
@@ -9,7 +8,8 @@ import { readAttestation } from '../../../client/results/attestation.ts';
 import { checkFiles, readNotes } from '../../../client/results/check-files.ts';
 import { describedManifest } from '../../../client/results/job-folder.ts';
 import { NOT_PROVEN, type Verdict, verdictOf } from '../../../client/results/verdict.ts';
-import { shown as safe } from '../../../joint/index.ts';
+import { checkedChunks, digestOfVersion, pieceRootOf } from '../../../network/chunks/index.ts';
+import { shown as safe } from '../../../network/joint/index.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { type Rows, rowLines } from '../../chain/transact.ts';
 import type { Io } from '../../io.ts';

@@ -1,7 +1,7 @@
 import { type Address, type Chain, ChainError, type ChainView } from '../../../chain/index.ts';
 import { failed, timedOut } from '../../../client/errors.ts';
 import { count, duration, plural } from '../../../client/numbers.ts';
-import { shown } from '../../../joint/index.ts';
+import { shown } from '../../../network/joint/index.ts';
 import { tokenSummary } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { type JobSummary, jobSummary, neededJob } from '../../chain/job-summary.ts';

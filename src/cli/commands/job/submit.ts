@@ -3,6 +3,7 @@ import { type Call, ChainError, type ChainView, type JobTerms } from '../../../c
 import { usageError } from '../../../client/errors.ts';
 import { count, duration, plural } from '../../../client/numbers.ts';
 import { identityFile, userIdentity } from '../../../client/user/identity.ts';
+import { isRecord } from '../../../lib/base/index.ts';
 import {
   agreedSpecOf,
   encodeJobSpec,
@@ -10,8 +11,7 @@ import {
   shown,
   vetJobSpec,
   withoutLocalFields,
-} from '../../../joint/index.ts';
-import { isRecord } from '../../../lib/base/index.ts';
+} from '../../../network/joint/index.ts';
 import { percent, startOfPeriod, timeText, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { pretrainedWarnings, publishedSpec } from '../../chain/job-offer.ts';

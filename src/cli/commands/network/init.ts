@@ -1,7 +1,7 @@
 import { isServer } from '../../../api/index.ts';
 import { withConnection } from '../../../client/cluster/connection.ts';
 import { listedKinds } from '../../../client/cluster/list.ts';
-import { decodeCard } from '../../../joint/index.ts';
+import { decodeCard } from '../../../network/joint/index.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { writeOwnFile } from '../../network/files.ts';

@@ -4,7 +4,7 @@ import { API_VERSION } from '../../../api/index.ts';
 import type { Connection } from '../../../client/cluster/connection.ts';
 import { usageError } from '../../../client/errors.ts';
 import { given, quoted } from '../../../client/repeated-flags.ts';
-import { decodeInvitation, printable } from '../../../joint/index.ts';
+import { decodeInvitation, printable } from '../../../network/joint/index.ts';
 import type { Io } from '../../io.ts';
 import { checkedCosts, progressText } from '../../network/approval.ts';
 import { readInvitation, readModels, writeOwnFile } from '../../network/files.ts';

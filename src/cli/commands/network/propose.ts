@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { basename, extname } from 'node:path';
 import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
 import { failed, usageError } from '../../../client/errors.ts';
+import { FULL_FACTOR, isRecord } from '../../../lib/base/index.ts';
 import {
   type Agreement,
   decodeAgreements,
@@ -11,8 +12,7 @@ import {
   nextNumber,
   resolveAgreements,
   type SignedAgreement,
-} from '../../../joint/index.ts';
-import { FULL_FACTOR, isRecord } from '../../../lib/base/index.ts';
+} from '../../../network/joint/index.ts';
 import { wishedChain } from '../../chain/agreed-chain.ts';
 import type { ChainFlags } from '../../chain/connect.ts';
 import { hasPolicy, type PolicyFlags } from '../../chain/policy.ts';

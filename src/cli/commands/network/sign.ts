@@ -1,5 +1,5 @@
 import { withConnection } from '../../../client/cluster/connection.ts';
-import { resolveAgreements } from '../../../joint/index.ts';
+import { resolveAgreements } from '../../../network/joint/index.ts';
 import type { Io } from '../../io.ts';
 import { type ApprovalFlags, approve, choosePending, progressOf, progressText } from '../../network/approval.ts';
 import { readAgreements } from '../../network/files.ts';

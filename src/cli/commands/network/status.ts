@@ -2,7 +2,13 @@ import { type MetricName, type NetworkStatus, parseMetrics } from '../../../api/
 import { withConnection } from '../../../client/cluster/connection.ts';
 import { usageError } from '../../../client/errors.ts';
 import { duration, part, unknown } from '../../../client/numbers.ts';
-import { decodeAgreements, encodeAgreements, printable, quorumOf, resolveAgreements } from '../../../joint/index.ts';
+import {
+  decodeAgreements,
+  encodeAgreements,
+  printable,
+  quorumOf,
+  resolveAgreements,
+} from '../../../network/joint/index.ts';
 import type { Io } from '../../io.ts';
 import { writeOwnFile } from '../../network/files.ts';
 import { changeSpec, type NetworkFlags, problemsOf, readNetwork } from '../../network/joint-network.ts';

@@ -5,7 +5,7 @@ import { listedKinds } from '../../../client/cluster/list.ts';
 import { failed, usageError } from '../../../client/errors.ts';
 import { quoted } from '../../../client/repeated-flags.ts';
 import { giveOwnData } from '../../../client/upload/own-data.ts';
-import { type AgreedModel, printable } from '../../../joint/index.ts';
+import { type AgreedModel, printable } from '../../../network/joint/index.ts';
 import type { Io } from '../../io.ts';
 import { type ApprovalFlags, checkedCosts, progressText } from '../../network/approval.ts';
 import { readAgreements } from '../../network/files.ts';

@@ -13,8 +13,8 @@ import {
   seatsOf,
   verifyJointCertificate,
   votingSetOfAgreement,
-} from '../../../joint/index.ts';
-import { votesOf } from '../../../trust/index.ts';
+} from '../../../network/joint/index.ts';
+import { votesOf } from '../../../network/trust/index.ts';
 import type { OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { readAgreements, readText } from '../../network/files.ts';

@@ -25,7 +25,7 @@ import {
   multiaddrsOf,
   type WorkerInvitation,
   workerInvitationText,
-} from '../../../membership/index.ts';
+} from '../../../network/membership/index.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { writeKeyFile } from '../../keys/key-file.ts';

@@ -13,7 +13,7 @@ import {
   parseWorkerInvitation,
   type WorkerInvitation,
   WorkerInvitationError,
-} from '../../../membership/index.ts';
+} from '../../../network/membership/index.ts';
 import {
   ContributionFile,
   OfferClosedError,

@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto';
 import type { Address, Call, Chain, JobResult } from '../../../chain/index.ts';
+import { errorMessage } from '../../../lib/base/index.ts';
 import {
   decodePieceReply,
   encodePieceRequest,
@@ -7,9 +8,8 @@ import {
   PIECE_PROTOCOL,
   type PieceProof,
   provesPiece,
-} from '../../../chunks/index.ts';
-import { errorMessage } from '../../../lib/base/index.ts';
-import type { RequestOptions } from '../../../overlay/index.ts';
+} from '../../../network/chunks/index.ts';
+import type { RequestOptions } from '../../../network/overlay/index.ts';
 import { type Round, spareTokens } from '../follower.ts';
 import { holdCalls, planStorage, type StorageWorld } from './plan.ts';
 

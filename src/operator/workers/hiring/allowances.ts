@@ -1,5 +1,5 @@
 import { errorMessage, type Log } from '../../../lib/base/index.ts';
-import type { PayrollReply, PayrollRequest } from '../../../overlay/index.ts';
+import type { PayrollReply, PayrollRequest } from '../../../network/overlay/index.ts';
 import { pollMs } from '../../chain/follower.ts';
 import { isOffered } from './calls.ts';
 import { type Ledger, least, most, owedOf, spentOf, sum, withReply } from './ledger.ts';

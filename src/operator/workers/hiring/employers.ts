@@ -11,14 +11,14 @@ import { deploymentOf, modelDigest } from '../../../chain/index.ts';
 import { deepEqual } from '../../../lib/base/index.ts';
 import { decodeChecked, encode } from '../../../lib/codec/index.ts';
 import { keyOf, keyText, type ObjectKey, Service, type Stores } from '../../../lib/kube/index.ts';
-import { MAX_WORKER_HOSTS } from '../../../membership/index.ts';
+import { MAX_WORKER_HOSTS } from '../../../network/membership/index.ts';
 import {
   PAYROLL_MESSAGE,
   PAYROLL_PROTOCOL,
   PAYROLL_TIMEOUT_MS,
   payrollReply,
   payrollRequest,
-} from '../../../overlay/index.ts';
+} from '../../../network/overlay/index.ts';
 import type { FollowerTools, Round } from '../../chain/follower.ts';
 import type { ChainDependencies, FeatureCalls } from '../../chain/followers.ts';
 import { ChainRecord } from '../../chain/record.ts';

@@ -1,7 +1,7 @@
 /** Decides which deposits are admitted. Pure. */
 import { enlistedName, MAX_WORKERS, MIN_DEPOSIT_PRICES } from '../../../api/index.ts';
 import type { WorkerDeposit } from '../../../chain/index.ts';
-import type { CharterWorker } from '../../../membership/index.ts';
+import type { CharterWorker } from '../../../network/membership/index.ts';
 import type { Account } from './ledger.ts';
 import type { Hiring, HiringModel } from './world.ts';
 

@@ -1,8 +1,8 @@
 /** What the owner owes its enlisted workers. Amounts are totals since a deposit was made, so counting or paying twice adds nothing. Pure. */
 import { z } from 'zod';
 import type { WorkerDeposit } from '../../../chain/index.ts';
-import { chainAddressText, count } from '../../../membership/index.ts';
-import { type PayrollReply, payAmount } from '../../../overlay/index.ts';
+import { chainAddressText, count } from '../../../network/membership/index.ts';
+import { type PayrollReply, payAmount } from '../../../network/overlay/index.ts';
 
 /** The ledger shares a ConfigMap with the journal of transactions, which strangers must not fill. */
 export const MAX_ACCOUNTS = 1024;

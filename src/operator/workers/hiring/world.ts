@@ -1,5 +1,5 @@
 import type { Address, Hex, WorkersView, WorkTerms } from '../../../chain/index.ts';
-import type { WorkerPlace } from '../../../membership/index.ts';
+import type { WorkerPlace } from '../../../network/membership/index.ts';
 import type { Problem } from '../../chain/problem.ts';
 import type { Ledger } from './ledger.ts';
 

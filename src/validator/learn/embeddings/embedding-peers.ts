@@ -1,5 +1,6 @@
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
+import { decodeChecked, encode, MalformedError } from '../../../lib/codec/index.ts';
 import {
   BLOCK_PROTOCOL,
   cidSchema,
@@ -7,9 +8,8 @@ import {
   encodeBlockRequest,
   MAX_BLOCK_REPLY_BYTES,
   matches,
-} from '../../../chunks/index.ts';
-import { decodeChecked, encode, MalformedError } from '../../../lib/codec/index.ts';
-import { type Overlay, providerKey, Refusal, RequestError, refusingMalformed } from '../../../overlay/index.ts';
+} from '../../../network/chunks/index.ts';
+import { type Overlay, providerKey, Refusal, RequestError, refusingMalformed } from '../../../network/overlay/index.ts';
 import type { EmbeddingStore } from './embedding-store.ts';
 
 /** Asks which parts of a shared data set a validator has: `{v, set}` in, `{v, parts}` back, with a CID or null for each part. */

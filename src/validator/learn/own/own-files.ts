@@ -5,7 +5,7 @@ import { hasOwnProbe, ownFileOf } from '../../../api/index.ts';
 import { OWN_DATA } from '../../../data/index.ts';
 import { checkData } from '../../../learning/index.ts';
 import { type Disk, readIfThere, replaceFile } from '../../../lib/disk/index.ts';
-import type { TrainingModel } from '../../../membership/index.ts';
+import type { TrainingModel } from '../../../network/membership/index.ts';
 import type { ValidatorOptions } from '../../start/options.ts';
 import type { LoadedData } from '../start-learner.ts';
 import { type OwnSourceOptions, ownSourceOf } from './own-source.ts';

@@ -7,7 +7,7 @@ import {
   type SourceContext,
 } from '../../../data/index.ts';
 import { defined } from '../../../lib/base/index.ts';
-import type { TrainingModel } from '../../../membership/index.ts';
+import type { TrainingModel } from '../../../network/membership/index.ts';
 import type { ValidatorOptions } from '../../start/options.ts';
 
 /** Where a validator's own data for one model are. */

@@ -1,5 +1,5 @@
 import { everyAgeOf, hasAdaptivePace } from '../../../api/index.ts';
-import type { TrainingModel } from '../../../membership/index.ts';
+import type { TrainingModel } from '../../../network/membership/index.ts';
 import type { ValidatorContext } from '../../start/context.ts';
 import type { Versions } from '../../versions/versions.ts';
 import type { ModelTask } from '../model-task.ts';

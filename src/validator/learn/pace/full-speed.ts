@@ -1,6 +1,6 @@
 /** Decides whether a model with `learning.pace: adaptive` is trained without waits. Pure. */
 import { everyAgeOf, type Metrics, type ModelSpec, meets } from '../../../api/index.ts';
-import type { ModelReport } from '../../../overlay/index.ts';
+import type { ModelReport } from '../../../network/overlay/index.ts';
 
 /** Training goes on during a vote, but not up to the next height: validators could open different ones, and split their votes. */
 const MAX_HEIGHTS_AHEAD = 1.5;

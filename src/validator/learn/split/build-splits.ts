@@ -1,6 +1,6 @@
 import path from 'node:path';
-import type { TrainingModel } from '../../../membership/index.ts';
-import { cappedWeights } from '../../../trust/index.ts';
+import type { TrainingModel } from '../../../network/membership/index.ts';
+import { cappedWeights } from '../../../network/trust/index.ts';
 import type { ValidatorContext } from '../../start/context.ts';
 import type { StoredVersions } from '../../versions/stored-versions.ts';
 import { heldOutOf } from '../training-run.ts';

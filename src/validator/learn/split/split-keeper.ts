@@ -7,11 +7,11 @@ import {
   type Leak,
   type SplitRecord,
 } from '../../../api/index.ts';
-import type { Provenance } from '../../../chunks/index.ts';
 import type { SplitBasis, SplitSummary } from '../../../data/index.ts';
 import { deepEqual } from '../../../lib/base/index.ts';
-import type { TrainingModel } from '../../../membership/index.ts';
-import type { ModelReport } from '../../../overlay/index.ts';
+import type { Provenance } from '../../../network/chunks/index.ts';
+import type { TrainingModel } from '../../../network/membership/index.ts';
+import type { ModelReport } from '../../../network/overlay/index.ts';
 import { type TrainingRun, validationSha256Of, withHeldOut } from '../training-run.ts';
 import { basisOf, isWithin, leadsTo, leaksAfter, type SplitVoter } from './agree-split.ts';
 import type { HistoryFile } from './history-file.ts';

@@ -1,6 +1,5 @@
 /** A signed result of an enlisted worker, with all that is needed to replay it. */
 import { z } from 'zod';
-import { identitySignature } from '../../../audit/index.ts';
 import { type Address, workerKey } from '../../../chain/index.ts';
 import {
   MAX_BATCHES_BYTES,
@@ -10,6 +9,7 @@ import {
   type WorkerTask,
 } from '../../../learning/index.ts';
 import { bytesUpTo, decodeChecked } from '../../../lib/codec/index.ts';
+import { identitySignature } from '../../../network/audit/index.ts';
 import {
   type CharterWorker,
   chainAddressText,
@@ -17,7 +17,7 @@ import {
   count,
   peerIdText,
   uidText,
-} from '../../../membership/index.ts';
+} from '../../../network/membership/index.ts';
 import {
   MAX_WORK_BYTES,
   type SetupParts,
@@ -25,7 +25,7 @@ import {
   setupDigest,
   verifyWork,
   workDigest,
-} from '../../../overlay/index.ts';
+} from '../../../network/overlay/index.ts';
 
 const ENVELOPE_BYTES = 2048;
 

@@ -1,6 +1,6 @@
 import { isSameTraining, type Replay, type TaskThread } from '../../../learning/index.ts';
 import { untilAborted } from '../../../lib/base/index.ts';
-import type { SetupParts } from '../../../overlay/index.ts';
+import type { SetupParts } from '../../../network/overlay/index.ts';
 import type { WorkEvidence } from './evidence.ts';
 
 /** `incomparable`: the task is of another release, base or spec. */

@@ -1,7 +1,13 @@
 import { z } from 'zod';
 import { decodeChecked, encode, MalformedError } from '../../../lib/codec/index.ts';
-import { count } from '../../../membership/index.ts';
-import { type ForgeryReport, type Overlay, Refusal, refusingMalformed, workDigest } from '../../../overlay/index.ts';
+import { count } from '../../../network/membership/index.ts';
+import {
+  type ForgeryReport,
+  type Overlay,
+  Refusal,
+  refusingMalformed,
+  workDigest,
+} from '../../../network/overlay/index.ts';
 
 /** Asks for a part of announced evidence against a worker: `{v, id, offset}` in, its bytes back. */
 const FORGERIES_PROTOCOL = '/murmuration/forgeries/1.0.0';

@@ -3,7 +3,7 @@ import type { Logger } from 'pino';
 import { oneAtATime } from '../../../lib/base/index.ts';
 import { encode } from '../../../lib/codec/index.ts';
 import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile, syncFolder } from '../../../lib/disk/index.ts';
-import { type ForgeryReport, workDigest } from '../../../overlay/index.ts';
+import { type ForgeryReport, workDigest } from '../../../network/overlay/index.ts';
 import { accusedKey, decodeWorkEvidence, type WorkEvidence } from './evidence.ts';
 
 /** Of evidence that does not fit on the volume. One piece may be larger. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type Address, addressOfKey, ZERO_HASH } from '../../../../src/chain/index.ts';
 import type { Io } from '../../../../src/cli/io.ts';
-import { generateStakeKey, StakeKey } from '../../../../src/trust/index.ts';
+import { generateStakeKey, StakeKey } from '../../../../src/network/trust/index.ts';
 import { deployForTest, type TestMarket, TOKEN } from '../../chain/anvil.ts';
 import { anAddress } from '../../chain/views.ts';
 import { Manual, modelText, murmurIn, writeWallet } from './stage.ts';

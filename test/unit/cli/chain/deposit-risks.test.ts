@@ -3,7 +3,7 @@ import { addressOfKey, type ChainKey, type ChainView } from '../../../../src/cha
 import { depositRisks } from '../../../../src/cli/chain/deposit-risks.ts';
 import { quorumWithout } from '../../../../src/cli/chain/quorums.ts';
 import { aKey, anAddress, aView, TOKEN } from '../../chain/views.ts';
-import { PARTIES } from '../../joint/owners.ts';
+import { PARTIES } from '../../network/joint/owners.ts';
 
 const owners = PARTIES.slice(0, 4).map(({ card }) => ({ ...card, seats: card.seats.slice(0, 1), weight: 1 }));
 const addresses = owners.map(({ seats }) => addressOfKey(seats[0]!.stakeKey));

@@ -13,10 +13,10 @@ import {
   toHex,
 } from '../../../../src/chain/index.ts';
 import type { Io } from '../../../../src/cli/io.ts';
-import { agreementDigest, decodeAgreements } from '../../../../src/joint/index.ts';
-import { generateStakeKey, StakeKey } from '../../../../src/trust/index.ts';
+import { agreementDigest, decodeAgreements } from '../../../../src/network/joint/index.ts';
+import { generateStakeKey, StakeKey } from '../../../../src/network/trust/index.ts';
 import { type Anvil, startAnvil, TOKEN } from '../../chain/anvil.ts';
-import { a, b, first, signed } from '../../joint/owners.ts';
+import { a, b, first, signed } from '../../network/joint/owners.ts';
 import { ChainCluster, Manual, murmurIn, typing, writeWallet } from './stage.ts';
 
 const secret = generateStakeKey();

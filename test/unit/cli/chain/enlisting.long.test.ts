@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type Address, modelDigest, parseAmount } from '../../../../src/chain/index.ts';
 import type { Io } from '../../../../src/cli/io.ts';
-import { parseWorkerInvitation } from '../../../../src/membership/index.ts';
+import { parseWorkerInvitation } from '../../../../src/network/membership/index.ts';
 import { FULL } from '../../../full-form.ts';
 import { eventually } from '../../../scenario/cluster.ts';
 import { patient } from '../../../time-limits.ts';

@@ -7,7 +7,7 @@ import { addressOfKey } from '../../../../src/chain/index.ts';
 import { deployForTest, startAnvil, TOKEN } from '../../chain/anvil.ts';
 import { submitCall } from '../../chain/calls.ts';
 import { anAddress } from '../../chain/views.ts';
-import { a } from '../../joint/owners.ts';
+import { a } from '../../network/joint/owners.ts';
 import { murmurIn, writeWallet } from './stage.ts';
 
 /** A key has left, and its gas account has posted a bond for a job that is over. */

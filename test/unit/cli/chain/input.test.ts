@@ -11,7 +11,7 @@ import { policyOf } from '../../../../src/cli/chain/policy.ts';
 import { changesFrom } from '../../../../src/cli/chain/rule-changes.ts';
 import { openWallet } from '../../../../src/cli/chain/wallet.ts';
 import { withdrawalOf } from '../../../../src/cli/chain/withdrawal.ts';
-import { generateStakeKey } from '../../../../src/trust/index.ts';
+import { generateStakeKey } from '../../../../src/network/trust/index.ts';
 import { aJob, aKey, anAddress, aView, TOKEN } from '../../chain/views.ts';
 import { fakeIo } from '../fake-io.ts';
 import { modelText, murmurIn } from './stage.ts';

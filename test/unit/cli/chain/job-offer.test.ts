@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { ModelSpec } from '../../../../src/api/index.ts';
 import { pretrainedWarnings, publishedSpec } from '../../../../src/cli/chain/job-offer.ts';
-import { encodeJobSpec } from '../../../../src/joint/index.ts';
+import { encodeJobSpec } from '../../../../src/network/joint/index.ts';
 
 const specWith = (more: object) => ({
   architecture: { pretrained: { hub: 'a/b', revision: 'c'.repeat(40), ...more } },

@@ -8,11 +8,11 @@ import { type Address, addressOfKey, type Call, connectChain, deploymentOf } fro
 import { checkChains } from '../../../../src/cli/chain/check-chains.ts';
 import { examineContracts } from '../../../../src/cli/chain/examine-contracts.ts';
 import { withConnection } from '../../../../src/client/cluster/connection.ts';
-import { type Agreement, agreementDigest } from '../../../../src/joint/index.ts';
+import { type Agreement, agreementDigest } from '../../../../src/network/joint/index.ts';
 import { deployForTest, type TestMarket, TOKEN } from '../../chain/anvil.ts';
 import { aHash, doubleVote, submitCall } from '../../chain/calls.ts';
 import { anAddress } from '../../chain/views.ts';
-import { a, b, c, d, first, next, signed } from '../../joint/owners.ts';
+import { a, b, c, d, first, next, signed } from '../../network/joint/owners.ts';
 import { hasHistory } from '../../releases/sources.ts';
 import { healthy } from '../doctor/facts.ts';
 import { fakeIo } from '../fake-io.ts';

@@ -4,8 +4,8 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { run } from '../../../../src/cli/run.ts';
-import { encodeEvidence, evidenceId, evidenceOf, showEvidence } from '../../../../src/trust/index.ts';
-import { folder, key, versionCid, vote } from '../../trust/fixtures.ts';
+import { encodeEvidence, evidenceId, evidenceOf, showEvidence } from '../../../../src/network/trust/index.ts';
+import { folder, key, versionCid, vote } from '../../network/trust/fixtures.ts';
 import { fakeIo } from '../fake-io.ts';
 import { FakeCluster } from '../pull/fake-cluster.ts';
 

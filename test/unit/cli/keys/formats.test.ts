@@ -9,8 +9,8 @@ import {
   writeKey,
 } from '../../../../src/cli/keys/formats.ts';
 import { CommandError } from '../../../../src/client/errors.ts';
-import { generateIdentity } from '../../../../src/membership/index.ts';
-import { generateStakeKey } from '../../../../src/trust/index.ts';
+import { generateIdentity } from '../../../../src/network/membership/index.ts';
+import { generateStakeKey } from '../../../../src/network/trust/index.ts';
 
 const keys: Readonly<Record<KeyKind, ValidatorKey>> = {
   stake: storedKey('stake', generateStakeKey(), 'the test'),

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import { withValue } from '../../../../src/api/index.ts';
-import { a, b } from '../../joint/owners.ts';
+import { a, b } from '../../network/joint/owners.ts';
 import { OwnerCluster } from './owner-cluster.ts';
 
 const INVITE = 'invite a.csv --name ward --owner a --address a.example:30401 --yes';

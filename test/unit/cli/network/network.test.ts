@@ -2,8 +2,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type Agreement, encodeAgreements, resolveAgreements } from '../../../../src/joint/index.ts';
-import { a, b, c, first, MODEL, ownersOf, SPEC, signed } from '../../joint/owners.ts';
+import { type Agreement, encodeAgreements, resolveAgreements } from '../../../../src/network/joint/index.ts';
+import { a, b, c, first, MODEL, ownersOf, SPEC, signed } from '../../network/joint/owners.ts';
 import { OwnerCluster } from './owner-cluster.ts';
 
 let folder: string;

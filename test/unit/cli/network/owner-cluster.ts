@@ -8,8 +8,8 @@ import {
   mergeRecord,
   resolveAgreements,
   type SignedAgreement,
-} from '../../../../src/joint/index.ts';
-import { type Party, signed } from '../../joint/owners.ts';
+} from '../../../../src/network/joint/index.ts';
+import { type Party, signed } from '../../network/joint/owners.ts';
 import { FakeApi } from '../fake-api.ts';
 import { fakeIo } from '../fake-io.ts';
 

@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { buildVersion } from '../../../../src/chunks/index.ts';
+import { buildVersion } from '../../../../src/network/chunks/index.ts';
 import {
   agreementDigest,
   encodeAgreements,
@@ -12,11 +12,11 @@ import {
   verifyJointCertificate,
   votingSetOfAgreement,
   withLocalFields,
-} from '../../../../src/joint/index.ts';
-import { encodeSignedCharter, signCharter } from '../../../../src/membership/index.ts';
-import { certificateOf, showCertificate, voteDigest } from '../../../../src/trust/index.ts';
+} from '../../../../src/network/joint/index.ts';
+import { encodeSignedCharter, signCharter } from '../../../../src/network/membership/index.ts';
+import { certificateOf, showCertificate, voteDigest } from '../../../../src/network/trust/index.ts';
 import { DIGESTS } from '../../client/pull/stored-model.ts';
-import { a, b, c, d, first, MODEL, signed } from '../../joint/owners.ts';
+import { a, b, c, d, first, MODEL, signed } from '../../network/joint/owners.ts';
 import { FakeCluster } from '../pull/fake-cluster.ts';
 
 const agreement = first(a, b);

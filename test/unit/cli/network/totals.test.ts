@@ -6,9 +6,9 @@ import { describe, expect, it } from 'vitest';
 import { checkedCosts } from '../../../../src/cli/network/approval.ts';
 import { sizeOfBase } from '../../../../src/cli/network/model-cost.ts';
 import { reviewLines } from '../../../../src/cli/network/review.ts';
-import { type Agreement, agreedSpecOf } from '../../../../src/joint/index.ts';
+import { type Agreement, agreedSpecOf } from '../../../../src/network/joint/index.ts';
 import { claimSource } from '../../../../src/pretrained/index.ts';
-import { a, b, c, first, MODEL, next, SPEC } from '../../joint/owners.ts';
+import { a, b, c, first, MODEL, next, SPEC } from '../../network/joint/owners.ts';
 
 const source = claimSource(join(import.meta.dirname, '../../pretrained/models'), { claimName: 'x', path: 'llama' });
 const PUBLIC_ROWS = { source: { url: 'https://data.test/rows' }, sha256: 'a'.repeat(64) };

@@ -12,9 +12,9 @@ import {
   decodeManifest,
   encodeBlockRequest,
   matches,
-} from '../../../../src/chunks/index.ts';
-import { fileCharterStore, generateIdentity, type Member } from '../../../../src/membership/index.ts';
-import { createOverlay, type Overlay, providerKey } from '../../../../src/overlay/index.ts';
+} from '../../../../src/network/chunks/index.ts';
+import { fileCharterStore, generateIdentity, type Member } from '../../../../src/network/membership/index.ts';
+import { createOverlay, type Overlay, providerKey } from '../../../../src/network/overlay/index.ts';
 import { patient } from '../../../time-limits.ts';
 import { digits, eventually, Flock } from '../../validator/flock.ts';
 import { FakeCluster } from './fake-cluster.ts';

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { PNG } from 'pngjs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ModelSpec } from '../../../../src/api/index.ts';
-import { encodeAccusation, RECEIPT_HEADER, receiptInHeader } from '../../../../src/audit/index.ts';
+import { encodeAccusation, RECEIPT_HEADER, receiptInHeader } from '../../../../src/network/audit/index.ts';
 // Loaded here, so that no test spends its time limit on them.
 import '../../../../src/cli/commands/pull.ts';
 import '../../../../src/client/pull/pull-base.ts';
-import type { CharterModel } from '../../../../src/membership/index.ts';
+import type { CharterModel } from '../../../../src/network/membership/index.ts';
 import { FULL } from '../../../full-form.ts';
 import { jsonLines, modelFolder, TEXTS } from '../../learning/lora/engines.ts';
 import { eventually, Flock } from '../../validator/flock.ts';

@@ -12,26 +12,26 @@ import {
   modelDigest,
   ZERO_HASH,
 } from '../../../../src/chain/index.ts';
+import { run } from '../../../../src/cli/run.ts';
 import {
   checkedChunks,
   decodeManifest,
   digestOfVersion,
   parseBlockCid,
   pieceRootOf,
-} from '../../../../src/chunks/index.ts';
-import { run } from '../../../../src/cli/run.ts';
-import { encodeJobSpec, vetJobSpec } from '../../../../src/joint/index.ts';
+} from '../../../../src/network/chunks/index.ts';
+import { encodeJobSpec, vetJobSpec } from '../../../../src/network/joint/index.ts';
 import {
   type CharterJob,
   decodeSignedCharter,
   generateIdentity,
   memoryCharterStore,
-} from '../../../../src/membership/index.ts';
+} from '../../../../src/network/membership/index.ts';
+import { createOverlay, jointAddress } from '../../../../src/network/overlay/index.ts';
+import { StakeKey } from '../../../../src/network/trust/index.ts';
 import { StorageCalls } from '../../../../src/operator/chain/storage/calls.ts';
-import { createOverlay, jointAddress } from '../../../../src/overlay/index.ts';
-import { StakeKey } from '../../../../src/trust/index.ts';
 import { deployForTest, TOKEN } from '../../chain/anvil.ts';
-import { memberOf } from '../../overlay/fleet.ts';
+import { memberOf } from '../../network/overlay/fleet.ts';
 import { digits, eventually, Flock } from '../../validator/flock.ts';
 import { aChainCharter, aCharterJob } from '../../validator/jobs/charters.ts';
 import { fakeIo } from '../fake-io.ts';

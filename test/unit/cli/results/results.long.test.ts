@@ -11,11 +11,11 @@ import {
   encodeResultRequest,
   manifestCid,
   RESULT_PROTOCOL,
-} from '../../../../src/chunks/index.ts';
-import { generateIdentity } from '../../../../src/membership/index.ts';
-import { startBuyerNode } from '../../../../src/overlay/index.ts';
+} from '../../../../src/network/chunks/index.ts';
+import { generateIdentity } from '../../../../src/network/membership/index.ts';
+import { startBuyerNode } from '../../../../src/network/overlay/index.ts';
 import { TOKEN } from '../../chain/anvil.ts';
-import { Owners } from '../../overlay/joint/owners.ts';
+import { Owners } from '../../network/overlay/joint/owners.ts';
 import { eventually } from '../../validator/flock.ts';
 import { aChainCharter, aCharterJob } from '../../validator/jobs/charters.ts';
 import { type Market, startMarket } from './market.ts';

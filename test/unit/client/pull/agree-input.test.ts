@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type InputClaim, inputOf, inputSchema } from '../../../../src/client/pull/agree-input.ts';
-import type { CharterModel } from '../../../../src/membership/index.ts';
+import type { CharterModel } from '../../../../src/network/membership/index.ts';
 import { digits } from '../../validator/flock.ts';
 
 describe('how the input is scaled', () => {

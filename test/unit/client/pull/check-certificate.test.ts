@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { check, responseSchema, signedText } from '../../../../src/client/pull/check-certificate.ts';
-import type { Charter, CharterModel } from '../../../../src/membership/index.ts';
+import type { Charter, CharterModel } from '../../../../src/network/membership/index.ts';
 import {
   certificateOf,
   exactVotingSet,
@@ -8,8 +8,8 @@ import {
   showCertificate,
   voteDigest,
   votingSetOf,
-} from '../../../../src/trust/index.ts';
-import { setVote } from '../../trust/fixtures.ts';
+} from '../../../../src/network/trust/index.ts';
+import { setVote } from '../../network/trust/fixtures.ts';
 import { certify, charterOf, member, peer, staker, version } from '../../validator/fixtures.ts';
 import { digits } from '../../validator/flock.ts';
 

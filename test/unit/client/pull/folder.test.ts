@@ -1,8 +1,8 @@
 import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { buildVersion } from '../../../../src/chunks/index.ts';
 import { inspectFolder, missingIn, PulledFolder, Shards } from '../../../../src/client/pull/folder.ts';
+import { buildVersion } from '../../../../src/network/chunks/index.ts';
 import { folder } from '../../validator/fixtures.ts';
 
 /** Nine mebibytes and a bit in chunks that do not divide four mebibytes evenly. */

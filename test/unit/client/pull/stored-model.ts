@@ -3,16 +3,16 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type BuiltVersion, buildVersion, type Provenance } from '../../../../src/chunks/index.ts';
 import type { ModelDescription, ModelInput, NamedTensor } from '../../../../src/learning/index.ts';
+import { type BuiltVersion, buildVersion, type Provenance } from '../../../../src/network/chunks/index.ts';
 import {
   type CharterModel,
   encodeSignedCharter,
   generateIdentity,
   type Member,
   signCharter,
-} from '../../../../src/membership/index.ts';
-import { type Certificate, showCertificate } from '../../../../src/trust/index.ts';
+} from '../../../../src/network/membership/index.ts';
+import { type Certificate, showCertificate } from '../../../../src/network/trust/index.ts';
 import { certify, member, type Staker, staker } from '../../validator/fixtures.ts';
 import { digits } from '../../validator/flock.ts';
 import { FakeApiServer } from '../fake-api-server.ts';

@@ -9,7 +9,7 @@ import { seeded } from '../../../../src/lib/base/index.ts';
 import { HERMES, startOfCall, TOOL_FORMATS } from '../../../../src/pretrained/decoder/tools/formats.ts';
 import type { DecoderModel, ToolFormat } from '../../../../src/pretrained/index.ts';
 import { FULL } from '../../../full-form.ts';
-import { ManualClock } from '../../chunks/manual-clock.ts';
+import { ManualClock } from '../../network/chunks/manual-clock.ts';
 import { chatModel } from '../../pretrained/chat-models.ts';
 import { isValid, randomSchemas } from './random-schemas.ts';
 

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { GrammarPool, IDLE_MS, MAX_WAITING, WAIT_MS } from '../../../../src/inference/grammar/grammar-pool.ts';
 import { GRAMMAR_MS } from '../../../../src/inference/grammar/grammar-thread.ts';
 import { aborted } from '../../../../src/lib/base/index.ts';
-import { ManualClock, settled } from '../../chunks/manual-clock.ts';
+import { ManualClock, settled } from '../../network/chunks/manual-clock.ts';
 
 const vocabulary = { bytes: '', ends: new Int32Array(), endTokens: [] };
 

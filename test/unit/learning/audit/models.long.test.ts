@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { Opening } from '../../../../src/audit/index.ts';
 import { beginState, fastDigest, readState } from '../../../../src/learning/audit/start-state.ts';
 import { type ClaimedUpdate, createLearner, repeatOffline } from '../../../../src/learning/index.ts';
+import type { Opening } from '../../../../src/network/audit/index.ts';
 import { runCampaign } from '../../../fault/audits/campaign.ts';
 import { auditedSpec, type MachineOptions, machine, tableOf } from '../../../fault/audits/machine.ts';
 import { SPECS } from '../../../fault/audits/specs.ts';

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { type Claim, claimSchema } from '../../../../src/audit/index.ts';
 import { beginState, fastDigest, readState, type Start } from '../../../../src/learning/audit/start-state.ts';
 import type { ClaimedUpdate } from '../../../../src/learning/index.ts';
+import { type Claim, claimSchema } from '../../../../src/network/audit/index.ts';
 import { auditedSpec, type Machine, machine, roundsOtherwise, tableOf } from '../../../fault/audits/machine.ts';
 
 let claimant: Machine;

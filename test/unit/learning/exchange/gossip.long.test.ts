@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { TrainingSpec } from '../../../../src/api/index.ts';
 import { seeded } from '../../../../src/lib/base/random.ts';
-import { NEUTRAL, ReputationBook } from '../../../../src/trust/index.ts';
+import { NEUTRAL, ReputationBook } from '../../../../src/network/trust/index.ts';
 import { digitsSpec, fleet, gossip, leastAccuracy, messageOf, SPAMBASE } from '../fleet.ts';
 
 describe('gossip learning on the digits, four validators', () => {

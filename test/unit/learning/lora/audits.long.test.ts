@@ -2,7 +2,6 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { TrainingSpec } from '../../../../src/api/index.ts';
-import { type AuditTerms, commitTo, type Opening } from '../../../../src/audit/index.ts';
 import type { Io } from '../../../../src/cli/io.ts';
 import { verifyClaim } from '../../../../src/client/evidence/verify-claim.ts';
 import { cidOfFiles } from '../../../../src/downloads/index.ts';
@@ -10,7 +9,8 @@ import type { EmbeddingKeeper, EmbeddingPlan } from '../../../../src/learning/in
 import { CompiledModel } from '../../../../src/learning/runtime/compiled-model.ts';
 import { Engine, type EngineOptions } from '../../../../src/learning/worker/engine.ts';
 import { LoraModel } from '../../../../src/learning/worker/lora/lora-model.ts';
-import { generateIdentity, parseIdentity } from '../../../../src/membership/index.ts';
+import { type AuditTerms, commitTo, type Opening } from '../../../../src/network/audit/index.ts';
+import { generateIdentity, parseIdentity } from '../../../../src/network/membership/index.ts';
 import { filesInFolder } from '../../../../src/pretrained/index.ts';
 import { FULL } from '../../../full-form.ts';
 import { scratchFolder } from '../../graph/executors.ts';

@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { manifestCid } from '../../../../src/chunks/index.ts';
 import { checkFiles } from '../../../../src/client/results/check-files.ts';
 import { describedManifest } from '../../../../src/client/results/job-folder.ts';
+import { manifestCid } from '../../../../src/network/chunks/index.ts';
 import { folder } from '../../validator/fixtures.ts';
 import { asked, csv, loans } from './loans.ts';
 import { type Folder, restore, train } from './pulled-folders.ts';

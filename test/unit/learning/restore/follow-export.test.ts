@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { decodeManifest } from '../../../../src/chunks/index.ts';
 import type { Snapshot } from '../../../../src/learning/index.ts';
+import { decodeManifest } from '../../../../src/network/chunks/index.ts';
 import { followExport } from '../../../../src/validator/learn/follow-export.ts';
 import { asked, csv, loans } from './loans.ts';
 import { type Case, pull, type Running, started, train } from './pulled-folders.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { buildVersion, decodeManifest, encodeManifest, manifestCid } from '../../../../src/chunks/index.ts';
 import { loadStart } from '../../../../src/learning/index.ts';
+import { buildVersion, decodeManifest, encodeManifest, manifestCid } from '../../../../src/network/chunks/index.ts';
 import { BestOffers } from '../../../../src/validator/versions/best-offers.ts';
 import { asked, csv, loans } from './loans.ts';
 import { type Case, pull, restore, serving, started, train } from './pulled-folders.ts';

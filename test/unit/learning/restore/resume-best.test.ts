@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { decodeManifest } from '../../../../src/chunks/index.ts';
 import type { Snapshot } from '../../../../src/learning/index.ts';
+import { decodeManifest } from '../../../../src/network/chunks/index.ts';
 import { resumeBest } from '../../../../src/validator/learn/resume-best.ts';
 import { asked, csv } from './loans.ts';
 import { pull, started, train } from './pulled-folders.ts';

@@ -9,7 +9,7 @@ import { CheckpointStore } from '../../../../src/learning/worker/checkpoint.ts';
 import { seeded } from '../../../../src/lib/base/random.ts';
 import { encode } from '../../../../src/lib/codec/index.ts';
 import { type Disk, realDisk, VolumeFullError } from '../../../../src/lib/disk/index.ts';
-import { VolatileDisk } from '../../chunks/volatile-disk.ts';
+import { VolatileDisk } from '../../network/chunks/volatile-disk.ts';
 
 const at = (age: number): Snapshot => ({
   age,

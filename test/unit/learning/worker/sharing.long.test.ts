@@ -10,7 +10,7 @@ import {
 import { loadMeter } from '../../../../src/learning/worker/sharing.ts';
 import { startWorker } from '../../../../src/lib/threads/index.ts';
 import { FULL } from '../../../full-form.ts';
-import { ManualClock } from '../../chunks/manual-clock.ts';
+import { ManualClock } from '../../network/chunks/manual-clock.ts';
 import { DIGITS, digitsSpec } from '../fleet.ts';
 
 const initOf = (name: string, spec = digitsSpec()): LearnerInit => ({

@@ -1,10 +1,10 @@
 import { pino } from 'pino';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { ValidatorNodeStatus } from '../../../../src/api/index.ts';
+import type { SignerRefusal, Vote } from '../../../../src/network/trust/index.ts';
+import { signerServer } from '../../../../src/network/trust/index.ts';
 import type { ValidatorNode } from '../../../../src/operator/kinds.ts';
 import { operatorMetrics } from '../../../../src/operator/metrics.ts';
-import type { SignerRefusal, Vote } from '../../../../src/trust/index.ts';
-import { signerServer } from '../../../../src/trust/index.ts';
 import { MeteredSigner } from '../../../../src/validator/report/metered-signer.ts';
 import { createValidatorMetrics } from '../../../../src/validator/report/metrics.ts';
 import { nodeOf } from '../../operator/cluster.ts';

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { findCondition, Model, type ModelStatus, type WorkStatus } from '../../../../src/api/index.ts';
-import type { Tally } from '../../../../src/audit/index.ts';
-import { type Charter, generateIdentity } from '../../../../src/membership/index.ts';
+import type { Tally } from '../../../../src/network/audit/index.ts';
+import { type Charter, generateIdentity } from '../../../../src/network/membership/index.ts';
+import { isRater, type ModelReport, type Report } from '../../../../src/network/overlay/index.ts';
 import { auditedCondition } from '../../../../src/operator/audit/condition.ts';
 import { workMetrics } from '../../../../src/operator/audit/metrics.ts';
 import { AuditTallies, TALLY_KEPT_MS } from '../../../../src/operator/audit/tallies.ts';
@@ -9,7 +10,6 @@ import { workEvents, workStatus } from '../../../../src/operator/audit/work.ts';
 import { operatorMetrics } from '../../../../src/operator/metrics.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../../src/operator/model/status.ts';
 import { NetworkReports } from '../../../../src/operator/network/network-reports.ts';
-import { isRater, type ModelReport, type Report } from '../../../../src/overlay/index.ts';
 import { NOW, nodeOf, receivedReport, reportOf } from '../cluster.ts';
 
 const UID = 'uid-1';

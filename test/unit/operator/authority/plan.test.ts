@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { planAuthority } from '../../../../src/membership/authority.ts';
+import { planAuthority } from '../../../../src/network/membership/authority.ts';
 
 describe('the authority key', () => {
   const names = { authority: 'A', overlay: 'O' };

@@ -2,8 +2,8 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { API_VERSION, findCondition } from '../../../../src/api/index.ts';
 import { toHex } from '../../../../src/chain/index.ts';
-import { encodePieceReply, pieceProof } from '../../../../src/chunks/index.ts';
 import { Event } from '../../../../src/lib/kube/index.ts';
+import { encodePieceReply, pieceProof } from '../../../../src/network/chunks/index.ts';
 import { Network } from '../../../../src/operator/kinds.ts';
 import { startEmbeddedPlane } from '../../../apiserver/embedded-plane.ts';
 import { connect, installKinds } from '../../../apiserver/harness.ts';

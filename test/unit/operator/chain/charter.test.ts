@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { agreementSchema } from '../../../../src/joint/index.ts';
-import { chainCharterSchema } from '../../../../src/membership/chain-charter.ts';
-import { modelsSchema } from '../../../../src/membership/charter-schemas.ts';
+import { agreementSchema } from '../../../../src/network/joint/index.ts';
+import { chainCharterSchema } from '../../../../src/network/membership/chain-charter.ts';
+import { modelsSchema } from '../../../../src/network/membership/charter-schemas.ts';
 import {
   type ChainCharter,
   generateIdentity,
@@ -10,7 +10,7 @@ import {
   openCharter,
   signCharter,
   wireName,
-} from '../../../../src/membership/index.ts';
+} from '../../../../src/network/membership/index.ts';
 import { withDeposits } from '../../../../src/operator/chain/charter.ts';
 import { isFollowed } from '../../../../src/operator/chain/use.ts';
 import { aDeployment, aKey, anAddress, aView } from '../../chain/views.ts';

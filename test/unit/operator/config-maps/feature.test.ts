@@ -1,9 +1,9 @@
 import { CID } from 'multiformats/cid';
 import { describe, expect, it, vi } from 'vitest';
 import { ModelSpec } from '../../../../src/api/index.ts';
-import { cidOf, decodeBlockReply, decodeUpload, encodeBlockRequest } from '../../../../src/chunks/index.ts';
 import { type ConfigMap, ConnectionFailed, type Stores } from '../../../../src/lib/kube/index.ts';
-import type { CharterModel } from '../../../../src/membership/index.ts';
+import { cidOf, decodeBlockReply, decodeUpload, encodeBlockRequest } from '../../../../src/network/chunks/index.ts';
+import type { CharterModel } from '../../../../src/network/membership/index.ts';
 import { configMapsFeature } from '../../../../src/operator/config-maps/feature.ts';
 import type { CharterPart } from '../../../../src/operator/network/part.ts';
 import { dataVolumes } from '../../../../src/operator/node/children/data-volumes.ts';

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { KubeObject, Pod } from '../../../../src/lib/kube/index.ts';
+import type { ModelReport } from '../../../../src/network/overlay/index.ts';
 import { LOADING_MS } from '../../../../src/operator/fleet/serving-guard.ts';
 import { fleetStatus } from '../../../../src/operator/fleet/status.ts';
-import type { ModelReport } from '../../../../src/overlay/index.ts';
 import { Cluster, fleetOf, NAMESPACE, receivedReport } from '../cluster.ts';
 import { nodes, settle } from './passes.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ModelSpec, modelUid } from '../../../../src/api/index.ts';
 import type { Existing } from '../../../../src/lib/kube/index.ts';
-import type { ChainCharter } from '../../../../src/membership/index.ts';
+import type { ChainCharter } from '../../../../src/network/membership/index.ts';
 import { type JobsPlan, type JobsWorld, planJobs } from '../../../../src/operator/jobs/plan.ts';
 import type { Model } from '../../../../src/operator/kinds.ts';
 import { ACCEPTS, job, viewOf } from './fixtures.ts';

@@ -5,8 +5,8 @@ import {
   type Card,
   type SignedAgreement,
   signAgreement,
-} from '../../../../src/joint/index.ts';
-import { generateIdentity } from '../../../../src/membership/index.ts';
+} from '../../../../src/network/joint/index.ts';
+import { generateIdentity } from '../../../../src/network/membership/index.ts';
 
 /** An owner whose keys the test has. */
 export interface TestOwner {

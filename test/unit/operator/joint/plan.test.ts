@@ -1,14 +1,14 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION, findCondition, modelUid, Network } from '../../../../src/api/index.ts';
+import { silent } from '../../../../src/lib/base/index.ts';
 import {
   type Agreement,
   agreementDigest,
   decodeAgreements,
   type SignedAgreement,
-} from '../../../../src/joint/index.ts';
-import { silent } from '../../../../src/lib/base/index.ts';
-import type { Charter, Member } from '../../../../src/membership/index.ts';
-import { generateIdentity, signCharter } from '../../../../src/membership/index.ts';
+} from '../../../../src/network/joint/index.ts';
+import type { Charter, Member } from '../../../../src/network/membership/index.ts';
+import { generateIdentity, signCharter } from '../../../../src/network/membership/index.ts';
 import { jointPart, jointValidators } from '../../../../src/operator/joint/charter.ts';
 import { buildModel } from '../../../../src/operator/joint/children/model.ts';
 import { HAND_OVER_MS } from '../../../../src/operator/joint/hand-over.ts';

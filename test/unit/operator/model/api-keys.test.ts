@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Model } from '../../../../src/api/index.ts';
 import { ServiceUnavailable } from '../../../../src/lib/kube/index.ts';
-import { apiKeyDigestOf, type CharterModel } from '../../../../src/membership/index.ts';
+import { apiKeyDigestOf, type CharterModel } from '../../../../src/network/membership/index.ts';
 import { ApiKeys } from '../../../../src/operator/model/api-keys.ts';
 
 const KEY = 'correct-horse-battery';

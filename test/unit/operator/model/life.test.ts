@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { findCondition, Model, type ModelStatus } from '../../../../src/api/index.ts';
 import { problemsOf } from '../../../../src/cli/fleet/problems.ts';
+import type { ModelReport } from '../../../../src/network/overlay/index.ts';
+import { generateStakeKey, publicKeyOf, votingSetOf } from '../../../../src/network/trust/index.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../../src/operator/model/status.ts';
-import type { ModelReport } from '../../../../src/overlay/index.ts';
-import { generateStakeKey, publicKeyOf, votingSetOf } from '../../../../src/trust/index.ts';
 import { NOW, receivedReport } from '../cluster.ts';
 
 const UID = 'uid-model';

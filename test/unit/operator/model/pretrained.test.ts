@@ -1,12 +1,12 @@
 import { Registry } from 'prom-client';
 import { describe, expect, it } from 'vitest';
 import { findCondition, Model, ModelShard, type ModelStatus, ValidatorNode } from '../../../../src/api/index.ts';
+import type { ModelReport } from '../../../../src/network/overlay/index.ts';
 import { operatorMetrics } from '../../../../src/operator/metrics.ts';
 import { modelEvents } from '../../../../src/operator/model/events.ts';
 import { isOnServersAlone, learnersOf } from '../../../../src/operator/model/learners.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../../src/operator/model/status.ts';
 import { nodeStatus } from '../../../../src/operator/node/status.ts';
-import type { ModelReport } from '../../../../src/overlay/index.ts';
 import { Cluster, NOW, nodeOf, receivedReport } from '../cluster.ts';
 
 const UID = 'uid-model';

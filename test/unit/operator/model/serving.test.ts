@@ -8,12 +8,12 @@ import {
   type ModelStatus,
   specWarnings,
 } from '../../../../src/api/index.ts';
+import type { ModelReport } from '../../../../src/network/overlay/index.ts';
 import { operatorMetrics } from '../../../../src/operator/metrics.ts';
 import { modelEvents } from '../../../../src/operator/model/events.ts';
 import { whyPaused } from '../../../../src/operator/model/improving.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../../src/operator/model/status.ts';
 import { nodeStatus } from '../../../../src/operator/node/status.ts';
-import type { ModelReport } from '../../../../src/overlay/index.ts';
 import { Cluster, NOW, nodeOf, receivedReport } from '../cluster.ts';
 
 const UID = 'uid-model';

@@ -12,10 +12,10 @@ import {
 } from '../../../../src/api/index.ts';
 import { applyDefaults, mergePatch } from '../../../../src/embedded/fields/index.ts';
 import type { Schema } from '../../../../src/embedded/resource.ts';
-import { agreedSpecOf, withLocalFields } from '../../../../src/joint/index.ts';
 import { headSettings } from '../../../../src/learning/head/head-settings.ts';
 import { specSha256Of } from '../../../../src/learning/index.ts';
-import { encodedModels, readableModels } from '../../../../src/membership/charter-schemas.ts';
+import { agreedSpecOf, withLocalFields } from '../../../../src/network/joint/index.ts';
+import { encodedModels, readableModels } from '../../../../src/network/membership/charter-schemas.ts';
 import { effectiveSpec } from '../../../../src/operator/model/default-version.ts';
 import { defaultedStatus, modelWarnings } from '../../../../src/operator/model/written-spec.ts';
 

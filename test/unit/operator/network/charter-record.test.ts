@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { type Charter, generateIdentity, signCharter } from '../../../../src/membership/index.ts';
+import { type Charter, generateIdentity, signCharter } from '../../../../src/network/membership/index.ts';
+import { votingSetOf } from '../../../../src/network/trust/index.ts';
 import { buildRecord, readRecord } from '../../../../src/operator/network/charter-record.ts';
-import { votingSetOf } from '../../../../src/trust/index.ts';
 import { keys, model } from './voting-fleet.ts';
 
 const authority = await generateIdentity();

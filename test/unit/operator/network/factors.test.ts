@@ -6,13 +6,13 @@ import {
   type Member,
   openCharter,
   signCharter,
-} from '../../../../src/membership/index.ts';
+} from '../../../../src/network/membership/index.ts';
+import type { FullReport } from '../../../../src/network/overlay/index.ts';
+import { ReputationBook, votingSetOf } from '../../../../src/network/trust/index.ts';
 import { CertifiedVersions } from '../../../../src/operator/network/certified-versions.ts';
 import { CharteredPeers } from '../../../../src/operator/network/chartered-peers.ts';
 import { type FactorWorld, factorOfScore, withFactors } from '../../../../src/operator/network/factors.ts';
 import { voteStatus } from '../../../../src/operator/node/stake-status.ts';
-import type { FullReport } from '../../../../src/overlay/index.ts';
-import { ReputationBook, votingSetOf } from '../../../../src/trust/index.ts';
 import { reportOf } from '../cluster.ts';
 import { keys, model } from './voting-fleet.ts';
 

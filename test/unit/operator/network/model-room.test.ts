@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { ModelSpec } from '../../../../src/api/index.ts';
-import { modelProblems } from '../../../../src/joint/index.ts';
 import { UNENCODABLE } from '../../../../src/lib/codec/index.ts';
+import { modelProblems } from '../../../../src/network/joint/index.ts';
 import type { Model } from '../../../../src/operator/kinds.ts';
 import { tooLarge } from '../../../../src/operator/model/plan.ts';
 import { fittingModels } from '../../../../src/operator/network/model-room.ts';

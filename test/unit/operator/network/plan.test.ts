@@ -2,7 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type ModelShard, ModelSpec } from '../../../../src/api/index.ts';
 import type { Pod } from '../../../../src/lib/kube/index.ts';
-import { MAX_MODEL_LABELS } from '../../../../src/membership/index.ts';
+import { MAX_MODEL_LABELS } from '../../../../src/network/membership/index.ts';
+import { generateStakeKey, publicKeyOf } from '../../../../src/network/trust/index.ts';
 import { MAX_MODELS_BYTES } from '../../../../src/operator/network/model-room.ts';
 import {
   charterContent,
@@ -13,7 +14,6 @@ import {
   probeSeed,
 } from '../../../../src/operator/network/plan.ts';
 import { relevant } from '../../../../src/operator/watch/watched.ts';
-import { generateStakeKey, publicKeyOf } from '../../../../src/trust/index.ts';
 import { Cluster, NOW, nodeOf, reportOf } from '../cluster.ts';
 
 /** The generator of secp256k1. */

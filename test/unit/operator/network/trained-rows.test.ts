@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { loraSettingsOf, ModelSpec, type ModelStatus } from '../../../../src/api/index.ts';
 import { type Schedule, scheduleOf } from '../../../../src/learning/worker/lora/schedule.ts';
-import type { CharterModel, Member } from '../../../../src/membership/index.ts';
+import type { CharterModel, Member } from '../../../../src/network/membership/index.ts';
 import { trainedRowsOf } from '../../../../src/operator/network/trained-rows.ts';
 
 type Change = readonly [updates: number, validators: number, batchSize: number, status?: object];

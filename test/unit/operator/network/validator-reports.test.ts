@@ -1,9 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Model } from '../../../../src/api/index.ts';
-import { type Charter, generateIdentity } from '../../../../src/membership/index.ts';
-import { isFresh, STALE_MS } from '../../../../src/operator/network/received-report.ts';
-import { LISTEN_MS, ValidatorReports } from '../../../../src/operator/network/validator-reports.ts';
-import { isRater, type ModelReport, type Report } from '../../../../src/overlay/index.ts';
+import { type Charter, generateIdentity } from '../../../../src/network/membership/index.ts';
+import { isRater, type ModelReport, type Report } from '../../../../src/network/overlay/index.ts';
 import {
   certificateOf,
   certify,
@@ -17,7 +15,9 @@ import {
   type VotingSet,
   voteDigest,
   votingSetOf,
-} from '../../../../src/trust/index.ts';
+} from '../../../../src/network/trust/index.ts';
+import { isFresh, STALE_MS } from '../../../../src/operator/network/received-report.ts';
+import { LISTEN_MS, ValidatorReports } from '../../../../src/operator/network/validator-reports.ts';
 import { StillClock } from '../../lib/kube/clock.ts';
 import { NOW, reportOf } from '../cluster.ts';
 

@@ -1,8 +1,8 @@
 import { Model } from '../../../../src/api/index.ts';
-import { type CharterModel, votingRuleAt } from '../../../../src/membership/index.ts';
+import { type CharterModel, votingRuleAt } from '../../../../src/network/membership/index.ts';
+import type { FullReport } from '../../../../src/network/overlay/index.ts';
+import { publicKeyOf, type VotingMember, votingSetOf } from '../../../../src/network/trust/index.ts';
 import { planVoting, type RecordedVoting, type VotingPlan } from '../../../../src/operator/network/voting-sets.ts';
-import type { FullReport } from '../../../../src/overlay/index.ts';
-import { publicKeyOf, type VotingMember, votingSetOf } from '../../../../src/trust/index.ts';
 import { reportOf } from '../cluster.ts';
 
 /** Heights are the multiples of this age. */

@@ -6,11 +6,11 @@ import {
   factorsOfHeight,
   type Member,
   votingRuleAt,
-} from '../../../../src/membership/index.ts';
+} from '../../../../src/network/membership/index.ts';
+import type { Report } from '../../../../src/network/overlay/index.ts';
+import { hasMajority, isQuorum, publicKeyOf, votingSetOf, weightOf } from '../../../../src/network/trust/index.ts';
 import { withFactors } from '../../../../src/operator/network/factors.ts';
 import { planVoting, type RecordedVoting } from '../../../../src/operator/network/voting-sets.ts';
-import type { Report } from '../../../../src/overlay/index.ts';
-import { hasMajority, isQuorum, publicKeyOf, votingSetOf, weightOf } from '../../../../src/trust/index.ts';
 import { reportOf } from '../cluster.ts';
 
 /** Heights are the multiples of this age. */

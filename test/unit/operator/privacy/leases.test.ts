@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Model } from '../../../../src/api/index.ts';
-import type { PrivacyLedger } from '../../../../src/membership/index.ts';
+import type { PrivacyLedger } from '../../../../src/network/membership/index.ts';
 import { type LeaseWorld, planLeases } from '../../../../src/operator/privacy/leases.ts';
 import { privacyPart } from '../../../../src/operator/privacy/status.ts';
 import { StepLease } from '../../../../src/validator/privacy/step-leases.ts';

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ModelSpec } from '../../../../src/api/index.ts';
-import { shardRange } from '../../../../src/chunks/index.ts';
-import { modelProblems } from '../../../../src/joint/index.ts';
 import { parseQuantity } from '../../../../src/lib/base/index.ts';
+import { shardRange } from '../../../../src/network/chunks/index.ts';
+import { modelProblems } from '../../../../src/network/joint/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../../../../src/operator/kinds.ts';
 import { stagesOf, tooFewLayers } from '../../../../src/operator/model/division.ts';
 import { type Demand, type Place, planShards } from '../../../../src/operator/shard/plan.ts';

@@ -11,9 +11,9 @@ import {
   type WorkersView,
   type WorkOffer,
 } from '../../../../src/chain/index.ts';
-import { modelProblems } from '../../../../src/joint/models.ts';
 import { systemClock } from '../../../../src/lib/base/index.ts';
-import type { CharterModel } from '../../../../src/membership/index.ts';
+import { modelProblems } from '../../../../src/network/joint/models.ts';
+import type { CharterModel } from '../../../../src/network/membership/index.ts';
 import { workersPart } from '../../../../src/operator/workers/charter.ts';
 import type { Entry } from '../../../../src/operator/workers/entries.ts';
 import { Employer, type HiringRound } from '../../../../src/operator/workers/hiring/employer.ts';

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { API_VERSION, LABELS, Model } from '../../../../src/api/index.ts';
 import type { ConfigMap, Existing, Service } from '../../../../src/lib/kube/index.ts';
-import type { Member } from '../../../../src/membership/index.ts';
+import type { Member } from '../../../../src/network/membership/index.ts';
+import { peerIdSuffix, type WorkersReport } from '../../../../src/network/overlay/index.ts';
 import { workersPart } from '../../../../src/operator/workers/charter.ts';
 import { type Entry, entriesOf } from '../../../../src/operator/workers/entries.ts';
 import { workerEvents } from '../../../../src/operator/workers/events.ts';
 import { chooseHost, planWorkers } from '../../../../src/operator/workers/plan.ts';
 import { workersCondition, workersStatus } from '../../../../src/operator/workers/status.ts';
 import type { Host, WorkersWorld } from '../../../../src/operator/workers/world.ts';
-import { peerIdSuffix, type WorkersReport } from '../../../../src/overlay/index.ts';
 
 const now = Date.parse('2027-01-01T00:00:00Z');
 const PAST = '2026-12-31T00:00:00Z';

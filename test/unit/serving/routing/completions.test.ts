@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { OverloadedError } from '../../../../src/inference/index.ts';
 import { silent } from '../../../../src/lib/base/index.ts';
 import { encode } from '../../../../src/lib/codec/index.ts';
-import { RequestError, type StreamedHandler } from '../../../../src/overlay/index.ts';
+import { RequestError, type StreamedHandler } from '../../../../src/network/overlay/index.ts';
 import { type Answer, type Call, Drain, Forwarder, streamForwarded } from '../../../../src/serving/index.ts';
 import type { Offer } from '../../../../src/serving/routing/rank.ts';
-import { ManualClock, settled } from '../../chunks/manual-clock.ts';
+import { ManualClock, settled } from '../../network/chunks/manual-clock.ts';
 import { cidOf } from '../fixtures.ts';
 import { tinyModel } from '../pretrained-stand.ts';
 

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { silent } from '../../../../src/lib/base/index.ts';
 import { encode } from '../../../../src/lib/codec/index.ts';
-import { RequestError, type RequestHandler } from '../../../../src/overlay/index.ts';
+import { RequestError, type RequestHandler } from '../../../../src/network/overlay/index.ts';
 import { answerForwarded, Drain, Forwarder } from '../../../../src/serving/index.ts';
 import type { Answer, Call } from '../../../../src/serving/types.ts';
-import { ManualClock, settled } from '../../chunks/manual-clock.ts';
+import { ManualClock, settled } from '../../network/chunks/manual-clock.ts';
 import { digits } from '../../validator/flock.ts';
 import { cidOf } from '../fixtures.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Member } from '../../../../src/membership/index.ts';
+import type { Member } from '../../../../src/network/membership/index.ts';
 import { AuditRoles } from '../../../../src/validator/audit/audit-roles.ts';
 import { SeatRoster } from '../../../../src/validator/joint/seat-roster.ts';
 import { Roster } from '../../../../src/validator/roster.ts';

@@ -1,9 +1,9 @@
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, it } from 'vitest';
-import { type AuditOutcome, findingsOf } from '../../../../src/audit/index.ts';
 import { realDisk } from '../../../../src/lib/disk/index.ts';
-import { ReputationBook } from '../../../../src/trust/index.ts';
+import { type AuditOutcome, findingsOf } from '../../../../src/network/audit/index.ts';
+import { ReputationBook } from '../../../../src/network/trust/index.ts';
 import { AuditBook } from '../../../../src/validator/audit/audit-book.ts';
 import { openAuditStore } from '../../../../src/validator/audit/audit-store.ts';
 import { Problems } from '../../../../src/validator/problems.ts';

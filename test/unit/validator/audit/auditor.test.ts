@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { LearnerStoppedError } from '../../../../src/learning/index.ts';
+import { seeded } from '../../../../src/lib/base/index.ts';
 import {
   type Commitment,
   decodeCommitment,
@@ -7,10 +9,8 @@ import {
   MAX_COMMITTED_CLAIMS,
   signCommitment,
   verifyOpening,
-} from '../../../../src/audit/index.ts';
-import { LearnerStoppedError } from '../../../../src/learning/index.ts';
-import { seeded } from '../../../../src/lib/base/index.ts';
-import { Refusal, RequestError } from '../../../../src/overlay/index.ts';
+} from '../../../../src/network/audit/index.ts';
+import { Refusal, RequestError } from '../../../../src/network/overlay/index.ts';
 import { AuditBook } from '../../../../src/validator/audit/audit-book.ts';
 import { audited } from '../../../../src/validator/audit/audited-task.ts';
 import { Auditor } from '../../../../src/validator/audit/auditor.ts';

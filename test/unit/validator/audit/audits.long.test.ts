@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { creditOf, type Tally } from '../../../../src/audit/index.ts';
+import { creditOf, type Tally } from '../../../../src/network/audit/index.ts';
 import { patient } from '../../../time-limits.ts';
 import { digits, eventually, Flock } from '../flock.ts';
 import { noTraining } from './cheats.ts';

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import type { Claim } from '../../../../src/audit/index.ts';
 import { createLearner, type Learner, type LearnerInit } from '../../../../src/learning/index.ts';
+import type { Claim } from '../../../../src/network/audit/index.ts';
 
 /** Takes the place of `World.createLearner` in a validator that cheats. The rest of that validator is the product. */
 export type Cheat = (init: LearnerInit) => Learner;

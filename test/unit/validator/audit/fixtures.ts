@@ -1,6 +1,6 @@
-import type { AuditTerms, Claim } from '../../../../src/audit/index.ts';
 import type { Repeated } from '../../../../src/learning/index.ts';
-import { type Charter, generateIdentity, parseIdentity } from '../../../../src/membership/index.ts';
+import type { AuditTerms, Claim } from '../../../../src/network/audit/index.ts';
+import { type Charter, generateIdentity, parseIdentity } from '../../../../src/network/membership/index.ts';
 import type { AuditedLearner, Task } from '../../../../src/validator/audit/audited-task.ts';
 import { member } from '../fixtures.ts';
 import { digits } from '../flock.ts';

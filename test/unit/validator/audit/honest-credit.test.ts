@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { creditOf, drawClaims, findingsOf, sumOfFindings, tallyOf } from '../../../../src/audit/index.ts';
 import { KeptStates } from '../../../../src/learning/audit/kept-states.ts';
+import { creditOf, drawClaims, findingsOf, sumOfFindings, tallyOf } from '../../../../src/network/audit/index.ts';
 import { AuditDrain, MAX_DRAIN_MS } from '../../../../src/validator/audit/audit-drain.ts';
 import { audited } from '../../../../src/validator/audit/audited-task.ts';
 import { readCertified } from '../../../../src/validator/audit/build-audits.ts';

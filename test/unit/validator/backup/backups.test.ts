@@ -2,10 +2,10 @@ import { Readable } from 'node:stream';
 import { pino } from 'pino';
 import { beforeEach, expect, it } from 'vitest';
 import { ModelSpec } from '../../../../src/api/index.ts';
-import { type BuiltVersion, buildVersion } from '../../../../src/chunks/index.ts';
-import { modelProblems, withLocalFields } from '../../../../src/joint/index.ts';
+import { type BuiltVersion, buildVersion } from '../../../../src/network/chunks/index.ts';
+import { modelProblems, withLocalFields } from '../../../../src/network/joint/index.ts';
 import { Backups } from '../../../../src/validator/backup/backups.ts';
-import { SPEC } from '../../joint/owners.ts';
+import { SPEC } from '../../network/joint/owners.ts';
 
 const backup = { url: 's3://lake/sepsis' };
 const tensors = [{ name: 'w', shape: [2], data: Float32Array.of(1, 2) }];

@@ -6,7 +6,7 @@ import { fetchEvaluation } from '../../../../src/client/predict/fetch-evaluation
 import { LearnerStoppedError } from '../../../../src/learning/index.ts';
 import { systemClock } from '../../../../src/lib/base/index.ts';
 import type { TransportRequest } from '../../../../src/lib/kube/index.ts';
-import { apiKeyDigestOf } from '../../../../src/membership/index.ts';
+import { apiKeyDigestOf } from '../../../../src/network/membership/index.ts';
 import { evaluationService } from '../../../../src/validator/evaluation/evaluation-service.ts';
 import { createServer } from '../../../../src/validator/http/json-server.ts';
 import { trainingRunOf } from '../../../../src/validator/learn/training-run.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { accusationId, accusedBy, encodeAccusation, type Finding } from '../../../../src/audit/index.ts';
-import { type ConvictionReport, RequestError } from '../../../../src/overlay/index.ts';
-import { ReputationBook } from '../../../../src/trust/index.ts';
+import { accusationId, accusedBy, encodeAccusation, type Finding } from '../../../../src/network/audit/index.ts';
+import { type ConvictionReport, RequestError } from '../../../../src/network/overlay/index.ts';
+import { ReputationBook } from '../../../../src/network/trust/index.ts';
 import { AccusationInbox } from '../../../../src/validator/evidence/accusation-inbox.ts';
 import { SendingPace } from '../../../../src/validator/evidence/accusation-protocol.ts';
 import { BAN_MS, CheckBudget, MAX_TRIES } from '../../../../src/validator/evidence/check-budget.ts';

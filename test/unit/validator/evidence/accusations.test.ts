@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { TrainingSpec } from '../../../../src/api/index.ts';
-import { type Accusation, decodeAccusation, encodeAccusation } from '../../../../src/audit/index.ts';
-import type { Charter } from '../../../../src/membership/index.ts';
+import { type Accusation, decodeAccusation, encodeAccusation } from '../../../../src/network/audit/index.ts';
+import type { Charter } from '../../../../src/network/membership/index.ts';
 import { convictionsFor } from '../../../../src/validator/evidence/announcements.ts';
 import { publicModel } from '../../../../src/validator/evidence/public-model.ts';
 import { WARD_DATA } from '../../learning/wards.ts';

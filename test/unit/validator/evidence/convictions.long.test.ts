@@ -1,8 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { encodeAccusation, type FalseClaim } from '../../../../src/audit/index.ts';
-import { parseIdentity } from '../../../../src/membership/index.ts';
+import { encodeAccusation, type FalseClaim } from '../../../../src/network/audit/index.ts';
+import { parseIdentity } from '../../../../src/network/membership/index.ts';
 import { FULL } from '../../../full-form.ts';
 import { patient } from '../../../time-limits.ts';
 import { FakeCluster } from '../../cli/pull/fake-cluster.ts';

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { Charter } from '../../../../src/membership/index.ts';
-import { EvidenceStore, encodeEvidence, evidenceOf, ReputationBook } from '../../../../src/trust/index.ts';
+import type { Charter } from '../../../../src/network/membership/index.ts';
+import { EvidenceStore, encodeEvidence, evidenceOf, ReputationBook } from '../../../../src/network/trust/index.ts';
 import { EvidenceExchange } from '../../../../src/validator/evidence/evidence-exchange.ts';
-import { folder, key, versionCid, vote } from '../../trust/fixtures.ts';
+import { folder, key, versionCid, vote } from '../../network/trust/fixtures.ts';
 import { charterOf, member, peer } from '../fixtures.ts';
 
 const doubleVote = (index: number, network = 'test/default') =>

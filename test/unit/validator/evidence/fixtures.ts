@@ -1,4 +1,7 @@
 import { readFile } from 'node:fs/promises';
+import type { SplitBasis } from '../../../../src/data/index.ts';
+import { createLearner } from '../../../../src/learning/index.ts';
+import { realDisk } from '../../../../src/lib/disk/index.ts';
 import {
   type AuditTerms,
   bodyDigest,
@@ -8,15 +11,17 @@ import {
   type FalseClaim,
   type ForgedAnswer,
   signReceipt,
-} from '../../../../src/audit/index.ts';
-import type { SplitBasis } from '../../../../src/data/index.ts';
-import { createLearner } from '../../../../src/learning/index.ts';
-import { realDisk } from '../../../../src/lib/disk/index.ts';
-import { type Charter, generateIdentity, type Identity, parseIdentity } from '../../../../src/membership/index.ts';
+} from '../../../../src/network/audit/index.ts';
+import {
+  type Charter,
+  generateIdentity,
+  type Identity,
+  parseIdentity,
+} from '../../../../src/network/membership/index.ts';
 import { Accusations } from '../../../../src/validator/evidence/accusations.ts';
 import { ConvictionStore } from '../../../../src/validator/evidence/conviction-store.ts';
 import { Problems } from '../../../../src/validator/problems.ts';
-import { versionCid } from '../../trust/fixtures.ts';
+import { versionCid } from '../../network/trust/fixtures.ts';
 import { claimOf, TERMS } from '../audit/fixtures.ts';
 import { folder, member, silent } from '../fixtures.ts';
 import { digits } from '../flock.ts';

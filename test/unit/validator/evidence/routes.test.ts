@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { encodeAccusation } from '../../../../src/audit/index.ts';
-import { apiKeyDigestOf } from '../../../../src/membership/index.ts';
+import { encodeAccusation } from '../../../../src/network/audit/index.ts';
+import { apiKeyDigestOf } from '../../../../src/network/membership/index.ts';
 import { SendingPace } from '../../../../src/validator/evidence/accusation-protocol.ts';
 import { serveEvidence } from '../../../../src/validator/evidence/routes.ts';
 import { createServer } from '../../../../src/validator/http/json-server.ts';

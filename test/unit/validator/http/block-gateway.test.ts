@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { cidOf, DAG_CBOR } from '../../../../src/chunks/index.ts';
+import { cidOf, DAG_CBOR } from '../../../../src/network/chunks/index.ts';
 import { createGateway } from '../../../../src/validator/http/block-gateway.ts';
 
 describe('a block, as from an IPFS gateway', () => {

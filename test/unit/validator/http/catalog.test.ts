@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { BufferMap, type BuiltVersion } from '../../../../src/chunks/index.ts';
-import type { Charter, CharterModel } from '../../../../src/membership/index.ts';
-import type { ModelReport, Report } from '../../../../src/overlay/index.ts';
+import { BufferMap, type BuiltVersion } from '../../../../src/network/chunks/index.ts';
+import type { Charter, CharterModel } from '../../../../src/network/membership/index.ts';
+import type { ModelReport, Report } from '../../../../src/network/overlay/index.ts';
 import {
   type Certificate,
   certificateOf,
@@ -9,7 +9,7 @@ import {
   type VotingSet,
   voteDigest,
   votingSetOf,
-} from '../../../../src/trust/index.ts';
+} from '../../../../src/network/trust/index.ts';
 import { Catalog } from '../../../../src/validator/http/catalog.ts';
 import { Neighbours } from '../../../../src/validator/neighbours.ts';
 import { certify, charterOf, heldOf, member, peer, report, staker, version } from '../fixtures.ts';

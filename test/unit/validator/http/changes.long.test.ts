@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { ModelSpec } from '../../../../src/api/index.ts';
 import { createLearner } from '../../../../src/learning/index.ts';
-import type { CharterModel } from '../../../../src/membership/index.ts';
+import type { CharterModel } from '../../../../src/network/membership/index.ts';
 import { jsonLines, modelFolder, TEXTS } from '../../learning/lora/engines.ts';
 import { MockHub } from '../../pretrained/mock-hub.ts';
 import { tinyFolder } from '../../pretrained/recorded-encoders.ts';

@@ -1,6 +1,6 @@
 import OpenAI from 'openai';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { apiKeyDigestOf, type CharterModel } from '../../../../src/membership/index.ts';
+import { apiKeyDigestOf, type CharterModel } from '../../../../src/network/membership/index.ts';
 import { MockHub } from '../../pretrained/mock-hub.ts';
 import { largestDifference, tinyFolder, tinyRecord } from '../../pretrained/recorded-encoders.ts';
 import { LLAMA, tinyModel } from '../../serving/pretrained-stand.ts';

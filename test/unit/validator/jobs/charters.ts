@@ -1,4 +1,4 @@
-import type { ChainCharter, CharterJob } from '../../../../src/membership/index.ts';
+import type { ChainCharter, CharterJob } from '../../../../src/network/membership/index.ts';
 import { aDeployment } from '../../chain/views.ts';
 
 export const aCharterJob = (job: Partial<CharterJob>): CharterJob => ({

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { KeptStates } from '../../../../src/learning/audit/kept-states.ts';
-import type { CharterJob } from '../../../../src/membership/index.ts';
+import type { CharterJob } from '../../../../src/network/membership/index.ts';
 import { JobPace } from '../../../../src/validator/jobs/job-pace.ts';
 
 const chain = { genesis: 1000, periodSeconds: 10, nextPeriod: 1 };

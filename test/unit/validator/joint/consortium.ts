@@ -1,15 +1,15 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { type Card, quorumOf, seatsOf, votingSetOfAgreement } from '../../../../src/joint/index.ts';
+import { type Card, quorumOf, seatsOf, votingSetOfAgreement } from '../../../../src/network/joint/index.ts';
 import {
   decodeSignedCharter,
   generateIdentity,
   type Member,
   memoryCharterStore,
   type TrainingModel,
-} from '../../../../src/membership/index.ts';
-import { createOverlay, jointAddress, type Overlay, type Report } from '../../../../src/overlay/index.ts';
-import { type Certificate, decodeVotesMessage, type VotingSet } from '../../../../src/trust/index.ts';
+} from '../../../../src/network/membership/index.ts';
+import { createOverlay, jointAddress, type Overlay, type Report } from '../../../../src/network/overlay/index.ts';
+import { type Certificate, decodeVotesMessage, type VotingSet } from '../../../../src/network/trust/index.ts';
 import { startValidator } from '../../../../src/validator/index.ts';
 import type { World } from '../../../../src/validator/world.ts';
 import { patient } from '../../../time-limits.ts';

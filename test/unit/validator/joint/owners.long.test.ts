@@ -2,8 +2,8 @@ import { cpSync, rmSync } from 'node:fs';
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { exchangeAgreements } from '../../../../src/joint/index.ts';
-import { encodeReport, jointAddress } from '../../../../src/overlay/index.ts';
+import { exchangeAgreements } from '../../../../src/network/joint/index.ts';
+import { encodeReport, jointAddress } from '../../../../src/network/overlay/index.ts';
 import {
   encodeVotesMessage,
   parseStakeKey,
@@ -11,10 +11,10 @@ import {
   verifyCertificate,
   voteDigest,
   voteMessage,
-} from '../../../../src/trust/index.ts';
+} from '../../../../src/network/trust/index.ts';
 import { FULL } from '../../../full-form.ts';
 import { patients, WARD_DATA } from '../../learning/wards.ts';
-import { versionCid } from '../../trust/fixtures.ts';
+import { versionCid } from '../../network/trust/fixtures.ts';
 import { report } from '../fixtures.ts';
 import { digits, eventually } from '../flock.ts';
 import { type Traffic, tapTraffic, tracesOf } from '../traffic.ts';

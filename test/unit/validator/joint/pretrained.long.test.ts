@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { TrainingSpec } from '../../../../src/api/index.ts';
-import { agreedSpecOf, modelProblems, withLocalFields } from '../../../../src/joint/index.ts';
-import { verifyCertificate } from '../../../../src/trust/index.ts';
+import { agreedSpecOf, modelProblems, withLocalFields } from '../../../../src/network/joint/index.ts';
+import { verifyCertificate } from '../../../../src/network/trust/index.ts';
 import { FULL } from '../../../full-form.ts';
 import { tickets, ticketsCsv } from '../../learning/head/tickets.ts';
 import { jsonLines, modelFolder, TEXTS } from '../../learning/lora/engines.ts';

@@ -1,8 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { buildVersion, decodeBlockReply, encodeBlockRequest, type Holding } from '../../../../src/chunks/index.ts';
-import { exchangeAgreements } from '../../../../src/joint/index.ts';
-import type { Charter, Member } from '../../../../src/membership/index.ts';
-import { decodeReport, type ModelReport, type RequestHandler } from '../../../../src/overlay/index.ts';
+import {
+  buildVersion,
+  decodeBlockReply,
+  encodeBlockRequest,
+  type Holding,
+} from '../../../../src/network/chunks/index.ts';
+import { exchangeAgreements } from '../../../../src/network/joint/index.ts';
+import type { Charter, Member } from '../../../../src/network/membership/index.ts';
+import { decodeReport, type ModelReport, type RequestHandler } from '../../../../src/network/overlay/index.ts';
 import { jointReportOf } from '../../../../src/validator/joint/joint-report.ts';
 import { jointTopology } from '../../../../src/validator/joint/joint-topology.ts';
 import { OtherOwners } from '../../../../src/validator/joint/other-owners.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { decodeReport, encodeReport } from '../../../../src/overlay/index.ts';
+import { decodeReport, encodeReport } from '../../../../src/network/overlay/index.ts';
 import { movedDivergence, reportedLoss } from '../../../../src/validator/learn/measurements.ts';
 
 it('sends a report even if loss and divergence are huge', () => {

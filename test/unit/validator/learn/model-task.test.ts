@@ -12,7 +12,7 @@ import {
   TrainingDivergedError,
 } from '../../../../src/learning/index.ts';
 import { type Disk, realDisk } from '../../../../src/lib/disk/index.ts';
-import type { ModelReport } from '../../../../src/overlay/index.ts';
+import type { ModelReport } from '../../../../src/network/overlay/index.ts';
 import { DataWatch, POLL_MS } from '../../../../src/validator/learn/data-watch.ts';
 import { ModelTask } from '../../../../src/validator/learn/model-task.ts';
 import type { ModelTaskOptions } from '../../../../src/validator/learn/task-options.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { PartitionSlot } from '../../../../src/data/index.ts';
-import type { TrainingModel } from '../../../../src/membership/index.ts';
+import type { TrainingModel } from '../../../../src/network/membership/index.ts';
 import { ModelTasks } from '../../../../src/validator/learn/model-tasks.ts';
 import { gate, silent } from '../fixtures.ts';
 import { digits } from '../flock.ts';

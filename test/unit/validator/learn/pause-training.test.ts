@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { TrainingModel } from '../../../../src/membership/index.ts';
+import type { TrainingModel } from '../../../../src/network/membership/index.ts';
 import { TrainingPause } from '../../../../src/validator/learn/pause-training.ts';
 import { silent } from '../fixtures.ts';
 import { digits } from '../flock.ts';

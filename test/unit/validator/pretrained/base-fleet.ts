@@ -1,9 +1,9 @@
 import path from 'node:path';
 import { onTestFinished, vi } from 'vitest';
 import type { PretrainedPin } from '../../../../src/api/index.ts';
-import { ChunkStore, type Holdings } from '../../../../src/chunks/index.ts';
 import { type KnownBase, versionOf, type WantedLayers } from '../../../../src/downloads/index.ts';
 import { realDisk } from '../../../../src/lib/disk/index.ts';
+import { ChunkStore, type Holdings } from '../../../../src/network/chunks/index.ts';
 import { claimSource, PretrainedError, type PretrainedSource } from '../../../../src/pretrained/index.ts';
 import type { BaseContext } from '../../../../src/validator/pretrained/base-context.ts';
 import { BaseRoom } from '../../../../src/validator/pretrained/base-room.ts';
@@ -14,7 +14,7 @@ import { StoredBase } from '../../../../src/validator/pretrained/stored-base.ts'
 import { Volume } from '../../../../src/validator/volume/volume.ts';
 import { realWorld } from '../../../../src/validator/world.ts';
 import { patient } from '../../../time-limits.ts';
-import { Hub } from '../../chunks/swarm/hub.ts';
+import { Hub } from '../../network/chunks/swarm/hub.ts';
 import { folder, silent } from '../fixtures.ts';
 
 const KEY = 'key';

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { shardRange } from '../../../../src/chunks/index.ts';
+import { shardRange } from '../../../../src/network/chunks/index.ts';
 import { keyOf } from '../../../../src/validator/pretrained/pretrained-model.ts';
 import { patient } from '../../../time-limits.ts';
 import { MockHub } from '../../pretrained/mock-hub.ts';

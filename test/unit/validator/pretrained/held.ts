@@ -2,7 +2,6 @@
 import { cp, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { ChunkStore, cidOf, decodeManifest, manifestCid } from '../../../../src/chunks/index.ts';
 import {
   encodeBase,
   extentsOf,
@@ -11,6 +10,7 @@ import {
   type WantedLayers,
 } from '../../../../src/downloads/index.ts';
 import { realDisk, streamFile } from '../../../../src/lib/disk/index.ts';
+import { ChunkStore, cidOf, decodeManifest, manifestCid } from '../../../../src/network/chunks/index.ts';
 import { claimSource } from '../../../../src/pretrained/index.ts';
 import { HeldBase } from '../../../../src/validator/pretrained/held-base.ts';
 import { folder } from '../fixtures.ts';

@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { type BaseVersion, ModelSpec, type PretrainedPin } from '../../../../src/api/index.ts';
-import type { CharterModel } from '../../../../src/membership/index.ts';
+import type { CharterModel } from '../../../../src/network/membership/index.ts';
 import { eventually, type Flock } from '../flock.ts';
 
 export const BERT = path.join(import.meta.dirname, '../../pretrained/models/bert');

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { CharterModel } from '../../../../src/membership/index.ts';
+import type { CharterModel } from '../../../../src/network/membership/index.ts';
 import { steadyBases } from '../../../../src/validator/pretrained/steady-bases.ts';
 import type { BaseState } from '../../../../src/validator/pretrained/types.ts';
 

@@ -2,7 +2,6 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
-import { cidOf, DAG_CBOR, decodeManifest } from '../../../../src/chunks/index.ts';
 import {
   type BaseLayout,
   checkBase,
@@ -15,6 +14,7 @@ import {
   versionOf,
   type WantedLayers,
 } from '../../../../src/downloads/index.ts';
+import { cidOf, DAG_CBOR, decodeManifest } from '../../../../src/network/chunks/index.ts';
 import { encodeSafetensors, filesBytes } from '../../../../src/pretrained/index.ts';
 import { NO_FOOTPRINT } from '../../../../src/validator/volume/budget.ts';
 import { patient } from '../../../time-limits.ts';

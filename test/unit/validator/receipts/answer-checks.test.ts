@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { bodyDigest, type ForgedAnswer, type Receipt, verifyReceipt } from '../../../../src/audit/index.ts';
 import { featuresOf, type TableSchema } from '../../../../src/data/index.ts';
 import { silent } from '../../../../src/lib/base/index.ts';
-import { ReputationBook } from '../../../../src/trust/index.ts';
+import { bodyDigest, type ForgedAnswer, type Receipt, verifyReceipt } from '../../../../src/network/audit/index.ts';
+import { ReputationBook } from '../../../../src/network/trust/index.ts';
 import { AnswerChecks } from '../../../../src/validator/receipts/answer-checks.ts';
 import { forgeryCheck } from '../../../../src/validator/receipts/check-forgery.ts';
 import { testRequest } from '../../../../src/validator/receipts/test-request.ts';

@@ -11,8 +11,8 @@ import {
   receiptHeaderOf,
   receiptInHeader,
   signReceipt,
-} from '../../../../src/audit/index.ts';
-import { generateIdentity, parseIdentity } from '../../../../src/membership/index.ts';
+} from '../../../../src/network/audit/index.ts';
+import { generateIdentity, parseIdentity } from '../../../../src/network/membership/index.ts';
 import { FULL } from '../../../full-form.ts';
 import { FakeCluster } from '../../cli/pull/fake-cluster.ts';
 import { digits, eventually, Flock } from '../flock.ts';

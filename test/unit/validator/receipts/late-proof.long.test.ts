@@ -1,6 +1,12 @@
 import { expect, it } from 'vitest';
-import { arithmeticOf, bodyDigest, encodeAccusation, type Receipt, signReceipt } from '../../../../src/audit/index.ts';
-import { parseIdentity } from '../../../../src/membership/index.ts';
+import {
+  arithmeticOf,
+  bodyDigest,
+  encodeAccusation,
+  type Receipt,
+  signReceipt,
+} from '../../../../src/network/audit/index.ts';
+import { parseIdentity } from '../../../../src/network/membership/index.ts';
 import { digits, eventually, Flock, NETWORK } from '../flock.ts';
 
 it('a forged answer is proven after its version was replaced, and the checker was restarted', async () => {

@@ -1,11 +1,11 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { type BuiltVersion, buildVersion } from '../../../../src/chunks/index.ts';
 import { silent } from '../../../../src/lib/base/index.ts';
 import { BLOCK_BYTES, realDisk } from '../../../../src/lib/disk/index.ts';
+import { type BuiltVersion, buildVersion } from '../../../../src/network/chunks/index.ts';
 import { MAX_RETIRED, RETIRED_MS, RetiredVersions } from '../../../../src/validator/receipts/retired-versions.ts';
-import { folder } from '../../chunks/fixtures.ts';
+import { folder } from '../../network/chunks/fixtures.ts';
 import { digits } from '../flock.ts';
 
 const audited = digits({ learning: { audit: {} } });

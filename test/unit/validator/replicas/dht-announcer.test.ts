@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { BufferMap, type BuiltVersion, type Holding } from '../../../../src/chunks/index.ts';
-import type { Placement } from '../../../../src/membership/index.ts';
-import { MAX_PROVIDED_KEYS, providerKey } from '../../../../src/overlay/index.ts';
+import { BufferMap, type BuiltVersion, type Holding } from '../../../../src/network/chunks/index.ts';
+import type { Placement } from '../../../../src/network/membership/index.ts';
+import { MAX_PROVIDED_KEYS, providerKey } from '../../../../src/network/overlay/index.ts';
 import { DhtAnnouncer, keysOf, type Offer } from '../../../../src/validator/replicas/dht-announcer.ts';
 import { charterOf, member, peer, version } from '../fixtures.ts';
 import { digits } from '../flock.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { BufferMap } from '../../../../src/chunks/index.ts';
-import type { Charter } from '../../../../src/membership/index.ts';
+import type { BufferMap } from '../../../../src/network/chunks/index.ts';
+import type { Charter } from '../../../../src/network/membership/index.ts';
 import { assignedChunks, lastCopies } from '../../../../src/validator/replicas/placement.ts';
 
 const PEERS = ['a', 'b', 'c', 'd'];

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { type BuiltVersion, ChunkStore } from '../../../../src/chunks/index.ts';
-import type { Charter, Placement } from '../../../../src/membership/index.ts';
+import { type BuiltVersion, ChunkStore } from '../../../../src/network/chunks/index.ts';
+import type { Charter, Placement } from '../../../../src/network/membership/index.ts';
 import { Neighbours } from '../../../../src/validator/neighbours.ts';
 import { Problems } from '../../../../src/validator/problems.ts';
 import { Replicas } from '../../../../src/validator/replicas/replicas.ts';
-import { Hub } from '../../chunks/swarm/hub.ts';
+import { Hub } from '../../network/chunks/swarm/hub.ts';
 import { charterOf, folder, heldOf, keptLog, peer, report, version } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { ScrubCounts, SwarmTraffic } from '../../../../src/chunks/index.ts';
+import type { ScrubCounts, SwarmTraffic } from '../../../../src/network/chunks/index.ts';
 import { Problems } from '../../../../src/validator/problems.ts';
 import type { Replicas } from '../../../../src/validator/replicas/replicas.ts';
 import { createValidatorMetrics, type ValidatorMetrics } from '../../../../src/validator/report/metrics.ts';

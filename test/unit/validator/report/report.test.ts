@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { ChunkStore, Holdings } from '../../../../src/chunks/index.ts';
-import { decodeReport, type ModelReport, reportLimits } from '../../../../src/overlay/index.ts';
-import { ReputationBook } from '../../../../src/trust/index.ts';
+import { ChunkStore, Holdings } from '../../../../src/network/chunks/index.ts';
+import { decodeReport, type ModelReport, reportLimits } from '../../../../src/network/overlay/index.ts';
+import { ReputationBook } from '../../../../src/network/trust/index.ts';
 import type { ModelTask } from '../../../../src/validator/learn/model-task.ts';
 import { Problems } from '../../../../src/validator/problems.ts';
 import { composeReport } from '../../../../src/validator/report/report.ts';

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { type Attestation, toHex } from '../../../../src/chain/index.ts';
-import type { BuiltVersion } from '../../../../src/chunks/index.ts';
+import type { BuiltVersion } from '../../../../src/network/chunks/index.ts';
 import { Attestations } from '../../../../src/validator/settlement/attestations.ts';
 import { chainOf, jobOf, word } from '../../settlement/fixtures.ts';
 import { charterOf, silent, version } from '../fixtures.ts';

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { expect, it } from 'vitest';
 import { createLearner } from '../../../../src/learning/index.ts';
-import { decodeSignedCharter, generateIdentity, memoryCharterStore } from '../../../../src/membership/index.ts';
-import { createOverlay } from '../../../../src/overlay/index.ts';
+import { decodeSignedCharter, generateIdentity, memoryCharterStore } from '../../../../src/network/membership/index.ts';
+import { createOverlay } from '../../../../src/network/overlay/index.ts';
 import { FULL } from '../../../full-form.ts';
 import { patient } from '../../../time-limits.ts';
 import type { Cheat } from '../audit/cheats.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { encodeAccusation, RECEIPT_HEADER, receiptInHeader } from '../../../../src/audit/index.ts';
-import { versionOfDigest } from '../../../../src/chunks/index.ts';
+import { encodeAccusation, RECEIPT_HEADER, receiptInHeader } from '../../../../src/network/audit/index.ts';
+import { versionOfDigest } from '../../../../src/network/chunks/index.ts';
 import { fetchStatements } from '../../../../src/settlement/index.ts';
 import { patient } from '../../../time-limits.ts';
 import { TOKEN } from '../../chain/anvil.ts';

@@ -1,11 +1,11 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Address, addressOfKey, type CertifiedStatement, type JobTerms } from '../../../../src/chain/index.ts';
-import type { ChainCharter } from '../../../../src/membership/index.ts';
+import type { ChainCharter } from '../../../../src/network/membership/index.ts';
+import type { Overlay } from '../../../../src/network/overlay/index.ts';
+import { StakeKey } from '../../../../src/network/trust/index.ts';
 import { charterJobs } from '../../../../src/operator/jobs/charter-jobs.ts';
-import type { Overlay } from '../../../../src/overlay/index.ts';
 import { fetchStatements } from '../../../../src/settlement/index.ts';
-import { StakeKey } from '../../../../src/trust/index.ts';
 import { deployForTest, type TestMarket, TOKEN } from '../../chain/anvil.ts';
 import { submitCall } from '../../chain/calls.ts';
 import { eventually, type Flock } from '../flock.ts';

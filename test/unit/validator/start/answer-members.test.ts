@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { RequestHandler } from '../../../../src/overlay/types.ts';
+import type { RequestHandler } from '../../../../src/network/overlay/types.ts';
 import { encodeLearn, LEARN_PROTOCOL } from '../../../../src/validator/member-protocols.ts';
 import { type AnswerMembersOptions, answerMembers } from '../../../../src/validator/start/answer-members.ts';
 

@@ -2,8 +2,13 @@ import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { fileCharterStore, openCharter } from '../../../../src/membership/index.ts';
-import { DoubleVoteError, EvidenceStore, ProtectionStore, verifyCertificate } from '../../../../src/trust/index.ts';
+import { fileCharterStore, openCharter } from '../../../../src/network/membership/index.ts';
+import {
+  DoubleVoteError,
+  EvidenceStore,
+  ProtectionStore,
+  verifyCertificate,
+} from '../../../../src/network/trust/index.ts';
 import { CertificateStore } from '../../../../src/validator/versions/certificates.ts';
 
 const [network, model] = ['birds/default', '5d0c2c8e-7a52-4f0e-9c52-0d9a4f6f5b11'];

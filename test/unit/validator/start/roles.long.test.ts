@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { cidOf } from '../../../../src/membership/index.ts';
+import { cidOf } from '../../../../src/network/membership/index.ts';
 import { startValidator } from '../../../../src/validator/index.ts';
 import { realWorld } from '../../../../src/validator/world.ts';
 import { FULL } from '../../../full-form.ts';

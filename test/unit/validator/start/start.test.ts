@@ -3,7 +3,7 @@ import { createServer, type Server } from 'node:net';
 import path from 'node:path';
 import { pino } from 'pino';
 import { expect, it, onTestFinished } from 'vitest';
-import { generateIdentity } from '../../../../src/membership/index.ts';
+import { generateIdentity } from '../../../../src/network/membership/index.ts';
 import { startValidator, type ValidatorOptions } from '../../../../src/validator/index.ts';
 import { declared, ofValidator } from '../../lib/metrics/registries.ts';
 import { folder, silent } from '../fixtures.ts';

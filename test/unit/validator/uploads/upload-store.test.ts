@@ -1,9 +1,9 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { cidOf, DAG_CBOR, WrongBytesError } from '../../../../src/chunks/index.ts';
 import { encode } from '../../../../src/lib/codec/index.ts';
-import type { Charter } from '../../../../src/membership/index.ts';
+import { cidOf, DAG_CBOR, WrongBytesError } from '../../../../src/network/chunks/index.ts';
+import type { Charter } from '../../../../src/network/membership/index.ts';
 import { NotWantedError } from '../../../../src/validator/uploads/upload-store.ts';
 import { namesAllUploads } from '../../../../src/validator/uploads/wanted.ts';
 import { patient } from '../../../time-limits.ts';

@@ -1,11 +1,16 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { BLOCK_PROTOCOL, DATA_PROTOCOL, decodeBlockReply, encodeBlockRequest } from '../../../../src/chunks/index.ts';
 import { type PackedUpload, packUpload } from '../../../../src/client/upload/pack.ts';
 import { transfer, UploadRefusedError } from '../../../../src/client/upload/transfer.ts';
-import { decodeSignedCharter, memoryCharterStore } from '../../../../src/membership/index.ts';
-import { createOverlay } from '../../../../src/overlay/index.ts';
+import {
+  BLOCK_PROTOCOL,
+  DATA_PROTOCOL,
+  decodeBlockReply,
+  encodeBlockRequest,
+} from '../../../../src/network/chunks/index.ts';
+import { decodeSignedCharter, memoryCharterStore } from '../../../../src/network/membership/index.ts';
+import { createOverlay } from '../../../../src/network/overlay/index.ts';
 import { FULL } from '../../../full-form.ts';
 import { hasHistory, validatorOf } from '../../releases/sources.ts';
 import { silent } from '../fixtures.ts';

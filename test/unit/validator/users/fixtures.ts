@@ -3,8 +3,8 @@ import { onTestFinished } from 'vitest';
 import type { ModelUsers } from '../../../../src/api/index.ts';
 import { readTable } from '../../../../src/data/index.ts';
 import type { LentRows } from '../../../../src/learning/index.ts';
-import type { Member } from '../../../../src/membership/index.ts';
-import type { Overlay } from '../../../../src/overlay/index.ts';
+import type { Member } from '../../../../src/network/membership/index.ts';
+import type { Overlay } from '../../../../src/network/overlay/index.ts';
 import {
   type Share,
   USER_PROTOCOL,

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LentRows } from '../../../../src/learning/index.ts';
-import { generateIdentity } from '../../../../src/membership/index.ts';
+import { generateIdentity } from '../../../../src/network/membership/index.ts';
 import { encodeRows, seal, USER_PROTOCOL, userAnswer, userQuestion } from '../../../../src/user/index.ts';
 import { npy, zip } from '../../data/data-files.ts';
 import { csv as loansCsv } from '../../learning/restore/loans.ts';

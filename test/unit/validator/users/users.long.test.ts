@@ -8,8 +8,8 @@ import {
   generateIdentity,
   type Member,
   memoryCharterStore,
-} from '../../../../src/membership/index.ts';
-import { createOverlay, type Overlay } from '../../../../src/overlay/index.ts';
+} from '../../../../src/network/membership/index.ts';
+import { createOverlay, type Overlay } from '../../../../src/network/overlay/index.ts';
 import { encodeRows, UserError } from '../../../../src/user/index.ts';
 import type { World } from '../../../../src/validator/world.ts';
 import { FULL } from '../../../full-form.ts';

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { FetchStalledError } from '../../../../src/chunks/index.ts';
 import type { Snapshot } from '../../../../src/learning/index.ts';
+import { FetchStalledError } from '../../../../src/network/chunks/index.ts';
 import {
   type Certificate,
   type CertifyingMember,
@@ -10,7 +10,7 @@ import {
   type Vote,
   voteDigest,
   votingSetOf,
-} from '../../../../src/trust/index.ts';
+} from '../../../../src/network/trust/index.ts';
 import { encodeLatestReply } from '../../../../src/validator/member-protocols.ts';
 import { type CatchUpOptions, catchUp } from '../../../../src/validator/versions/catch-up.ts';
 import { certify, keptLog, peer, staker, version } from '../fixtures.ts';

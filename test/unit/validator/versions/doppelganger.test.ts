@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { seeded } from '../../../../src/lib/base/random.ts';
 import { VolumeFullError } from '../../../../src/lib/disk/index.ts';
-import { ProtectionStore, SignerRefusedError, type Vote } from '../../../../src/trust/index.ts';
+import { ProtectionStore, SignerRefusedError, type Vote } from '../../../../src/network/trust/index.ts';
 import { Problems } from '../../../../src/validator/problems.ts';
 import { DoppelgangerProtection } from '../../../../src/validator/versions/doppelganger.ts';
 import type { DoppelgangerState } from '../../../../src/validator/versions/doppelganger-state.ts';
-import { CrashingDisk } from '../../trust/crashing-disk.ts';
-import { versionCid } from '../../trust/fixtures.ts';
+import { CrashingDisk } from '../../network/trust/crashing-disk.ts';
+import { versionCid } from '../../network/trust/fixtures.ts';
 import { silent } from '../fixtures.ts';
 
 const KEY = `02${'ab'.repeat(32)}`;

@@ -1,7 +1,7 @@
 import { pino } from 'pino';
 import { expect, test, vi } from 'vitest';
-import { cidOf } from '../../../../src/membership/index.ts';
-import type { Certificate } from '../../../../src/trust/index.ts';
+import { cidOf } from '../../../../src/network/membership/index.ts';
+import type { Certificate } from '../../../../src/network/trust/index.ts';
 import { fetchFirstCertificates } from '../../../../src/validator/versions/first-certificates.ts';
 
 test('passes over a certificate whose version nobody sends, and goes on with the next model', async () => {

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
+import { ModelError } from '../../../../src/data/index.ts';
+import { MalformedError } from '../../../../src/lib/codec/index.ts';
 import {
   buildVersion,
   FetchStalledError,
   type Manifest,
   type Provenance,
   WrongBytesError,
-} from '../../../../src/chunks/index.ts';
-import { ModelError } from '../../../../src/data/index.ts';
-import { MalformedError } from '../../../../src/lib/codec/index.ts';
-import type { Proposal } from '../../../../src/trust/index.ts';
+} from '../../../../src/network/chunks/index.ts';
+import type { Proposal } from '../../../../src/network/trust/index.ts';
 import { checkNorm } from '../../../../src/validator/audit/usual-norms.ts';
 import { type JudgeOptions, judge, type VoterContext } from '../../../../src/validator/versions/judge-version.ts';
 import { WARD_DATA } from '../../learning/wards.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { cidOf } from '../../../../src/chunks/index.ts';
+import { cidOf } from '../../../../src/network/chunks/index.ts';
 import { contentOf } from '../../../../src/validator/versions/propose-version.ts';
 
 const weights = { age: 900, tensors: [] };

@@ -5,7 +5,7 @@ import {
   buildVersion,
   FetchStalledError,
   type Provenance,
-} from '../../../../src/chunks/index.ts';
+} from '../../../../src/network/chunks/index.ts';
 import { showsPlateau } from '../../../../src/validator/learn/early-stopping.ts';
 import { StoredVersions } from '../../../../src/validator/versions/stored-versions.ts';
 import { charterOf, version } from '../fixtures.ts';

@@ -1,8 +1,8 @@
 import { expect, it, vi } from 'vitest';
-import { encodeVotesMessage, VOTES_TOPIC } from '../../../../src/trust/index.ts';
+import { encodeVotesMessage, VOTES_TOPIC } from '../../../../src/network/trust/index.ts';
 import { Versions } from '../../../../src/validator/versions/versions.ts';
 import type { VersionsOptions } from '../../../../src/validator/versions/versions-options.ts';
-import { versionCid } from '../../trust/fixtures.ts';
+import { versionCid } from '../../network/trust/fixtures.ts';
 import { peer, silent, staker } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 

@@ -2,8 +2,8 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { realDisk } from '../../../../src/lib/disk/index.ts';
-import type { Charter } from '../../../../src/membership/index.ts';
-import type { RequestHandler } from '../../../../src/overlay/index.ts';
+import type { Charter } from '../../../../src/network/membership/index.ts';
+import type { RequestHandler } from '../../../../src/network/overlay/index.ts';
 import {
   answerVotingSet,
   encodeVotingSet,
@@ -12,7 +12,7 @@ import {
   publicKeyOf,
   type VotingSet,
   votingSetOf,
-} from '../../../../src/trust/index.ts';
+} from '../../../../src/network/trust/index.ts';
 import { closedHeights } from '../../../../src/validator/versions/closed-heights.ts';
 import { VotingSets } from '../../../../src/validator/versions/voting-sets.ts';
 import { charterOf, folder, silent } from '../fixtures.ts';

@@ -1,8 +1,8 @@
 import { expect, it, vi } from 'vitest';
-import { cidOf, RAW } from '../../../../src/chunks/index.ts';
 import type { KnownBase } from '../../../../src/downloads/index.ts';
+import { cidOf, RAW } from '../../../../src/network/chunks/index.ts';
 import { blockOfBase, downloadThrottle } from '../../../../src/validator/workers/downloads.ts';
-import { VirtualTime } from '../../chunks/swarm/simulation.ts';
+import { VirtualTime } from '../../network/chunks/swarm/simulation.ts';
 
 it('gives workers the chunks of the base, and no other block of the store', async () => {
   const [cid, chunk, upload] = [1, 2, 3].map((byte) => cidOf(Uint8Array.of(byte), RAW));

@@ -1,14 +1,14 @@
 import { CID } from 'multiformats/cid';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { startTaskThread, type TaskThread } from '../../../../src/learning/index.ts';
-import { generateIdentity } from '../../../../src/membership/index.ts';
+import { generateIdentity } from '../../../../src/network/membership/index.ts';
 import {
   connectToHost,
   type HostLink,
   peerIdSuffix,
   type ResultOutcome,
   type WorkersReport,
-} from '../../../../src/overlay/index.ts';
+} from '../../../../src/network/overlay/index.ts';
 import { startValidator } from '../../../../src/validator/index.ts';
 import { workersAddress } from '../../../../src/validator/workers/port.ts';
 import { isFree } from '../../../free-port.ts';

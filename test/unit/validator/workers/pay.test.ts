@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/base/index.ts';
-import type { PayrollRequest } from '../../../../src/overlay/index.ts';
+import type { PayrollRequest } from '../../../../src/network/overlay/index.ts';
 import { Payroll } from '../../../../src/validator/workers/payroll.ts';
 import { type Behaviour, RESULTS, Simulation } from './simulation.ts';
 

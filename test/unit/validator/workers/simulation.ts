@@ -8,15 +8,15 @@ import {
   type CharterWorker,
   generateIdentity,
   parseIdentity,
-} from '../../../../src/membership/index.ts';
-import { Refusal, type ResultOutcome, type WorkerSession, workDigest } from '../../../../src/overlay/index.ts';
-import { signWork } from '../../../../src/overlay/workers/protocol.ts';
+} from '../../../../src/network/membership/index.ts';
+import { Refusal, type ResultOutcome, type WorkerSession, workDigest } from '../../../../src/network/overlay/index.ts';
+import { signWork } from '../../../../src/network/overlay/workers/protocol.ts';
 import { WorkerBook } from '../../../../src/validator/workers/book.ts';
 import { Host } from '../../../../src/validator/workers/host.ts';
 import { workerMetrics } from '../../../../src/validator/workers/metrics.ts';
 import { Payroll } from '../../../../src/validator/workers/payroll.ts';
 import type { Prepared } from '../../../../src/validator/workers/training.ts';
-import { VirtualTime } from '../../chunks/swarm/simulation.ts';
+import { VirtualTime } from '../../network/chunks/swarm/simulation.ts';
 import { digits } from '../flock.ts';
 
 /** The host's time for an update, which is also the shortest round. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { decodeReport } from '../../../../src/overlay/index.ts';
+import { decodeReport } from '../../../../src/network/overlay/index.ts';
 import { encodeFitting } from '../../../../src/validator/report/report-size.ts';
 import { workersReportOf } from '../../../../src/validator/workers/report.ts';
 import { digits } from '../flock.ts';

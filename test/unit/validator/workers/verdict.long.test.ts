@@ -9,11 +9,11 @@ import {
   generateIdentity,
   memoryCharterStore,
   parseIdentity,
-} from '../../../../src/membership/index.ts';
+} from '../../../../src/network/membership/index.ts';
+import { connectToHost, createOverlay, type Report, workDigest } from '../../../../src/network/overlay/index.ts';
+import { signWork } from '../../../../src/network/overlay/workers/protocol.ts';
 import type { HeldStatement } from '../../../../src/operator/chain/calls.ts';
 import { Forgers } from '../../../../src/operator/chain/forgers.ts';
-import { connectToHost, createOverlay, type Report, workDigest } from '../../../../src/overlay/index.ts';
-import { signWork } from '../../../../src/overlay/workers/protocol.ts';
 import { evidenceOf } from '../../../../src/validator/workers/forgery/evidence.ts';
 import { workersAddress } from '../../../../src/validator/workers/port.ts';
 import { FULL } from '../../../full-form.ts';

@@ -4,7 +4,7 @@ import { enlistedName } from '../../../../api/index.ts';
 import { type Address, ChainError, formatAmount, signEnlistment, type WorkersView } from '../../../../chain/index.ts';
 import { failed, usageError } from '../../../../client/errors.ts';
 import { realDisk, syncFolder } from '../../../../lib/disk/index.ts';
-import { generateIdentity, parseIdentity } from '../../../../membership/index.ts';
+import { generateIdentity, parseIdentity } from '../../../../network/membership/index.ts';
 import { keyOfWork, type WorkFile, workFileText } from '../../../../worker/index.ts';
 import { tokens } from '../../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../../chain/connect.ts';

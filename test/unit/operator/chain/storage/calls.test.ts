@@ -10,7 +10,12 @@ import {
   keptSeconds,
   ZERO_HASH,
 } from '../../../../../src/chain/index.ts';
-import { decodePieceRequest, encodePieceReply, pieceProof, pieceRootOf } from '../../../../../src/chunks/index.ts';
+import {
+  decodePieceRequest,
+  encodePieceReply,
+  pieceProof,
+  pieceRootOf,
+} from '../../../../../src/network/chunks/index.ts';
 import { StorageCalls, type StorageRound } from '../../../../../src/operator/chain/storage/calls.ts';
 import { aJob, aKey, anAddress, aView, TOKEN } from '../../../chain/views.ts';
 

@@ -1,8 +1,8 @@
 import { readdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { ChunkStore, cidOf } from '../../../../../src/chunks/index.ts';
 import { realDisk, VolumeFullError } from '../../../../../src/lib/disk/index.ts';
+import { ChunkStore, cidOf } from '../../../../../src/network/chunks/index.ts';
 import { EmbeddingStore, setOf } from '../../../../../src/validator/learn/embeddings/embedding-store.ts';
 import { folder } from '../../fixtures.ts';
 

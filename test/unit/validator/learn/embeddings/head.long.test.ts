@@ -1,9 +1,9 @@
 import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { cidOf, decodeManifest } from '../../../../../src/chunks/index.ts';
 import { createLearner, type EmbeddingKeeper, type EmbeddingPlan } from '../../../../../src/learning/index.ts';
 import { type Disk, realDisk } from '../../../../../src/lib/disk/index.ts';
+import { cidOf, decodeManifest } from '../../../../../src/network/chunks/index.ts';
 import type { World } from '../../../../../src/validator/world.ts';
 import { patient } from '../../../../time-limits.ts';
 import { ticketsCsv, tinyModel } from '../../../learning/head/tickets.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { cidOf } from '../../../../../src/chunks/index.ts';
 import { MalformedError } from '../../../../../src/lib/codec/index.ts';
+import { cidOf } from '../../../../../src/network/chunks/index.ts';
 import type { EmbeddingPeers } from '../../../../../src/validator/learn/embeddings/embedding-peers.ts';
 import { PATIENCE_MS, PartExchange } from '../../../../../src/validator/learn/embeddings/part-exchange.ts';
 

@@ -1,0 +1,210 @@
+import type { CID } from 'multiformats/cid';
+import { type Clock, errorMessage, sleep, systemClock, untilAborted } from '../../lib/base/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
+import { BLOCK_PROTOCOL, decodeBlockReply, encodeBlockRequest, MAX_BLOCK_REPLY_BYTES } from './block-protocol.ts';
+import { DAG_CBOR } from './cid.ts';
+import { FetchStalledError, WrongBytesError } from './errors.ts';
+import type { Holdings } from './holdings.ts';
+import { chunkLength, decodeManifest, type Manifest } from './manifest.ts';
+import { type ChunkNetwork, isOversize, type Misbehaviour } from './network.ts';
+import type { ChunkStore } from './store.ts';
+import type { Unit } from './swarm/chunk-requests.ts';
+import type { Swarm } from './swarm/swarm.ts';
+
+export interface ChunkFetcherOptions {
+  readonly store: ChunkStore;
+  readonly holdings: Holdings;
+  readonly swarm: Pick<Swarm, 'download' | 'isAvoided' | 'report'>;
+  /** Used for manifests. Chunks come through the swarm. */
+  readonly network: ChunkNetwork;
+  /** Called when all requested chunks were fetched and synced to disk. */
+  readonly onFetched?: () => void;
+  readonly clock?: Clock;
+  /** Uniform in [0, 1). */
+  readonly random?: () => number;
+  /** Deadline of one request for a manifest. Default 10 s. */
+  readonly timeoutMs?: number;
+  /** Give up when no peer has sent the manifest for this long. Default 60 s. */
+  readonly stallMs?: number;
+}
+
+export interface FetchRequest {
+  /** Indexes of the chunks to get. Chunks in the store are not fetched again. */
+  readonly chunks: 'all' | readonly number[];
+  /** Peers that may hold them. Called repeatedly while the fetch runs, so peers may come and go. */
+  readonly sources: () => readonly string[];
+  readonly signal?: AbortSignal;
+  /** A chunk is in the store. Called once for each index, also for chunks that were there before. */
+  readonly onChunk?: (index: number, cid: CID) => void;
+}
+
+export interface FetchResult {
+  readonly manifest: Manifest;
+  /** Chunks that were fetched. */
+  readonly fetched: number;
+  /** Chunks that were in the store before. */
+  readonly present: number;
+  /** Bytes that arrived, duplicates included. */
+  readonly bytes: number;
+  /** Bytes that arrived twice. */
+  readonly duplicateBytes: number;
+}
+
+/** Another peer is asked when the last one has not answered for this long. */
+const HEDGE_DELAY_MS = 500;
+/** Peers that are asked at the same time. */
+const MAX_CONCURRENT_REQUESTS = 3;
+/** Pause before the same peers are asked again when none had the manifest. */
+const RETRY_MS = 250;
+
+/** Fetches versions: the manifest from one peer, then the chunks through the swarm. */
+export class ChunkFetcher {
+  readonly #options: Required<ChunkFetcherOptions>;
+  readonly #underWay = new Map<string, Promise<unknown>>();
+
+  constructor(options: ChunkFetcherOptions) {
+    this.#options = {
+      onFetched: () => undefined,
+      clock: systemClock,
+      random: Math.random,
+      timeoutMs: 10_000,
+      stallMs: 60_000,
+      ...options,
+    };
+  }
+
+  /**
+   * Fetch the manifest and chunks of a version into the store, and follow the version from then on. No chunk is requested unless there is
+   * room for all missing ones.
+   * @throws FetchStalledError when no peer sends what is missing, VolumeFullError, MalformedError when the manifest is not valid, or the
+   * signal's reason
+   */
+  async fetch(manifestCid: CID, request: FetchRequest): Promise<FetchResult> {
+    const { store, holdings, swarm, onFetched } = this.#options;
+    const { sources, signal, onChunk } = request;
+    const manifest = await this.manifest(manifestCid, request);
+    holdings.follow(manifestCid, manifest);
+    const indexes = request.chunks === 'all' ? manifest.chunks.keys() : request.chunks;
+    const wanted = new Map<string, { readonly cid: CID; readonly index: number; readonly indexes: number[] }>();
+    for (const index of new Set(indexes)) {
+      const cid = manifest.chunks[index];
+      if (cid === undefined)
+        throw new RangeError(`chunk ${index} does not exist: the version has ${manifest.chunks.length}`);
+      const unit = wanted.get(cid.toString());
+      if (unit === undefined) wanted.set(cid.toString(), { cid, index, indexes: [index] });
+      else unit.indexes.push(index);
+    }
+    return this.#exclusively(manifestCid, signal, async () => {
+      const units: Unit[] = [];
+      let [present, fetched] = [0, 0];
+      for (const unit of wanted.values()) {
+        signal?.throwIfAborted();
+        if (!(await store.check(unit.cid))) {
+          units.push(unit);
+          fetched += unit.indexes.length;
+          continue;
+        }
+        present += unit.indexes.length;
+        for (const index of unit.indexes) onChunk?.(index, unit.cid);
+      }
+      // Otherwise a validator with a full volume would make others send the same chunks again and again.
+      await store.checkSpace(units.reduce((sum, { index }) => sum + chunkLength(manifest, index), 0));
+      const { bytes, duplicateBytes } = await swarm.download(manifestCid, { units, sources, signal, onChunk });
+      await store.flush();
+      if (fetched > 0) onFetched();
+      return { manifest, fetched, present, bytes, duplicateBytes };
+    });
+  }
+
+  /** Fetch only the manifest of a version. Throws as {@link ChunkFetcher.fetch}. */
+  async manifest(cid: CID, request: Pick<FetchRequest, 'sources' | 'signal'>): Promise<Manifest> {
+    if (cid.code !== DAG_CBOR)
+      throw new MalformedError(`version ${cid.toString()}`, 'its CID does not name a manifest (dag-cbor)');
+    const { store } = this.#options;
+    if (!(await store.check(cid))) await this.#block(cid, request);
+    const block = await store.get(cid);
+    if (block === undefined)
+      throw new MalformedError(`version ${cid.toString()}`, 'its manifest was damaged on disk; fetch it again');
+    return decodeManifest(block);
+  }
+
+  /** Allows one fetch of a version at a time. The second finds the chunks that the first has fetched. */
+  async #exclusively<T>(version: CID, signal: AbortSignal | undefined, work: () => Promise<T>): Promise<T> {
+    const key = version.toString();
+    for (let before = this.#underWay.get(key); before !== undefined; before = this.#underWay.get(key)) {
+      await untilAborted(
+        before.catch(() => undefined),
+        signal,
+      );
+    }
+    const working = work().finally(() => this.#underWay.delete(key));
+    this.#underWay.set(key, working);
+    return working;
+  }
+
+  /** Requests a block from several peers, one after another with a short pause, until one sends it. */
+  async #block(cid: CID, { sources, signal }: Pick<FetchRequest, 'sources' | 'signal'>): Promise<void> {
+    const { clock, random, stallMs, store, swarm } = this.#options;
+    const begun = clock.monotonic();
+    const over = new AbortController();
+    const until = signal === undefined ? over.signal : AbortSignal.any([signal, over.signal]);
+    const asking = new Map<string, Promise<void>>();
+    const asked = new Set<string>();
+    let round = new Set<string>();
+    let failure: unknown;
+    try {
+      while (!store.has(cid)) {
+        signal?.throwIfAborted();
+        if (failure !== undefined) throw failure;
+        const ms = clock.monotonic() - begun;
+        if (ms >= stallMs) throw new FetchStalledError(cid.toString(), 1, ms, [...asked]);
+        const left = sources().filter((peer) => !round.has(peer) && !swarm.isAvoided(peer));
+        const peer = asking.size < MAX_CONCURRENT_REQUESTS ? left[Math.floor(random() * left.length)] : undefined;
+        if (peer !== undefined) {
+          round.add(peer);
+          asked.add(peer);
+          const answer = this.#ask(peer, cid, until)
+            .catch((error: unknown) => {
+              failure = error;
+            })
+            .finally(() => asking.delete(peer));
+          asking.set(peer, answer);
+        } else if (asking.size === 0) round = new Set();
+        const pause = new AbortController();
+        const wait = sleep(
+          clock,
+          asking.size === 0 ? RETRY_MS : HEDGE_DELAY_MS,
+          AbortSignal.any([until, pause.signal]),
+        );
+        await Promise.race([wait.catch(() => undefined), ...asking.values()]);
+        pause.abort();
+      }
+    } finally {
+      over.abort();
+      await Promise.allSettled(asking.values());
+    }
+  }
+
+  /** Requests a block from one peer. Rejects only when the store cannot keep valid bytes. */
+  async #ask(peer: string, cid: CID, signal: AbortSignal): Promise<void> {
+    const { network, store, swarm, timeoutMs } = this.#options;
+    const report = (why: Misbehaviour, detail: string): void => swarm.report(peer, why, detail);
+    let answer: Uint8Array;
+    try {
+      const options = { timeoutMs, maxReplyBytes: MAX_BLOCK_REPLY_BYTES, signal };
+      answer = await network.request(peer, BLOCK_PROTOCOL, encodeBlockRequest(cid), options);
+    } catch (error) {
+      const detail = errorMessage(error);
+      if (!signal.aborted && isOversize(error)) report('oversize', detail);
+      return; // the network has reported the outcome already
+    }
+    try {
+      const bytes = decodeBlockReply(answer);
+      if (bytes !== undefined) await store.putVerified(cid, bytes);
+    } catch (error) {
+      if (error instanceof MalformedError) report('malformed', error.message);
+      else if (error instanceof WrongBytesError) report('wrong-bytes', error.message);
+      else throw error;
+    }
+  }
+}

@@ -1,0 +1,141 @@
+import type { CID } from 'multiformats/cid';
+import { elementsOf, fromLittleEndian, littleEndian, MalformedError, type NamedTensor } from '../../lib/codec/index.ts';
+import { cidOf, matches } from './cid.ts';
+import { WrongBytesError } from './errors.ts';
+import {
+  chunkLength,
+  DEFAULT_CHUNK_BYTES,
+  decodeManifest,
+  encodeManifest,
+  type Manifest,
+  manifestCid,
+  type Provenance,
+} from './manifest.ts';
+import { merkleRoot } from './merkle.ts';
+
+/** A block and its CID. */
+export interface Block {
+  readonly cid: CID;
+  readonly bytes: Uint8Array;
+}
+
+export interface VersionInput {
+  /** uid of the Model. */
+  readonly model: string;
+  readonly network: string;
+  readonly age: number;
+  readonly tensors: readonly NamedTensor[];
+  /** Bytes per chunk; default 128 KiB. */
+  readonly chunkBytes?: number;
+  readonly parent?: CID;
+  /** Absent: the manifest has format 1. */
+  readonly provenance?: Provenance;
+}
+
+export interface BuiltVersion {
+  /** CID of the manifest, which names the version. */
+  readonly cid: CID;
+  readonly manifest: Manifest;
+  readonly manifestBlock: Uint8Array;
+  readonly chunks: readonly Block[];
+}
+
+/** Splits weights into chunks. The same weights give the same CIDs on every machine. Throws MalformedError when a limit is exceeded. */
+export function buildVersion(input: VersionInput): BuiltVersion {
+  for (const { name, shape, data } of input.tensors)
+    if (elementsOf(shape) !== data.length)
+      throw new RangeError(
+        `tensor ${name} has ${data.length} values, its shape [${shape.join(', ')}] needs ${elementsOf(shape)}`,
+      );
+  const chunkBytes = input.chunkBytes ?? DEFAULT_CHUNK_BYTES;
+  const stream = input.tensors.map(({ data }) => littleEndian(data));
+  const chunks = [...cut(stream, chunkBytes)].map((bytes) => ({ cid: cidOf(bytes), bytes }));
+  const cids = chunks.map((chunk) => chunk.cid);
+  const { provenance } = input;
+  const manifestBlock = encodeManifest({
+    ...(provenance === undefined ? { v: 1 } : { v: 2, ...provenance, merkleRoot: merkleRoot(cids) }),
+    model: input.model,
+    network: input.network,
+    age: input.age,
+    tensors: input.tensors.map(({ name, shape, data }) => ({
+      name,
+      shape: [...shape],
+      dtype: 'float32',
+      bytes: data.byteLength,
+    })),
+    chunkBytes,
+    bytes: stream.reduce((sum, { length }) => sum + length, 0),
+    chunks: cids,
+    ...(input.parent === undefined ? {} : { parent: input.parent }),
+  });
+  return { cid: manifestCid(manifestBlock), manifest: decodeManifest(manifestBlock), manifestBlock, chunks };
+}
+
+/** Gives {@link assemble} a chunk; `undefined` when there is none. */
+export type GetChunk = (cid: CID, index: number) => Promise<Uint8Array | undefined>;
+
+/** {@link assemble} needs a chunk that is not in the store. */
+export class MissingChunkError extends Error {
+  override readonly name = 'MissingChunkError';
+  readonly code = 'MissingChunk';
+  readonly index: number;
+
+  constructor(cid: string, index: number, chunks: number) {
+    super(`chunk ${index} of ${chunks} (${cid}) is missing; fetch it before you assemble the version`);
+    this.index = index;
+  }
+}
+
+/** The chunks of a version in their order, each checked against its CID. @throws MissingChunkError, WrongBytesError */
+export async function* checkedChunks(manifest: Manifest, getChunk: GetChunk): AsyncIterable<Uint8Array> {
+  for (const [index, cid] of manifest.chunks.entries()) {
+    const bytes = await getChunk(cid, index);
+    if (bytes === undefined) throw new MissingChunkError(cid.toString(), index, manifest.chunks.length);
+    if (bytes.byteLength !== chunkLength(manifest, index) || !matches(cid, bytes))
+      throw new WrongBytesError(cid.toString(), bytes.byteLength);
+    yield bytes;
+  }
+}
+
+/**
+ * Assembles the tensors of a version from its chunks. Every chunk is checked against its CID.
+ * @throws MissingChunkError, WrongBytesError; MalformedError if a tensor is not float32
+ */
+export async function assemble(manifest: Manifest, getChunk: GetChunk): Promise<readonly NamedTensor[]> {
+  const other = manifest.tensors.find(({ dtype }) => dtype !== 'float32');
+  if (other !== undefined) throw new MalformedError('a version', `tensor ${other.name} is ${other.dtype}, not float32`);
+  const stream = new Uint8Array(manifest.bytes);
+  let index = 0;
+  for await (const bytes of checkedChunks(manifest, getChunk)) stream.set(bytes, index++ * manifest.chunkBytes);
+  const values = fromLittleEndian(stream.buffer);
+  let offset = 0;
+  return manifest.tensors.map(({ name, shape, bytes }) => {
+    const data = values.subarray(offset, offset + bytes / 4);
+    offset += data.length;
+    return { name, shape, data };
+  });
+}
+
+/** Cuts arrays that follow one another into pieces of equal size. Only pieces that belong to several arrays are copied. */
+function* cut(arrays: readonly Uint8Array[], size: number): Iterable<Uint8Array> {
+  let parts: Uint8Array[] = [];
+  let missing = size;
+  for (const array of arrays) {
+    for (let at = 0; at < array.length; ) {
+      const part = array.subarray(at, at + missing);
+      parts.push(part);
+      at += part.length;
+      missing -= part.length;
+      if (missing > 0) continue;
+      yield joined(parts);
+      parts = [];
+      missing = size;
+    }
+  }
+  if (parts.length > 0) yield joined(parts);
+}
+
+const joined = (parts: readonly Uint8Array[]): Uint8Array => {
+  const [only, ...more] = parts;
+  return only !== undefined && more.length === 0 ? only : new Uint8Array(Buffer.concat(parts));
+};

@@ -1,0 +1,160 @@
+import type { Connection, Libp2p } from '@libp2p/interface';
+import { tcp } from '@libp2p/tcp';
+import { multiaddr } from '@multiformats/multiaddr';
+import { createLibp2p } from 'libp2p';
+import type { CID } from 'multiformats/cid';
+import { type Clock, shortErrorMessage, systemClock } from '../../../lib/base/index.ts';
+import { decodeChecked, encode, MalformedError } from '../../../lib/codec/index.ts';
+import { encodeBlockRequest, MAX_BASE_CHUNK_BYTES, matches } from '../../chunks/index.ts';
+import { type Identity, parseIdentity } from '../../membership/index.ts';
+import { isEndpoint } from '../joint/buyer-node.ts';
+import { encryption } from '../peers/encryption.ts';
+import { connectionSettings, NODE_INFO } from '../peers/libp2p-node.ts';
+import { sendRequest, streamTransport } from '../requests/ask.ts';
+import { RequestError } from '../requests/request-error.ts';
+import {
+  type Assignment,
+  assignment,
+  JOIN_TIMEOUT_MS,
+  type JoinReply,
+  type JoinRequest,
+  joinReply,
+  type ResultOutcome,
+  resultReply,
+  SMALL_MESSAGE,
+  setupDigest,
+  signWork,
+  TRANSFER_TIMEOUT_MS,
+  WORKER_PROTOCOLS,
+  workDigest,
+  workerMuxer,
+} from './protocol.ts';
+import { closeWhenSilent } from './silence.ts';
+
+export interface HostLinkOptions extends JoinRequest {
+  /** The private key of the invitation. */
+  readonly identity: Uint8Array;
+  /** Such as `/dns4/host.example.org/tcp/4004`. */
+  readonly address: string;
+  /** The peer ids that may answer there. Another peer is left with the code `unknown-host`. */
+  readonly hosts: readonly string[];
+  /** Ends the dial and all requests. */
+  readonly signal: AbortSignal;
+  readonly clock?: Clock;
+}
+
+/**
+ * One connection of a worker. It never dials again. All requests throw RequestError, with a WorkerRefusal as its `code` if the host refuses
+ * the worker, or MalformedError.
+ */
+export interface HostLink extends JoinReply, AsyncDisposable {
+  /** Aborted when the connection has ended or fallen silent. */
+  readonly closed: AbortSignal;
+  /** Waits some seconds for a task. An earlier task without a result is given up. @param setup the digest of the loaded setup */
+  next(setup: string | undefined, maxBytes: number): Promise<Assignment>;
+  /** Signs and sends a result. */
+  submit(
+    setup: string,
+    task: { readonly id: number; readonly start: Uint8Array; readonly batches: Uint8Array },
+    result: Uint8Array,
+  ): Promise<ResultOutcome>;
+  /** The manifest or a chunk of the base, checked against its CID. At most four at a time. The code `not-here` means: try later. */
+  chunk(cid: CID): Promise<Uint8Array>;
+}
+
+/** Dials a host and joins it. The worker listens on no port, and answers no protocol. @throws as {@link HostLink}, or MalformedKeyError */
+export async function connectToHost(options: HostLinkOptions): Promise<HostLink> {
+  const identity = parseIdentity(options.identity);
+  const node = await createLibp2p({
+    privateKey: identity.privateKey,
+    nodeInfo: NODE_INFO,
+    transports: [tcp()],
+    connectionEncrypters: [encryption()],
+    streamMuxers: [workerMuxer(0)],
+    connectionManager: connectionSettings,
+    connectionMonitor: { enabled: false },
+    connectionGater: {
+      denyOutboundEncryptedConnection: (_, socket) => {
+        closeWhenSilent(socket, options.clock ?? systemClock);
+        return false;
+      },
+    },
+  });
+  try {
+    const connection = await dial(node, options);
+    const at = { peer: connection.remotePeer.toString(), protocol: WORKER_PROTOCOLS.join, code: 'unknown-host' };
+    if (!options.hosts.includes(at.peer))
+      throw new RequestError('unreachable', at, 'a peer answers that the invitation does not name');
+    const link = await join(connection, identity, options);
+    return { ...link, [Symbol.asyncDispose]: async () => node.stop() };
+  } catch (error) {
+    await node.stop();
+    throw error;
+  }
+}
+
+async function dial(node: Libp2p, { address, signal }: HostLinkOptions): Promise<Connection> {
+  try {
+    if (!isEndpoint(address)) throw new Error('the address needs a host and a TCP port');
+    return await node.dial(multiaddr(address), {
+      signal: AbortSignal.any([signal, AbortSignal.timeout(JOIN_TIMEOUT_MS)]),
+    });
+  } catch (error) {
+    throw new RequestError(
+      'unreachable',
+      { peer: address, protocol: WORKER_PROTOCOLS.join },
+      shortErrorMessage(error),
+      error,
+    );
+  }
+}
+
+async function join(
+  connection: Connection,
+  identity: Identity,
+  { release, session, signal, clock = systemClock }: HostLinkOptions,
+): Promise<Omit<HostLink, typeof Symbol.asyncDispose>> {
+  const peer = connection.remotePeer.toString();
+  const closed = new AbortController();
+  connection.addEventListener('close', ({ error }) => closed.abort(error ?? new Error('the connection was closed')));
+  const ask = (name: keyof typeof WORKER_PROTOCOLS, bytes: Uint8Array, maxReplyBytes: number): Promise<Uint8Array> => {
+    const protocol = WORKER_PROTOCOLS[name];
+    const options = { timeoutMs: name === 'join' ? JOIN_TIMEOUT_MS : TRANSFER_TIMEOUT_MS, maxReplyBytes, signal };
+    const transport = streamTransport(protocol, async () => connection);
+    return sendRequest({ peer, protocol, bytes, options, transport, onInteraction: () => undefined });
+  };
+  // A rest after a result counts as computing. The host would take it for a slow link, and make its rounds ever longer.
+  let [startedAt, submittedAt] = [clock.monotonic(), Number.POSITIVE_INFINITY];
+  const joined = await ask('join', encode({ release, session }), SMALL_MESSAGE.maxBytes);
+  return {
+    ...decodeChecked(joined, joinReply, SMALL_MESSAGE),
+    closed: closed.signal,
+    async next(setup, maxBytes) {
+      const restMs = Math.max(0, clock.monotonic() - submittedAt);
+      submittedAt = Number.POSITIVE_INFINITY;
+      const reply = await ask('task', encode(setup === undefined ? {} : { setup }), maxBytes);
+      const next = decodeChecked(reply, assignment, { what: 'a task', maxBytes });
+      if (next.kind === 'setup' && next.digest !== setupDigest(next))
+        throw new MalformedError('a setup', 'it does not match its digest');
+      if (next.kind === 'setup' && (next.release ?? release) !== release)
+        throw new MalformedError('a setup', 'it is for another release');
+      startedAt = clock.monotonic() - restMs;
+      return next;
+    },
+    async submit(setup, { id, start, batches }, bytes) {
+      const computeMs = Math.round(clock.monotonic() - startedAt);
+      const signature = signWork(
+        { host: peer, id, setup, start: workDigest(start), batches: workDigest(batches), result: workDigest(bytes) },
+        identity,
+      );
+      const reply = await ask('result', encode({ id, bytes, computeMs, signature }), SMALL_MESSAGE.maxBytes);
+      submittedAt = clock.monotonic();
+      return decodeChecked(reply, resultReply, SMALL_MESSAGE).outcome;
+    },
+    async chunk(cid) {
+      const bytes = await ask('chunk', encodeBlockRequest(cid), MAX_BASE_CHUNK_BYTES);
+      if (!matches(cid, bytes)) throw new MalformedError('a chunk of the base', 'it does not match its CID');
+      return bytes;
+    },
+  };
+}

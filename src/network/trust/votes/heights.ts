@@ -1,0 +1,235 @@
+import { type Factors, FULL_FACTOR } from '../../../lib/base/index.ts';
+import type { Certificate } from './certificate.ts';
+import type { CertifyingMember, ModelRules } from './certifier-options.ts';
+import type { Proposal } from './messages.ts';
+import { proposerOrder, proposerOrderByWeight } from './proposer-order.ts';
+import { weightIn } from './set-certificate.ts';
+import { Tally } from './tally.ts';
+import type { SignedVote } from './vote.ts';
+import type { VotingSet } from './voting-set.ts';
+
+/** Messages for heights further than this from the local age are ignored. */
+const HEIGHTS_BACK = 8;
+const HEIGHTS_AHEAD = 32;
+/** For this many turns, a height of a slow model stays open while this validator works on its vote. */
+const SLOW_TURNS = 60;
+
+/** A proposal of a peer. `waiting`: for the turn of its proposer, or to be scored again. */
+export interface PendingProposal {
+  readonly proposal: Proposal;
+  state: 'waiting' | 'scoring' | 'accepted' | 'rejected';
+}
+
+/** A height of one model that is not certified yet. */
+export interface Height {
+  readonly age: number;
+  readonly openedAt: number;
+  /** The first proposal of each proposer. */
+  readonly proposals: Map<string, PendingProposal>;
+  own: 'none' | 'building' | Proposal;
+  vote: 'none' | 'signing' | 'refused' | SignedVote;
+  /** When our proposal or vote was last sent. */
+  sentAt: number;
+  /** The order of proposers in a voting set. It takes a hash for each member, so it is kept. */
+  turns: Turns | undefined;
+}
+
+interface Turns {
+  readonly set: string;
+  readonly members: number;
+  readonly factors: Factors | undefined;
+  readonly order: readonly string[];
+}
+
+/** State of one model in the certifier. */
+export interface ModelState {
+  readonly model: string;
+  /** The name in its open heights and its tally. */
+  network?: string;
+  readonly tally: Tally;
+  readonly heights: Map<number, Height>;
+  /** Age of the local model. */
+  age: number;
+  latest: Certificate | undefined;
+  /** A certificate that refers to a newer charter than ours. */
+  pending: Certificate | undefined;
+  /** Versions that have the quorum of the stake, but not the majority by the factors, by age. */
+  readonly withoutMajority: Map<number, string>;
+  /** The highest age we voted for. */
+  votedAge: number;
+  /** The highest age for which a signature was requested. */
+  requestedAge: number;
+  /** The versions that we voted for since the start, by age. */
+  readonly own: Map<number, string>;
+  /** Peers that have a newer certificate than ours, too large for gossip, and its age. */
+  readonly ahead: Map<string, number>;
+  isFetching: boolean;
+  /** When the newest certificate was last sent or received. */
+  announcedAt: number;
+  /** When we last sent it. */
+  sentAt: number;
+}
+
+/** Time, members and rules for a decision about a height. */
+export interface HeightContext {
+  readonly now: number;
+  readonly slotMs: number;
+  readonly self: string;
+  readonly members: readonly CertifyingMember[];
+  readonly rules: ModelRules;
+}
+
+export function newModel(model: string, tally = new Tally()): ModelState {
+  return {
+    model,
+    tally,
+    heights: new Map(),
+    age: 0,
+    latest: undefined,
+    pending: undefined,
+    withoutMajority: new Map(),
+    votedAge: 0,
+    requestedAge: 0,
+    own: new Map(),
+    ahead: new Map(),
+    isFetching: false,
+    announcedAt: Number.NEGATIVE_INFINITY,
+    sentAt: Number.NEGATIVE_INFINITY,
+  };
+}
+
+/** Drops open heights and votes when the network gets another name: a certificate cannot mix two. */
+export function underName(state: ModelState, network: string): ModelState {
+  if ((state.network ?? network) !== network) {
+    state.heights.clear();
+    state.withoutMajority.clear();
+    state.tally.prune(Number.POSITIVE_INFINITY);
+  }
+  state.network = network;
+  return state;
+}
+
+export function newHeight(age: number, now: number): Height {
+  return {
+    age,
+    openedAt: now,
+    proposals: new Map(),
+    own: 'none',
+    vote: 'none',
+    sentAt: Number.NEGATIVE_INFINITY,
+    turns: undefined,
+  };
+}
+
+export type Step =
+  | { readonly kind: 'wait' | 'propose' }
+  | { readonly kind: 'score'; readonly held: PendingProposal }
+  | { readonly kind: 'vote'; readonly proposal: Proposal };
+
+const WAIT: Step = { kind: 'wait' };
+
+/**
+ * Decides the next step for a height:
+ * - vote for an accepted proposal, but only once, and never below an age that we voted for
+ * - else score the proposal whose proposer's turn came first, if the height is at most one above our age
+ * - else propose, if our turn has come and all earlier proposals were rejected
+ * @param set the voting set of the height; undefined: the members vote
+ * @param factors those that decide the turns in a voting set
+ */
+export function nextStep(
+  state: ModelState,
+  height: Height,
+  at: HeightContext,
+  set: VotingSet | undefined,
+  factors?: Factors,
+): Step {
+  if (height.vote !== 'none' || height.age <= state.votedAge) return WAIT;
+  const inTurn = orderOf(state.model, height, at.members, set, factors).slice(0, slot(height, at) + 1);
+  const proposals = inTurn.flatMap((peer) => height.proposals.get(peer) ?? []);
+  if (proposals.some((held) => held.state === 'scoring')) return WAIT;
+  const accepted = proposals.find((held) => held.state === 'accepted');
+  if (accepted !== undefined) return { kind: 'vote', proposal: accepted.proposal };
+  const held = proposals.find((one) => one.state === 'waiting');
+  if (held !== undefined) return height.age <= state.age + at.rules.everyAge ? { kind: 'score', held } : WAIT;
+  const isOurs = height.own === 'none' && height.age <= state.age && inTurn.includes(at.self);
+  return isOurs ? { kind: 'propose' } : WAIT;
+}
+
+/** The order of proposers. Those of a voting set take turns by weight times factor; some of them may have left since. */
+function orderOf(
+  model: string,
+  height: Height,
+  members: readonly CertifyingMember[],
+  set: VotingSet | undefined,
+  factors: Factors | undefined,
+): readonly string[] {
+  if (set === undefined)
+    return proposerOrder(
+      model,
+      height.age,
+      members.map(({ peerId }) => peerId),
+    );
+  const { turns } = height;
+  if (turns?.set === set.digest && turns.members === members.length && turns.factors === factors) return turns.order;
+  const voters = members.flatMap(({ peerId, stakeKey }) => {
+    const weight = weightIn(set, stakeKey);
+    const share = (factors?.get(stakeKey) ?? FULL_FACTOR) / FULL_FACTOR;
+    return weight === undefined ? [] : { peerId, weight: weight * share };
+  });
+  const order = proposerOrderByWeight(model, height.age, voters);
+  height.turns = { set: set.digest, members: members.length, factors, order };
+  return order;
+}
+
+/** The height to open for our age; undefined when it was certified or voted for, or another one up to it is open. */
+export function dueHeight(state: ModelState, { everyAge }: ModelRules): number | undefined {
+  const own = Math.floor(state.age / everyAge) * everyAge;
+  if (own <= Math.max(0, state.latest?.age ?? 0, state.votedAge)) return undefined;
+  return [...state.heights.keys()].some((age) => age <= own) ? undefined : own;
+}
+
+/**
+ * Whether to give up a height: every member had a turn, or the local model has reached the next height and four had one. Two are enough once we have
+ * voted, or must not vote, because then others may be waiting for the next height, too. Later votes of others still count.
+ */
+export function hasFailed(state: ModelState, height: Height, at: HeightContext): boolean {
+  const turns = slot(height, at);
+  // Otherwise each score would come too late and be dropped, and no version would ever be certified.
+  if (at.rules.isSlow === true && turns < SLOW_TURNS && isPreparingVote(height)) return false;
+  const grown = state.age >= height.age + at.rules.everyAge;
+  const isDone = height.vote !== 'none' && height.vote !== 'signing';
+  return turns > at.members.length || (grown && turns >= Math.min(isDone ? 2 : 4, at.members.length));
+}
+
+function isPreparingVote({ own, vote, proposals }: Height): boolean {
+  const isLive = ({ proposal, state }: PendingProposal): boolean =>
+    state === 'waiting' ? proposal === own : state !== 'rejected';
+  return vote === 'none' && (own === 'building' || [...proposals.values()].some(isLive));
+}
+
+/** Whether messages for an age are handled. Without a limit, a peer could fill our memory with far heights. */
+export function isNear(state: ModelState, age: number, { everyAge }: ModelRules): boolean {
+  const here = Math.max(state.age, state.latest?.age ?? 0);
+  return age >= here - HEIGHTS_BACK * everyAge && age <= here + HEIGHTS_AHEAD * everyAge;
+}
+
+/**
+ * Drops heights that are so far below ours that no message for them is handled, and their votes. Most were certified, but some never
+ * will be. The limit is the same as that of {@link isNear}.
+ */
+export function dropPast(state: ModelState, { everyAge }: ModelRules): void {
+  const oldest = Math.max(state.age, state.latest?.age ?? 0) - HEIGHTS_BACK * everyAge;
+  for (const age of state.heights.keys()) if (age < oldest) state.heights.delete(age);
+  for (const age of state.own.keys()) if (age < oldest) state.own.delete(age);
+  for (const age of state.withoutMajority.keys()) if (age < oldest) state.withoutMajority.delete(age);
+  state.tally.prune(oldest);
+}
+
+/** Whether an age is a height under the current rules. If not, the sender may still be honest, because the rules may have changed. */
+export function isHeight(age: number, { everyAge }: ModelRules): boolean {
+  return age > 0 && age % everyAge === 0;
+}
+
+function slot(height: Height, { now, slotMs }: HeightContext): number {
+  return Math.floor((now - height.openedAt) / slotMs);
+}

@@ -1,0 +1,190 @@
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { tcp } from '@libp2p/tcp';
+import { multiaddr } from '@multiformats/multiaddr';
+import { createLibp2p } from 'libp2p';
+import { pino } from 'pino';
+import { expect, it, onTestFinished } from 'vitest';
+import { aborted } from '../../../../../src/lib/base/index.ts';
+import { generateIdentity } from '../../../../../src/network/membership/index.ts';
+import {
+  connectToHost,
+  type HostLinkOptions,
+  listenForWorkers,
+  verifyWork,
+  workDigest,
+} from '../../../../../src/network/overlay/index.ts';
+import { MAX_PENDING_PER_SOURCE } from '../../../../../src/network/overlay/joint/handshake-gate.ts';
+import { encryption } from '../../../../../src/network/overlay/peers/encryption.ts';
+import { sendRequest, streamTransport } from '../../../../../src/network/overlay/requests/ask.ts';
+import { MAX_UNJOINED } from '../../../../../src/network/overlay/workers/connections.ts';
+import {
+  JOIN_TIMEOUT_MS,
+  WORKER_PROTOCOLS,
+  WORKER_SILENCE_MS,
+  workerMuxer,
+} from '../../../../../src/network/overlay/workers/protocol.ts';
+import { eventually } from '../../../validator/flock.ts';
+import { ManualClock } from '../../chunks/manual-clock.ts';
+
+const MIB = 2 ** 20;
+const SETUP = 'a'.repeat(64);
+
+/** A listener whose tasks and results have this size. */
+async function hosting(bytes = 100) {
+  const [host, worker, clock] = [await generateIdentity(), await generateIdentity(), new ManualClock()];
+  const task = { kind: 'task', id: 1, start: new Uint8Array(bytes), batches: Uint8Array.of(1), timeoutMs: 1 } as const;
+  const inputs = { host: host.peerId, setup: SETUP, start: workDigest(task.start), batches: workDigest(task.batches) };
+  const times: number[] = [];
+  const left = Promise.withResolvers<void>();
+  const listener = await listenForWorkers({
+    identity: host.key,
+    listen: '/ip4/127.0.0.1/tcp/0',
+    isInvited: (peer) => peer === worker.peerId,
+    clock,
+    log: pino({ level: 'silent' }),
+    join: (peer) => ({
+      names: { host: 'host', model: 'model' },
+      next: async () => task,
+      maxResultBytes: () => bytes,
+      async submit({ id, bytes, signature, computeMs }) {
+        times.push(computeMs);
+        return verifyWork({ ...inputs, id, result: workDigest(bytes) }, signature, peer) ? 'accepted' : 'late';
+      },
+      chunk: async () => new Uint8Array(),
+      leave: left.resolve,
+    }),
+  });
+  onTestFinished(async () => listener[Symbol.asyncDispose]());
+  const address = listener.addresses[0]!.split('/p2p/')[0]!;
+  const { signal } = new AbortController();
+  const join = (changes: Partial<HostLinkOptions> = {}) =>
+    connectToHost({
+      identity: worker.key,
+      address,
+      hosts: [host.peerId],
+      release: '1',
+      session: 's',
+      signal,
+      ...changes,
+    });
+  return { address, clock, task, times, join, listener, left: left.promise };
+}
+
+/** A peer that makes handshakes, and does not join. */
+async function stranger(address: string) {
+  const node = await createLibp2p({
+    transports: [tcp()],
+    connectionEncrypters: [encryption()],
+    streamMuxers: [workerMuxer(0)],
+    connectionMonitor: { enabled: false },
+  });
+  onTestFinished(async () => node.stop());
+  return () => node.dial(multiaddr(address), { force: true });
+}
+
+it('moves tasks and signed results that are larger than all windows and allowances', async () => {
+  const { join, task } = await hosting(9 * MIB);
+  await using link = await join();
+  for (const _ of [1, 2]) {
+    expect((await link.next(SETUP, 10 * MIB)).kind).toBe('task');
+    expect(await link.submit(SETUP, task, task.start)).toBe('accepted');
+  }
+});
+
+it('says that the connection was closed when the host has stopped', async () => {
+  const { join, listener } = await hosting();
+  await using link = await join();
+  await listener[Symbol.asyncDispose]();
+  await aborted(link.closed);
+  await expect(link.next(SETUP, MIB)).rejects.toMatchObject({ detail: 'the connection was closed' });
+});
+
+it('counts the rest after a result as time for computing', async () => {
+  const { join, task, times, clock } = await hosting();
+  await using link = await join({ clock });
+  for (const _ of [1, 2]) {
+    await clock.pass(300);
+    await link.next(SETUP, MIB);
+    await clock.pass(100);
+    await link.submit(SETUP, task, task.start);
+  }
+  expect(times).toEqual([100, 400]);
+});
+
+it('refuses a huge result, and disconnects a worker that keeps sending them', async () => {
+  const { join, task } = await hosting();
+  await using link = await join();
+  const send = () => link.submit(SETUP, task, new Uint8Array(20 * MIB));
+  await expect(send()).rejects.toMatchObject({ kind: 'too-large' });
+  for (const _ of [1, 2]) await expect(send()).rejects.toThrow();
+  await aborted(link.closed);
+});
+
+it('lets a worker refuse an oversized task and an unknown host', async () => {
+  const { join } = await hosting(MIB);
+  await expect(join({ hosts: [] })).rejects.toMatchObject({ code: 'unknown-host' });
+  await using link = await join();
+  await expect(link.next(SETUP, 10_000)).rejects.toMatchObject({ kind: 'too-large' });
+});
+
+it('keeps and admits workers beside a thousand idle connections', async () => {
+  const { join, address, clock } = await hosting();
+  await using before = await join();
+  let open = 0;
+  for (let nth = 0; nth < 1000; nth++) {
+    const socket = connect(Number(address.split('/').at(-1)), '127.0.0.1').resume();
+    open++;
+    socket.on('error', () => undefined).on('close', () => open--);
+    onTestFinished(() => void socket.destroy());
+    await once(socket, 'connect').catch(() => undefined);
+  }
+  await eventually('the host to close them', 5, async () => open <= MAX_PENDING_PER_SOURCE || undefined);
+  await clock.pass(1000);
+  await using after = await join();
+  for (const link of [before, after]) expect((await link.next(SETUP, MIB)).kind).toBe('task');
+});
+
+it('keeps few strangers, and none for long', async () => {
+  const { join, address, clock } = await hosting();
+  await using link = await join();
+  const dial = await stranger(address);
+  const all = [await dial()];
+  while (all.length < MAX_UNJOINED.strangers + 2) all.push(await clock.pass(100).then(dial));
+  const untilOpen = (count: number) =>
+    eventually(
+      `${count} connections`,
+      5,
+      async () => all.filter(({ status }) => status === 'open').length === count || undefined,
+    );
+  await untilOpen(MAX_UNJOINED.strangers);
+  await clock.pass(JOIN_TIMEOUT_MS);
+  await untilOpen(0);
+  expect(link.closed.aborted).toBe(false);
+});
+
+it('answers nothing before a valid join, and has no protocol of members', async () => {
+  const connection = await (await stranger((await hosting()).address))();
+  const ask = (protocol: string) =>
+    sendRequest({
+      peer: '',
+      protocol,
+      bytes: Uint8Array.of(255),
+      options: { timeoutMs: 30_000, maxReplyBytes: 100 },
+      transport: streamTransport(protocol, async () => connection),
+      onInteraction: () => undefined,
+    });
+  const { join, ...others } = WORKER_PROTOCOLS;
+  await expect(ask(join)).rejects.toMatchObject({ code: 'malformed' });
+  for (const protocol of Object.values(others))
+    await expect(ask(protocol)).rejects.toMatchObject({ code: 'not-allowed' });
+  for (const protocol of ['/ipfs/id/1.0.0', '/meshsub/1.1.0', '/murmuration/block/1.0.0'])
+    await expect(ask(protocol)).rejects.toThrow('could not negotiate');
+});
+
+it.each(['host', 'worker'])('a %s ends a silent connection', async (side) => {
+  const [{ join, clock, left }, own] = [await hosting(), new ManualClock()];
+  await using link = await join({ clock: own });
+  await (side === 'host' ? clock : own).pass(3 * WORKER_SILENCE_MS);
+  await expect(Promise.all([left, aborted(link.closed)])).resolves.toBeDefined();
+});

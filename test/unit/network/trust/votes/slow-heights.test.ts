@@ -1,0 +1,43 @@
+import { describe, expect, test } from 'vitest';
+import {
+  type Height,
+  hasFailed,
+  newHeight,
+  newModel,
+  type PendingProposal,
+} from '../../../../../src/network/trust/votes/heights.ts';
+
+const SLOT_MS = 10_000;
+const members = ['a', 'b'].map((peerId) => ({ peerId, stakeKey: peerId, weight: 1 }));
+
+function heightWith(state: PendingProposal['state'], proposer = 'b'): Height {
+  const proposal = { network: 'n', model: 'm', age: 20, version: 'v', proposer };
+  const own = proposer === 'a' ? proposal : 'none';
+  return { ...newHeight(20, 0), own, proposals: new Map([[proposer, { proposal, state }]]) };
+}
+
+function failsAfter(turns: number, height: Height, isSlow = true): boolean {
+  const rules = { everyAge: 20, quorum: '2/3', minimumVoters: 2, isSlow };
+  return hasFailed(newModel('m'), height, { now: turns * SLOT_MS, slotMs: SLOT_MS, self: 'a', members, rules });
+}
+
+describe('a height of a slow model, after every member had a turn', () => {
+  test.each<[string, Height]>([
+    ['its version is being built', { ...newHeight(20, 0), own: 'building' }],
+    ['the own proposal waits to be scored', heightWith('waiting', 'a')],
+    ['a proposal is being scored', heightWith('scoring')],
+    ['a proposal was just accepted', heightWith('accepted')],
+  ])('stays open while %s, but not forever', (_, height) => {
+    expect(failsAfter(5, height)).toBe(false);
+    expect(failsAfter(60, height)).toBe(true);
+    expect(failsAfter(5, height, false)).toBe(true);
+  });
+
+  test.each<[string, Height]>([
+    ['a proposal could not be fetched', heightWith('waiting')],
+    ['a proposal was rejected', heightWith('rejected')],
+    ['the signer has refused the vote', { ...heightWith('accepted'), vote: 'refused' }],
+  ])('is given up if %s', (_, height) => {
+    expect(failsAfter(5, height)).toBe(true);
+  });
+});
