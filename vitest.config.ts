@@ -35,10 +35,10 @@ const embedded = {
 const MARKET = 'test/scenario/market.long.test.ts';
 
 /** Long unit tests that only compute. They have no deadlines in real time, so they can run beside clusters. */
-const COMPUTE = 'test/unit/{data,inference,learning,pretrained}/**/*.long.test.ts';
+const COMPUTE = 'test/unit/ml/{data,inference,learning,pretrained}/**/*.long.test.ts';
 
 /** Unit tests that run on every executor. The full form of `vulkan` repeats them on WebGPU. */
-const ON_EXECUTORS = 'test/unit/{graph/graph,pretrained/{decoders.long,encoder,lora},pipeline/same-results}.test.ts';
+const ON_EXECUTORS = 'test/unit/ml/{graph/graph,pretrained/{decoders.long,encoder,lora},pipeline/same-results}.test.ts';
 
 const LONG =
   /\/test\/(scenario\/|models\/|package\/|apiserver\/operator\/|fault\/(\w+-faults|stale)\.test\.ts$|unit\/(releases|validator)\/.*\.long)/;

@@ -1,4 +1,4 @@
-import { createLearner, type Learner } from '../../src/learning/index.ts';
+import { createLearner, type Learner } from '../../src/ml/learning/index.ts';
 import type { Findings } from '../../src/network/audit/index.ts';
 import { Refusal } from '../../src/network/overlay/index.ts';
 import { AuditBook } from '../../src/validator/audit/audit-book.ts';

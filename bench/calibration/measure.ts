@@ -1,13 +1,13 @@
 import type { TrainingSpec } from '../../src/api/index.ts';
-import type { Snapshot } from '../../src/learning/index.ts';
-import { fromTensors } from '../../src/learning/model/weight-layout.ts';
-import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
-import { argMax, softmax } from '../../src/learning/task/logits.ts';
-import { Engine, type EngineOptions } from '../../src/learning/worker/engine.ts';
-import { engineRowsOf } from '../../src/learning/worker/engine-rows.ts';
-import { Evaluator } from '../../src/learning/worker/evaluator.ts';
-import { prepare } from '../../src/learning/worker/prepare.ts';
 import { seeded } from '../../src/lib/base/index.ts';
+import type { Snapshot } from '../../src/ml/learning/index.ts';
+import { fromTensors } from '../../src/ml/learning/model/weight-layout.ts';
+import { loadBackend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
+import { argMax, softmax } from '../../src/ml/learning/task/logits.ts';
+import { Engine, type EngineOptions } from '../../src/ml/learning/worker/engine.ts';
+import { engineRowsOf } from '../../src/ml/learning/worker/engine-rows.ts';
+import { Evaluator } from '../../src/ml/learning/worker/evaluator.ts';
+import { prepare } from '../../src/ml/learning/worker/prepare.ts';
 
 const BINS = 10;
 

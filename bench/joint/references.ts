@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stepSizeOf, TrainingSpec } from '../../src/api/index.ts';
-import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
-import { Engine } from '../../src/learning/worker/engine.ts';
+import { loadBackend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
+import { Engine } from '../../src/ml/learning/worker/engine.ts';
 import { evaluationPoints, type Point } from '../learning/processes/curve.ts';
 import { runFlower } from '../learning/processes/flower.ts';
 import { MODEL, SPEC } from './manifests.ts';

@@ -1,6 +1,6 @@
-import { encodeFrame } from '../../src/learning/exchange/frame.ts';
-import { packingOf } from '../../src/learning/exchange/strategies.ts';
 import type { Random } from '../../src/lib/base/random.ts';
+import { encodeFrame } from '../../src/ml/learning/exchange/frame.ts';
+import { packingOf } from '../../src/ml/learning/exchange/strategies.ts';
 import { learnerOf, type Peer, type SimulatedLearner } from './simulator.ts';
 
 /** A malicious validator, which takes part like others and knows all honest models. */

@@ -1,10 +1,10 @@
-import { ModelError } from '../../src/data/errors.ts';
-import type { Rows } from '../../src/data/split.ts';
-import type { Trainee } from '../../src/learning/exchange/trainee.ts';
-import { type Layout, layoutOf } from '../../src/learning/model/weight-layout.ts';
-import { rateAt } from '../../src/learning/runtime/learning-rate.ts';
 import { type Random, shuffle } from '../../src/lib/base/random.ts';
 import { allFinite } from '../../src/lib/codec/index.ts';
+import { ModelError } from '../../src/ml/data/errors.ts';
+import type { Rows } from '../../src/ml/data/split.ts';
+import type { Trainee } from '../../src/ml/learning/exchange/trainee.ts';
+import { type Layout, layoutOf } from '../../src/ml/learning/model/weight-layout.ts';
+import { rateAt } from '../../src/ml/learning/runtime/learning-rate.ts';
 
 /** Layout of the preset `logistic`, as in the training worker. */
 export const softmaxLayout = (columns: number, classes: number): Layout =>

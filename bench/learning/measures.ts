@@ -1,5 +1,5 @@
-import { judgedRows } from '../../src/data/split.ts';
-import { Guard } from '../../src/learning/exchange/guard.ts';
+import { judgedRows } from '../../src/ml/data/split.ts';
+import { Guard } from '../../src/ml/learning/exchange/guard.ts';
 import { grid, row } from '../figures.ts';
 import { ATTACKS, type AttackName } from './attackers.ts';
 import type { Row } from './figures.ts';

@@ -1,18 +1,25 @@
 import { tmpdir } from 'node:os';
-import { ModelError } from '../../src/data/errors.ts';
-import type { DataFile } from '../../src/data/files/data-file.ts';
-import { DEFAULT_DATA_LIMITS } from '../../src/data/files/limits.ts';
-import { Batches, Sample } from '../../src/data/sample.ts';
-import { judgedRows, partitionRows, referenceRows, type Scaling, scalingOf, splitRows } from '../../src/data/split.ts';
-import { prepareData, type Tables } from '../../src/data/tables.ts';
-import type { Trainee } from '../../src/learning/exchange/trainee.ts';
-import { CompiledModel } from '../../src/learning/runtime/compiled-model.ts';
-import { type Backend, loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
-import { buildModel } from '../../src/learning/runtime/tensorflow/build-model.ts';
-import type { LearnableModelSpec } from '../../src/learning/spec.ts';
-import { taskOf } from '../../src/learning/task/tasks.ts';
-import { Evaluator } from '../../src/learning/worker/evaluator.ts';
 import { seeded, seedOf } from '../../src/lib/base/random.ts';
+import { ModelError } from '../../src/ml/data/errors.ts';
+import type { DataFile } from '../../src/ml/data/files/data-file.ts';
+import { DEFAULT_DATA_LIMITS } from '../../src/ml/data/files/limits.ts';
+import { Batches, Sample } from '../../src/ml/data/sample.ts';
+import {
+  judgedRows,
+  partitionRows,
+  referenceRows,
+  type Scaling,
+  scalingOf,
+  splitRows,
+} from '../../src/ml/data/split.ts';
+import { prepareData, type Tables } from '../../src/ml/data/tables.ts';
+import type { Trainee } from '../../src/ml/learning/exchange/trainee.ts';
+import { CompiledModel } from '../../src/ml/learning/runtime/compiled-model.ts';
+import { type Backend, loadBackend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
+import { buildModel } from '../../src/ml/learning/runtime/tensorflow/build-model.ts';
+import type { LearnableModelSpec } from '../../src/ml/learning/spec.ts';
+import { taskOf } from '../../src/ml/learning/task/tasks.ts';
+import { Evaluator } from '../../src/ml/learning/worker/evaluator.ts';
 import { uidOf } from './processes/runs.ts';
 import type { Partition } from './tables.ts';
 

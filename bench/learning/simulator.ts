@@ -1,6 +1,8 @@
 import { type Learning, TrainingSpec } from '../../src/api/index.ts';
-import { Guard } from '../../src/learning/exchange/guard.ts';
-import { Participant } from '../../src/learning/exchange/participant.ts';
+import { oneAtATime } from '../../src/lib/base/index.ts';
+import { type Random, seeded } from '../../src/lib/base/random.ts';
+import { Guard } from '../../src/ml/learning/exchange/guard.ts';
+import { Participant } from '../../src/ml/learning/exchange/participant.ts';
 import {
   createRouting,
   createStrategy,
@@ -8,13 +10,11 @@ import {
   isDrifting,
   outliersOf,
   packingOf,
-} from '../../src/learning/exchange/strategies.ts';
-import type { Trainee } from '../../src/learning/exchange/trainee.ts';
-import type { Learner } from '../../src/learning/index.ts';
-import { STEADY, TokenAccount } from '../../src/learning/index.ts';
-import type { Layout } from '../../src/learning/model/weight-layout.ts';
-import { oneAtATime } from '../../src/lib/base/index.ts';
-import { type Random, seeded } from '../../src/lib/base/random.ts';
+} from '../../src/ml/learning/exchange/strategies.ts';
+import type { Trainee } from '../../src/ml/learning/exchange/trainee.ts';
+import type { Learner } from '../../src/ml/learning/index.ts';
+import { STEADY, TokenAccount } from '../../src/ml/learning/index.ts';
+import type { Layout } from '../../src/ml/learning/model/weight-layout.ts';
 import { ReputationBook, trustInModels } from '../../src/network/trust/index.ts';
 import { ExchangeLoop } from '../../src/validator/learn/exchange-loop.ts';
 import { VirtualClock } from './clock.ts';

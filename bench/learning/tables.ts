@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
-import type { Dataset } from '../../src/data/dataset.ts';
+import { seeded, shuffle } from '../../src/lib/base/random.ts';
+import type { Dataset } from '../../src/ml/data/dataset.ts';
 import {
   applyScaling,
   judgedRows,
@@ -8,9 +9,8 @@ import {
   referenceRows,
   scalingOf,
   splitRows,
-} from '../../src/data/split.ts';
-import { readTable } from '../../src/data/tables.ts';
-import { seeded, shuffle } from '../../src/lib/base/random.ts';
+} from '../../src/ml/data/split.ts';
+import { readTable } from '../../src/ml/data/tables.ts';
 import { type ScaledTable, Softmax, type StepOptions } from './linear.ts';
 
 /** A data set, scaled and split as in validators. */

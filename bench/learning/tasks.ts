@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import type { DataFile } from '../../src/data/files/data-file.ts';
+import type { DataFile } from '../../src/ml/data/files/data-file.ts';
 import { MNIST_FILES, mnistFiles } from './processes/mnist.ts';
 
 /** A table that neural networks learn. */

@@ -1,15 +1,15 @@
 import { type Lora, loraSettingsOf, TrainingSpec } from '../../src/api/index.ts';
-import { elementsOf } from '../../src/graph/index.ts';
-import { AdamW } from '../../src/learning/worker/lora/adamw.ts';
 import { seeded } from '../../src/lib/base/index.ts';
 import type { NamedTensor } from '../../src/lib/codec/index.ts';
+import { elementsOf } from '../../src/ml/graph/index.ts';
+import { AdamW } from '../../src/ml/learning/worker/lora/adamw.ts';
 import {
   type DecoderModel,
   decoderNetwork,
   type LoadModelOptions,
   loadAdapterSession,
   type TokenSequence,
-} from '../../src/pretrained/index.ts';
+} from '../../src/ml/pretrained/index.ts';
 import { viewsOf } from '../models/executor.ts';
 import { specOf } from '../models/language-task.ts';
 

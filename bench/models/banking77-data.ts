@@ -1,5 +1,5 @@
-import { partitionRows } from '../../src/data/split.ts';
 import { seeded, shuffle } from '../../src/lib/base/index.ts';
+import { partitionRows } from '../../src/ml/data/split.ts';
 
 export interface Query {
   readonly text: string;

@@ -67,7 +67,7 @@ export class Context {
   /** The folder with the files of a model. */
   model(name: ModelName): string {
     const [repository, tiny] = MODELS[name];
-    if (this.options.isTiny) return join(import.meta.dirname, '../../test/unit/pretrained/models', tiny);
+    if (this.options.isTiny) return join(import.meta.dirname, '../../test/unit/ml/pretrained/models', tiny);
     const folder = join(this.options.models, basename(repository));
     if (!existsSync(join(folder, 'model.safetensors'))) this.script('download_model.py', { repository, folder });
     return folder;

@@ -1,7 +1,7 @@
 import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePort } from '../../test/free-port.ts';
-import { MockHub } from '../../test/unit/pretrained/mock-hub.ts';
+import { MockHub } from '../../test/unit/ml/pretrained/mock-hub.ts';
 import { grid } from '../figures.ts';
 import { Fleet } from '../learning/processes/fleet.ts';
 import { monotonicMs } from '../learning/processes/messages.ts';

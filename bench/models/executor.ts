@@ -1,9 +1,9 @@
 import { totalmem } from 'node:os';
-import { elementsOf, loadOnnxRuntime, tensorFlowExecutor } from '../../src/graph/index.ts';
-import { exactExecutorOf } from '../../src/learning/runtime/executor.ts';
-import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
 import type { NamedTensor } from '../../src/lib/codec/index.ts';
-import type { LoadModelOptions } from '../../src/pretrained/index.ts';
+import { elementsOf, loadOnnxRuntime, tensorFlowExecutor } from '../../src/ml/graph/index.ts';
+import { exactExecutorOf } from '../../src/ml/learning/runtime/executor.ts';
+import { loadBackend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
+import type { LoadModelOptions } from '../../src/ml/pretrained/index.ts';
 
 export const EXECUTORS = ['onnxruntime', 'int8', 'wasm'] as const;
 export type ExecutorName = (typeof EXECUTORS)[number] | 'exact';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { elementsOf } from '../../src/graph/index.ts';
+import { elementsOf } from '../../src/ml/graph/index.ts';
 import { grid } from '../figures.ts';
 import type { Context } from './context.ts';
 import { complete, MOUNTED, modelOf, NAME, peakRssOf, post, reportedByAll, startFleet } from './stage.ts';

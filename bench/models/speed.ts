@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { elementsOf } from '../../src/graph/index.ts';
-import { AdamW } from '../../src/learning/worker/lora/adamw.ts';
+import { elementsOf } from '../../src/ml/graph/index.ts';
+import { AdamW } from '../../src/ml/learning/worker/lora/adamw.ts';
 import {
   encoderNetwork,
   loadAdapterSession,
@@ -11,8 +11,8 @@ import {
   openCheckpoint,
   openDecoder,
   openEncoder,
-} from '../../src/pretrained/index.ts';
-import { generate } from '../../test/unit/pretrained/generate.ts';
+} from '../../src/ml/pretrained/index.ts';
+import { generate } from '../../test/unit/ml/pretrained/generate.ts';
 import { grid, median, round } from '../figures.ts';
 import { ENVIRONMENT } from '../learning/processes/flower.ts';
 import type { Context } from './context.ts';

@@ -1,4 +1,4 @@
-import { divideLayers } from '../../src/pipeline/index.ts';
+import { divideLayers } from '../../src/ml/pipeline/index.ts';
 import type { Row } from '../figures.ts';
 import type { Fleet, RunningValidator } from '../learning/processes/fleet.ts';
 import { modelOf, type StageOptions, startFleet } from '../models/stage.ts';

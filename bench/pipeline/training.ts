@@ -2,19 +2,19 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { ModelSpec } from '../../src/api/index.ts';
-import { elementsOf } from '../../src/graph/index.ts';
-import { PIECE_TOKENS, tokenize } from '../../src/learning/worker/lora/sequences.ts';
 import { seeded } from '../../src/lib/base/index.ts';
 import type { NamedTensor } from '../../src/lib/codec/index.ts';
-import type { TrainingPass, TrainingResult } from '../../src/pipeline/index.ts';
+import { elementsOf } from '../../src/ml/graph/index.ts';
+import { PIECE_TOKENS, tokenize } from '../../src/ml/learning/worker/lora/sequences.ts';
+import type { TrainingPass, TrainingResult } from '../../src/ml/pipeline/index.ts';
 import {
   decoderNetwork,
   loadAdapterSession,
   openCheckpoint,
   openDecoder,
   pipelineSession,
-} from '../../src/pretrained/index.ts';
-import { Staged } from '../../test/unit/pipeline/holders.ts';
+} from '../../src/ml/pretrained/index.ts';
+import { Staged } from '../../test/unit/ml/pipeline/holders.ts';
 import { row } from '../figures.ts';
 import type { Fleet } from '../learning/processes/fleet.ts';
 import { monotonicMs } from '../learning/processes/messages.ts';

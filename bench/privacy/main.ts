@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { stepSizeOf } from '../../src/api/index.ts';
-import { budgetOf } from '../../src/learning/privacy/budget.ts';
-import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
+import { budgetOf } from '../../src/ml/learning/privacy/budget.ts';
+import { loadBackend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
 import { grid } from '../figures.ts';
 import { commandLine, wholeNumber } from '../parts.ts';
 import { partsOf, withWrongLabels } from './rows.ts';

@@ -1,6 +1,6 @@
 import { TrainingSpec } from '../../src/api/index.ts';
-import type { Backend } from '../../src/learning/runtime/tensorflow/backend.ts';
-import { Engine } from '../../src/learning/worker/engine.ts';
+import type { Backend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
+import { Engine } from '../../src/ml/learning/worker/engine.ts';
 import { csvOf, labelOf, type Parts, type Row } from './rows.ts';
 
 export const specOf = (learning: object): TrainingSpec =>

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { readTable, tableSpecOf } from '../../src/data/index.ts';
-import type { Evaluation } from '../../src/learning/index.ts';
-import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
+import { readTable, tableSpecOf } from '../../src/ml/data/index.ts';
+import type { Evaluation } from '../../src/ml/learning/index.ts';
+import { loadBackend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
 import { grid } from '../figures.ts';
 import { commandLine, wholeNumber } from '../parts.ts';
 import { runFleet, specOf, type Table } from './fleet.ts';

@@ -1,8 +1,8 @@
 import { TrainingSpec } from '../../src/api/index.ts';
-import type { Evaluation } from '../../src/learning/index.ts';
-import type { Backend } from '../../src/learning/runtime/tensorflow/backend.ts';
-import { Engine } from '../../src/learning/worker/engine.ts';
 import { seeded } from '../../src/lib/base/index.ts';
+import type { Evaluation } from '../../src/ml/learning/index.ts';
+import type { Backend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
+import { Engine } from '../../src/ml/learning/worker/engine.ts';
 import { contentOf } from '../../src/validator/versions/propose-version.ts';
 
 const VALIDATORS = 4;

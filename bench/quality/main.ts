@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { splitRows } from '../../src/data/index.ts';
+import { splitRows } from '../../src/ml/data/index.ts';
 import { grid } from '../figures.ts';
 import { commandLine, wholeNumber } from '../parts.ts';
 import { cellsOf, type PublicTable, TUNING, UNSEEN } from './public-tables.ts';

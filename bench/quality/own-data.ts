@@ -1,7 +1,7 @@
 // Compares the served version of owners without shared data with what each reaches alone.
 import { Command } from 'commander';
 import { readCount } from '../../src/cli/flags.ts';
-import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
+import { loadBackend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
 import { type Coins, type OwnersRun, runOwners } from './owners.ts';
 
 const VERSIONS = 6;

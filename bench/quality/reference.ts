@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import type { TrainingSpec } from '../../src/api/index.ts';
-import { applyScaling, type Dataset, scalingOf, splitRows } from '../../src/data/index.ts';
+import { applyScaling, type Dataset, scalingOf, splitRows } from '../../src/ml/data/index.ts';
 
 const SCIKIT_LEARN = ['scikit-learn', '1.9.1', 'sklearn'];
 

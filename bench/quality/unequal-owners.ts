@@ -1,9 +1,9 @@
 /** Owners of unequal size in this process, with the product's merges, reputation and choice of versions. Messages and votes take no time. */
 import type { Metrics, TrainingSpec } from '../../src/api/index.ts';
-import type { Snapshot } from '../../src/learning/index.ts';
-import type { Backend } from '../../src/learning/runtime/tensorflow/backend.ts';
-import { Engine } from '../../src/learning/worker/engine.ts';
 import { seeded, shuffle } from '../../src/lib/base/index.ts';
+import type { Snapshot } from '../../src/ml/learning/index.ts';
+import type { Backend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
+import { Engine } from '../../src/ml/learning/worker/engine.ts';
 import { ReputationBook, trustInModels } from '../../src/network/trust/index.ts';
 import { RowWeights } from '../../src/validator/learn/row-weights.ts';
 import { BestOffers } from '../../src/validator/versions/best-offers.ts';

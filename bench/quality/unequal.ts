@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { Command } from 'commander';
 import { type Metrics, TrainingSpec, withValue } from '../../src/api/index.ts';
 import { readCount } from '../../src/cli/flags.ts';
-import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
+import { loadBackend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
 import { mean } from '../learning/mean.ts';
 import { alone, runUnequal, together } from './unequal-owners.ts';
 

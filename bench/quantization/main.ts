@@ -1,8 +1,8 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
-import { type LoadOptions, loadOnnxRuntime } from '../../src/graph/index.ts';
-import { loadDecoder, openCheckpoint, openDecoder } from '../../src/pretrained/index.ts';
+import { type LoadOptions, loadOnnxRuntime } from '../../src/ml/graph/index.ts';
+import { loadDecoder, openCheckpoint, openDecoder } from '../../src/ml/pretrained/index.ts';
 import { download } from '../../test/models/download.ts';
 import { grid, round } from '../figures.ts';
 import { commandLine, wholeNumber } from '../parts.ts';

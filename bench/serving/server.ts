@@ -1,8 +1,8 @@
 /** One server of the benchmark, in its own process: `server.ts plain|best|latest|paused <waitMilliseconds>`. It sends its port to the parent, and its CPU time in microseconds when asked. */
 import { once } from 'node:events';
 import Fastify from 'fastify';
-import { featuresOf, type Instance } from '../../src/data/index.ts';
-import { describeModel } from '../../src/learning/index.ts';
+import { featuresOf, type Instance } from '../../src/ml/data/index.ts';
+import { describeModel } from '../../src/ml/learning/index.ts';
 import { digits, eventually, Flock } from '../../test/unit/validator/flock.ts';
 
 const [kind, wait] = process.argv.slice(2);
@@ -18,8 +18,8 @@ await opened.disposeAsync();
 
 /** A fastify handler that computes the same model on its own thread, and does nothing else. */
 async function startPlain(): Promise<string> {
-  const { engine, wasm } = await import('../../test/unit/learning/fleet.ts');
-  const { InferenceModel } = await import('../../src/learning/runtime/inference-model.ts');
+  const { engine, wasm } = await import('../../test/unit/ml/learning/fleet.ts');
+  const { InferenceModel } = await import('../../src/ml/learning/runtime/inference-model.ts');
   const { spec } = digits();
   const trainer = await engine({ spec });
   for (let update = 0; update < 20; update++) trainer.update();

@@ -1,10 +1,10 @@
 import { type Architecture, ModelSpec } from '../../src/api/index.ts';
-import type { ModelDescription } from '../../src/learning/model/description.ts';
-import { CompiledModel } from '../../src/learning/runtime/compiled-model.ts';
-import { InferenceModel } from '../../src/learning/runtime/inference-model.ts';
-import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
-import { buildModel } from '../../src/learning/runtime/tensorflow/build-model.ts';
-import { taskOf } from '../../src/learning/task/tasks.ts';
+import type { ModelDescription } from '../../src/ml/learning/model/description.ts';
+import { CompiledModel } from '../../src/ml/learning/runtime/compiled-model.ts';
+import { InferenceModel } from '../../src/ml/learning/runtime/inference-model.ts';
+import { loadBackend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
+import { buildModel } from '../../src/ml/learning/runtime/tensorflow/build-model.ts';
+import { taskOf } from '../../src/ml/learning/task/tasks.ts';
 import { median } from '../figures.ts';
 import { type FigureName, type Row, row } from './figures.ts';
 import { CLASSES, layer, ROWS } from './stepper.ts';

@@ -1,8 +1,8 @@
 import { ModelSpec } from '../../src/api/index.ts';
-import { CompiledModel } from '../../src/learning/runtime/compiled-model.ts';
-import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
-import { buildModel } from '../../src/learning/runtime/tensorflow/build-model.ts';
-import { taskOf } from '../../src/learning/task/tasks.ts';
+import { CompiledModel } from '../../src/ml/learning/runtime/compiled-model.ts';
+import { loadBackend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
+import { buildModel } from '../../src/ml/learning/runtime/tensorflow/build-model.ts';
+import { taskOf } from '../../src/ml/learning/task/tasks.ts';
 import type { Task } from './python-peer.ts';
 
 export const ROWS = 32;

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TrainingSpec } from '../../src/api/index.ts';
-import { CheckpointStore, createLearner, freeSnapshot } from '../../src/learning/index.ts';
+import { CheckpointStore, createLearner, freeSnapshot } from '../../src/ml/learning/index.ts';
 
 /**
  * A process that trains, exchanges, evaluates and saves one model as a validator does, and then prints its peak memory in bytes. Its

@@ -1,12 +1,12 @@
 /** How far the results of honest workers on other executors, and those of cheaters, are from the host's replays. */
-import { TaskRunner } from '../../src/learning/compute.ts';
+import { TaskRunner } from '../../src/ml/learning/compute.ts';
 import {
   type BackendName,
   type Replay,
   startTaskThread,
   type TaskThread,
   type WorkerTask,
-} from '../../src/learning/index.ts';
+} from '../../src/ml/learning/index.ts';
 import { type Columns, median, quantile } from '../figures.ts';
 import { CHEATS, resultOf } from './cheats.ts';
 import { engineOf, log, type Workload } from './workloads.ts';

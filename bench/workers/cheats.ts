@@ -1,19 +1,19 @@
 /** What a worker can return instead of the result of its task. */
 
-import type { Examples } from '../../src/data/index.ts';
-import { normOf } from '../../src/learning/model/weight-layout.ts';
-import { TOLERANCE } from '../../src/learning/rounds/replay.ts';
+import { seeded } from '../../src/lib/base/index.ts';
+import type { Examples } from '../../src/ml/data/index.ts';
+import { normOf } from '../../src/ml/learning/model/weight-layout.ts';
+import { TOLERANCE } from '../../src/ml/learning/rounds/replay.ts';
 import {
   readBatches,
   readResult,
   type TaskBatches,
   writeBatches,
   writeResult,
-} from '../../src/learning/rounds/task-format.ts';
-import { batchesOf, packRows } from '../../src/learning/rounds/task-rows.ts';
-import type { WorkerTask } from '../../src/learning/rounds/types.ts';
-import type { TaskRunner } from '../../src/learning/runner/task-runner.ts';
-import { seeded } from '../../src/lib/base/index.ts';
+} from '../../src/ml/learning/rounds/task-format.ts';
+import { batchesOf, packRows } from '../../src/ml/learning/rounds/task-rows.ts';
+import type { WorkerTask } from '../../src/ml/learning/rounds/types.ts';
+import type { TaskRunner } from '../../src/ml/learning/runner/task-runner.ts';
 
 export interface Opportunity {
   readonly task: WorkerTask;

@@ -1,9 +1,9 @@
 /** A host and its workers in one thread, with the learner's own rounds. Time is counted in steps of the host. */
 
-import { TaskRunner } from '../../src/learning/compute.ts';
-import type { TaskResult, WorkerTask } from '../../src/learning/index.ts';
-import type { Engine } from '../../src/learning/worker/engine.ts';
 import { seeded } from '../../src/lib/base/index.ts';
+import { TaskRunner } from '../../src/ml/learning/compute.ts';
+import type { TaskResult, WorkerTask } from '../../src/ml/learning/index.ts';
+import type { Engine } from '../../src/ml/learning/worker/engine.ts';
 import { type Cheat, honest, resultOf } from './cheats.ts';
 import { engineOf, log, type Workload } from './workloads.ts';
 

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { TrainingSpec } from '../../src/api/index.ts';
-import { loadBackend } from '../../src/learning/compute.ts';
-import type { BaseModel } from '../../src/learning/index.ts';
-import { Engine } from '../../src/learning/worker/engine.ts';
+import { loadBackend } from '../../src/ml/learning/compute.ts';
+import type { BaseModel } from '../../src/ml/learning/index.ts';
+import { Engine } from '../../src/ml/learning/worker/engine.ts';
 
 export interface Workload {
   readonly spec: object;

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { hubFetcher } from '../downloads/index.ts';
 import { systemClock } from '../lib/base/index.ts';
-import { downloadFiles, type HubFetch, hubSource, type PretrainedSource } from '../pretrained/index.ts';
+import { hubFetcher } from '../ml/downloads/index.ts';
+import { downloadFiles, type HubFetch, hubSource, type PretrainedSource } from '../ml/pretrained/index.ts';
 import type { ClientIo } from './io.ts';
 
 export interface HubDownload {

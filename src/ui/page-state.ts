@@ -11,7 +11,7 @@ import type {
   WorkersStatus,
   WorkStatus,
 } from '../api/index.ts';
-import type { TableSchema } from '../data/index.ts';
+import type { TableSchema } from '../ml/data/index.ts';
 
 export type { Confusion, MetricName, Metrics, ModelEvaluation, Residuals, WorkStatus };
 export type SourceColumn = TableSchema['columns'][number];

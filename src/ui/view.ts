@@ -17,7 +17,7 @@ import {
 } from '../api/index.ts';
 import { defined } from '../lib/base/index.ts';
 import type { KubeObject } from '../lib/kube/index.ts';
-import { layersText } from '../pipeline/index.ts';
+import { layersText } from '../ml/pipeline/index.ts';
 import { marketOf } from './market-view.ts';
 import { jointOf } from './owners-view.ts';
 import type {

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { TableSchema } from '../data/index.ts';
+import type { TableSchema } from '../ml/data/index.ts';
 import type { TrainingModel } from '../network/membership/index.ts';
 import { RequestError } from '../network/overlay/index.ts';
 import { askValidator, type Dialer, failureText } from './ask-validator.ts';

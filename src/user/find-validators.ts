@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { LearnerLog } from '../learning/index.ts';
+import type { LearnerLog } from '../ml/learning/index.ts';
 import type { CharterModel, Member } from '../network/membership/index.ts';
 import { type Overlay, providerKey, type Report } from '../network/overlay/index.ts';
 import { askValidator, connectTo, type Dialer, failureText, validatorsOf } from './ask-validator.ts';

@@ -14,7 +14,7 @@ export {
   type PartitionSlot,
   type SourceColumn,
   type TableSchema,
-} from '../data/index.ts';
+} from '../ml/data/index.ts';
 export type {
   BackendName,
   BlendTerms,
@@ -31,7 +31,7 @@ export type {
   Snapshot,
   StartModel,
   TargetScaling,
-} from '../learning/index.ts';
+} from '../ml/learning/index.ts';
 export type {
   Charter,
   CharterModel,

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { DataError, type DataFile, type Dataset, readTable, type TableSchema } from '../data/index.ts';
+import { DataError, type DataFile, type Dataset, readTable, type TableSchema } from '../ml/data/index.ts';
 import type { TrainingModel } from '../network/membership/index.ts';
 import { UserError } from './errors.ts';
 

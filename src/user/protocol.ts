@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { Layers, ModelSpec } from '../api/index.ts';
-import { encodingSchema, tableSchema } from '../data/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../lib/codec/index.ts';
+import { encodingSchema, tableSchema } from '../ml/data/index.ts';
 import { count, uidText } from '../network/membership/index.ts';
 
 /** The protocol between users and validators: one request, one response. */

@@ -1,4 +1,4 @@
-import { type Dataset, labelsAt } from '../data/index.ts';
+import { type Dataset, labelsAt } from '../ml/data/index.ts';
 import type { Overlay } from '../network/overlay/index.ts';
 import { askValidator, type Dialer } from './ask-validator.ts';
 import { type DataTaken, type UserOffer, userAnswer } from './protocol.ts';

@@ -1,4 +1,4 @@
-import type { DataFile } from '../data/index.ts';
+import type { DataFile } from '../ml/data/index.ts';
 import {
   type BackendName,
   createLearner as createRealLearner,
@@ -6,7 +6,7 @@ import {
   type LearnerInit,
   type LearnerLog,
   TrainingDivergedError,
-} from '../learning/index.ts';
+} from '../ml/learning/index.ts';
 import type { TrainingModel } from '../network/membership/index.ts';
 import { askValidator, type Dialer, failureText } from './ask-validator.ts';
 import { UserError } from './errors.ts';

@@ -1,5 +1,5 @@
-import { DataError, type DataFile } from '../data/index.ts';
-import type { BackendName, Learner, LearnerInit, LearnerLog } from '../learning/index.ts';
+import { DataError, type DataFile } from '../ml/data/index.ts';
+import type { BackendName, Learner, LearnerInit, LearnerLog } from '../ml/learning/index.ts';
 import { hasData, type Member, type TrainingModel } from '../network/membership/index.ts';
 import type { Overlay } from '../network/overlay/index.ts';
 import { agreedSchema, withAgreedClasses } from './agree-schema.ts';

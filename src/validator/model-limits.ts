@@ -1,5 +1,5 @@
-import type { DataLimits } from '../data/index.ts';
-import type { Reach } from '../downloads/index.ts';
+import type { DataLimits } from '../ml/data/index.ts';
+import type { Reach } from '../ml/downloads/index.ts';
 import type { Charter } from '../network/membership/index.ts';
 
 /** What the model of a stranger may use. Its spec cannot show the sizes of files, nor where their addresses lead. */

@@ -1,5 +1,5 @@
-import type { PartitionSlot } from '../data/index.ts';
 import { deepEqual, dropOldest } from '../lib/base/index.ts';
+import type { PartitionSlot } from '../ml/data/index.ts';
 import {
   type Charter,
   isCurrent,

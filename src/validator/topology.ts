@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid';
-import type { SeatView } from '../learning/index.ts';
+import type { SeatView } from '../ml/learning/index.ts';
 import type { Manifest } from '../network/chunks/index.ts';
 import type { Member } from '../network/membership/index.ts';
 import type { Report } from '../network/overlay/index.ts';

@@ -3,6 +3,8 @@ import { constants, mkdir, open, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { CID } from 'multiformats/cid';
 import type { Architecture, PretrainedPin } from '../api/index.ts';
+import { MalformedError } from '../lib/codec/index.ts';
+import { BLOCK_BYTES, inBlocks, namesIn } from '../lib/disk/index.ts';
 import {
   type Extent,
   encodeBase,
@@ -11,13 +13,11 @@ import {
   layoutOfFiles,
   layoutOfManifest,
   readBaseChunk,
-} from '../downloads/index.ts';
-import { convertedBytes, removeUnfinished } from '../graph/index.ts';
-import type { BaseModel } from '../learning/index.ts';
-import { MalformedError } from '../lib/codec/index.ts';
-import { BLOCK_BYTES, inBlocks, namesIn } from '../lib/disk/index.ts';
+} from '../ml/downloads/index.ts';
+import { convertedBytes, removeUnfinished } from '../ml/graph/index.ts';
+import type { BaseModel } from '../ml/learning/index.ts';
+import { checkPin, EMBEDDING_TABLE, noteGarbage } from '../ml/pretrained/index.ts';
 import { decodeManifest, manifestCid, matches, parseBlockCid } from '../network/chunks/index.ts';
-import { checkPin, EMBEDDING_TABLE, noteGarbage } from '../pretrained/index.ts';
 import { type CacheOptions, reserve } from './cache-space.ts';
 
 /** As many as a host allows. */

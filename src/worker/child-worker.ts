@@ -4,8 +4,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { flushCompileCache } from 'node:module';
-import { type LearnerLog, startTaskThread, type TaskThread } from '../learning/index.ts';
 import { toWire } from '../lib/threads/index.ts';
+import { type LearnerLog, startTaskThread, type TaskThread } from '../ml/learning/index.ts';
 import { processCpuMs } from './cpu-budget.ts';
 import type { ChildCommand, ChildNotice } from './task-process.ts';
 

@@ -1,11 +1,11 @@
 /** Decides whether a worker tries again after an error, and what it tells the lender. Pure. */
 
-import { ModelError } from '../data/index.ts';
 import { errorMessage } from '../lib/base/index.ts';
 import { MalformedError } from '../lib/codec/index.ts';
+import { ModelError } from '../ml/data/index.ts';
+import { PretrainedError } from '../ml/pretrained/index.ts';
 import { shown } from '../network/joint/index.ts';
 import { RequestError, type WorkerRefusal } from '../network/overlay/index.ts';
-import { PretrainedError } from '../pretrained/index.ts';
 import { LEAVE, TaskError, TELL_OWNER, WorkerError } from './errors.ts';
 
 const second = 1000;

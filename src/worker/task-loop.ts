@@ -1,6 +1,6 @@
-import { MAX_BATCHES_BYTES, MAX_SETUP_BYTES, readTaskSetup, rowsOfTask } from '../learning/index.ts';
 import { errorMessage, sleep } from '../lib/base/index.ts';
 import { realDisk } from '../lib/disk/index.ts';
+import { MAX_BATCHES_BYTES, MAX_SETUP_BYTES, readTaskSetup, rowsOfTask } from '../ml/learning/index.ts';
 import { type Assignment, type HostLink, MAX_WORK_BYTES } from '../network/overlay/index.ts';
 import { type BaseOptions, type CachedBase, openBase } from './base-cache.ts';
 import { CpuBudget, processCpuMs } from './cpu-budget.ts';

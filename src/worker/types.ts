@@ -1,5 +1,5 @@
-import type { BaseModel, WorkerTask } from '../learning/index.ts';
 import type { Clock, Random } from '../lib/base/index.ts';
+import type { BaseModel, WorkerTask } from '../ml/learning/index.ts';
 import type { WorkerInvitation, WorkerPlace } from '../network/membership/index.ts';
 import type { connectToHost, ResultOutcome } from '../network/overlay/index.ts';
 

@@ -7,9 +7,9 @@ import { seeded } from '../../src/lib/base/index.ts';
 import type { Transport } from '../../src/lib/kube/index.ts';
 import { apiKeyDigestOf, type CharterModel } from '../../src/network/membership/index.ts';
 import type { TestApi } from '../apiserver/harness.ts';
-import { MockHub } from '../unit/pretrained/mock-hub.ts';
-import { tinyFolder } from '../unit/pretrained/recorded-encoders.ts';
-import { tinyModel } from '../unit/serving/pretrained-stand.ts';
+import { MockHub } from '../unit/ml/pretrained/mock-hub.ts';
+import { tinyFolder } from '../unit/ml/pretrained/recorded-encoders.ts';
+import { tinyModel } from '../unit/ml/serving/pretrained-stand.ts';
 import { digits, eventually, Flock } from '../unit/validator/flock.ts';
 
 import { creatorIn } from './made-up-fleet.ts';

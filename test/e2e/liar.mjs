@@ -1,9 +1,9 @@
 // Makes a validator an attacker. The name of its pod selects the attack: liar-noise sends noise. The attacks are those of
 // bench/learning/attackers.ts, but the attacker knows only the honest models that it has received recently.
 import { hostname } from 'node:os';
-import { Guard } from '/app/dist/learning/exchange/guard.js';
-import { Participant } from '/app/dist/learning/exchange/participant.js';
-import { CompiledModel } from '/app/dist/learning/runtime/compiled-model.js';
+import { Guard } from '/app/dist/ml/learning/exchange/guard.js';
+import { Participant } from '/app/dist/ml/learning/exchange/participant.js';
+import { CompiledModel } from '/app/dist/ml/learning/runtime/compiled-model.js';
 
 /** Number of classes. */
 const CLASSES = 10;

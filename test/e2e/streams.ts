@@ -28,7 +28,7 @@ export const streams = (): void => {
     await cluster.ensureNamespace();
     const folder = FULL
       ? await download(HUB, AbortSignal.timeout(patient(300_000)))
-      : 'test/unit/pretrained/models/llama';
+      : 'test/unit/ml/pretrained/models/llama';
     await provideFiles(cluster, folder, VOLUME);
     const manifest = await readFile('manifests/serving.yaml', 'utf8');
     await cluster.apply(manifest.replace(`hub: ${HUB}`, `claim: {claimName: ${VOLUME}}`));

@@ -1,4 +1,4 @@
-import type { TaskOptions } from '../../src/learning/task/task-options.ts';
+import type { TaskOptions } from '../../src/ml/learning/task/task-options.ts';
 
 /** A model for records of COLUMNS numbers. */
 export interface Sample {

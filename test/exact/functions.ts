@@ -1,5 +1,5 @@
-import { packFactors, packInt8 } from '../../src/learning/exchange/compression.ts';
 import { mathOf, seeded } from '../../src/lib/base/index.ts';
+import { packFactors, packInt8 } from '../../src/ml/learning/exchange/compression.ts';
 import type { Case } from './case.ts';
 
 const COUNT = 2000;

@@ -1,12 +1,12 @@
 import { type Architecture, ModelSpec } from '../../src/api/index.ts';
-import type { ModelDescription } from '../../src/learning/model/description.ts';
-import { CompiledModel } from '../../src/learning/runtime/compiled-model.ts';
-import { InferenceModel } from '../../src/learning/runtime/inference-model.ts';
-import { type Backend, loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
-import { buildModel } from '../../src/learning/runtime/tensorflow/build-model.ts';
-import { taskOf } from '../../src/learning/task/tasks.ts';
-import type { NamedTensor } from '../../src/learning/types.ts';
 import { type Random, seeded } from '../../src/lib/base/index.ts';
+import type { ModelDescription } from '../../src/ml/learning/model/description.ts';
+import { CompiledModel } from '../../src/ml/learning/runtime/compiled-model.ts';
+import { InferenceModel } from '../../src/ml/learning/runtime/inference-model.ts';
+import { type Backend, loadBackend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
+import { buildModel } from '../../src/ml/learning/runtime/tensorflow/build-model.ts';
+import { taskOf } from '../../src/ml/learning/task/tasks.ts';
+import type { NamedTensor } from '../../src/ml/learning/types.ts';
 import { CLASSES, COLUMNS, SAMPLES, type Sample, VOCABULARY } from './architectures.ts';
 import type { Case } from './case.ts';
 

@@ -1,13 +1,13 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { loraSettingsOf, ModelSpec } from '../../src/api/index.ts';
-import { tensorFlowExecutor } from '../../src/graph/index.ts';
-import { exactExecutorOf } from '../../src/learning/runtime/executor.ts';
-import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
-import type { Task } from '../../src/learning/task/task.ts';
-import { taskOf } from '../../src/learning/task/tasks.ts';
-import { LoraModel } from '../../src/learning/worker/lora/lora-model.ts';
 import { seeded } from '../../src/lib/base/index.ts';
+import { tensorFlowExecutor } from '../../src/ml/graph/index.ts';
+import { exactExecutorOf } from '../../src/ml/learning/runtime/executor.ts';
+import { loadBackend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
+import type { Task } from '../../src/ml/learning/task/task.ts';
+import { taskOf } from '../../src/ml/learning/task/tasks.ts';
+import { LoraModel } from '../../src/ml/learning/worker/lora/lora-model.ts';
 import {
   type AdapterNetwork,
   decoderNetwork,
@@ -19,9 +19,9 @@ import {
   openCheckpoint,
   openDecoder,
   openEncoder,
-} from '../../src/pretrained/index.ts';
-import { png } from '../unit/data/data-files.ts';
-import { generate, sequenceReader } from '../unit/pretrained/generate.ts';
+} from '../../src/ml/pretrained/index.ts';
+import { png } from '../unit/ml/data/data-files.ts';
+import { generate, sequenceReader } from '../unit/ml/pretrained/generate.ts';
 import type { Case } from './case.ts';
 
 /** They have different lengths, which fill no tile of a product. */
@@ -29,7 +29,7 @@ const TEXTS = ['the red cat and the blue dog', 'money'];
 const LORA = { rank: 3 };
 const LONGEST = 32;
 
-const checkpointOf = (name: string) => openCheckpoint(join(import.meta.dirname, '../unit/pretrained/models', name));
+const checkpointOf = (name: string) => openCheckpoint(join(import.meta.dirname, '../unit/ml/pretrained/models', name));
 
 let loaded: Promise<LoadModelOptions> | undefined;
 function optionsOf(isExact: boolean): Promise<LoadModelOptions> {

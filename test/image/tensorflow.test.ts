@@ -6,7 +6,7 @@ import { command } from '../e2e/cluster.ts';
 const TRAIN = `
 import { readFile } from 'node:fs/promises';
 import { ModelSpec } from '/app/dist/api/index.js';
-import { createLearner } from '/app/dist/learning/index.js';
+import { createLearner } from '/app/dist/ml/learning/index.js';
 const spec = ModelSpec.parse({
   architecture: { preset: 'mlp' },
   data: { source: { builtin: 'digits' }, classes: 10, scale: '16' },
@@ -56,7 +56,7 @@ describe('the image with native TensorFlow', () => {
       '--reporter=verbose',
       '-t',
       'on tensorflow',
-      'unit/graph/',
+      'unit/ml/graph/',
       'pretrained/encoder',
       'pretrained/decoders',
       'pretrained/lora',

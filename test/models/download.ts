@@ -1,8 +1,8 @@
 /** Gets real models from huggingface.co, with the code that validators use. */
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { hubFetcher } from '../../src/downloads/index.ts';
-import { downloadFiles, type PretrainedSource } from '../../src/pretrained/index.ts';
+import { hubFetcher } from '../../src/ml/downloads/index.ts';
+import { downloadFiles, type PretrainedSource } from '../../src/ml/pretrained/index.ts';
 import { sourceOf } from '../../src/validator/pretrained/sources.ts';
 import { patient } from '../time-limits.ts';
 

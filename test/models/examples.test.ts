@@ -10,9 +10,9 @@ import { Model, ValidatorFleet } from '../../src/operator/kinds.ts';
 import { FULL } from '../full-form.ts';
 import { condition, type End, eventually, Home } from '../scenario/cluster.ts';
 import { patient } from '../time-limits.ts';
-import { deepLlama } from '../unit/pipeline/deep-model.ts';
-import { MockHub } from '../unit/pretrained/mock-hub.ts';
-import { largestDifference, readEncoderRecord, tinyFolder } from '../unit/pretrained/recorded-encoders.ts';
+import { deepLlama } from '../unit/ml/pipeline/deep-model.ts';
+import { MockHub } from '../unit/ml/pretrained/mock-hub.ts';
+import { largestDifference, readEncoderRecord, tinyFolder } from '../unit/ml/pretrained/recorded-encoders.ts';
 import { hubIsReachable } from './hub.ts';
 
 const TITLE = 'the tutorials, and the examples with pretrained models';

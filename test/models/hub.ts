@@ -1,6 +1,6 @@
 import { test } from 'vitest';
-import { hubFetcher } from '../../src/downloads/index.ts';
-import { PretrainedError } from '../../src/pretrained/index.ts';
+import { hubFetcher } from '../../src/ml/downloads/index.ts';
+import { PretrainedError } from '../../src/ml/pretrained/index.ts';
 import { sourceOf } from '../../src/validator/pretrained/sources.ts';
 import { pinOf } from './download.ts';
 

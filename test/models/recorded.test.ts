@@ -2,10 +2,10 @@ import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { loadOnnxRuntime } from '../../src/graph/index.ts';
+import { loadOnnxRuntime } from '../../src/ml/graph/index.ts';
 import { FULL } from '../full-form.ts';
-import { compareDecoder, type DecoderRecord } from '../unit/pretrained/compare-decoder.ts';
-import { differenceFromRecord, type EncoderRecord } from '../unit/pretrained/recorded-encoders.ts';
+import { compareDecoder, type DecoderRecord } from '../unit/ml/pretrained/compare-decoder.ts';
+import { differenceFromRecord, type EncoderRecord } from '../unit/ml/pretrained/recorded-encoders.ts';
 import { download, hubIsReachable } from './hub.ts';
 
 const TITLE = 'real models on onnxruntime';

@@ -1,9 +1,9 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { loadOnnxRuntime } from '../../src/graph/index.ts';
-import { PretrainedJobs } from '../../src/inference/pretrained/jobs.ts';
+import { loadOnnxRuntime } from '../../src/ml/graph/index.ts';
+import { PretrainedJobs } from '../../src/ml/inference/pretrained/jobs.ts';
 import { FULL } from '../full-form.ts';
-import { scratchFolder } from '../unit/graph/executors.ts';
-import { isValid, randomSchemas } from '../unit/inference/grammar/random-schemas.ts';
+import { scratchFolder } from '../unit/ml/graph/executors.ts';
+import { isValid, randomSchemas } from '../unit/ml/inference/grammar/random-schemas.ts';
 import { download, hubIsReachable } from './hub.ts';
 
 const TITLE = 'a real model with random schemas';

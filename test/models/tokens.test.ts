@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { loadTokenizer } from '../../src/pretrained/checkpoint/tokenizer.ts';
-import { type Checkpoint, openCheckpoint, openDecoder } from '../../src/pretrained/index.ts';
+import { loadTokenizer } from '../../src/ml/pretrained/checkpoint/tokenizer.ts';
+import { type Checkpoint, openCheckpoint, openDecoder } from '../../src/ml/pretrained/index.ts';
 import { download, hubIsReachable } from './hub.ts';
 
 const TITLE = 'real tokenizers';

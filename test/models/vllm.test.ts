@@ -4,6 +4,8 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { checkBackends } from '../../src/cli/gpu-check/check-backends.ts';
 import { adapterOf, LORA } from '../../src/cli/gpu-check/workloads.ts';
+import { systemClock as clock, silent, sleep } from '../../src/lib/base/index.ts';
+import { realDisk } from '../../src/lib/disk/index.ts';
 import {
   type CompletionPiece,
   type CompletionRequest,
@@ -12,16 +14,14 @@ import {
   Sidecar,
   type TrainedWeights,
   VllmEngine,
-} from '../../src/inference/index.ts';
-import { systemClock as clock, silent, sleep } from '../../src/lib/base/index.ts';
-import { realDisk } from '../../src/lib/disk/index.ts';
+} from '../../src/ml/inference/index.ts';
+import { openCheckpoint, openDecoder } from '../../src/ml/pretrained/index.ts';
 import { Model } from '../../src/operator/kinds.ts';
-import { openCheckpoint, openDecoder } from '../../src/pretrained/index.ts';
 import { FULL } from '../full-form.ts';
 import { condition, eventually, Home } from '../scenario/cluster.ts';
 import { fakeIo } from '../unit/cli/fake-io.ts';
-import { MockHub } from '../unit/pretrained/mock-hub.ts';
-import { tinyFolder } from '../unit/pretrained/recorded-encoders.ts';
+import { MockHub } from '../unit/ml/pretrained/mock-hub.ts';
+import { tinyFolder } from '../unit/ml/pretrained/recorded-encoders.ts';
 import { realVllm, VLLM_PYTHON } from '../vllm/real.ts';
 import { startSidecar } from '../vllm/sidecar.ts';
 

@@ -6,7 +6,7 @@ import { FULL } from '../full-form.ts';
 import { Home } from '../scenario/cluster.ts';
 import { laterLife } from '../scenario/later-life.ts';
 import { patient } from '../time-limits.ts';
-import { digitsHost } from '../unit/learning/rounds/hosts.ts';
+import { digitsHost } from '../unit/ml/learning/rounds/hosts.ts';
 import { startLender } from '../unit/worker/lender.ts';
 import { scriptedHost } from '../unit/worker/scripted-host.ts';
 import { Folder, root } from './folder.ts';
@@ -58,7 +58,7 @@ describe('the package, installed into an empty folder', () => {
   });
 
   it('runs pretrained models with onnxruntime, and with WebAssembly once that is removed', async () => {
-    const runtime = `./${installed}/dist/learning/runtime`;
+    const runtime = `./${installed}/dist/ml/learning/runtime`;
     const script = `
       const { chooseExecutor } = await import('${runtime}/executor.js');
       const { loadBackend } = await import('${runtime}/tensorflow/backend.js');

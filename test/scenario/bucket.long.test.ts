@@ -7,11 +7,11 @@ import { expect, onTestFinished, test } from 'vitest';
 import { Pod } from '../../src/lib/kube/index.ts';
 import { Model } from '../../src/operator/kinds.ts';
 import { FULL } from '../full-form.ts';
-import { CAN_RUN_SEAWEEDFS, startSeaweedFs } from '../unit/downloads/seaweedfs.ts';
+import { CAN_RUN_SEAWEEDFS, startSeaweedFs } from '../unit/ml/downloads/seaweedfs.ts';
 import { condition, eventually, Home } from './cluster.ts';
 
 const run = promisify(execFile);
-const PARTS = 'test/unit/data/exports/parts.parquet';
+const PARTS = 'test/unit/ml/data/exports/parts.parquet';
 const guide = readFileSync('docs/guides/remote-data.md', 'utf8');
 const [fleet = '', model = ''] = [...guide.matchAll(/```yaml\n([^`]+)/g)].map(([, yaml]) => yaml);
 

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import { Model } from '../../src/operator/kinds.ts';
-import { MockHub } from '../unit/pretrained/mock-hub.ts';
-import { largestDifference, tinyFolder, tinyRecord } from '../unit/pretrained/recorded-encoders.ts';
+import { MockHub } from '../unit/ml/pretrained/mock-hub.ts';
+import { largestDifference, tinyFolder, tinyRecord } from '../unit/ml/pretrained/recorded-encoders.ts';
 import { condition, eventually, type Home } from './cluster.ts';
 
 const TOKEN = 'hf_onlyForThisTest';

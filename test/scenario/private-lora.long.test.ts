@@ -4,8 +4,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { Model } from '../../src/operator/kinds.ts';
 import { FULL } from '../full-form.ts';
-import { jsonLines, modelFolder, TEXTS } from '../unit/learning/lora/engines.ts';
-import { MockHub } from '../unit/pretrained/mock-hub.ts';
+import { jsonLines, modelFolder, TEXTS } from '../unit/ml/learning/lora/engines.ts';
+import { MockHub } from '../unit/ml/pretrained/mock-hub.ts';
 import { condition, eventually, Home } from './cluster.ts';
 
 const object = (kind: string, name: string, spec: object): string =>

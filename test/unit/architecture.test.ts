@@ -65,9 +65,9 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
 /** The users' library computes reputation, but must not load signers and votes. */
 const reputation = 'src/network/trust/reputation/reputation.ts';
 /** The operator computes the spent epsilon, but must not load the rest of learning. */
-const privacyBudget = 'src/learning/privacy/budget.ts';
+const privacyBudget = 'src/ml/learning/privacy/budget.ts';
 /** Worker threads compute with TensorFlow.js, which the users' library must not reach through learning's index.ts. */
-const compute = 'src/learning/compute.ts';
+const compute = 'src/ml/learning/compute.ts';
 /** Entries besides a module's index.ts. The command line uses the first two to answer --help without loading the kinds. */
 const otherEntries = ['src/api/pod-layout.ts', 'src/api/listen-address.ts', reputation, privacyBudget, compute];
 
@@ -123,7 +123,7 @@ describe('the architecture', () => {
   });
 
   it('keeps tensors and I/O out of the schedulers, which import only each other', () => {
-    const schedulers = sources.filter((file) => file.startsWith('src/inference/scheduler/'));
+    const schedulers = sources.filter((file) => file.startsWith('src/ml/inference/scheduler/'));
     expect(schedulers).not.toEqual([]);
     expect(schedulers.filter((file) => /\b(from|import) '(?!\.\/)/.test(read(file)))).toEqual([]);
   });

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { describe, expect, it } from 'vitest';
-import { singleHopDispatcher } from '../../src/downloads/dispatcher.ts';
+import { singleHopDispatcher } from '../../src/ml/downloads/dispatcher.ts';
 import { files, read } from './imports.ts';
 
 const TLS_HANDSHAKE = 22;

@@ -3,8 +3,8 @@ import type { Finding } from '../../src/cli/doctor/finding.ts';
 import { run } from '../../src/cli/run.ts';
 import { FULL } from '../full-form.ts';
 import { fakeIo } from '../unit/cli/fake-io.ts';
-import { vulkanEnv } from '../unit/graph/vulkan.ts';
-import { tinyFolder } from '../unit/pretrained/recorded-encoders.ts';
+import { vulkanEnv } from '../unit/ml/graph/vulkan.ts';
+import { tinyFolder } from '../unit/ml/pretrained/recorded-encoders.ts';
 
 it('murmur check-gpu measures a software device, and does not take it for a GPU', async () => {
   const io = fakeIo({ env: { ...process.env, ...(await vulkanEnv()) } });

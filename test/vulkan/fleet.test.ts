@@ -5,9 +5,9 @@ import { parse, stringify } from 'yaml';
 import { Model, ValidatorNode } from '../../src/operator/kinds.ts';
 import { FULL } from '../full-form.ts';
 import { condition, eventually, Home } from '../scenario/cluster.ts';
-import { vulkanEnv } from '../unit/graph/vulkan.ts';
-import { MockHub } from '../unit/pretrained/mock-hub.ts';
-import { tinyFolder } from '../unit/pretrained/recorded-encoders.ts';
+import { vulkanEnv } from '../unit/ml/graph/vulkan.ts';
+import { MockHub } from '../unit/ml/pretrained/mock-hub.ts';
+import { tinyFolder } from '../unit/ml/pretrained/recorded-encoders.ts';
 import { faultyDriver } from './faulty-driver.ts';
 
 const apiVersion = 'murmuration.dev/v1alpha1';

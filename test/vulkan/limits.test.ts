@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { type Graph, GraphBuilder, loadWebGpu } from '../../src/graph/index.ts';
-import { findVulkanDevice } from '../../src/graph/webgpu/vulkan.ts';
+import { type Graph, GraphBuilder, loadWebGpu } from '../../src/ml/graph/index.ts';
+import { findVulkanDevice } from '../../src/ml/graph/webgpu/vulkan.ts';
 import { FULL } from '../full-form.ts';
-import { onWebGpu, scratchFolder } from '../unit/graph/executors.ts';
+import { onWebGpu, scratchFolder } from '../unit/ml/graph/executors.ts';
 import { faultyDriver } from './faulty-driver.ts';
 
 const MIB = 2 ** 20;

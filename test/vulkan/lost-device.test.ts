@@ -1,10 +1,10 @@
 import { pino } from 'pino';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { PretrainedCache } from '../../src/inference/pretrained/cache.ts';
-import { reportedBackend } from '../../src/learning/index.ts';
 import { systemClock } from '../../src/lib/base/index.ts';
-import { scratchFolder } from '../unit/graph/executors.ts';
-import { tinyFolder } from '../unit/pretrained/recorded-encoders.ts';
+import { PretrainedCache } from '../../src/ml/inference/pretrained/cache.ts';
+import { reportedBackend } from '../../src/ml/learning/index.ts';
+import { scratchFolder } from '../unit/ml/graph/executors.ts';
+import { tinyFolder } from '../unit/ml/pretrained/recorded-encoders.ts';
 import { faultyDriver } from './faulty-driver.ts';
 
 const scratch = scratchFolder();

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { loadAddon, type NativeSession } from '../../src/graph/onnxruntime/addon.ts';
+import { loadAddon, type NativeSession } from '../../src/ml/graph/onnxruntime/addon.ts';
 
 interface ProfileEvent {
   readonly args: {

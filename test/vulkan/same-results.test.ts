@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import type { NamedTensor } from '../../src/lib/codec/index.ts';
 import {
   type Executor,
   elementsOf,
@@ -7,9 +8,8 @@ import {
   loadOnnxRuntime,
   type Tensor,
   tensorFlowExecutor,
-} from '../../src/graph/index.ts';
-import { loadBackend } from '../../src/learning/compute.ts';
-import type { NamedTensor } from '../../src/lib/codec/index.ts';
+} from '../../src/ml/graph/index.ts';
+import { loadBackend } from '../../src/ml/learning/compute.ts';
 import {
   decoderNetwork,
   loadAdapterSession,
@@ -17,9 +17,9 @@ import {
   openCheckpoint,
   openDecoder,
   type SequenceCache,
-} from '../../src/pretrained/index.ts';
-import { onWebGpu, scratchFolder } from '../unit/graph/executors.ts';
-import { tinyFolder } from '../unit/pretrained/recorded-encoders.ts';
+} from '../../src/ml/pretrained/index.ts';
+import { onWebGpu, scratchFolder } from '../unit/ml/graph/executors.ts';
+import { tinyFolder } from '../unit/ml/pretrained/recorded-encoders.ts';
 import { cpuOperatorsIn } from './profile.ts';
 
 type Quantize = LoadOptions['quantize'];

@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { DEFAULT_DATA_LIMITS } from '../../../src/data/files/limits.ts';
-import { applyScaling, partitionRows, scalingOf, splitRows } from '../../../src/data/split.ts';
-import { prepareData } from '../../../src/data/tables.ts';
-import { createLearner, type Evaluation, type Learner, type Snapshot } from '../../../src/learning/index.ts';
+import { DEFAULT_DATA_LIMITS } from '../../../src/ml/data/files/limits.ts';
+import { applyScaling, partitionRows, scalingOf, splitRows } from '../../../src/ml/data/split.ts';
+import { prepareData } from '../../../src/ml/data/tables.ts';
+import { createLearner, type Evaluation, type Learner, type Snapshot } from '../../../src/ml/learning/index.ts';
 import type { TrainingModel } from '../../../src/network/membership/index.ts';
 import { loadFiles } from '../../../src/validator/learn/load-files.ts';
 

@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CheckpointStore, type Snapshot } from '../../../src/learning/index.ts';
+import { CheckpointStore, type Snapshot } from '../../../src/ml/learning/index.ts';
 import {
   type CharterModel,
   encodeSignedCharter,

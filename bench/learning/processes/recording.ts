@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
-import type { Learner, Snapshot } from '../../../src/learning/index.ts';
+import type { Learner, Snapshot } from '../../../src/ml/learning/index.ts';
 
 const FILE = 'recording.bin';
 

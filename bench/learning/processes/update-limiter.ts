@@ -1,4 +1,4 @@
-import type { Learner } from '../../../src/learning/index.ts';
+import type { Learner } from '../../../src/ml/learning/index.ts';
 
 /** Pauses the training of a validator after an exact number of updates, while the rest of the process continues. */
 export class UpdateLimiter {

@@ -1,8 +1,8 @@
 /** A worker that computes in its own process instead of a child, so that one quota covers it. Its parent sends a PeerConfig. */
 import { once } from 'node:events';
-import { TaskRunner } from '../../../src/learning/compute.ts';
-import { readTaskSetup, type WorkerTask } from '../../../src/learning/index.ts';
 import { systemClock } from '../../../src/lib/base/index.ts';
+import { TaskRunner } from '../../../src/ml/learning/compute.ts';
+import { readTaskSetup, type WorkerTask } from '../../../src/ml/learning/index.ts';
 import type { WorkerInvitation } from '../../../src/network/membership/index.ts';
 import { PROBATION_TASKS } from '../../../src/validator/workers/plan.ts';
 import { runWorker, WorkerError } from '../../../src/worker/index.ts';

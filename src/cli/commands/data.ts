@@ -16,7 +16,7 @@ import {
   suggestArchitecture,
   suggestSchema,
   type TableSpec,
-} from '../../data/index.ts';
+} from '../../ml/data/index.ts';
 import {
   baseFolder,
   CHAT_MODEL,

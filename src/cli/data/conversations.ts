@@ -6,9 +6,9 @@ import { join, resolve } from 'node:path';
 import { failed } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
-import type { Conversation } from '../../data/index.ts';
-import type { TokenizedRows } from '../../learning/compute.ts';
-import type { DecoderText, Tokenizer, TokenSequence } from '../../pretrained/index.ts';
+import type { Conversation } from '../../ml/data/index.ts';
+import type { TokenizedRows } from '../../ml/learning/compute.ts';
+import type { DecoderText, Tokenizer, TokenSequence } from '../../ml/pretrained/index.ts';
 import type { Io } from '../io.ts';
 
 /** The default of `--base` for generation: a chat model that trains on a laptop's processor. */
@@ -31,7 +31,7 @@ export const baseFolder = (base: string, io: Pick<Io, 'folder'>): string | undef
 
 /** Loads the tokenizer and the chat template of a model, without its weights. @throws CommandError */
 export async function decoderTextOf(base: string, io: Io): Promise<DecoderText> {
-  const { openCheckpoint, openDecoderText, PretrainedError } = await import('../../pretrained/index.ts');
+  const { openCheckpoint, openDecoderText, PretrainedError } = await import('../../ml/pretrained/index.ts');
   const { downloadFromHub } = await import('../../client/hub.ts');
   const scratch = await mkdtemp(join(tmpdir(), 'murmur-tokenizer-'));
   try {
@@ -52,7 +52,7 @@ export async function summarizeConversations(
   conversations: AsyncIterable<Conversation>,
   file: string,
 ): Promise<ConversationSummary> {
-  const { tokenizeRows } = await import('../../learning/compute.ts');
+  const { tokenizeRows } = await import('../../ml/learning/compute.ts');
   let rendered: readonly Span[] | undefined;
   const { notes, ...counts } = await tokenizeRows(model, conversations, { file }, ([first]) => {
     rendered ??= first && spansOf(first, model.tokenizer);

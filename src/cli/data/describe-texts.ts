@@ -1,8 +1,8 @@
 /** Describes a table that a pretrained model reads as texts. */
 
 import { printable } from '../../client/pod/exchange.ts';
-import type { RawExamples, TableSpec } from '../../data/index.ts';
 import { cut } from '../../lib/base/index.ts';
+import type { RawExamples, TableSpec } from '../../ml/data/index.ts';
 import { table } from '../render/table.ts';
 import { type DataSummary, summarize } from './describe.ts';
 

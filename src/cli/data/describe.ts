@@ -1,5 +1,5 @@
 /** Describes how a table was parsed, for text and JSON output. */
-import type { Dataset, SourceColumn, TableSpec } from '../../data/index.ts';
+import type { Dataset, SourceColumn, TableSpec } from '../../ml/data/index.ts';
 
 /** A table as `murmur data` shows it. */
 export interface DataSummary {

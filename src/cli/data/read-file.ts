@@ -11,7 +11,7 @@ import {
   type ReadContext,
   Refusal,
   type TableSpec,
-} from '../../data/index.ts';
+} from '../../ml/data/index.ts';
 import type { Io } from '../io.ts';
 import { CHAT_MODEL } from './conversations.ts';
 import { storedName } from './describe.ts';

@@ -1,9 +1,9 @@
 /** The process that measures one backend, since a driver can crash or hang. check-backends.ts starts it. */
 
-import { type Executor, loadOnnxRuntime, loadWebGpu, tensorFlowExecutor } from '../../graph/index.ts';
-import { loadBackend, loadOptionsOf } from '../../learning/compute.ts';
 import { errorMessage } from '../../lib/base/index.ts';
-import { openCheckpoint, openDecoder } from '../../pretrained/index.ts';
+import { type Executor, loadOnnxRuntime, loadWebGpu, tensorFlowExecutor } from '../../ml/graph/index.ts';
+import { loadBackend, loadOptionsOf } from '../../ml/learning/compute.ts';
+import { openCheckpoint, openDecoder } from '../../ml/pretrained/index.ts';
 import type { BackendTask } from './check-backends.ts';
 import type { Outcome } from './compare.ts';
 import { measureVllm } from './vllm-workload.ts';

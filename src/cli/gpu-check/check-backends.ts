@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { extname, join, resolve } from 'node:path';
 import type { ClientIo } from '../../client/io.ts';
-import type { BaseModel } from '../../learning/index.ts';
+import type { BaseModel } from '../../ml/learning/index.ts';
 import type { Finding } from '../doctor/finding.ts';
 import { type CheckedBackend, compare, type Outcome, type Workload } from './compare.ts';
 import { writeRandomModel } from './random-model.ts';

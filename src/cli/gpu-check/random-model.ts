@@ -1,9 +1,9 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { elementsOf } from '../../graph/index.ts';
 import { seeded } from '../../lib/base/index.ts';
 import type { NamedTensor } from '../../lib/codec/index.ts';
-import { encodeSafetensors } from '../../pretrained/index.ts';
+import { elementsOf } from '../../ml/graph/index.ts';
+import { encodeSafetensors } from '../../ml/pretrained/index.ts';
 import { KEY_VALUE_HEADS, tensorsOf } from './llama-tensors.ts';
 
 const [HIDDEN, INNER, HEADS, VOCABULARY] = [1024, 2816, 16, 512];

@@ -1,11 +1,11 @@
 import { readdirSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { type CompletionPiece, PretrainedCache, Sidecar, VllmEngine } from '../../inference/index.ts';
-import type { BaseModel, ModelDescription } from '../../learning/index.ts';
 import { systemClock as clock, silent, sleep } from '../../lib/base/index.ts';
 import { realDisk } from '../../lib/disk/index.ts';
-import type { DecoderModel } from '../../pretrained/index.ts';
+import { type CompletionPiece, PretrainedCache, Sidecar, VllmEngine } from '../../ml/inference/index.ts';
+import type { BaseModel, ModelDescription } from '../../ml/learning/index.ts';
+import type { DecoderModel } from '../../ml/pretrained/index.ts';
 import type { Measured } from './compare.ts';
 import { adapterOf, LORA, PROMPT_TOKENS, TOKENS } from './workloads.ts';
 

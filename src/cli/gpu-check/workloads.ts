@@ -1,12 +1,12 @@
-import { GraphBuilder } from '../../graph/index.ts';
 import type { NamedTensor } from '../../lib/codec/index.ts';
+import { GraphBuilder } from '../../ml/graph/index.ts';
 import {
   type DecoderModel,
   decoderNetwork,
   type LoadModelOptions,
   loadAdapterSession,
   loadDecoder,
-} from '../../pretrained/index.ts';
+} from '../../ml/pretrained/index.ts';
 import type { Measured, Workload } from './compare.ts';
 import { randomTensors } from './random-model.ts';
 

@@ -1,11 +1,11 @@
 /** What a model of an agreement costs each validator, and what it makes them download. */
 import { DEFAULT_HUB, ModelSpec, urlsOf } from '../../api/index.ts';
 import { reasonOf } from '../../client/errors.ts';
-import { declaredEncoding, ModelError } from '../../data/index.ts';
-import { graphOf } from '../../learning/index.ts';
 import { systemClock } from '../../lib/base/index.ts';
+import { declaredEncoding, ModelError } from '../../ml/data/index.ts';
+import { graphOf } from '../../ml/learning/index.ts';
+import type { PretrainedSource } from '../../ml/pretrained/index.ts';
 import { type AgreedModel, modelProblems, printable } from '../../network/joint/index.ts';
-import type { PretrainedSource } from '../../pretrained/index.ts';
 import type { Io } from '../io.ts';
 
 /** The memory of a validator without any model. */
@@ -68,8 +68,8 @@ function weightsOf({ task, architecture, data }: ModelSpec): number | undefined 
 
 /** Reads only the list of files and the headers of the weights. @throws PretrainedError */
 export async function sizeOfBase(source: PretrainedSource, spec: ModelSpec, signal: AbortSignal): Promise<ModelSize> {
-  const { filesBytes, readSourceHeader } = await import('../../pretrained/index.ts');
-  const { layoutOfHeaders } = await import('../../downloads/index.ts');
+  const { filesBytes, readSourceHeader } = await import('../../ml/pretrained/index.ts');
+  const { layoutOfHeaders } = await import('../../ml/downloads/index.ts');
   const { modelMemory } = await import('../../validator/index.ts');
   const pin = await source.pin({ signal });
   const layout = await layoutOfHeaders(pin, (file) => readSourceHeader(source, pin, file, signal));
@@ -83,8 +83,8 @@ export const askHub =
   async (spec) => {
     const { hub = '', revision, endpoint = DEFAULT_HUB } = spec.architecture.pretrained ?? {};
     if (endpoint !== DEFAULT_HUB) return `only ${DEFAULT_HUB} is asked before you agree`;
-    const { hubSource } = await import('../../pretrained/index.ts');
-    const { hubFetcher } = await import('../../downloads/index.ts');
+    const { hubSource } = await import('../../ml/pretrained/index.ts');
+    const { hubFetcher } = await import('../../ml/downloads/index.ts');
     await using fetcher = hubFetcher(io.env);
     const { fetch } = fetcher;
     const source = hubSource({ repository: hub, revision, token: async () => undefined, fetch, clock: systemClock });

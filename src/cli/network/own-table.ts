@@ -2,8 +2,16 @@
 import { hasOwnProbe, type OwnReading, TrainingSpec, withValue } from '../../api/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
-import { asOwn, DataError, misfitsOf, newCategories, readTable, suggestSchema, tableSpecOf } from '../../data/index.ts';
 import { defined } from '../../lib/base/index.ts';
+import {
+  asOwn,
+  DataError,
+  misfitsOf,
+  newCategories,
+  readTable,
+  suggestSchema,
+  tableSpecOf,
+} from '../../ml/data/index.ts';
 import { type AgreedModel, printable } from '../../network/joint/index.ts';
 import { type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
 import type { Io } from '../io.ts';

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { failed, usageError } from '../../client/errors.ts';
 import { userHubSource } from '../../client/hub.ts';
-import { hubFetcher } from '../../downloads/index.ts';
+import { hubFetcher } from '../../ml/downloads/index.ts';
 import {
   checkBaseName,
   chooseAdapterFiles,
@@ -12,7 +12,7 @@ import {
   PretrainedError,
   type PretrainedSource,
   pinAdapter,
-} from '../../pretrained/index.ts';
+} from '../../ml/pretrained/index.ts';
 import type { Io } from '../io.ts';
 import type { LoraFlags } from './lora-flags.ts';
 

@@ -4,6 +4,7 @@ import { failed, usageError } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { quoted } from '../../client/repeated-flags.ts';
+import { defined } from '../../lib/base/index.ts';
 import {
   DataError,
   type Inspection,
@@ -12,8 +13,7 @@ import {
   Refusal,
   type TableSpec,
   tableSpecOf,
-} from '../../data/index.ts';
-import { defined } from '../../lib/base/index.ts';
+} from '../../ml/data/index.ts';
 import { type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
 import type { Io } from '../io.ts';
 

@@ -5,7 +5,7 @@ import { usageError } from '../../client/errors.ts';
 import { bytes, plural } from '../../client/numbers.ts';
 import { openLocalData } from '../../client/upload/local-data.ts';
 import { type PackedUpload, packUpload } from '../../client/upload/pack.ts';
-import type { OnDataProgress } from '../../data/index.ts';
+import type { OnDataProgress } from '../../ml/data/index.ts';
 import type { Io } from '../io.ts';
 import type { Report } from '../up/show-steps.ts';
 import { type FileInspection, type InspectFlags, inspectFile, taskText } from './inspect.ts';

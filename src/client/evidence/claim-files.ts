@@ -4,8 +4,8 @@
  */
 import { basename, dirname, join, resolve } from 'node:path';
 import { isWebUrl, type TrainingSpec } from '../../api/index.ts';
-import { type DataFile, loadData, loadLocalData, redactedUrl, type SourceContext } from '../../data/index.ts';
-import { type LearnerInit, loadStart } from '../../learning/index.ts';
+import { type DataFile, loadData, loadLocalData, redactedUrl, type SourceContext } from '../../ml/data/index.ts';
+import { type LearnerInit, loadStart } from '../../ml/learning/index.ts';
 import { usageError } from '../errors.ts';
 import { projectFolder } from '../folders.ts';
 import { printable } from '../pod/exchange.ts';

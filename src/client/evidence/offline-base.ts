@@ -1,9 +1,9 @@
 /** Finds the pretrained model that evidence is about, and checks that its files are those that were signed. */
 import { join, resolve } from 'node:path';
 import { type Pretrained, shortCid } from '../../api/index.ts';
-import { cidOfFiles } from '../../downloads/index.ts';
-import type { BaseModel } from '../../learning/index.ts';
-import { filesInFolder, PretrainedError } from '../../pretrained/index.ts';
+import { cidOfFiles } from '../../ml/downloads/index.ts';
+import type { BaseModel } from '../../ml/learning/index.ts';
+import { filesInFolder, PretrainedError } from '../../ml/pretrained/index.ts';
 import { failed, usageError } from '../errors.ts';
 import { downloadFromHub } from '../hub.ts';
 import type { ClientIo } from '../io.ts';

@@ -4,9 +4,10 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { modelUid } from '../../api/index.ts';
-import { BadInputError, ModelError } from '../../data/index.ts';
-import { BaseUnusableError } from '../../inference/index.ts';
 import { silent, systemClock, TOKENIZATION } from '../../lib/base/index.ts';
+import { BadInputError, ModelError } from '../../ml/data/index.ts';
+import { BaseUnusableError } from '../../ml/inference/index.ts';
+import { Repeater } from '../../ml/serving/index.ts';
 import {
   arithmeticOf,
   bodyDigest,
@@ -15,7 +16,6 @@ import {
   tokenizationOf,
   verifyReceipt,
 } from '../../network/audit/index.ts';
-import { Repeater } from '../../serving/index.ts';
 import { withConnection } from '../cluster/connection.ts';
 import type { ClusterOptions } from '../cluster/find-kubeconfig.ts';
 import { listFleets } from '../cluster/list.ts';

@@ -1,4 +1,4 @@
-import type { Instance } from '../../data/index.ts';
+import type { Instance } from '../../ml/data/index.ts';
 import { reasonOf } from '../errors.ts';
 import { errorIn, exchange, keyHeaders, MAX_JSON_BYTES, type Pod, parseJson, printable } from '../pod/exchange.ts';
 import { modelPath } from './describe.ts';

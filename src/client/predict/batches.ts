@@ -1,5 +1,5 @@
 /** Has one validator predict all records of a file, in batches, with one version. */
-import type { Instance } from '../../data/index.ts';
+import type { Instance } from '../../ml/data/index.ts';
 import type { Reply } from './ask.ts';
 import type { Answer, AnsweringVersion, InputRecord } from './instances.ts';
 

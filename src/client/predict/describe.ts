@@ -1,6 +1,6 @@
 /** Asks a validator which version of a model answers, and what it takes. */
 import { z } from 'zod';
-import { type ModelInputs, tableSchema } from '../../data/index.ts';
+import { type ModelInputs, tableSchema } from '../../ml/data/index.ts';
 import { fetchJson, type Pod, type Result } from '../pod/exchange.ts';
 import { type AnsweringVersion, answeringVersion } from './instances.ts';
 

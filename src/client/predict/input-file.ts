@@ -1,5 +1,6 @@
 /** The file that `murmur predict` or `murmur embed` reads. */
 import { open, readFile, stat } from 'node:fs/promises';
+import { decodeText, isRecord } from '../../lib/base/index.ts';
 import {
   type Cell,
   type DataBytes,
@@ -10,8 +11,7 @@ import {
   type UnlabelledRecord,
   unlabelledRecords,
   valuesIn,
-} from '../../data/index.ts';
-import { decodeText, isRecord } from '../../lib/base/index.ts';
+} from '../../ml/data/index.ts';
 import { CommandError, failed, fileReason, usageError } from '../errors.ts';
 import { namedFile } from '../folders.ts';
 import type { InputIo } from '../io.ts';

@@ -1,6 +1,6 @@
 /** Parses instances and predictions in TensorFlow Serving's REST format. Pure. */
 import { z } from 'zod';
-import type { Cell, Instance, UnlabelledRecord } from '../../data/index.ts';
+import type { Cell, Instance, UnlabelledRecord } from '../../ml/data/index.ts';
 import { reasonOf, usageError } from '../errors.ts';
 import { printable } from '../pod/exchange.ts';
 

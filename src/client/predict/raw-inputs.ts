@@ -1,13 +1,13 @@
 /** The texts and images that `predict` and `embed` send to a pretrained model. */
 import { createReadStream } from 'node:fs';
+import { decodeText, isRecord } from '../../lib/base/index.ts';
 import {
   type DataBytes,
   DataError,
   type UnlabelledExample,
   type UnlabelledExampleOptions,
   unlabelledExamples,
-} from '../../data/index.ts';
-import { decodeText, isRecord } from '../../lib/base/index.ts';
+} from '../../ml/data/index.ts';
 import { usageError } from '../errors.ts';
 import { parseJson, printable } from '../pod/exchange.ts';
 import type { InputFile } from './input-file.ts';

@@ -1,8 +1,8 @@
 /** Determines a model's input by a majority of validators, for versions whose manifest does not describe it. Pure. */
 import { z } from 'zod';
 import { Layers, ModelSpec } from '../../api/index.ts';
-import { encodingSchema, type TableSchema, tableSchema } from '../../data/index.ts';
-import type { ModelInput } from '../../learning/index.ts';
+import { encodingSchema, type TableSchema, tableSchema } from '../../ml/data/index.ts';
+import type { ModelInput } from '../../ml/learning/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 
 const finite = z.number();

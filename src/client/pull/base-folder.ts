@@ -2,8 +2,8 @@
 import { type FileHandle, mkdir, open, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { PretrainedPin } from '../../api/index.ts';
-import type { Extent } from '../../downloads/index.ts';
 import { realDisk, syncFolder } from '../../lib/disk/index.ts';
+import type { Extent } from '../../ml/downloads/index.ts';
 import { type PulledFile, writeAt } from './folder.ts';
 
 export class BaseFolder implements AsyncDisposable {

@@ -1,8 +1,8 @@
 /** Determines what the weights of a version mean: from its manifest or, for manifests of format 1, from the present model. Pure. */
 import { shortCid } from '../../api/index.ts';
-import { ModelError } from '../../data/index.ts';
-import { checkTensors, describeModel, descriptionOf, type ModelDescription } from '../../learning/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
+import { ModelError } from '../../ml/data/index.ts';
+import { checkTensors, describeModel, descriptionOf, type ModelDescription } from '../../ml/learning/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import { failed } from '../errors.ts';
 import { type Input, inputOf } from './agree-input.ts';

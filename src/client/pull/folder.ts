@@ -4,8 +4,8 @@
  */
 import { type FileHandle, mkdir, open, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { weightFilesOf } from '../../learning/index.ts';
 import { errorCode, realDisk, syncFolder } from '../../lib/disk/index.ts';
+import { weightFilesOf } from '../../ml/learning/index.ts';
 import { chunkLength, type Manifest, matches } from '../../network/chunks/index.ts';
 
 /** A file that is added when all chunks are there. */

@@ -2,7 +2,8 @@
 import { access } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { ModelSpec } from '../../api/index.ts';
-import { ModelError } from '../../data/index.ts';
+import { littleEndian } from '../../lib/codec/index.ts';
+import { ModelError } from '../../ml/data/index.ts';
 import {
   headFiles,
   kerasFile,
@@ -11,8 +12,7 @@ import {
   onnxFile,
   peftFiles,
   pulledField,
-} from '../../learning/index.ts';
-import { littleEndian } from '../../lib/codec/index.ts';
+} from '../../ml/learning/index.ts';
 import { assemble } from '../../network/chunks/index.ts';
 import { failed, usageError } from '../errors.ts';
 import { type PulledFile, readChunk, Shards } from './folder.ts';

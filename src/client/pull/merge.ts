@@ -1,7 +1,7 @@
 /** `murmur pull --merge`: a pulled adapter is added to the files of its base. */
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
-import { mergeAdapter, PretrainedError, readAdapter } from '../../pretrained/index.ts';
+import { mergeAdapter, PretrainedError, readAdapter } from '../../ml/pretrained/index.ts';
 import { failed } from '../errors.ts';
 import type { PulledFile } from './folder.ts';
 import { json } from './model-files.ts';

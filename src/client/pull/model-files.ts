@@ -1,6 +1,6 @@
 /** The files that every pulled folder has beside the weights: their meaning, and a record of what was verified. Pure. */
 
-import { MANIFEST_FILE, type ModelDescription } from '../../learning/index.ts';
+import { MANIFEST_FILE, type ModelDescription } from '../../ml/learning/index.ts';
 import { type Manifest, manifestCid, updatesOf } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import { showCertificate } from '../../network/trust/index.ts';

@@ -2,9 +2,9 @@
 import { join } from 'node:path';
 import { z } from 'zod';
 import { type PretrainedPin, shortCid } from '../../api/index.ts';
-import { extentsOf, layoutOfManifest } from '../../downloads/index.ts';
+import { extentsOf, layoutOfManifest } from '../../ml/downloads/index.ts';
+import { checkPin, matchesPin } from '../../ml/pretrained/index.ts';
 import { decodeManifest, type Manifest, matches } from '../../network/chunks/index.ts';
-import { checkPin, matchesPin } from '../../pretrained/index.ts';
 import { failed, usageError } from '../errors.ts';
 import { fetchJson } from '../pod/exchange.ts';
 import { chunkRanges } from '../pod/shapes.ts';

@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import type { Chain, ChainJob, Hex } from '../../chain/index.ts';
 import { ZERO_HASH } from '../../chain/index.ts';
-import { loadData, sha256OfData } from '../../data/index.ts';
-import { specSha256Of } from '../../learning/index.ts';
+import { loadData, sha256OfData } from '../../ml/data/index.ts';
+import { specSha256Of } from '../../ml/learning/index.ts';
 import { versionOfDigest } from '../../network/chunks/index.ts';
 import { vetJobSpec } from '../../network/joint/index.ts';
 import { projectFolder } from '../folders.ts';

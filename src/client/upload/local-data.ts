@@ -4,9 +4,16 @@ import { stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { type ArchivedFile, DataError, DEFAULT_DATA_LIMITS, filesIn, isContent, sizeText } from '../../data/index.ts';
 import { toError } from '../../lib/base/index.ts';
 import { errorCode } from '../../lib/disk/index.ts';
+import {
+  type ArchivedFile,
+  DataError,
+  DEFAULT_DATA_LIMITS,
+  filesIn,
+  isContent,
+  sizeText,
+} from '../../ml/data/index.ts';
 import { UPLOAD_CHUNK_BYTES } from '../../network/chunks/index.ts';
 import { type CommandError, failed, fileReason, usageError } from '../errors.ts';
 

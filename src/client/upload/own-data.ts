@@ -12,10 +12,10 @@ import {
   ownFileOf,
   type TrainingSpec,
 } from '../../api/index.ts';
-import { DataError, type LoadedFile, loadLocalData } from '../../data/index.ts';
 import { deepEqual, defined } from '../../lib/base/index.ts';
 import { errorCode } from '../../lib/disk/index.ts';
 import { type Client, Conflict, keyOf } from '../../lib/kube/index.ts';
+import { DataError, type LoadedFile, loadLocalData } from '../../ml/data/index.ts';
 import { listedKinds } from '../cluster/list.ts';
 import { failed, fileReason, reasonOf, usageError } from '../errors.ts';
 import { cacheFolder } from '../folders.ts';
@@ -99,7 +99,7 @@ async function check(
   { label, dialect }: OwnReading,
   signal: AbortSignal,
 ): Promise<void> {
-  const { checkData } = await import('../../learning/index.ts');
+  const { checkData } = await import('../../ml/learning/index.ts');
   let loaded: LoadedFile | undefined;
   try {
     loaded = await loadLocalData(await realpath(file), spec.data.labels?.file, 'Check its permissions.', {

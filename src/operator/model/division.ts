@@ -1,7 +1,7 @@
 /** Into which shards a Model is divided. Pure. */
 import { type LayerRange, MAX_STAGES, REASONS } from '../../api/index.ts';
 import { parseQuantity } from '../../lib/base/index.ts';
-import { divideLayers, fewestStages, fewestStoredStages, sharedLayersOf } from '../../pipeline/index.ts';
+import { divideLayers, fewestStages, fewestStoredStages, sharedLayersOf } from '../../ml/pipeline/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { driverMemoryOf, memoryLimitOf } from '../shard/stage-memory.ts';

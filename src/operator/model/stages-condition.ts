@@ -1,5 +1,5 @@
 import { findCondition, modelUid, REASONS } from '../../api/index.ts';
-import { layersText, sameLayers } from '../../pipeline/index.ts';
+import { layersText, sameLayers } from '../../ml/pipeline/index.ts';
 import { isFresh, modelReport } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
 import { shardCountOf } from './division.ts';

@@ -1,5 +1,5 @@
 import type { Privacy } from '../../api/index.ts';
-import { termsOf } from '../../learning/privacy/budget.ts';
+import { termsOf } from '../../ml/learning/privacy/budget.ts';
 import { MAX_LEASES, type PrivacyLedger } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';

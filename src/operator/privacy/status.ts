@@ -1,5 +1,5 @@
 import { type ModelStatus, type Privacy, REASONS } from '../../api/index.ts';
-import { budgetOf } from '../../learning/privacy/budget.ts';
+import { budgetOf } from '../../ml/learning/privacy/budget.ts';
 import type { Model } from '../kinds.ts';
 import { BUDGET_SPENT } from '../model/improving.ts';
 import type { ModelPart } from '../model/part.ts';

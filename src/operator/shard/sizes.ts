@@ -1,5 +1,5 @@
 import { isTraining } from '../../api/index.ts';
-import { convertedStageBytes, ownStoredBytes } from '../../pipeline/index.ts';
+import { convertedStageBytes, ownStoredBytes } from '../../ml/pipeline/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
 import { partOf, type ShardVersion } from './parts.ts';
 import type { Retained } from './retained.ts';

@@ -1,6 +1,6 @@
 /** Which validators have memory for the stages of pipelines. Pure. */
 import { parseQuantity } from '../../lib/base/index.ts';
-import { driverBytes, stageBytes } from '../../pipeline/index.ts';
+import { driverBytes, stageBytes } from '../../ml/pipeline/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 
 /** Stands for a validator without a memory limit. */

@@ -1,7 +1,7 @@
 /** What the status of a shard says of its stage. Pure. */
 import { type ModelShardStatus, modelUid } from '../../api/index.ts';
+import { layersText, sameLayers } from '../../ml/pipeline/index.ts';
 import type { Report, StageReport } from '../../network/overlay/index.ts';
-import { layersText, sameLayers } from '../../pipeline/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
 import type { Copy, Holder } from './holders.ts';
 

@@ -1,6 +1,6 @@
 import { findCondition, type ModelShardStatus, REASONS, readyText } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
-import { memoryText } from '../../pipeline/index.ts';
+import { memoryText } from '../../ml/pipeline/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
 import {
   type DesiredCondition,

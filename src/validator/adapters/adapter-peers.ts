@@ -3,8 +3,8 @@ import { open } from 'node:fs/promises';
 import { z } from 'zod';
 import type { AdapterPin } from '../../api/index.ts';
 import { decodeChecked, encode } from '../../lib/codec/index.ts';
+import type { PretrainedSource } from '../../ml/pretrained/index.ts';
 import { type Overlay, Refusal, refusingMalformed } from '../../network/overlay/index.ts';
-import type { PretrainedSource } from '../../pretrained/index.ts';
 
 /** `{v, digest, from}` in, and the next bytes of that file back. */
 const ADAPTERS_PROTOCOL = '/murmuration/adapters/1.0.0';

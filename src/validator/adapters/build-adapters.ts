@@ -1,11 +1,11 @@
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import type { AdapterPin } from '../../api/index.ts';
-import { grantsOf, hubFetcher } from '../../downloads/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import { namesIn } from '../../lib/disk/index.ts';
+import { grantsOf, hubFetcher } from '../../ml/downloads/index.ts';
+import { filesBytes, type HubFetch, servedLora } from '../../ml/pretrained/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
-import { filesBytes, type HubFetch, servedLora } from '../../pretrained/index.ts';
 import { keptModels } from '../duties.ts';
 import { reachOf } from '../model-limits.ts';
 import { adapterSourceOf } from '../pretrained/sources.ts';

@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import type { Logger } from 'pino';
 import type { AdapterPin, Lora } from '../../api/index.ts';
-import { type ProblemReport, RequestError } from '../../network/overlay/index.ts';
 import {
   checkAdapter,
   downloadFiles,
@@ -9,7 +8,8 @@ import {
   PretrainedError,
   type PretrainedSource,
   readAdapter,
-} from '../../pretrained/index.ts';
+} from '../../ml/pretrained/index.ts';
+import { type ProblemReport, RequestError } from '../../network/overlay/index.ts';
 import { Retry } from '../pretrained/retry.ts';
 import { NoRoomError } from '../volume/budget.ts';
 

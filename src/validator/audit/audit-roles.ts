@@ -1,4 +1,4 @@
-import type { PartitionSlot } from '../../data/index.ts';
+import type { PartitionSlot } from '../../ml/data/index.ts';
 import { isSeat, type Member } from '../../network/membership/index.ts';
 import { expectedRaters, isRater } from '../../network/overlay/index.ts';
 import type { Roster } from '../roster.ts';

@@ -1,8 +1,8 @@
 import path from 'node:path';
 import type { Logger } from 'pino';
-import type { Learner, LearnerInit } from '../../learning/index.ts';
 import { oneAtATime } from '../../lib/base/index.ts';
 import { type Disk, readIfThere, replaceFile } from '../../lib/disk/index.ts';
+import type { Learner, LearnerInit } from '../../ml/learning/index.ts';
 import type { Problems } from '../problems.ts';
 import { AuditBook } from './audit-book.ts';
 import type { AuditedLearner } from './audited-task.ts';

@@ -1,5 +1,5 @@
 import { loraSettingsOf, type TrainingSpec } from '../../api/index.ts';
-import type { Learner } from '../../learning/index.ts';
+import type { Learner } from '../../ml/learning/index.ts';
 import type { AuditTerms } from '../../network/audit/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
-import { LearnerStoppedError } from '../../learning/index.ts';
 import type { Random } from '../../lib/base/index.ts';
+import { LearnerStoppedError } from '../../ml/learning/index.ts';
 import { type AuditOutcome, drawClaims, type Findings, findingsOf } from '../../network/audit/index.ts';
 import { type Charter, isForeign, type Member, wireName } from '../../network/membership/index.ts';
 import type { Report } from '../../network/overlay/index.ts';

@@ -1,5 +1,5 @@
 import { type Unaudited, unauditedBySpec } from '../../api/index.ts';
-import type { Snapshot } from '../../learning/index.ts';
+import type { Snapshot } from '../../ml/learning/index.ts';
 import { tallyOf } from '../../network/audit/index.ts';
 import { updatesOf } from '../../network/chunks/index.ts';
 import { parseIdentity, wireName } from '../../network/membership/index.ts';

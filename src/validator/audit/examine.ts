@@ -1,6 +1,6 @@
-import type { PartitionSlot } from '../../data/index.ts';
-import { LearnerStoppedError, type Repeated } from '../../learning/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
+import type { PartitionSlot } from '../../ml/data/index.ts';
+import { LearnerStoppedError, type Repeated } from '../../ml/learning/index.ts';
 import {
   type AuditOutcome,
   type FalseClaim,

@@ -1,4 +1,4 @@
-import { LearnerStoppedError } from '../../learning/index.ts';
+import { LearnerStoppedError } from '../../ml/learning/index.ts';
 import {
   type Claim,
   type CommitmentHead,

@@ -1,5 +1,5 @@
-import type { Snapshot } from '../../learning/index.ts';
 import type { NamedTensor } from '../../lib/codec/index.ts';
+import type { Snapshot } from '../../ml/learning/index.ts';
 import type { WeightsCheck } from '../versions/judge-version.ts';
 import type { AuditedTask } from './audited-task.ts';
 

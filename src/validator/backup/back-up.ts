@@ -2,9 +2,9 @@
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
 import { type BackupReport, backupFolderOf, SavedVersion } from '../../api/index.ts';
-import type { Bucket } from '../../downloads/index.ts';
-import { MANIFEST_FILE, weightFilesOf } from '../../learning/index.ts';
 import { littleEndian, type NamedTensor } from '../../lib/codec/index.ts';
+import type { Bucket } from '../../ml/downloads/index.ts';
+import { MANIFEST_FILE, weightFilesOf } from '../../ml/learning/index.ts';
 import type { Manifest } from '../../network/chunks/index.ts';
 
 /** Names the last complete version. No other file ever gets new content. */

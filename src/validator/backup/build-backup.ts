@@ -1,5 +1,5 @@
-import { grantsOf, openBucket } from '../../downloads/index.ts';
 import { defined } from '../../lib/base/index.ts';
+import { grantsOf, openBucket } from '../../ml/downloads/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';

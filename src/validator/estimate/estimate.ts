@@ -7,8 +7,8 @@ import {
   type ModelSpec,
   type SizeEstimate,
 } from '../../api/index.ts';
-import { type BaseLayout, layerOf, OUTPUT_HEAD, TOKEN_TABLE, type WantedLayers } from '../../downloads/index.ts';
-import { elementsOf, FLOAT_BYTES, formatOf, memoryBytesOf, type Quantization } from '../../graph/index.ts';
+import { type BaseLayout, layerOf, OUTPUT_HEAD, TOKEN_TABLE, type WantedLayers } from '../../ml/downloads/index.ts';
+import { elementsOf, FLOAT_BYTES, formatOf, memoryBytesOf, type Quantization } from '../../ml/graph/index.ts';
 import {
   divideLayers,
   driverBytes,
@@ -17,8 +17,8 @@ import {
   ownStagesOf,
   sharedLayersOf,
   stageBytes,
-} from '../../pipeline/index.ts';
-import { EMBEDDING_TABLE, filesBytes, memoryFor, type SizedFiles, trainingMemory } from '../../pretrained/index.ts';
+} from '../../ml/pipeline/index.ts';
+import { EMBEDDING_TABLE, filesBytes, memoryFor, type SizedFiles, trainingMemory } from '../../ml/pretrained/index.ts';
 import { footprintOf } from '../pretrained/footprint.ts';
 import { neededSize } from '../volume/budget.ts';
 

@@ -3,11 +3,11 @@
  * report, so they never reach users or other owners through the overlay.
  */
 import { hasOwnProbe, type ModelEvaluation, servingPolicyOf } from '../../api/index.ts';
-import { type Learner, LearnerStoppedError } from '../../learning/index.ts';
 import type { Clock } from '../../lib/base/index.ts';
+import { type Learner, LearnerStoppedError } from '../../ml/learning/index.ts';
+import { checkApiKey, noSuchModel } from '../../ml/serving/index.ts';
 import { FetchStalledError } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
-import { checkApiKey, noSuchModel } from '../../serving/index.ts';
 import { refuse } from '../http/json-server.ts';
 import { isComparable, type TrainingRun } from '../learn/training-run.ts';
 import type { Service } from '../service.ts';

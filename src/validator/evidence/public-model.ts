@@ -1,5 +1,5 @@
 import { ModelSpec, urlsOf, viewOf, withValue } from '../../api/index.ts';
-import { redactedUrl } from '../../data/index.ts';
+import { redactedUrl } from '../../ml/data/index.ts';
 import type { FalseClaim } from '../../network/audit/index.ts';
 
 /**

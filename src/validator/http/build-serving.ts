@@ -1,9 +1,7 @@
 import { CID } from 'multiformats/cid';
-import { type Engine, PretrainedCache, type QueueState } from '../../inference/index.ts';
-import type { BaseModel } from '../../learning/index.ts';
 import { systemClock as clock } from '../../lib/base/index.ts';
-import type { CharterModel } from '../../network/membership/index.ts';
-import type { ModelReport } from '../../network/overlay/index.ts';
+import { type Engine, PretrainedCache, type QueueState } from '../../ml/inference/index.ts';
+import type { BaseModel } from '../../ml/learning/index.ts';
 import {
   answerForwarded,
   Drain,
@@ -15,7 +13,9 @@ import {
   streamForwarded,
   type Training,
   type VersionStore,
-} from '../../serving/index.ts';
+} from '../../ml/serving/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
 import { whyElsewhere } from '../duties.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Tasks } from '../learn/model-tasks.ts';

@@ -1,4 +1,6 @@
 import { join } from 'node:path';
+import { systemClock } from '../../lib/base/index.ts';
+import { readIfThere, replaceFile } from '../../lib/disk/index.ts';
 import {
   type BaseUse,
   type Engine,
@@ -8,11 +10,9 @@ import {
   type SidecarOptions,
   VllmEngine,
   weightsOf,
-} from '../../inference/index.ts';
-import { systemClock } from '../../lib/base/index.ts';
-import { readIfThere, replaceFile } from '../../lib/disk/index.ts';
+} from '../../ml/inference/index.ts';
+import { useOf } from '../../ml/serving/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
-import { useOf } from '../../serving/index.ts';
 import { isForVllm, whyElsewhere } from '../duties.ts';
 import { steadyBases } from '../pretrained/steady-bases.ts';
 import type { BaseSource } from '../pretrained/types.ts';

@@ -1,11 +1,11 @@
 import type { BaseVersion } from '../../api/index.ts';
-import { dataSourceOf } from '../../data/index.ts';
-import type { ModelInput } from '../../learning/index.ts';
+import { dataSourceOf } from '../../ml/data/index.ts';
+import type { ModelInput } from '../../ml/learning/index.ts';
+import type { VersionId } from '../../ml/serving/index.ts';
 import type { BufferMap, Holding, Holdings } from '../../network/chunks/index.ts';
 import type { Charter, CharterModel, Member } from '../../network/membership/index.ts';
 import type { CertifiedReport } from '../../network/overlay/index.ts';
 import { type Certificate, type CertificateJson, showCertificate, type VotingSet } from '../../network/trust/index.ts';
-import type { VersionId } from '../../serving/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Neighbours } from '../neighbours.ts';
 

@@ -7,7 +7,7 @@ import {
   openAiModelOf,
   serveOpenAi,
   servePredictions,
-} from '../../serving/index.ts';
+} from '../../ml/serving/index.ts';
 import type { LearningCurves } from '../learn/learning-curves.ts';
 import type { Catalog } from './catalog.ts';
 import { createServer, refuse } from './json-server.ts';

@@ -1,4 +1,4 @@
-import { type DataLimits, DEFAULT_DATA_LIMITS } from '../../data/index.ts';
+import { type DataLimits, DEFAULT_DATA_LIMITS } from '../../ml/data/index.ts';
 import { type Charter, jobOf } from '../../network/membership/index.ts';
 import type { ModelLimits } from '../model-limits.ts';
 

@@ -1,5 +1,5 @@
-import type { OnDataProgress, OpenUpload } from '../../data/index.ts';
-import { CheckpointStore, type TrainingSlot } from '../../learning/index.ts';
+import type { OnDataProgress, OpenUpload } from '../../ml/data/index.ts';
+import { CheckpointStore, type TrainingSlot } from '../../ml/learning/index.ts';
 import { hasData, type TrainingModel } from '../../network/membership/index.ts';
 import { trustInModels } from '../../network/trust/index.ts';
 import { encodeLearn, LEARN_PROTOCOL } from '../member-protocols.ts';

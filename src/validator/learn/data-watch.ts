@@ -1,4 +1,4 @@
-import { DataError } from '../../data/index.ts';
+import { DataError } from '../../ml/data/index.ts';
 
 const second = 1000;
 /** How often the files are polled, */

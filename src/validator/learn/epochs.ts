@@ -1,7 +1,7 @@
 /** The end of a run with `learning.epochs`. The learner stops its steps itself; this stops the exchanges, and has the result certified. */
 import { everyAgeOf } from '../../api/index.ts';
-import type { Snapshot } from '../../learning/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
+import type { Snapshot } from '../../ml/learning/index.ts';
 import type { Manifest } from '../../network/chunks/index.ts';
 import type { ModelTask } from './model-task.ts';
 import type { TrainingGate } from './training-gate.ts';

@@ -1,4 +1,4 @@
-import type { MergeOutcome, OwnerTurns, Routing, Sender, SendPolicy, Updated, View } from '../../learning/index.ts';
+import type { MergeOutcome, OwnerTurns, Routing, Sender, SendPolicy, Updated, View } from '../../ml/learning/index.ts';
 import { Wakeup } from '../wakeup.ts';
 import type { World } from '../world.ts';
 import type { AdaptivePace } from './pace/adaptive-pace.ts';

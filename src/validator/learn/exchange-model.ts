@@ -8,7 +8,7 @@ import {
   type SeatView,
   STEADY,
   TokenAccount,
-} from '../../learning/index.ts';
+} from '../../ml/learning/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { ValidatorMetrics } from '../report/metrics.ts';

@@ -1,6 +1,7 @@
 import type { Logger } from 'pino';
 import type { TrainingSpec } from '../../api/index.ts';
-import { ModelError } from '../../data/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
+import { ModelError } from '../../ml/data/index.ts';
 import {
   checkTensors,
   convertWeights,
@@ -9,8 +10,7 @@ import {
   type Learner,
   needsConversion,
   type Snapshot,
-} from '../../learning/index.ts';
-import { MalformedError } from '../../lib/codec/index.ts';
+} from '../../ml/learning/index.ts';
 import type { Manifest } from '../../network/chunks/index.ts';
 
 /**

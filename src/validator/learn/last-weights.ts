@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
-import { describeModel, type Learner } from '../../learning/index.ts';
+import { describeModel, type Learner } from '../../ml/learning/index.ts';
+import type { LastWeights } from '../../ml/serving/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
-import type { LastWeights } from '../../serving/index.ts';
 
 /** The weights of a learner that is about to be closed; undefined if it cannot give them. */
 export async function lastWeightsOf(

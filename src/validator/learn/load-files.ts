@@ -10,9 +10,9 @@ import {
   type OnDataProgress,
   OWN_DATA,
   type SourceContext,
-} from '../../data/index.ts';
-import { dataFetcher, type Reach } from '../../downloads/index.ts';
-import { loadStart } from '../../learning/index.ts';
+} from '../../ml/data/index.ts';
+import { dataFetcher, type Reach } from '../../ml/downloads/index.ts';
+import { loadStart } from '../../ml/learning/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 import type { ModelLimits } from '../model-limits.ts';
 import type { ValidatorOptions } from '../start/options.ts';

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import type { DataProgress, OnDataProgress } from '../../data/index.ts';
+import type { DataProgress, OnDataProgress } from '../../ml/data/index.ts';
 
 const EVERY_MS = 10_000;
 

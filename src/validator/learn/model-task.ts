@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import { deepEqual } from '../../lib/base/index.ts';
 import {
   type Learner,
   type LearnerInit,
@@ -7,10 +8,9 @@ import {
   type Snapshot,
   TrainingDivergedError,
   type TrainingSlot,
-} from '../../learning/index.ts';
-import { deepEqual } from '../../lib/base/index.ts';
+} from '../../ml/learning/index.ts';
+import type { LastWeights } from '../../ml/serving/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
-import type { LastWeights } from '../../serving/index.ts';
 import { POLL_MS } from './data-watch.ts';
 import { Deliveries } from './deliveries.ts';
 import type { ExchangeLoop } from './exchange-loop.ts';

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import type { TrainingSlot } from '../../learning/index.ts';
+import type { TrainingSlot } from '../../ml/learning/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 import type { ModelTask } from './model-task.ts';
 

@@ -1,10 +1,10 @@
 import type { Logger } from 'pino';
 import type { TrainingSpec } from '../../api/index.ts';
-import { ModelError } from '../../data/index.ts';
-import { convertWeights, describeModel, descriptionOf, type Learner, type Snapshot } from '../../learning/index.ts';
 import { errorMessage } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
 import { VolumeFullError } from '../../lib/disk/index.ts';
+import { ModelError } from '../../ml/data/index.ts';
+import { convertWeights, describeModel, descriptionOf, type Learner, type Snapshot } from '../../ml/learning/index.ts';
 import { FetchStalledError, type Manifest } from '../../network/chunks/index.ts';
 
 export interface ResumeBestOptions {

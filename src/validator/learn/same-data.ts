@@ -1,5 +1,5 @@
 import { LABELS } from '../../api/index.ts';
-import { DataError } from '../../data/index.ts';
+import { DataError } from '../../ml/data/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import { type DataWatch, POLL_MS } from './data-watch.ts';

@@ -1,14 +1,14 @@
 import type { Logger } from 'pino';
 import { REASONS } from '../../api/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
+import { isVolumeFull } from '../../lib/disk/index.ts';
 import {
   type CheckpointStore,
   type CheckpointsUnusableError,
   freeSnapshot,
   type Learner,
   type Snapshot,
-} from '../../learning/index.ts';
-import { errorMessage } from '../../lib/base/index.ts';
-import { isVolumeFull } from '../../lib/disk/index.ts';
+} from '../../ml/learning/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 import type { Problems } from '../problems.ts';
 import type { ValidatorMetrics } from '../report/metrics.ts';

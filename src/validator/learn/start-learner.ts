@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import { hasOwnProbe } from '../../api/index.ts';
-import { type DataFile, ModelError, type OnDataProgress, OWN_DATA } from '../../data/index.ts';
+import { type DataFile, ModelError, type OnDataProgress, OWN_DATA } from '../../ml/data/index.ts';
 import {
   type BackendName,
   type BaseModel,
@@ -10,7 +10,7 @@ import {
   type LearnerInit,
   type Snapshot,
   type TrainingSlot,
-} from '../../learning/index.ts';
+} from '../../ml/learning/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 
 /** The data files of a model, as stored. */

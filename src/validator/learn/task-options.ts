@@ -1,5 +1,5 @@
-import type { OnDataProgress } from '../../data/index.ts';
-import type { CheckpointStore, Learner, LearnerInit, Snapshot } from '../../learning/index.ts';
+import type { OnDataProgress } from '../../ml/data/index.ts';
+import type { CheckpointStore, Learner, LearnerInit, Snapshot } from '../../ml/learning/index.ts';
 import type { Manifest } from '../../network/chunks/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 import type { Problems } from '../problems.ts';

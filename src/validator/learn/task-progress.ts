@@ -1,16 +1,16 @@
 import type { Logger } from 'pino';
 import { type Metrics, REASONS } from '../../api/index.ts';
-import { DataError, type DataProgress, ModelError } from '../../data/index.ts';
+import { backoffMs } from '../../lib/base/index.ts';
+import { isVolumeFull } from '../../lib/disk/index.ts';
+import { DataError, type DataProgress, ModelError } from '../../ml/data/index.ts';
 import {
   BackendUnavailableError,
   LearnerStoppedError,
   type TrainingBackend,
   TrainingDivergedError,
-} from '../../learning/index.ts';
-import { backoffMs } from '../../lib/base/index.ts';
-import { isVolumeFull } from '../../lib/disk/index.ts';
+} from '../../ml/learning/index.ts';
+import { PretrainedError } from '../../ml/pretrained/index.ts';
 import type { ProblemReport } from '../../network/overlay/index.ts';
-import { PretrainedError } from '../../pretrained/index.ts';
 import { NoRoomError } from '../volume/budget.ts';
 import { Crashes } from './crashes.ts';
 import type { OwnData } from './own/own-data.ts';

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { CID } from 'multiformats/cid';
 import { HeldOutHistory, hasOwnProbe, type TrainingSpec, viewOf } from '../../api/index.ts';
-import { describeModel, type ModelInput, sha256OfJson, specSha256Of } from '../../learning/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
+import { describeModel, type ModelInput, sha256OfJson, specSha256Of } from '../../ml/learning/index.ts';
 import type { Provenance } from '../../network/chunks/index.ts';
 import type { LoadedData } from './start-learner.ts';
 

@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import type { LayerRange } from '../../api/index.ts';
 import { systemClock as clock } from '../../lib/base/index.ts';
+import { Driver, type Holder, Holders, layersText, type Pipeline, sameLayers } from '../../ml/pipeline/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
-import { Driver, type Holder, Holders, layersText, type Pipeline, sameLayers } from '../../pipeline/index.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import { steadyBases } from '../pretrained/steady-bases.ts';

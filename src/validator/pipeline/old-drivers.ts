@@ -3,7 +3,7 @@
  * differ by more, from those of 0.3.0 and from each other. So such a driver gets nothing to compare them with.
  */
 import type { ModelSpec } from '../../api/index.ts';
-import { StageError, type StageRequest } from '../../pipeline/index.ts';
+import { StageError, type StageRequest } from '../../ml/pipeline/index.ts';
 
 export interface OldDriversOptions {
   readonly self: string;

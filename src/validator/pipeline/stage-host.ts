@@ -1,8 +1,8 @@
 import { type LayerRange, REASONS } from '../../api/index.ts';
-import { BaseUnusableError, type StageAnswer, type StageThread, type StageUse } from '../../inference/index.ts';
 import { backoffMs, type Clock, deepEqual, errorMessage, type Log } from '../../lib/base/index.ts';
+import { BaseUnusableError, type StageAnswer, type StageThread, type StageUse } from '../../ml/inference/index.ts';
+import { layersText, type StageCall, StageError, type StageRequest } from '../../ml/pipeline/index.ts';
 import type { StageReport } from '../../network/overlay/index.ts';
-import { layersText, type StageCall, StageError, type StageRequest } from '../../pipeline/index.ts';
 import type { StagePlan } from './stage-plan.ts';
 
 /** Bytes of calls that may wait for the thread, besides the largest one. */

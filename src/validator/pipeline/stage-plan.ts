@@ -1,9 +1,7 @@
 /** Which stages a validator loads, and which ones a model has. Pure. */
 import { type LayerRange, type LayerSizes, REASONS } from '../../api/index.ts';
-import type { StageUse } from '../../inference/index.ts';
-import type { BaseModel } from '../../learning/index.ts';
-import type { Charter, CharterModel } from '../../network/membership/index.ts';
-import type { ProblemReport } from '../../network/overlay/index.ts';
+import type { StageUse } from '../../ml/inference/index.ts';
+import type { BaseModel } from '../../ml/learning/index.ts';
 import {
   type DriverOptions,
   driverBytes,
@@ -13,8 +11,10 @@ import {
   ownStagesOf,
   stageBytes,
   waitingBytes,
-} from '../../pipeline/index.ts';
-import { useOf } from '../../serving/index.ts';
+} from '../../ml/pipeline/index.ts';
+import { useOf } from '../../ml/serving/index.ts';
+import type { Charter, CharterModel } from '../../network/membership/index.ts';
+import type { ProblemReport } from '../../network/overlay/index.ts';
 
 export interface StagePlan {
   /** One with a problem is not loaded. */

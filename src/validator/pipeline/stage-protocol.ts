@@ -1,5 +1,5 @@
 /** Calls of stages over the overlay. */
-import { type Overlay, Refusal, RequestError } from '../../network/overlay/index.ts';
+
 import {
   decodeStageRequest,
   decodeStageResult,
@@ -13,7 +13,8 @@ import {
   StageError,
   type StageRequest,
   type StageResult,
-} from '../../pipeline/index.ts';
+} from '../../ml/pipeline/index.ts';
+import { type Overlay, Refusal, RequestError } from '../../network/overlay/index.ts';
 import type { StageHost } from './stage-host.ts';
 
 /** Drivers ask another holder long before this. */

@@ -1,8 +1,8 @@
 import type { Logger } from 'pino';
-import type { WantedLayers } from '../../downloads/index.ts';
+import type { WantedLayers } from '../../ml/downloads/index.ts';
+import { filesBytes, PretrainedError, type PretrainedSource } from '../../ml/pretrained/index.ts';
 import type { ChunkFetcher, ChunkStore } from '../../network/chunks/index.ts';
 import type { PretrainedReport, ProblemReport } from '../../network/overlay/index.ts';
-import { filesBytes, PretrainedError, type PretrainedSource } from '../../pretrained/index.ts';
 import { NoRoomError } from '../volume/budget.ts';
 import type { World } from '../world.ts';
 import type { BasePeers } from './base-peers.ts';

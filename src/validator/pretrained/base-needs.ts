@@ -1,5 +1,5 @@
 /** What a validator needs of a base. Pure. */
-import type { WantedLayers } from '../../downloads/index.ts';
+import type { WantedLayers } from '../../ml/downloads/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 
 /** What a Model needs to take requests. The driver of a pipeline reads no layers. */

@@ -2,6 +2,7 @@
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
 import { decodeChecked, encode, MalformedError } from '../../lib/codec/index.ts';
+import { noteGarbage } from '../../ml/pretrained/index.ts';
 import {
   BLOCK_PROTOCOL,
   type ChunkStore,
@@ -13,7 +14,6 @@ import {
 } from '../../network/chunks/index.ts';
 import { count } from '../../network/membership/index.ts';
 import { type Overlay, Refusal, RequestError, refusingMalformed } from '../../network/overlay/index.ts';
-import { noteGarbage } from '../../pretrained/index.ts';
 import { type OwnShare, SHARE_LIMIT, type ShareCursor, type SharePage, shareEntries } from './own-share.ts';
 
 const SHARE_PROTOCOL = '/murmuration/base-share/1.0.0';

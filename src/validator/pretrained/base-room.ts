@@ -1,4 +1,4 @@
-import type { BaseLayout, WantedLayers } from '../../downloads/index.ts';
+import type { BaseLayout, WantedLayers } from '../../ml/downloads/index.ts';
 import { NoRoomError, refusalOf } from '../volume/budget.ts';
 import type { Volume } from '../volume/volume.ts';
 import { covers, unionOf } from './base-needs.ts';

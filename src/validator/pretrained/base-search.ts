@@ -1,4 +1,5 @@
 import type { CID } from 'multiformats/cid';
+import { MalformedError, unlessMalformed } from '../../lib/codec/index.ts';
 import {
   checkBase,
   encodeBase,
@@ -6,10 +7,9 @@ import {
   layoutOfHeaders,
   layoutOfManifest,
   type Mismatch,
-} from '../../downloads/index.ts';
-import { MalformedError, unlessMalformed } from '../../lib/codec/index.ts';
+} from '../../ml/downloads/index.ts';
+import { filesBytes, readSourceHeader } from '../../ml/pretrained/index.ts';
 import { DAG_CBOR, decodeManifest, FetchStalledError, manifestCid, parseBlockCid } from '../../network/chunks/index.ts';
-import { filesBytes, readSourceHeader } from '../../pretrained/index.ts';
 import { type Attempts, type BaseContext, type Origin, POLL_MS } from './base-context.ts';
 import { awaitsReports } from './download-shares.ts';
 import { fetchChunks } from './get-chunks.ts';

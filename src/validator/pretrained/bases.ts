@@ -1,9 +1,9 @@
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { type LayerRange, type PretrainedPin, REASONS } from '../../api/index.ts';
-import { versionOf, type WantedLayers } from '../../downloads/index.ts';
-import type { BaseModel } from '../../learning/index.ts';
 import { namesIn } from '../../lib/disk/index.ts';
+import { versionOf, type WantedLayers } from '../../ml/downloads/index.ts';
+import type { BaseModel } from '../../ml/learning/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { ModelReport, PretrainedReport } from '../../network/overlay/index.ts';
 import { keepersOf, keptModels } from '../duties.ts';

@@ -1,6 +1,6 @@
 import path from 'node:path';
-import { grantsOf, hubFetcher } from '../../downloads/index.ts';
-import type { HubFetch } from '../../pretrained/index.ts';
+import { grantsOf, hubFetcher } from '../../ml/downloads/index.ts';
+import type { HubFetch } from '../../ml/pretrained/index.ts';
 import { isForVllm } from '../duties.ts';
 import { reachOf } from '../model-limits.ts';
 import type { Service } from '../service.ts';

@@ -1,4 +1,5 @@
 import type { ModelSpec } from '../../api/index.ts';
+import { BLOCK_BYTES, inBlocks } from '../../lib/disk/index.ts';
 import {
   type BaseLayout,
   OUTPUT_HEAD,
@@ -6,10 +7,9 @@ import {
   type WantedLayers,
   wantedChunks,
   wantedPieces,
-} from '../../downloads/index.ts';
-import { convertedBytes, FLOAT_BYTES, type StoredTensor } from '../../graph/index.ts';
-import { BLOCK_BYTES, inBlocks } from '../../lib/disk/index.ts';
-import { adapterParameters, EMBEDDING_TABLE, type SizedFiles } from '../../pretrained/index.ts';
+} from '../../ml/downloads/index.ts';
+import { convertedBytes, FLOAT_BYTES, type StoredTensor } from '../../ml/graph/index.ts';
+import { adapterParameters, EMBEDDING_TABLE, type SizedFiles } from '../../ml/pretrained/index.ts';
 import type { Footprint } from '../volume/budget.ts';
 
 /** An entry of a manifest or of a folder is shorter than this. */

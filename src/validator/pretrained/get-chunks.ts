@@ -1,6 +1,6 @@
 /** The two ways in which chunks of a base get into the store. */
 
-import { type KnownBase, type ReadChunksOptions, readChunks } from '../../downloads/index.ts';
+import { type KnownBase, type ReadChunksOptions, readChunks } from '../../ml/downloads/index.ts';
 import { chunkLength } from '../../network/chunks/index.ts';
 import type { Attempts, BaseContext } from './base-context.ts';
 

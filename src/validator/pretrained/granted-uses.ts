@@ -1,9 +1,9 @@
 import { z } from 'zod';
-import type { BaseLayout, WantedLayers } from '../../downloads/index.ts';
 import { decodeChecked, encode, unlessMalformed } from '../../lib/codec/index.ts';
 import { type Disk, isVolumeFull, readIfThere, replaceFile } from '../../lib/disk/index.ts';
+import type { BaseLayout, WantedLayers } from '../../ml/downloads/index.ts';
+import type { SizedFiles } from '../../ml/pretrained/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
-import type { SizedFiles } from '../../pretrained/index.ts';
 import { type Demand, type Footprint, NO_FOOTPRINT, refusalOf } from '../volume/budget.ts';
 import type { Volume } from '../volume/volume.ts';
 import { footprintOf, formsOf } from './footprint.ts';

@@ -1,6 +1,9 @@
 import { rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PinnedFile, PretrainedPin } from '../../api/index.ts';
+import { oneAtATime } from '../../lib/base/index.ts';
+import { unlessMalformed } from '../../lib/codec/index.ts';
+import { type Disk, ifMissing, indexPathOf, isVolumeFull, readIfThere, replaceFile } from '../../lib/disk/index.ts';
 import {
   encodeBase,
   type KnownBase,
@@ -8,11 +11,8 @@ import {
   type WantedLayers,
   wantedChunks,
   wantedPieces,
-} from '../../downloads/index.ts';
-import { removeConverted } from '../../graph/index.ts';
-import { oneAtATime } from '../../lib/base/index.ts';
-import { unlessMalformed } from '../../lib/codec/index.ts';
-import { type Disk, ifMissing, indexPathOf, isVolumeFull, readIfThere, replaceFile } from '../../lib/disk/index.ts';
+} from '../../ml/downloads/index.ts';
+import { removeConverted } from '../../ml/graph/index.ts';
 import { type ChunkStore, decodeManifest, manifestCid } from '../../network/chunks/index.ts';
 import { wholeFiles } from './footprint.ts';
 import { type BaseChunk, LinkedFiles } from './linked-files.ts';

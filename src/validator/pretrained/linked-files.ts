@@ -2,7 +2,6 @@ import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import type { CID } from 'multiformats/cid';
 import type { PinnedFile } from '../../api/index.ts';
-import { extentsOf, type FilePart, type KnownBase, partsOfFiles, readBaseChunk } from '../../downloads/index.ts';
 import {
   DamagedChunkError,
   type Disk,
@@ -15,6 +14,7 @@ import {
   VolumeFullError,
   WriteBehind,
 } from '../../lib/disk/index.ts';
+import { extentsOf, type FilePart, type KnownBase, partsOfFiles, readBaseChunk } from '../../ml/downloads/index.ts';
 import type { BlockLink, ChunkStore } from '../../network/chunks/index.ts';
 
 /** A chunk of a base, and its place in the files. */

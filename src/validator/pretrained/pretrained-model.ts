@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { Logger } from 'pino';
 import type { LayerSizes, Pretrained, PretrainedPin } from '../../api/index.ts';
+import { checkSettings, inspectCheckpoint, type PretrainedSource } from '../../ml/pretrained/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { ProblemReport } from '../../network/overlay/index.ts';
-import { checkSettings, inspectCheckpoint, type PretrainedSource } from '../../pretrained/index.ts';
 import { Retry } from './retry.ts';
 
 /** Validators disagree if a branch has moved between their requests. So they ask again while there is no pin. */

@@ -1,8 +1,8 @@
 import { REASONS } from '../../api/index.ts';
 import { backoffMs, errorMessage } from '../../lib/base/index.ts';
 import { isVolumeFull } from '../../lib/disk/index.ts';
+import { PretrainedError } from '../../ml/pretrained/index.ts';
 import { type ProblemReport, reportLimits } from '../../network/overlay/index.ts';
-import { PretrainedError } from '../../pretrained/index.ts';
 import { NoRoomError } from '../volume/budget.ts';
 
 const second = 1000;

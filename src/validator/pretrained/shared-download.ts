@@ -1,7 +1,7 @@
 import type { CID } from 'multiformats/cid';
-import { type BaseLayout, type Mismatch, type ReadChunksOptions, readChunks } from '../../downloads/index.ts';
+import { type BaseLayout, type Mismatch, type ReadChunksOptions, readChunks } from '../../ml/downloads/index.ts';
+import { digestMismatch } from '../../ml/pretrained/index.ts';
 import { isBlockCid, matches, RAW } from '../../network/chunks/index.ts';
-import { digestMismatch } from '../../pretrained/index.ts';
 import { type Attempts, type BaseContext, type Origin, POLL_MS } from './base-context.ts';
 import { unionOf } from './base-needs.ts';
 import { downloadOrder, dueChunks, mayDownload } from './download-shares.ts';

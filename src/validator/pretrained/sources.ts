@@ -1,7 +1,7 @@
 import path from 'node:path';
 import type { Pretrained } from '../../api/index.ts';
-import { type Environment, type Grants, grantsOf, hubAccess } from '../../downloads/index.ts';
 import { systemClock } from '../../lib/base/index.ts';
+import { type Environment, type Grants, grantsOf, hubAccess } from '../../ml/downloads/index.ts';
 import {
   checkBaseName,
   chooseAdapterFiles,
@@ -12,7 +12,7 @@ import {
   PretrainedError,
   type PretrainedSource,
   pinAdapter,
-} from '../../pretrained/index.ts';
+} from '../../ml/pretrained/index.ts';
 import type { ModelLimits } from '../model-limits.ts';
 
 /**

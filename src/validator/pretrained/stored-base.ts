@@ -1,11 +1,11 @@
 import type { CID } from 'multiformats/cid';
 import { REASONS } from '../../api/index.ts';
-import { encodeBase, extentsOf, type KnownBase, type WantedLayers, wantedChunks } from '../../downloads/index.ts';
-import { removeUnfinished } from '../../graph/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
+import { encodeBase, extentsOf, type KnownBase, type WantedLayers, wantedChunks } from '../../ml/downloads/index.ts';
+import { removeUnfinished } from '../../ml/graph/index.ts';
+import { checkPin, digestMismatch } from '../../ml/pretrained/index.ts';
 import { FetchStalledError, WrongBytesError } from '../../network/chunks/index.ts';
 import type { PretrainedReport, ProblemReport } from '../../network/overlay/index.ts';
-import { checkPin, digestMismatch } from '../../pretrained/index.ts';
 import { Attempts, type BaseContext, type Origin, POLL_MS } from './base-context.ts';
 import { covers, unionOf } from './base-needs.ts';
 import type { BaseRoom } from './base-room.ts';

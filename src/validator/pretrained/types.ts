@@ -1,4 +1,4 @@
-import type { BaseModel } from '../../learning/index.ts';
+import type { BaseModel } from '../../ml/learning/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { ProblemReport } from '../../network/overlay/index.ts';
 

@@ -1,6 +1,7 @@
 import { hasOwnProbe } from '../../api/index.ts';
-import { LearnerStoppedError } from '../../learning/index.ts';
 import type { Log, Random } from '../../lib/base/index.ts';
+import { LearnerStoppedError } from '../../ml/learning/index.ts';
+import { type Call, type Forwarder, type ModelServer, signsAlways, type VersionStore } from '../../ml/serving/index.ts';
 import {
   type ForgedAnswer,
   MAX_RECEIPT_INPUT_BYTES,
@@ -8,7 +9,6 @@ import {
   tokenizationOf,
 } from '../../network/audit/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
-import { type Call, type Forwarder, type ModelServer, signsAlways, type VersionStore } from '../../serving/index.ts';
 import type { World } from '../world.ts';
 import { testRequest } from './test-request.ts';
 

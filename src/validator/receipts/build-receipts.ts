@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { Counter, type Registry } from 'prom-client';
+import { answerChecks } from '../../ml/serving/index.ts';
 import { parseIdentity } from '../../network/membership/index.ts';
-import { answerChecks } from '../../serving/index.ts';
 import { whyElsewhere } from '../duties.ts';
 import type { Accusations } from '../evidence/accusations.ts';
 import type { Serving, SignedAnswers } from '../http/build-serving.ts';

@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import type { ModelServer } from '../../ml/serving/index.ts';
 import {
   bodyDigest,
   type Check,
@@ -7,7 +8,6 @@ import {
   tokenizationOf,
   verifyReceipt,
 } from '../../network/audit/index.ts';
-import type { ModelServer } from '../../serving/index.ts';
 
 /**
  * Computes the answer of a receipt again, twice, and compares the digests.

@@ -1,5 +1,5 @@
+import type { Answer, Call, ModelServer } from '../../ml/serving/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
-import type { Answer, Call, ModelServer } from '../../serving/index.ts';
 
 /** Another owner gets at most this share of the time, */
 const MAX_TIME_SHARE = 0.1;

@@ -1,6 +1,6 @@
+import type { Sign } from '../../ml/serving/index.ts';
 import { type Receipt, signReceipt } from '../../network/audit/index.ts';
 import { type Charter, type Identity, wireName } from '../../network/membership/index.ts';
-import type { Sign } from '../../serving/index.ts';
 
 /** What the receipts of a validator must name to count as evidence; undefined if the charter does not have it. */
 export function signerIn(

@@ -1,7 +1,7 @@
 import { crc32, deflateSync } from 'node:zlib';
 import { z } from 'zod';
-import { type Cell, type SourceColumn, tableSchema } from '../../data/index.ts';
 import type { Random } from '../../lib/base/index.ts';
+import { type Cell, type SourceColumn, tableSchema } from '../../ml/data/index.ts';
 import type { ReceiptVerb } from '../../network/audit/index.ts';
 
 /** Makes the requests with which validators check each other. Pure. */

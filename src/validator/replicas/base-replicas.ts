@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid';
-import { encodeBase, type KnownBase, layoutOfManifest } from '../../downloads/index.ts';
+import { encodeBase, type KnownBase, layoutOfManifest } from '../../ml/downloads/index.ts';
 import {
   type ChunkFetcher,
   type ChunkStore,

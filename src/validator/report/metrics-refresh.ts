@@ -1,7 +1,7 @@
 import { METRIC_NAMES, metricOf } from '../../api/index.ts';
+import { filesBytes } from '../../ml/pretrained/index.ts';
 import type { ChunkStore, Swarm } from '../../network/chunks/index.ts';
 import type { Member } from '../../network/membership/index.ts';
-import { filesBytes } from '../../pretrained/index.ts';
 import type { Replicas } from '../replicas/replicas.ts';
 import type { ValidatorMetrics } from './metrics.ts';
 import type { ReportOptions } from './report.ts';

@@ -1,6 +1,6 @@
 import { REASONS, SPLIT_FORMAT } from '../../api/index.ts';
-import { BASE_OWNER } from '../../downloads/index.ts';
-import { reportedBackend } from '../../learning/index.ts';
+import { BASE_OWNER } from '../../ml/downloads/index.ts';
+import { reportedBackend } from '../../ml/learning/index.ts';
 import { type Holding, type Holdings, MANIFEST_FORMAT } from '../../network/chunks/index.ts';
 import { type CharterModel, hasData, type UnreadableModel } from '../../network/membership/index.ts';
 import {

@@ -1,4 +1,4 @@
-import type { MergeOutcome } from '../../learning/index.ts';
+import type { MergeOutcome } from '../../ml/learning/index.ts';
 import type { Findings } from '../../network/audit/index.ts';
 import type { CharterJob } from '../../network/membership/index.ts';
 import type { Report } from '../../network/overlay/index.ts';

@@ -1,4 +1,4 @@
-import type { BackendName } from '../../learning/index.ts';
+import type { BackendName } from '../../ml/learning/index.ts';
 
 const BACKENDS: readonly BackendName[] = ['tensorflow-gpu', 'tensorflow', 'wasm', 'cpu'];
 

@@ -1,6 +1,6 @@
 import path from 'node:path';
 import type { Logger } from 'pino';
-import { type BackendName, webGpuModeOf } from '../../learning/index.ts';
+import { type BackendName, webGpuModeOf } from '../../ml/learning/index.ts';
 import { createOverlay, jointAddress, type Overlay } from '../../network/overlay/index.ts';
 import type { ModelLimits } from '../model-limits.ts';
 import { Neighbours } from '../neighbours.ts';

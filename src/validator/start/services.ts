@@ -1,7 +1,7 @@
 /** The services of a validator. No other file of the core imports a feature. */
 
-import { localEngine, pipelineEngine } from '../../inference/index.ts';
 import { systemClock } from '../../lib/base/index.ts';
+import { localEngine, pipelineEngine } from '../../ml/inference/index.ts';
 import { buildAdapters } from '../adapters/build-adapters.ts';
 import { buildAudits } from '../audit/build-audits.ts';
 import { buildBackup } from '../backup/build-backup.ts';

@@ -1,6 +1,6 @@
 import path from 'node:path';
 import type { FastifyInstance } from 'fastify';
-import type { OpenUpload } from '../../data/index.ts';
+import type { OpenUpload } from '../../ml/data/index.ts';
 import { answerBlock, ChunkStore, DATA_PROTOCOL, MAX_BLOCK_REQUEST_BYTES } from '../../network/chunks/index.ts';
 import { Refusal, refusingMalformed } from '../../network/overlay/index.ts';
 import type { Service } from '../service.ts';

@@ -1,4 +1,4 @@
-import { DataError, type OpenUpload } from '../../data/index.ts';
+import { DataError, type OpenUpload } from '../../ml/data/index.ts';
 import type { World } from '../world.ts';
 import type { Replication } from './replication.ts';
 import type { UploadStore } from './upload-store.ts';

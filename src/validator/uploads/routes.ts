@@ -1,8 +1,8 @@
 import type { FastifyInstance } from 'fastify';
-import { DataError } from '../../data/index.ts';
 import { errorMessage } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
 import { isVolumeFull } from '../../lib/disk/index.ts';
+import { DataError } from '../../ml/data/index.ts';
 import { UPLOAD_CHUNK_BYTES, WrongBytesError } from '../../network/chunks/index.ts';
 import { refuse } from '../http/json-server.ts';
 import { NoRoomError } from '../volume/budget.ts';

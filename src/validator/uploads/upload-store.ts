@@ -1,7 +1,7 @@
 import { CID } from 'multiformats/cid';
-import { DataError, DEFAULT_DATA_LIMITS, sizeText } from '../../data/index.ts';
 import { deepEqual, oneAtATime } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
+import { DataError, DEFAULT_DATA_LIMITS, sizeText } from '../../ml/data/index.ts';
 import {
   type ChunkStore,
   decodeUpload,

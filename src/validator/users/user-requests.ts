@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import type { ModelUsers } from '../../api/index.ts';
-import type { Learner, ModelInput } from '../../learning/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
+import type { Learner, ModelInput } from '../../ml/learning/index.ts';
 import { hasData, isCurrent, type Member, type TrainingModel } from '../../network/membership/index.ts';
 import { type Overlay, Refusal } from '../../network/overlay/index.ts';
 import {

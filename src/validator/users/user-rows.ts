@@ -3,11 +3,11 @@ import path from 'node:path';
 import type { Logger } from 'pino';
 import { z } from 'zod';
 import type { ModelUsers } from '../../api/index.ts';
-import { BadInputError, concatLabels } from '../../data/index.ts';
-import type { LentRows } from '../../learning/index.ts';
 import { oneAtATime } from '../../lib/base/index.ts';
 import { decodeChecked, encode } from '../../lib/codec/index.ts';
 import { type Disk, isVolumeFull, namesIn, removeIfThere, replaceFile } from '../../lib/disk/index.ts';
+import { BadInputError, concatLabels } from '../../ml/data/index.ts';
+import type { LentRows } from '../../ml/learning/index.ts';
 import {
   type Charter,
   count,

@@ -1,4 +1,4 @@
-import type { Learner, Snapshot } from '../../learning/index.ts';
+import type { Learner, Snapshot } from '../../ml/learning/index.ts';
 import { MIN_GAIN } from './choose-best.ts';
 
 /** A vote can fail, so the same weights get a second turn. More would keep newer weights from being certified. */

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import type { Snapshot } from '../../learning/index.ts';
+import type { Snapshot } from '../../ml/learning/index.ts';
 import { FetchStalledError } from '../../network/chunks/index.ts';
 import { type CharterModel, isVouchedFor } from '../../network/membership/index.ts';
 import type { Overlay } from '../../network/overlay/index.ts';

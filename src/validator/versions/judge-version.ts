@@ -1,9 +1,9 @@
 import type { Logger } from 'pino';
 import { hasOwnProbe } from '../../api/index.ts';
-import { ModelError } from '../../data/index.ts';
-import { type Learner, maxLossOf, type Snapshot } from '../../learning/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
+import { ModelError } from '../../ml/data/index.ts';
+import { type Learner, maxLossOf, type Snapshot } from '../../ml/learning/index.ts';
 import { type BestVersion, FetchStalledError, type Manifest, WrongBytesError } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { Proposal, Verdict } from '../../network/trust/index.ts';

@@ -1,5 +1,5 @@
-import type { Learner, Snapshot } from '../../learning/index.ts';
 import { encode, type NamedTensor } from '../../lib/codec/index.ts';
+import type { Learner, Snapshot } from '../../ml/learning/index.ts';
 import type { BestVersion, Provenance } from '../../network/chunks/index.ts';
 import type { TrainingRun } from '../learn/training-run.ts';
 import { betterThan } from './choose-best.ts';

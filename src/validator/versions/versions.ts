@@ -1,5 +1,5 @@
 import { everyAgeOf } from '../../api/index.ts';
-import type { Snapshot } from '../../learning/index.ts';
+import type { Snapshot } from '../../ml/learning/index.ts';
 import { versionOfDigest } from '../../network/chunks/index.ts';
 import { type CharterModel, factorsOfHeight, isVersionName } from '../../network/membership/index.ts';
 import {

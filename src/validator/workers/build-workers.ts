@@ -1,6 +1,6 @@
 import path from 'node:path';
-import type { Learner } from '../../learning/index.ts';
 import { type Clock, systemClock } from '../../lib/base/index.ts';
+import type { Learner } from '../../ml/learning/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import { type JoinRequest, type ModelReport, Refusal, type WorkerSession } from '../../network/overlay/index.ts';
 import type { Tasks } from '../learn/model-tasks.ts';

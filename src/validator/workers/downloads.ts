@@ -1,8 +1,8 @@
 import type { CID } from 'multiformats/cid';
-import { encodeBase, type KnownBase } from '../../downloads/index.ts';
 import { type Clock, sleep } from '../../lib/base/index.ts';
+import { encodeBase, type KnownBase } from '../../ml/downloads/index.ts';
+import { noteGarbage } from '../../ml/pretrained/index.ts';
 import type { ChunkStore } from '../../network/chunks/index.ts';
-import { noteGarbage } from '../../pretrained/index.ts';
 
 /** What all workers together get of setups and bases. A smaller answer counts as {@link MIN_BYTES}, which limits the number of requests. */
 const BYTES_PER_MS = 32 * 1024;

@@ -1,5 +1,5 @@
-import { LearnerStoppedError, type Updated } from '../../learning/index.ts';
 import { shortErrorMessage } from '../../lib/base/index.ts';
+import { LearnerStoppedError, type Updated } from '../../ml/learning/index.ts';
 import type { CharterModel, CharterWorker } from '../../network/membership/index.ts';
 import type { Refusal, WorkerSession } from '../../network/overlay/index.ts';
 import { refusalOf, refusals } from './admission.ts';

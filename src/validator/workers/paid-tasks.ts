@@ -1,5 +1,5 @@
 import { MIN_DEPOSIT_PRICES, payFor, ROWS_PER_PRICE } from '../../api/index.ts';
-import { MAX_TASK_SHARE } from '../../learning/index.ts';
+import { MAX_TASK_SHARE } from '../../ml/learning/index.ts';
 import type { CharterWorker } from '../../network/membership/index.ts';
 import type { Payroll, Release } from './payroll.ts';
 import type { PlannedRound } from './plan.ts';

@@ -1,5 +1,5 @@
 /** Decides who gets a task, how large it is, and how long a round takes. All of it is pure. See ADR 87. */
-import { MAX_TASK_SHARE } from '../../learning/index.ts';
+import { MAX_TASK_SHARE } from '../../ml/learning/index.ts';
 
 /** A worker's first tasks are replayed, and not merged. */
 export const PROBATION_TASKS = 3;

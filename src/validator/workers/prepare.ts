@@ -1,16 +1,16 @@
 import { loraSettingsOf } from '../../api/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
+import { usedBytes } from '../../lib/threads/index.ts';
 import {
   type BaseModel,
   type Learner,
   MAX_BATCHES_BYTES,
   startTaskThread,
   type TaskThread,
-} from '../../learning/index.ts';
-import { errorMessage } from '../../lib/base/index.ts';
-import { usedBytes } from '../../lib/threads/index.ts';
+} from '../../ml/learning/index.ts';
+import { memoryFor } from '../../ml/pretrained/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import { MAX_WORK_BYTES, setupDigest } from '../../network/overlay/index.ts';
-import { memoryFor } from '../../pretrained/index.ts';
 import type { Bases, SharedBase } from '../pretrained/bases.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { Prepared } from './training.ts';

@@ -1,5 +1,5 @@
-import type { Replay, WorkerTask } from '../../learning/index.ts';
 import { type Clock, deadline, untilAborted } from '../../lib/base/index.ts';
+import type { Replay, WorkerTask } from '../../ml/learning/index.ts';
 import type { IssuedTask } from './worker.ts';
 
 /** Sampled results go first, since they are merged already. After this time, one on probation has its turn all the same. */

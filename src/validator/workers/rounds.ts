@@ -1,5 +1,5 @@
-import { LearnerStoppedError, type RoundHost, type Updated } from '../../learning/index.ts';
 import { type Clock, sleep } from '../../lib/base/index.ts';
+import { LearnerStoppedError, type RoundHost, type Updated } from '../../ml/learning/index.ts';
 import { workDigest } from '../../network/overlay/index.ts';
 import { Wakeup } from '../wakeup.ts';
 import { graceMs, type PlannedRound } from './plan.ts';

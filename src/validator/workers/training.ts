@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
-import { isFiniteResult, LearnerStoppedError, type Replay, type RoundHost } from '../../learning/index.ts';
 import type { Clock, Random } from '../../lib/base/index.ts';
+import { isFiniteResult, LearnerStoppedError, type Replay, type RoundHost } from '../../ml/learning/index.ts';
 import type { DropReason, WorkerBook } from './book.ts';
 import type { WorkerMetrics } from './metrics.ts';
 import { type PlannedRound, PROBATION_TASKS, planRound } from './plan.ts';

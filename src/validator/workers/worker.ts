@@ -1,4 +1,4 @@
-import type { WorkerTask } from '../../learning/index.ts';
+import type { WorkerTask } from '../../ml/learning/index.ts';
 import type { Speed } from './plan.ts';
 
 /** A worker that misses this many of its last tasks goes to the end of the queue. */

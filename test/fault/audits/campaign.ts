@@ -1,6 +1,6 @@
-import type { ClaimedUpdate, Repeated } from '../../../src/learning/audit/types.ts';
-import { LearnerStoppedError, TrainingDivergedError } from '../../../src/learning/errors.ts';
 import { type Random, seeded } from '../../../src/lib/base/index.ts';
+import type { ClaimedUpdate, Repeated } from '../../../src/ml/learning/audit/types.ts';
+import { LearnerStoppedError, TrainingDivergedError } from '../../../src/ml/learning/errors.ts';
 import type { Claim } from '../../../src/network/audit/index.ts';
 import { auditedSpec, flipBit, type Machine, machine, roundsOtherwise, tableOf } from './machine.ts';
 import { SPECS } from './specs.ts';

@@ -1,15 +1,15 @@
 import { TrainingSpec } from '../../../src/api/index.ts';
-import type { Dataset } from '../../../src/data/index.ts';
-import { KeptStates } from '../../../src/learning/audit/kept-states.ts';
-import { bytesOf } from '../../../src/learning/audit/start-state.ts';
-import type { ClaimedUpdate, Committed } from '../../../src/learning/audit/types.ts';
-import type { Compiled } from '../../../src/learning/runtime/compiled-model.ts';
-import type { LearnableModelSpec } from '../../../src/learning/spec.ts';
-import { Engine, type EngineOptions } from '../../../src/learning/worker/engine.ts';
-import { prepare } from '../../../src/learning/worker/prepare.ts';
 import { type Random, seeded } from '../../../src/lib/base/index.ts';
+import type { Dataset } from '../../../src/ml/data/index.ts';
+import { KeptStates } from '../../../src/ml/learning/audit/kept-states.ts';
+import { bytesOf } from '../../../src/ml/learning/audit/start-state.ts';
+import type { ClaimedUpdate, Committed } from '../../../src/ml/learning/audit/types.ts';
+import type { Compiled } from '../../../src/ml/learning/runtime/compiled-model.ts';
+import type { LearnableModelSpec } from '../../../src/ml/learning/spec.ts';
+import { Engine, type EngineOptions } from '../../../src/ml/learning/worker/engine.ts';
+import { prepare } from '../../../src/ml/learning/worker/prepare.ts';
 import type { Claim } from '../../../src/network/audit/index.ts';
-import { wasm } from '../../unit/learning/fleet.ts';
+import { wasm } from '../../unit/ml/learning/fleet.ts';
 
 /** A table with six features and three classes that can be learned. */
 export function tableOf(seed: number, rows = 240): Uint8Array {

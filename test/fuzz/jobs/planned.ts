@@ -1,9 +1,9 @@
 /** The quick stage: from a random view to the opened charter, and to the layers that a validator makes of it. It uses no network. */
 import { type Accepts, DEFAULT_HUB } from '../../../src/api/index.ts';
 import { jobSummary } from '../../../src/cli/chain/job-summary.ts';
-import { ModelError } from '../../../src/data/index.ts';
-import { graphOf } from '../../../src/learning/index.ts';
 import { seeded } from '../../../src/lib/base/index.ts';
+import { ModelError } from '../../../src/ml/data/index.ts';
+import { graphOf } from '../../../src/ml/learning/index.ts';
 import type { CharterModel } from '../../../src/network/membership/index.ts';
 import { assertPrintable, startOwner } from './owner.ts';
 import { randomView } from './random-views.ts';

@@ -1,8 +1,8 @@
 /** The process in which `TimedReader` reads files. It answers each message with an outcome. */
 import { tmpdir } from 'node:os';
-import { DataError } from '../../../src/data/errors.ts';
-import { DEFAULT_DATA_LIMITS } from '../../../src/data/files/limits.ts';
-import { readTable } from '../../../src/data/tables.ts';
+import { DataError } from '../../../src/ml/data/errors.ts';
+import { DEFAULT_DATA_LIMITS } from '../../../src/ml/data/files/limits.ts';
+import { readTable } from '../../../src/ml/data/tables.ts';
 import type { Input, Outcome } from './timed-reader.ts';
 
 async function outcomeOf({ file, labels, spec, limits }: Input): Promise<Outcome> {

@@ -1,9 +1,9 @@
 /** Small valid files of all formats, with random changes. */
 import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
-import { idx, npy, npyOfTexts, png, rarePng, tar, zip } from '../../unit/data/data-files.ts';
-import { jpeg } from '../../unit/data/images/jpeg-files.ts';
-import { CALCULATED, fixture, workbookParts } from '../../unit/data/typed/fixtures.ts';
+import { idx, npy, npyOfTexts, png, rarePng, tar, zip } from '../../unit/ml/data/data-files.ts';
+import { jpeg } from '../../unit/ml/data/images/jpeg-files.ts';
+import { CALCULATED, fixture, workbookParts } from '../../unit/ml/data/typed/fixtures.ts';
 import { type Draw, mutated, mutatedPng, mutatedTar, oneOf } from './mutations.ts';
 import type { Input } from './timed-reader.ts';
 

@@ -3,8 +3,8 @@
 import { readFile } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
-import { loadOnnxRuntime } from '../../../src/graph/index.ts';
 import type { NamedTensor } from '../../../src/lib/codec/index.ts';
+import { loadOnnxRuntime } from '../../../src/ml/graph/index.ts';
 import {
   loadDecoder,
   loadEncoder,
@@ -12,9 +12,9 @@ import {
   openDecoder,
   openEncoder,
   readSafetensorsHeader,
-} from '../../../src/pretrained/index.ts';
-import { complete } from '../../unit/pretrained/compare-decoder.ts';
-import { generate } from '../../unit/pretrained/generate.ts';
+} from '../../../src/ml/pretrained/index.ts';
+import { complete } from '../../unit/ml/pretrained/compare-decoder.ts';
+import { generate } from '../../unit/ml/pretrained/generate.ts';
 
 export const readJson = async (folder: string, name: string) => JSON.parse(await readFile(join(folder, name), 'utf8'));
 

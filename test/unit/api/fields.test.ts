@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { isAfter, readSpec, unknownFields } from '../../../src/api/index.ts';
 import { FIELDS, type Field } from '../../../src/api/model/fields.ts';
-import { descriptionOf } from '../../../src/learning/model/description.ts';
+import { descriptionOf } from '../../../src/ml/learning/model/description.ts';
 import { fieldsOf } from '../../fault/specs/fields.ts';
 
 const schemas = new Map(

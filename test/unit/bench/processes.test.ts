@@ -16,7 +16,7 @@ import { throttle } from '../../../bench/learning/processes/throttle.ts';
 import { UpdateLimiter } from '../../../bench/learning/processes/update-limiter.ts';
 import { trainingShare, utilisationRow } from '../../../bench/learning/processes/utilisation.ts';
 import { TrainingSpec } from '../../../src/api/index.ts';
-import { readTable } from '../../../src/data/tables.ts';
+import { readTable } from '../../../src/ml/data/tables.ts';
 
 describe('an update limiter', () => {
   const turn = () => new Promise((resolve) => setImmediate(resolve));

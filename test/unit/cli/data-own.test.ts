@@ -2,11 +2,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { type DataFlags, data } from '../../../src/cli/commands/data.ts';
-import { inCents, loans } from '../data/own/loans.ts';
-import { scratch } from '../data/read-data.ts';
+import { inCents, loans } from '../ml/data/own/loans.ts';
+import { scratch } from '../ml/data/read-data.ts';
 import { fakeIo } from './fake-io.ts';
 
-async function shown(flags: DataFlags, folder = join(import.meta.dirname, '../data/own')) {
+async function shown(flags: DataFlags, folder = join(import.meta.dirname, '../ml/data/own')) {
   const io = fakeIo({ folder });
   await data({ ...flags, output: 'json' }, io);
   return JSON.parse(io.written.out());

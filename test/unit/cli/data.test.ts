@@ -5,7 +5,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { TrainingSpec } from '../../../src/api/index.ts';
 import { type DataFlags, data } from '../../../src/cli/commands/data.ts';
-import { modelFolder } from '../learning/lora/engines.ts';
+import { modelFolder } from '../ml/learning/lora/engines.ts';
 import { fakeIo } from './fake-io.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'data-command-'));
@@ -41,7 +41,7 @@ describe('murmur data --schema', () => {
   });
 
   it('prints the notes on the file', async () => {
-    const io = fakeIo({ folder: join(import.meta.dirname, '../data/exports') });
+    const io = fakeIo({ folder: join(import.meta.dirname, '../ml/data/exports') });
     await data({ file: 'city_case.csv', schema: true }, io);
     expect(io.written.err()).toMatch(/^! Categories .*ROME/m);
   });

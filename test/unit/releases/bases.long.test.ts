@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { ModelSpec } from '../../../src/api/index.ts';
 import { startValidator } from '../../../src/validator/index.ts';
 import { FULL } from '../../full-form.ts';
-import { MockHub } from '../pretrained/mock-hub.ts';
+import { MockHub } from '../ml/pretrained/mock-hub.ts';
 import { folder } from '../validator/fixtures.ts';
 import { eventually, Flock } from '../validator/flock.ts';
 import { modelFolder } from '../validator/pretrained/held.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { ModelSpec } from '../../../src/api/index.ts';
 import { FULL } from '../../full-form.ts';
 import { patient } from '../../time-limits.ts';
-import { MockHub } from '../pretrained/mock-hub.ts';
+import { MockHub } from '../ml/pretrained/mock-hub.ts';
 import { folder } from '../validator/fixtures.ts';
 import { eventually, Flock } from '../validator/flock.ts';
 import { modelFolder } from '../validator/pretrained/held.ts';

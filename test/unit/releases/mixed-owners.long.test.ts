@@ -2,7 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { startValidator } from '../../../src/validator/index.ts';
-import { coinRows, coinsCsv } from '../learning/coins.ts';
+import { coinRows, coinsCsv } from '../ml/learning/coins.ts';
 import { folder } from '../validator/fixtures.ts';
 import { digits, eventually } from '../validator/flock.ts';
 import { Consortium } from '../validator/joint/consortium.ts';

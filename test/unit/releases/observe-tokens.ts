@@ -1,13 +1,13 @@
 /** Training and signed answers that depend on tokens. record-tokens.ts runs them in a release, and the tests in this checkout. */
 import { TrainingSpec } from '../../../src/api/index.ts';
-import { localEngine, type PretrainedCache } from '../../../src/inference/index.ts';
-import { Engine, type EngineOptions } from '../../../src/learning/worker/engine.ts';
-import { wasm } from '../learning/fleet.ts';
-import { tickets } from '../learning/head/tickets.ts';
-import { jsonLines, modelFolder } from '../learning/lora/engines.ts';
-import { cidOf } from '../serving/fixtures.ts';
-import { tinyModel } from '../serving/pretrained-stand.ts';
-import { SigningStand } from '../serving/receipt-stand.ts';
+import { localEngine, type PretrainedCache } from '../../../src/ml/inference/index.ts';
+import { Engine, type EngineOptions } from '../../../src/ml/learning/worker/engine.ts';
+import { wasm } from '../ml/learning/fleet.ts';
+import { tickets } from '../ml/learning/head/tickets.ts';
+import { jsonLines, modelFolder } from '../ml/learning/lora/engines.ts';
+import { cidOf } from '../ml/serving/fixtures.ts';
+import { tinyModel } from '../ml/serving/pretrained-stand.ts';
+import { SigningStand } from '../ml/serving/receipt-stand.ts';
 
 const turn = (role: string, content: string, more: object = {}) => ({ role, content, ...more });
 const chats = Array.from({ length: 10 }, (_, n) => [

@@ -1,6 +1,6 @@
 /** What must not change between releases. record.ts runs these functions in a release, and the tests run them in this checkout. */
 import { API_VERSION, KINDS, type Kind, type KindName, TrainingSpec } from '../../../src/api/index.ts';
-import { sha256OfJson } from '../../../src/learning/index.ts';
+import { sha256OfJson } from '../../../src/ml/learning/index.ts';
 import { agreedSpecOf, modelProblems } from '../../../src/network/joint/index.ts';
 import { trainingRunOf } from '../../../src/validator/learn/training-run.ts';
 import { auditedSpec, machine, type SpecChanges } from '../../fault/audits/machine.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { ModelSpec } from '../../../src/api/index.ts';
-import { StageError } from '../../../src/pipeline/index.ts';
+import { StageError } from '../../../src/ml/pipeline/index.ts';
 import { isLeftToOthers } from '../../../src/validator/pipeline/old-drivers.ts';
 
 const call = { kind: 'start', input: Int32Array.of(1), maxTokens: 2 } as const;

@@ -1,7 +1,7 @@
 /** Prints recorded/0.3.0/tokens.json. Copy it and observe-tokens.ts, as of the commit of that file, into a checkout of that release, and run it there. */
 import { tmpdir } from 'node:os';
-import { PretrainedCache } from '../../../src/inference/index.ts';
 import { silent, systemClock } from '../../../src/lib/base/index.ts';
+import { PretrainedCache } from '../../../src/ml/inference/index.ts';
 import { receiptHeaderOf } from '../../../src/network/audit/index.ts';
 import { observeTraining, REQUESTS, signerOf, TRAININGS, type Training } from './observe-tokens.ts';
 

@@ -1,15 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
 import { firstForged } from '../../../src/client/evidence/verify-receipt.ts';
-import { PretrainedCache } from '../../../src/inference/index.ts';
-import { INHERITED_TOKENS_NOTE } from '../../../src/learning/worker/inherited-tokens.ts';
 import { silent, systemClock } from '../../../src/lib/base/index.ts';
+import { PretrainedCache } from '../../../src/ml/inference/index.ts';
+import { INHERITED_TOKENS_NOTE } from '../../../src/ml/learning/worker/inherited-tokens.ts';
 import { bodyDigest, receiptInHeader, type SignedReceipt, signReceipt } from '../../../src/network/audit/index.ts';
 import { generateIdentity, parseIdentity } from '../../../src/network/membership/index.ts';
 import { forgeryCheck } from '../../../src/validator/receipts/check-forgery.ts';
-import { scratchFolder } from '../graph/executors.ts';
-import { jsonLines } from '../learning/lora/engines.ts';
-import { NEVER } from '../serving/receipt-stand.ts';
+import { scratchFolder } from '../ml/graph/executors.ts';
+import { jsonLines } from '../ml/learning/lora/engines.ts';
+import { NEVER } from '../ml/serving/receipt-stand.ts';
 import { observeTraining, REQUESTS, signerOf, TRAININGS, type Training } from './observe-tokens.ts';
 
 const recorded = JSON.parse(readFileSync(new URL('recorded/0.3.0/tokens.json', import.meta.url), 'utf8'));

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { readTable } from '../../../src/data/index.ts';
 import { encode, MalformedError } from '../../../src/lib/codec/index.ts';
+import { readTable } from '../../../src/ml/data/index.ts';
 import { MAX_USER_REPLY_BYTES, userAnswer } from '../../../src/user/index.ts';
 
 const number = { kind: 'number' };

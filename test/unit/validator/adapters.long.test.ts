@@ -3,12 +3,12 @@ import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ModelSpec, withValue } from '../../../src/api/index.ts';
+import { mergeAdapter, readAdapter } from '../../../src/ml/pretrained/index.ts';
 import type { CharterModel } from '../../../src/network/membership/index.ts';
-import { mergeAdapter, readAdapter } from '../../../src/pretrained/index.ts';
 import { FakeCluster } from '../cli/pull/fake-cluster.ts';
-import { jsonLines, modelFolder } from '../learning/lora/engines.ts';
-import { MockHub } from '../pretrained/mock-hub.ts';
-import { adapterFolder, RECORDED } from '../pretrained/recorded-adapters.ts';
+import { jsonLines, modelFolder } from '../ml/learning/lora/engines.ts';
+import { MockHub } from '../ml/pretrained/mock-hub.ts';
+import { adapterFolder, RECORDED } from '../ml/pretrained/recorded-adapters.ts';
 import { eventually, Flock } from './flock.ts';
 
 const NAMES = ['flock-0', 'flock-1'];

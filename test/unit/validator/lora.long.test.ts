@@ -1,7 +1,7 @@
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { jsonLines, loraSpec, modelFolder, TEXTS } from '../learning/lora/engines.ts';
+import { jsonLines, loraSpec, modelFolder, TEXTS } from '../ml/learning/lora/engines.ts';
 import { digits, eventually, Flock } from './flock.ts';
 
 test('validators exchange the adapter of a language model, and certify a version with the defaults of LoRA', async () => {

@@ -1,7 +1,7 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { coinRows, coinsCsv } from '../learning/coins.ts';
+import { coinRows, coinsCsv } from '../ml/learning/coins.ts';
 import { digits, eventually, Flock } from './flock.ts';
 
 const ROWS = coinRows(1600);

@@ -1,8 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { createLearner, type LearnerInit } from '../../../src/learning/index.ts';
-import { patients, WARD_DATA } from '../learning/wards.ts';
+import { createLearner, type LearnerInit } from '../../../src/ml/learning/index.ts';
+import { patients, WARD_DATA } from '../ml/learning/wards.ts';
 import { digits, eventually, Flock } from './flock.ts';
 import { tapTraffic, tracesOf } from './traffic.ts';
 

@@ -2,11 +2,11 @@ import { rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
-import { createLearner, type LearnerInit } from '../../../src/learning/index.ts';
+import { createLearner, type LearnerInit } from '../../../src/ml/learning/index.ts';
 import type { PrivacyLedger } from '../../../src/network/membership/index.ts';
 import { planLeases } from '../../../src/operator/privacy/leases.ts';
 import { patient } from '../../time-limits.ts';
-import { DIGITS } from '../learning/fleet.ts';
+import { DIGITS } from '../ml/learning/fleet.ts';
 import { digits, eventually, Flock } from './flock.ts';
 
 const STEPS = 160;

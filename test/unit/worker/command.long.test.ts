@@ -8,7 +8,7 @@ import { startTaskProcess } from '../../../src/worker/task-process.ts';
 import { FULL } from '../../full-form.ts';
 import { eventually } from '../../scenario/cluster.ts';
 import { family, left } from '../../scenario/processes.ts';
-import { digitsHost } from '../learning/rounds/hosts.ts';
+import { digitsHost } from '../ml/learning/rounds/hosts.ts';
 import { invitationOf, scratch } from './fixtures.ts';
 import { startLender } from './lender.ts';
 import { adapterHost, scriptedHost } from './scripted-host.ts';

@@ -4,7 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import type { PretrainedPin } from '../../../src/api/index.ts';
-import { type BaseLayout, encodeBase, extentsOf, layoutOfFiles, readBaseChunk } from '../../../src/downloads/index.ts';
+import {
+  type BaseLayout,
+  encodeBase,
+  extentsOf,
+  layoutOfFiles,
+  readBaseChunk,
+} from '../../../src/ml/downloads/index.ts';
 import { cidOf, manifestCid } from '../../../src/network/chunks/index.ts';
 import { generateIdentity, type WorkerInvitation } from '../../../src/network/membership/index.ts';
 
@@ -34,7 +40,7 @@ export interface ServedBase {
 
 /** A tiny model as a host has it. @param forge changes what its manifest says */
 export async function servedBase(name: string, forge = (layout: BaseLayout) => layout): Promise<ServedBase> {
-  const source = join(import.meta.dirname, '../pretrained/models', name);
+  const source = join(import.meta.dirname, '../ml/pretrained/models', name);
   const files = [];
   for (const path of (await readdir(source)).filter((one) => /^(config|tokenizer|model\.)/.test(one)).sort()) {
     const content = await readFile(join(source, path));

@@ -5,7 +5,7 @@ import { type Assignment, type HostLink, RequestError } from '../../../src/netwo
 import { TaskError, type WorkerError } from '../../../src/worker/errors.ts';
 import { runWorker } from '../../../src/worker/run-worker.ts';
 import type { WorkerEvent } from '../../../src/worker/types.ts';
-import { digitsHost, taskOf } from '../learning/rounds/hosts.ts';
+import { digitsHost, taskOf } from '../ml/learning/rounds/hosts.ts';
 import { invitationOf } from './fixtures.ts';
 
 const second = 1000;

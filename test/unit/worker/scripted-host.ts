@@ -3,12 +3,12 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { onTestFinished } from 'vitest';
-import type { Engine } from '../../../src/learning/worker/engine.ts';
 import { systemClock } from '../../../src/lib/base/index.ts';
+import type { Engine } from '../../../src/ml/learning/worker/engine.ts';
 import { generateIdentity, workerInvitationText } from '../../../src/network/membership/index.ts';
 import { listenForWorkers, setupDigest, type WorkerSession } from '../../../src/network/overlay/index.ts';
-import { loraEngine } from '../learning/lora/engines.ts';
-import { runnerOf, taskOf } from '../learning/rounds/hosts.ts';
+import { loraEngine } from '../ml/learning/lora/engines.ts';
+import { runnerOf, taskOf } from '../ml/learning/rounds/hosts.ts';
 import { invitationOf, type ServedBase, scratch, servedBase } from './fixtures.ts';
 
 export interface ScriptedHost {

@@ -5,9 +5,9 @@ import { join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { failed, fileReason, usageError } from '../../../client/errors.ts';
 import { cacheFolder, compiledFolder, releaseVersion } from '../../../client/folders.ts';
-import { webGpuModeOf } from '../../../learning/index.ts';
 import { canonicalQuantity, decodeText, errorMessage, systemClock } from '../../../lib/base/index.ts';
 import { realDisk } from '../../../lib/disk/index.ts';
+import { webGpuModeOf } from '../../../ml/learning/index.ts';
 import {
   parseIdentity,
   parseWorkerInvitation,

@@ -1,6 +1,6 @@
 import { REASONS } from '../../../api/index.ts';
-import type { EmbeddingKeeper } from '../../../learning/index.ts';
 import { isVolumeFull } from '../../../lib/disk/index.ts';
+import type { EmbeddingKeeper } from '../../../ml/learning/index.ts';
 import type { CharterModel, TrainingModel } from '../../../network/membership/index.ts';
 import type { ValidatorContext } from '../../start/context.ts';
 import { answerEmbeddings, embeddingPeers } from './embedding-peers.ts';

@@ -1,5 +1,5 @@
-import type { EmbeddingPart } from '../../../learning/index.ts';
 import { BLOCK_BYTES, inBlocks } from '../../../lib/disk/index.ts';
+import type { EmbeddingPart } from '../../../ml/learning/index.ts';
 import { type Demand, NO_FOOTPRINT, NoRoomError, refusalOf } from '../../volume/budget.ts';
 import type { Volume } from '../../volume/volume.ts';
 

@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
-import type { EmbeddingPart, EmbeddingWork } from '../../../learning/index.ts';
 import { MalformedError } from '../../../lib/codec/index.ts';
+import type { EmbeddingPart, EmbeddingWork } from '../../../ml/learning/index.ts';
 import type { World } from '../../world.ts';
 import type { EmbeddingPeers } from './embedding-peers.ts';
 import { setOf } from './embedding-store.ts';

@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import { REASONS } from '../../../api/index.ts';
-import { DataError, ModelError } from '../../../data/index.ts';
 import { errorCode, isVolumeFull } from '../../../lib/disk/index.ts';
+import { DataError, ModelError } from '../../../ml/data/index.ts';
 import type { ProblemReport } from '../../../network/overlay/index.ts';
 import type { World } from '../../world.ts';
 import { nextPollMs, POLL_MS } from '../data-watch.ts';

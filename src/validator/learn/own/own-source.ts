@@ -1,12 +1,12 @@
 import { type OwnReading, ownFileOf } from '../../../api/index.ts';
+import { defined } from '../../../lib/base/index.ts';
 import {
   type LoadedFile,
   loadLocalData,
   loadOwnUpload,
   ownFingerprint,
   type SourceContext,
-} from '../../../data/index.ts';
-import { defined } from '../../../lib/base/index.ts';
+} from '../../../ml/data/index.ts';
 import type { TrainingModel } from '../../../network/membership/index.ts';
 import type { ValidatorOptions } from '../../start/options.ts';
 

@@ -1,6 +1,6 @@
 /** How validators arrive at the same split, and what they conclude when it changes; see docs/adr/0038. Pure. */
 import { type HeldOutHistory, hasSameRanks, type Leak, type SplitRecord } from '../../../api/index.ts';
-import type { SplitBasis, SplitSummary } from '../../../data/index.ts';
+import type { SplitBasis, SplitSummary } from '../../../ml/data/index.ts';
 
 /** A voter, and the split that it has trained with. */
 export interface SplitVoter {

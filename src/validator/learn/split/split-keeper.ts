@@ -7,8 +7,8 @@ import {
   type Leak,
   type SplitRecord,
 } from '../../../api/index.ts';
-import type { SplitBasis, SplitSummary } from '../../../data/index.ts';
 import { deepEqual } from '../../../lib/base/index.ts';
+import type { SplitBasis, SplitSummary } from '../../../ml/data/index.ts';
 import type { Provenance } from '../../../network/chunks/index.ts';
 import type { TrainingModel } from '../../../network/membership/index.ts';
 import type { ModelReport } from '../../../network/overlay/index.ts';

@@ -1,14 +1,14 @@
 /** A signed result of an enlisted worker, with all that is needed to replay it. */
 import { z } from 'zod';
 import { type Address, workerKey } from '../../../chain/index.ts';
+import { bytesUpTo, decodeChecked } from '../../../lib/codec/index.ts';
 import {
   MAX_BATCHES_BYTES,
   MAX_SETUP_BYTES,
   maxStartBytesOf,
   type TaskSetup,
   type WorkerTask,
-} from '../../../learning/index.ts';
-import { bytesUpTo, decodeChecked } from '../../../lib/codec/index.ts';
+} from '../../../ml/learning/index.ts';
 import { identitySignature } from '../../../network/audit/index.ts';
 import {
   type CharterWorker,

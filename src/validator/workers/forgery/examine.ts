@@ -1,5 +1,5 @@
-import { isSameTraining, type Replay, type TaskThread } from '../../../learning/index.ts';
 import { untilAborted } from '../../../lib/base/index.ts';
+import { isSameTraining, type Replay, type TaskThread } from '../../../ml/learning/index.ts';
 import type { SetupParts } from '../../../network/overlay/index.ts';
 import type { WorkEvidence } from './evidence.ts';
 

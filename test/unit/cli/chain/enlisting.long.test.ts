@@ -14,7 +14,7 @@ import { type TestAccount, TOKEN } from '../../chain/anvil.ts';
 import { type Hiring, hiringMarket } from '../../chain/hiring.ts';
 import { startProxy } from '../../chain/proxy.ts';
 import { anAddress } from '../../chain/views.ts';
-import { digitsHost } from '../../learning/rounds/hosts.ts';
+import { digitsHost } from '../../ml/learning/rounds/hosts.ts';
 import { scriptedHost } from '../../worker/scripted-host.ts';
 import { Manual, murmurIn, typing, writeWallet } from './stage.ts';
 

@@ -6,11 +6,11 @@ import { describe, expect, it } from 'vitest';
 import { checkedCosts } from '../../../../src/cli/network/approval.ts';
 import { sizeOfBase } from '../../../../src/cli/network/model-cost.ts';
 import { reviewLines } from '../../../../src/cli/network/review.ts';
+import { claimSource } from '../../../../src/ml/pretrained/index.ts';
 import { type Agreement, agreedSpecOf } from '../../../../src/network/joint/index.ts';
-import { claimSource } from '../../../../src/pretrained/index.ts';
 import { a, b, c, first, MODEL, next, SPEC } from '../../network/joint/owners.ts';
 
-const source = claimSource(join(import.meta.dirname, '../../pretrained/models'), { claimName: 'x', path: 'llama' });
+const source = claimSource(join(import.meta.dirname, '../../ml/pretrained/models'), { claimName: 'x', path: 'llama' });
 const PUBLIC_ROWS = { source: { url: 'https://data.test/rows' }, sha256: 'a'.repeat(64) };
 const model = (uid: string, name: string, spec: object) => ({ uid, name, spec: agreedSpecOf(spec).spec });
 const privately = (uid: string, epsilon: string) =>

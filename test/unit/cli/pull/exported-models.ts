@@ -1,7 +1,7 @@
 /** The models that exported.long.test.ts writes. Together they have every preset, layer and activation. */
 import type { Architecture } from '../../../../src/api/index.ts';
-import { declaredEncoding } from '../../../../src/data/index.ts';
-import type { ModelDescription } from '../../../../src/learning/index.ts';
+import { declaredEncoding } from '../../../../src/ml/data/index.ts';
+import type { ModelDescription } from '../../../../src/ml/learning/index.ts';
 
 type Layer = readonly [className: string, config?: object];
 

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { LAYERS, PRESETS } from '../../../../src/api/index.ts';
-import { graphOf, type ModelDescription, type NamedTensor } from '../../../../src/learning/index.ts';
-import { InferenceModel } from '../../../../src/learning/runtime/inference-model.ts';
 import { seeded } from '../../../../src/lib/base/random.ts';
+import { graphOf, type ModelDescription, type NamedTensor } from '../../../../src/ml/learning/index.ts';
+import { InferenceModel } from '../../../../src/ml/learning/runtime/inference-model.ts';
 import { StoredModel } from '../../client/pull/stored-model.ts';
-import { wasm } from '../../learning/fleet.ts';
+import { wasm } from '../../ml/learning/fleet.ts';
 import { MODELS, VOCABULARY } from './exported-models.ts';
 import { murmurAt } from './fake-cluster.ts';
 

@@ -9,7 +9,7 @@ import '../../../../src/cli/commands/pull.ts';
 import '../../../../src/client/pull/pull-base.ts';
 import type { CharterModel } from '../../../../src/network/membership/index.ts';
 import { FULL } from '../../../full-form.ts';
-import { jsonLines, modelFolder, TEXTS } from '../../learning/lora/engines.ts';
+import { jsonLines, modelFolder, TEXTS } from '../../ml/learning/lora/engines.ts';
 import { eventually, Flock } from '../../validator/flock.ts';
 import { FakeCluster } from './fake-cluster.ts';
 

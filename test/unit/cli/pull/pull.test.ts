@@ -2,7 +2,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { unzipSync } from 'fflate';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { ModelDescription, ModelInput } from '../../../../src/learning/index.ts';
+import type { ModelDescription, ModelInput } from '../../../../src/ml/learning/index.ts';
 import { type BuiltVersion, bestVersionOf, decodeManifest, manifestCid } from '../../../../src/network/chunks/index.ts';
 import { DIGESTS, StoredModel, type VersionOptions } from '../../client/pull/stored-model.ts';
 import { murmurAt } from './fake-cluster.ts';

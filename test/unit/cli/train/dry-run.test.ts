@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { modelNameOf } from '../../../../src/cli/train/new-model.ts';
-import { png } from '../../data/data-files.ts';
+import { png } from '../../ml/data/data-files.ts';
 import { fakeIo } from '../fake-io.ts';
 import { AGE, CHURN, type Columns, csv, homeWith, train } from './files.ts';
 

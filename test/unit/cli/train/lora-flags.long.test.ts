@@ -3,8 +3,8 @@ import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { Model } from '../../../../src/api/index.ts';
 import { checkEpochs, specToContinue } from '../../../../src/cli/train/earlier-model.ts';
-import { MockHub } from '../../pretrained/mock-hub.ts';
-import { adapterFolder } from '../../pretrained/recorded-adapters.ts';
+import { MockHub } from '../../ml/pretrained/mock-hub.ts';
+import { adapterFolder } from '../../ml/pretrained/recorded-adapters.ts';
 import { CHURN, csv, homeWith, train } from './files.ts';
 
 const sentence = (row: number) => `my parcel number ${row} has not arrived yet`;

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { jsonLines, modelFolder, TEXTS } from '../../learning/lora/engines.ts';
-import { MockHub, type MockRepository } from '../../pretrained/mock-hub.ts';
+import { jsonLines, modelFolder, TEXTS } from '../../ml/learning/lora/engines.ts';
+import { MockHub, type MockRepository } from '../../ml/pretrained/mock-hub.ts';
 import { homeWith, train } from './files.ts';
 
 /** Runs the command of the docs. */

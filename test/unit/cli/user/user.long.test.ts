@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Connected, connect, type Round, User } from '../../../../src/client/user/library.ts';
-import { readTable } from '../../../../src/data/index.ts';
+import { readTable } from '../../../../src/ml/data/index.ts';
 import type { Member } from '../../../../src/network/membership/index.ts';
 import { digits, eventually, Flock } from '../../validator/flock.ts';
 import { FakeCluster } from '../pull/fake-cluster.ts';

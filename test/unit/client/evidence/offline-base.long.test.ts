@@ -2,8 +2,8 @@ import { cp, open, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { type OfflineBaseOptions, offlineBase } from '../../../../src/client/evidence/offline-base.ts';
-import { MockHub } from '../../pretrained/mock-hub.ts';
-import { tinyFolder } from '../../pretrained/recorded-encoders.ts';
+import { MockHub } from '../../ml/pretrained/mock-hub.ts';
+import { tinyFolder } from '../../ml/pretrained/recorded-encoders.ts';
 import { folder } from '../../validator/fixtures.ts';
 import { BaseFleet } from '../../validator/pretrained/base-fleet.ts';
 

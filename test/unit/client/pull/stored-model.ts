@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { ModelDescription, ModelInput, NamedTensor } from '../../../../src/learning/index.ts';
+import type { ModelDescription, ModelInput, NamedTensor } from '../../../../src/ml/learning/index.ts';
 import { type BuiltVersion, buildVersion, type Provenance } from '../../../../src/network/chunks/index.ts';
 import {
   type CharterModel,

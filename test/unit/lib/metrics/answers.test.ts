@@ -7,8 +7,8 @@ import type { ValidatorNode } from '../../../../src/operator/kinds.ts';
 import { operatorMetrics } from '../../../../src/operator/metrics.ts';
 import { MeteredSigner } from '../../../../src/validator/report/metered-signer.ts';
 import { createValidatorMetrics } from '../../../../src/validator/report/metrics.ts';
+import { Stand } from '../../ml/serving/fixtures.ts';
 import { nodeOf } from '../../operator/cluster.ts';
-import { Stand } from '../../serving/fixtures.ts';
 
 /** Lines of one metric, without its name and the labels of its object. */
 const linesOf = (text: string, name: string): readonly string[] =>

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { asFloat32 } from '../../../../src/graph/onnxruntime/converted-weights.ts';
 import { serve } from '../../../../src/lib/threads/index.ts';
+import { asFloat32 } from '../../../../src/ml/graph/onnxruntime/converted-weights.ts';
 
 serve(async (folder: string) => {
   for (const offset of [0, 2, 4])

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ModelSpec } from '../../../../src/api/index.ts';
-import { MAX_WEIGHTS } from '../../../../src/learning/model/layer-sizes.ts';
+import { MAX_WEIGHTS } from '../../../../src/ml/learning/model/layer-sizes.ts';
 import { agreedSpecOf, modelProblems, withLocalFields } from '../../../../src/network/joint/index.ts';
 import { MAX_AGREED_WEIGHTS } from '../../../../src/network/joint/model-size.ts';
 import { MODEL, SPEC } from './owners.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { graphOf } from '../../../../src/learning/index.ts';
+import { graphOf } from '../../../../src/ml/learning/index.ts';
 import { FULL } from '../../../full-form.ts';
 import { fuzzLive } from '../../../fuzz/jobs/live.ts';
 import { fuzzPlanned } from '../../../fuzz/jobs/planned.ts';

@@ -12,8 +12,8 @@ import {
 } from '../../../../src/api/index.ts';
 import { applyDefaults, mergePatch } from '../../../../src/embedded/fields/index.ts';
 import type { Schema } from '../../../../src/embedded/resource.ts';
-import { headSettings } from '../../../../src/learning/head/head-settings.ts';
-import { specSha256Of } from '../../../../src/learning/index.ts';
+import { headSettings } from '../../../../src/ml/learning/head/head-settings.ts';
+import { specSha256Of } from '../../../../src/ml/learning/index.ts';
 import { agreedSpecOf, withLocalFields } from '../../../../src/network/joint/index.ts';
 import { encodedModels, readableModels } from '../../../../src/network/membership/charter-schemas.ts';
 import { effectiveSpec } from '../../../../src/operator/model/default-version.ts';

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
 import { SHAPES, type ShapeName, tensorsOf } from '../../../../bench/large/shapes.ts';
 import { findCondition } from '../../../../src/api/index.ts';
-import { encodeBase, layoutOfHeaders } from '../../../../src/downloads/index.ts';
 import { parseQuantity } from '../../../../src/lib/base/index.ts';
+import { encodeBase, layoutOfHeaders } from '../../../../src/ml/downloads/index.ts';
+import { checkPin } from '../../../../src/ml/pretrained/index.ts';
 import { cidOf, decodeManifest } from '../../../../src/network/chunks/index.ts';
 import { reportLimits } from '../../../../src/network/overlay/index.ts';
 import type { Model, ValidatorNode } from '../../../../src/operator/kinds.ts';
 import { stagesOf } from '../../../../src/operator/model/division.ts';
 import { replicaBytes } from '../../../../src/operator/shard/sizes.ts';
-import { checkPin } from '../../../../src/pretrained/index.ts';
 import { footprintOf } from '../../../../src/validator/pretrained/footprint.ts';
 import { NOW } from '../cluster.ts';
 import { ShardFlock } from './flock.ts';

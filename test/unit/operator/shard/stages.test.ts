@@ -2,12 +2,12 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ModelSpec } from '../../../../src/api/index.ts';
 import { parseQuantity } from '../../../../src/lib/base/index.ts';
+import { driverBytes, fewestStages } from '../../../../src/ml/pipeline/index.ts';
 import { shardRange } from '../../../../src/network/chunks/index.ts';
 import { modelProblems } from '../../../../src/network/joint/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../../../../src/operator/kinds.ts';
 import { stagesOf, tooFewLayers } from '../../../../src/operator/model/division.ts';
 import { type Demand, type Place, planShards } from '../../../../src/operator/shard/plan.ts';
-import { driverBytes, fewestStages } from '../../../../src/pipeline/index.ts';
 
 /** Of SmolLM2-135M. */
 const sizes = { layers: 30, layerBytes: 14_155_776, headBytes: 113_246_208 };

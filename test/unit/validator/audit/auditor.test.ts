@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { LearnerStoppedError } from '../../../../src/learning/index.ts';
 import { seeded } from '../../../../src/lib/base/index.ts';
+import { LearnerStoppedError } from '../../../../src/ml/learning/index.ts';
 import {
   type Commitment,
   decodeCommitment,

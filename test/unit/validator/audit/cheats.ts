@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { createLearner, type Learner, type LearnerInit } from '../../../../src/learning/index.ts';
+import { createLearner, type Learner, type LearnerInit } from '../../../../src/ml/learning/index.ts';
 import type { Claim } from '../../../../src/network/audit/index.ts';
 
 /** Takes the place of `World.createLearner` in a validator that cheats. The rest of that validator is the product. */

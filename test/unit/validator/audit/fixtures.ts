@@ -1,4 +1,4 @@
-import type { Repeated } from '../../../../src/learning/index.ts';
+import type { Repeated } from '../../../../src/ml/learning/index.ts';
 import type { AuditTerms, Claim } from '../../../../src/network/audit/index.ts';
 import { type Charter, generateIdentity, parseIdentity } from '../../../../src/network/membership/index.ts';
 import type { AuditedLearner, Task } from '../../../../src/validator/audit/audited-task.ts';

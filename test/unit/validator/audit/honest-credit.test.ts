@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { KeptStates } from '../../../../src/learning/audit/kept-states.ts';
+import { KeptStates } from '../../../../src/ml/learning/audit/kept-states.ts';
 import { creditOf, drawClaims, findingsOf, sumOfFindings, tallyOf } from '../../../../src/network/audit/index.ts';
 import { AuditDrain, MAX_DRAIN_MS } from '../../../../src/validator/audit/audit-drain.ts';
 import { audited } from '../../../../src/validator/audit/audited-task.ts';

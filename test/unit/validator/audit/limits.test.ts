@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Snapshot } from '../../../../src/learning/index.ts';
+import type { Snapshot } from '../../../../src/ml/learning/index.ts';
 import { AuditBudget } from '../../../../src/validator/audit/audit-budget.ts';
 import { audited } from '../../../../src/validator/audit/audited-task.ts';
 import { isUsualNorm, UsualNorms } from '../../../../src/validator/audit/usual-norms.ts';

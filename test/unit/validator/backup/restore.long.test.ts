@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { backupFolderOf } from '../../../../src/api/index.ts';
 import type { TrainingModel } from '../../../../src/network/membership/index.ts';
 import { startValidator } from '../../../../src/validator/index.ts';
-import { CAN_RUN_SEAWEEDFS, type SeaweedFs, startSeaweedFs } from '../../downloads/seaweedfs.ts';
+import { CAN_RUN_SEAWEEDFS, type SeaweedFs, startSeaweedFs } from '../../ml/downloads/seaweedfs.ts';
 import { digits, eventually, Flock } from '../flock.ts';
 
 const FOLDER = 's3://lake/models';

@@ -3,14 +3,14 @@ import { CID } from 'multiformats/cid';
 import { expect, it, vi } from 'vitest';
 import { unproxied } from '../../../../src/client/pod/exchange.ts';
 import { fetchEvaluation } from '../../../../src/client/predict/fetch-evaluation.ts';
-import { LearnerStoppedError } from '../../../../src/learning/index.ts';
 import { systemClock } from '../../../../src/lib/base/index.ts';
 import type { TransportRequest } from '../../../../src/lib/kube/index.ts';
+import { LearnerStoppedError } from '../../../../src/ml/learning/index.ts';
 import { apiKeyDigestOf } from '../../../../src/network/membership/index.ts';
 import { evaluationService } from '../../../../src/validator/evaluation/evaluation-service.ts';
 import { createServer } from '../../../../src/validator/http/json-server.ts';
 import { trainingRunOf } from '../../../../src/validator/learn/training-run.ts';
-import { WARD_DATA } from '../../learning/wards.ts';
+import { WARD_DATA } from '../../ml/learning/wards.ts';
 import { digits } from '../flock.ts';
 
 const cid = CID.parse(`bafyrei${'a'.repeat(51)}e`);

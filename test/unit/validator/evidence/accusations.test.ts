@@ -4,7 +4,7 @@ import { type Accusation, decodeAccusation, encodeAccusation } from '../../../..
 import type { Charter } from '../../../../src/network/membership/index.ts';
 import { convictionsFor } from '../../../../src/validator/evidence/announcements.ts';
 import { publicModel } from '../../../../src/validator/evidence/public-model.ts';
-import { WARD_DATA } from '../../learning/wards.ts';
+import { WARD_DATA } from '../../ml/learning/wards.ts';
 import { digits } from '../flock.ts';
 import { ANNA, accuse, BERT, CHARTER, forgedAnswer, judgeOf, MODEL, never } from './fixtures.ts';
 

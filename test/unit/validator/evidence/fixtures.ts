@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
-import type { SplitBasis } from '../../../../src/data/index.ts';
-import { createLearner } from '../../../../src/learning/index.ts';
 import { realDisk } from '../../../../src/lib/disk/index.ts';
+import type { SplitBasis } from '../../../../src/ml/data/index.ts';
+import { createLearner } from '../../../../src/ml/learning/index.ts';
 import {
   type AuditTerms,
   bodyDigest,

@@ -2,12 +2,12 @@ import { cp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { ModelSpec } from '../../../../src/api/index.ts';
-import { createLearner } from '../../../../src/learning/index.ts';
+import { createLearner } from '../../../../src/ml/learning/index.ts';
 import type { CharterModel } from '../../../../src/network/membership/index.ts';
-import { jsonLines, modelFolder, TEXTS } from '../../learning/lora/engines.ts';
-import { MockHub } from '../../pretrained/mock-hub.ts';
-import { tinyFolder } from '../../pretrained/recorded-encoders.ts';
-import { tinyModel } from '../../serving/pretrained-stand.ts';
+import { jsonLines, modelFolder, TEXTS } from '../../ml/learning/lora/engines.ts';
+import { MockHub } from '../../ml/pretrained/mock-hub.ts';
+import { tinyFolder } from '../../ml/pretrained/recorded-encoders.ts';
+import { tinyModel } from '../../ml/serving/pretrained-stand.ts';
 import { digits, eventually, Flock } from '../flock.ts';
 import { baseOf, pinOf } from '../pretrained/stage.ts';
 

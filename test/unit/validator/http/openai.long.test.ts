@@ -1,9 +1,9 @@
 import OpenAI from 'openai';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { apiKeyDigestOf, type CharterModel } from '../../../../src/network/membership/index.ts';
-import { MockHub } from '../../pretrained/mock-hub.ts';
-import { largestDifference, tinyFolder, tinyRecord } from '../../pretrained/recorded-encoders.ts';
-import { LLAMA, tinyModel } from '../../serving/pretrained-stand.ts';
+import { MockHub } from '../../ml/pretrained/mock-hub.ts';
+import { largestDifference, tinyFolder, tinyRecord } from '../../ml/pretrained/recorded-encoders.ts';
+import { LLAMA, tinyModel } from '../../ml/serving/pretrained-stand.ts';
 import { eventually, Flock } from '../flock.ts';
 import { baseOf, reported } from '../pretrained/stage.ts';
 

@@ -1,7 +1,7 @@
 import { Counter, Registry } from 'prom-client';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { createHttp, type HttpOptions } from '../../../../src/validator/http/server.ts';
-import { Stand } from '../../serving/fixtures.ts';
+import { Stand } from '../../ml/serving/fixtures.ts';
 
 function http(overrides: Partial<HttpOptions> = {}) {
   const made = createHttp({

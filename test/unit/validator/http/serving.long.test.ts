@@ -2,7 +2,7 @@ import { Agent, request } from 'node:http';
 import { connect } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createLearner } from '../../../../src/learning/index.ts';
+import { createLearner } from '../../../../src/ml/learning/index.ts';
 import { apiKeyDigestOf, type TrainingModel } from '../../../../src/network/membership/index.ts';
 import type { World } from '../../../../src/validator/world.ts';
 import { digits, eventually, Flock } from '../flock.ts';

@@ -3,8 +3,8 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { fileFetcher } from '../../../../src/downloads/file-fetcher.ts';
-import { hubFetcher } from '../../../../src/downloads/index.ts';
+import { fileFetcher } from '../../../../src/ml/downloads/file-fetcher.ts';
+import { hubFetcher } from '../../../../src/ml/downloads/index.ts';
 
 async function serve(answer: RequestListener): Promise<string> {
   const server = createServer(answer).listen(0, '127.0.0.1');

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { KeptStates } from '../../../../src/learning/audit/kept-states.ts';
+import { KeptStates } from '../../../../src/ml/learning/audit/kept-states.ts';
 import type { CharterJob } from '../../../../src/network/membership/index.ts';
 import { JobPace } from '../../../../src/validator/jobs/job-pace.ts';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { graphOf } from '../../../../src/learning/model/graph.ts';
-import { checkJobSize, sizeOf } from '../../../../src/learning/model/job-size.ts';
+import { graphOf } from '../../../../src/ml/learning/model/graph.ts';
+import { checkJobSize, sizeOf } from '../../../../src/ml/learning/model/job-size.ts';
 
 it('the model of a job is limited by its exact weights, and by the values of a batch', () => {
   const { layers } = graphOf({ architecture: { preset: 'logistic' }, columns: 64, classes: 10 });

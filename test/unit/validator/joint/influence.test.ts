@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { createRouting, OwnerTurns, STEADY } from '../../../../src/learning/index.ts';
 import { seeded } from '../../../../src/lib/base/index.ts';
+import { createRouting, OwnerTurns, STEADY } from '../../../../src/ml/learning/index.ts';
 import { ExchangeLoop } from '../../../../src/validator/learn/exchange-loop.ts';
 import { RowWeights } from '../../../../src/validator/learn/row-weights.ts';
 import { digits } from '../flock.ts';

@@ -13,7 +13,7 @@ import {
   voteMessage,
 } from '../../../../src/network/trust/index.ts';
 import { FULL } from '../../../full-form.ts';
-import { patients, WARD_DATA } from '../../learning/wards.ts';
+import { patients, WARD_DATA } from '../../ml/learning/wards.ts';
 import { versionCid } from '../../network/trust/fixtures.ts';
 import { report } from '../fixtures.ts';
 import { digits, eventually } from '../flock.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type MergeOutcome, type Routing, STEADY } from '../../../../src/learning/index.ts';
+import { type MergeOutcome, type Routing, STEADY } from '../../../../src/ml/learning/index.ts';
 import { ExchangeLoop, type ExchangeLoopOptions } from '../../../../src/validator/learn/exchange-loop.ts';
 import { gate, Sleeps } from '../fixtures.ts';
 

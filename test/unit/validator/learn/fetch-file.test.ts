@@ -4,9 +4,9 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
-import type { DataFile } from '../../../../src/data/index.ts';
-import { hubFetcher } from '../../../../src/downloads/index.ts';
 import { inheritedEnv } from '../../../../src/embedded/kubelet/pod/inherited-env.ts';
+import type { DataFile } from '../../../../src/ml/data/index.ts';
+import { hubFetcher } from '../../../../src/ml/downloads/index.ts';
 import { type LoadFilesOptions, loadFiles } from '../../../../src/validator/learn/load-files.ts';
 import { digits } from '../flock.ts';
 

@@ -4,7 +4,7 @@ import { flushCompileCache } from 'node:module';
 import { setTimeout as pause } from 'node:timers/promises';
 import { pino } from 'pino';
 import { TrainingSpec } from '../../../../src/api/index.ts';
-import { CheckpointStore, createLearner, type Snapshot } from '../../../../src/learning/index.ts';
+import { CheckpointStore, createLearner, type Snapshot } from '../../../../src/ml/learning/index.ts';
 import { loadFiles } from '../../../../src/validator/learn/load-files.ts';
 import { ModelTask } from '../../../../src/validator/learn/model-task.ts';
 import { Problems } from '../../../../src/validator/problems.ts';

@@ -1,5 +1,6 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { DataError, ModelError, type PartitionSlot } from '../../../../src/data/index.ts';
+import { type Disk, realDisk } from '../../../../src/lib/disk/index.ts';
+import { DataError, ModelError, type PartitionSlot } from '../../../../src/ml/data/index.ts';
 import {
   BackendUnavailableError,
   CheckpointStore,
@@ -10,8 +11,7 @@ import {
   LearnerStoppedError,
   type Snapshot,
   TrainingDivergedError,
-} from '../../../../src/learning/index.ts';
-import { type Disk, realDisk } from '../../../../src/lib/disk/index.ts';
+} from '../../../../src/ml/learning/index.ts';
 import type { ModelReport } from '../../../../src/network/overlay/index.ts';
 import { DataWatch, POLL_MS } from '../../../../src/validator/learn/data-watch.ts';
 import { ModelTask } from '../../../../src/validator/learn/model-task.ts';

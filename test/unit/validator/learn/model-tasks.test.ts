@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { PartitionSlot } from '../../../../src/data/index.ts';
+import type { PartitionSlot } from '../../../../src/ml/data/index.ts';
 import type { TrainingModel } from '../../../../src/network/membership/index.ts';
 import { ModelTasks } from '../../../../src/validator/learn/model-tasks.ts';
 import { gate, silent } from '../fixtures.ts';

@@ -1,9 +1,9 @@
 import { pino } from 'pino';
 import { describe, expect, it } from 'vitest';
-import { memoryTable } from '../../../../src/data/index.ts';
-import { sha256OfJson } from '../../../../src/learning/index.ts';
-import { heldOutRows } from '../../../../src/learning/worker/held-out-rows.ts';
 import { seeded } from '../../../../src/lib/base/index.ts';
+import { memoryTable } from '../../../../src/ml/data/index.ts';
+import { sha256OfJson } from '../../../../src/ml/learning/index.ts';
+import { heldOutRows } from '../../../../src/ml/learning/worker/held-out-rows.ts';
 import type { StoredHistory } from '../../../../src/validator/learn/split/history-file.ts';
 import {
   type CertifiedRows,
@@ -11,7 +11,7 @@ import {
   SplitOutdatedError,
 } from '../../../../src/validator/learn/split/split-keeper.ts';
 import { heldOutOf, type TrainingRun, trainingRunOf } from '../../../../src/validator/learn/training-run.ts';
-import { WARD_DATA } from '../../learning/wards.ts';
+import { WARD_DATA } from '../../ml/learning/wards.ts';
 import { digits } from '../flock.ts';
 
 const range = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => from + i);

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
-import { CheckpointStore, createLearner } from '../../../../src/learning/index.ts';
+import { CheckpointStore, createLearner } from '../../../../src/ml/learning/index.ts';
 import type { TrainingModel } from '../../../../src/network/membership/index.ts';
 import { loadFiles } from '../../../../src/validator/learn/load-files.ts';
 import { ModelTask } from '../../../../src/validator/learn/model-task.ts';

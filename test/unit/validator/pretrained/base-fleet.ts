@@ -1,10 +1,10 @@
 import path from 'node:path';
 import { onTestFinished, vi } from 'vitest';
 import type { PretrainedPin } from '../../../../src/api/index.ts';
-import { type KnownBase, versionOf, type WantedLayers } from '../../../../src/downloads/index.ts';
 import { realDisk } from '../../../../src/lib/disk/index.ts';
+import { type KnownBase, versionOf, type WantedLayers } from '../../../../src/ml/downloads/index.ts';
+import { claimSource, PretrainedError, type PretrainedSource } from '../../../../src/ml/pretrained/index.ts';
 import { ChunkStore, type Holdings } from '../../../../src/network/chunks/index.ts';
-import { claimSource, PretrainedError, type PretrainedSource } from '../../../../src/pretrained/index.ts';
 import type { BaseContext } from '../../../../src/validator/pretrained/base-context.ts';
 import { BaseRoom } from '../../../../src/validator/pretrained/base-room.ts';
 import { downloadOrder } from '../../../../src/validator/pretrained/download-shares.ts';

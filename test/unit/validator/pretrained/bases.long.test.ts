@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { shardRange } from '../../../../src/network/chunks/index.ts';
 import { keyOf } from '../../../../src/validator/pretrained/pretrained-model.ts';
 import { patient } from '../../../time-limits.ts';
-import { MockHub } from '../../pretrained/mock-hub.ts';
+import { MockHub } from '../../ml/pretrained/mock-hub.ts';
 import { eventually, Flock } from '../flock.ts';
 import { BERT, baseOf, embedder, pinOf, reported } from './stage.ts';
 

@@ -2,22 +2,22 @@
 import { cp, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
+import { realDisk, streamFile } from '../../../../src/lib/disk/index.ts';
 import {
   encodeBase,
   extentsOf,
   layoutOfFiles,
   readBaseChunk,
   type WantedLayers,
-} from '../../../../src/downloads/index.ts';
-import { realDisk, streamFile } from '../../../../src/lib/disk/index.ts';
+} from '../../../../src/ml/downloads/index.ts';
+import { claimSource } from '../../../../src/ml/pretrained/index.ts';
 import { ChunkStore, cidOf, decodeManifest, manifestCid } from '../../../../src/network/chunks/index.ts';
-import { claimSource } from '../../../../src/pretrained/index.ts';
 import { HeldBase } from '../../../../src/validator/pretrained/held-base.ts';
 import { folder } from '../fixtures.ts';
 
 export const WEIGHTS = 'model.safetensors';
 
-export const modelFolder = (family: string): string => join(import.meta.dirname, '../../pretrained/models', family);
+export const modelFolder = (family: string): string => join(import.meta.dirname, '../../ml/pretrained/models', family);
 
 /** @param shared the store of another base */
 export async function heldBase(source: string, shared?: ChunkStore) {

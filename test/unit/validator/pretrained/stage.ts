@@ -3,7 +3,7 @@ import { type BaseVersion, ModelSpec, type PretrainedPin } from '../../../../src
 import type { CharterModel } from '../../../../src/network/membership/index.ts';
 import { eventually, type Flock } from '../flock.ts';
 
-export const BERT = path.join(import.meta.dirname, '../../pretrained/models/bert');
+export const BERT = path.join(import.meta.dirname, '../../ml/pretrained/models/bert');
 
 /** A Model without data. */
 export const embedder = (pretrained: object, number = 1): CharterModel => ({

@@ -2,13 +2,13 @@ import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { ModelSpec } from '../../../../src/api/index.ts';
-import { layoutOfFiles, wantedChunks } from '../../../../src/downloads/index.ts';
+import { layoutOfFiles, wantedChunks } from '../../../../src/ml/downloads/index.ts';
 import { cidOf, decodeManifest } from '../../../../src/network/chunks/index.ts';
 import { FULL } from '../../../full-form.ts';
 import { patient } from '../../../time-limits.ts';
-import { scratchFolder } from '../../graph/executors.ts';
-import { deepLlama } from '../../pipeline/deep-model.ts';
-import { MockHub } from '../../pretrained/mock-hub.ts';
+import { scratchFolder } from '../../ml/graph/executors.ts';
+import { deepLlama } from '../../ml/pipeline/deep-model.ts';
+import { MockHub } from '../../ml/pretrained/mock-hub.ts';
 import { eventually, Flock } from '../flock.ts';
 import { baseOf, pinOf } from './stage.ts';
 

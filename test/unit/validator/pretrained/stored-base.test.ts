@@ -13,9 +13,9 @@ import {
   readBaseChunk,
   versionOf,
   type WantedLayers,
-} from '../../../../src/downloads/index.ts';
+} from '../../../../src/ml/downloads/index.ts';
+import { encodeSafetensors, filesBytes } from '../../../../src/ml/pretrained/index.ts';
 import { cidOf, DAG_CBOR, decodeManifest } from '../../../../src/network/chunks/index.ts';
-import { encodeSafetensors, filesBytes } from '../../../../src/pretrained/index.ts';
 import { NO_FOOTPRINT } from '../../../../src/validator/volume/budget.ts';
 import { patient } from '../../../time-limits.ts';
 import { folder } from '../fixtures.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Learner } from '../../../../src/learning/index.ts';
+import type { Learner } from '../../../../src/ml/learning/index.ts';
 import type { PrivacyLedger } from '../../../../src/network/membership/index.ts';
 import { JobTraining, type JobTrainingOptions } from '../../../../src/validator/jobs/job-training.ts';
 import {

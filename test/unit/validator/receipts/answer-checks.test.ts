@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { featuresOf, type TableSchema } from '../../../../src/data/index.ts';
 import { silent } from '../../../../src/lib/base/index.ts';
+import { featuresOf, type TableSchema } from '../../../../src/ml/data/index.ts';
 import { bodyDigest, type ForgedAnswer, type Receipt, verifyReceipt } from '../../../../src/network/audit/index.ts';
 import { ReputationBook } from '../../../../src/network/trust/index.ts';
 import { AnswerChecks } from '../../../../src/validator/receipts/answer-checks.ts';
 import { forgeryCheck } from '../../../../src/validator/receipts/check-forgery.ts';
 import { testRequest } from '../../../../src/validator/receipts/test-request.ts';
-import { BODY, NEVER, SigningStand, versionOf } from '../../serving/receipt-stand.ts';
+import { BODY, NEVER, SigningStand, versionOf } from '../../ml/serving/receipt-stand.ts';
 import { digits } from '../flock.ts';
 
 const bytesOf = (text: string) => new TextEncoder().encode(text);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Call } from '../../../../src/serving/index.ts';
+import type { Call } from '../../../../src/ml/serving/index.ts';
 import { ForeignChecks } from '../../../../src/validator/receipts/foreign-checks.ts';
 
 const CHECK: Call = { verb: 'predict', body: '{}', cid: 'version', needsReceipt: true };

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { expect, it } from 'vitest';
-import { createLearner } from '../../../../src/learning/index.ts';
+import { createLearner } from '../../../../src/ml/learning/index.ts';
 import { decodeSignedCharter, generateIdentity, memoryCharterStore } from '../../../../src/network/membership/index.ts';
 import { createOverlay } from '../../../../src/network/overlay/index.ts';
 import { FULL } from '../../../full-form.ts';

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { onTestFinished } from 'vitest';
 import type { ModelUsers } from '../../../../src/api/index.ts';
-import { readTable } from '../../../../src/data/index.ts';
-import type { LentRows } from '../../../../src/learning/index.ts';
+import { readTable } from '../../../../src/ml/data/index.ts';
+import type { LentRows } from '../../../../src/ml/learning/index.ts';
 import type { Member } from '../../../../src/network/membership/index.ts';
 import type { Overlay } from '../../../../src/network/overlay/index.ts';
 import {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { type OwnersRun, runOwners } from '../../../../bench/quality/owners.ts';
-import { wasm } from '../../learning/fleet.ts';
+import { wasm } from '../../ml/learning/fleet.ts';
 
 it('owners with few noisy rows serve a version that is better than what they reach alone', async () => {
   const runs: OwnersRun[] = [];

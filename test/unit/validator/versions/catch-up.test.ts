@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { Snapshot } from '../../../../src/learning/index.ts';
+import type { Snapshot } from '../../../../src/ml/learning/index.ts';
 import { FetchStalledError } from '../../../../src/network/chunks/index.ts';
 import {
   type Certificate,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { ModelError } from '../../../../src/data/index.ts';
 import { MalformedError } from '../../../../src/lib/codec/index.ts';
+import { ModelError } from '../../../../src/ml/data/index.ts';
 import {
   buildVersion,
   FetchStalledError,
@@ -11,7 +11,7 @@ import {
 import type { Proposal } from '../../../../src/network/trust/index.ts';
 import { checkNorm } from '../../../../src/validator/audit/usual-norms.ts';
 import { type JudgeOptions, judge, type VoterContext } from '../../../../src/validator/versions/judge-version.ts';
-import { WARD_DATA } from '../../learning/wards.ts';
+import { WARD_DATA } from '../../ml/learning/wards.ts';
 import { keptLog, peer, version } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 

@@ -5,9 +5,9 @@ import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { SHAPES, tensorsOf } from '../../../../bench/large/shapes.ts';
 import { ModelSpec } from '../../../../src/api/index.ts';
-import { layoutOfHeaders } from '../../../../src/downloads/base-format.ts';
 import { parseQuantity } from '../../../../src/lib/base/index.ts';
-import type { SafetensorsEntry } from '../../../../src/pretrained/index.ts';
+import { layoutOfHeaders } from '../../../../src/ml/downloads/base-format.ts';
+import type { SafetensorsEntry } from '../../../../src/ml/pretrained/index.ts';
 import { footprintOf } from '../../../../src/validator/pretrained/footprint.ts';
 import {
   type Budget,

@@ -2,7 +2,7 @@ import { cp, mkdir, readdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { keyOf } from '../../../../src/validator/pretrained/pretrained-model.ts';
-import { ticketsCsv } from '../../learning/head/tickets.ts';
+import { ticketsCsv } from '../../ml/learning/head/tickets.ts';
 import { digits, eventually, Flock } from '../flock.ts';
 import { BERT, baseOf, embedder, type ModelStatus, pinOf } from '../pretrained/stage.ts';
 

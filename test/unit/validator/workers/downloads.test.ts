@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import type { KnownBase } from '../../../../src/downloads/index.ts';
+import type { KnownBase } from '../../../../src/ml/downloads/index.ts';
 import { cidOf, RAW } from '../../../../src/network/chunks/index.ts';
 import { blockOfBase, downloadThrottle } from '../../../../src/validator/workers/downloads.ts';
 import { VirtualTime } from '../../network/chunks/swarm/simulation.ts';

@@ -2,9 +2,9 @@ import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { describe, expect, it, vi } from 'vitest';
-import { writeTaskSetup } from '../../../../src/learning/rounds/setup.ts';
 import { encode } from '../../../../src/lib/codec/index.ts';
 import { realDisk } from '../../../../src/lib/disk/index.ts';
+import { writeTaskSetup } from '../../../../src/ml/learning/rounds/setup.ts';
 import { generateIdentity, parseIdentity } from '../../../../src/network/membership/index.ts';
 import { type Overlay, setupDigest, workDigest } from '../../../../src/network/overlay/index.ts';
 import { signWork } from '../../../../src/network/overlay/workers/protocol.ts';
@@ -13,7 +13,7 @@ import { examine, type Finding } from '../../../../src/validator/workers/forgery
 import { ForgeryInbox } from '../../../../src/validator/workers/forgery/inbox.ts';
 import { answerForgeries, fetchForgery } from '../../../../src/validator/workers/forgery/protocol.ts';
 import { ForgeryStore } from '../../../../src/validator/workers/forgery/store.ts';
-import { digitsSpec } from '../../learning/fleet.ts';
+import { digitsSpec } from '../../ml/learning/fleet.ts';
 import { address } from '../../settlement/fixtures.ts';
 import { scratch } from '../../worker/fixtures.ts';
 

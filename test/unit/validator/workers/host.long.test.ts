@@ -1,6 +1,6 @@
 import { CID } from 'multiformats/cid';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { startTaskThread, type TaskThread } from '../../../../src/learning/index.ts';
+import { startTaskThread, type TaskThread } from '../../../../src/ml/learning/index.ts';
 import { generateIdentity } from '../../../../src/network/membership/index.ts';
 import {
   connectToHost,

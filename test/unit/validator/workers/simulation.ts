@@ -1,8 +1,8 @@
 /** A real host in virtual time. Its learner, its replays and its workers only take time, and a result is one byte. */
 import { pino } from 'pino';
 import { Registry } from 'prom-client';
-import type { Replay, RoundPlan } from '../../../../src/learning/index.ts';
 import { seeded } from '../../../../src/lib/base/index.ts';
+import type { Replay, RoundPlan } from '../../../../src/ml/learning/index.ts';
 import {
   type CharterModel,
   type CharterWorker,

@@ -1,12 +1,12 @@
 import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { createLearner, type EmbeddingKeeper, type EmbeddingPlan } from '../../../../../src/learning/index.ts';
 import { type Disk, realDisk } from '../../../../../src/lib/disk/index.ts';
+import { createLearner, type EmbeddingKeeper, type EmbeddingPlan } from '../../../../../src/ml/learning/index.ts';
 import { cidOf, decodeManifest } from '../../../../../src/network/chunks/index.ts';
 import type { World } from '../../../../../src/validator/world.ts';
 import { patient } from '../../../../time-limits.ts';
-import { ticketsCsv, tinyModel } from '../../../learning/head/tickets.ts';
+import { ticketsCsv, tinyModel } from '../../../ml/learning/head/tickets.ts';
 import { digits, eventually, Flock } from '../../flock.ts';
 import { baseOf, pinOf, reported } from '../../pretrained/stage.ts';
 

@@ -1,13 +1,13 @@
 import { mkdir, rm, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { DataError } from '../../../../../src/data/index.ts';
 import { realDisk } from '../../../../../src/lib/disk/index.ts';
+import { DataError } from '../../../../../src/ml/data/index.ts';
 import { POLL_MS } from '../../../../../src/validator/learn/data-watch.ts';
 import { loadFiles } from '../../../../../src/validator/learn/load-files.ts';
 import { OwnData } from '../../../../../src/validator/learn/own/own-data.ts';
 import { ownFilesOf } from '../../../../../src/validator/learn/own/own-files.ts';
-import { LOAN_DATA } from '../../../data/own/loans.ts';
+import { LOAN_DATA } from '../../../ml/data/own/loans.ts';
 import { folder, Sleeps, silent } from '../../fixtures.ts';
 import { digits } from '../../flock.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { VirtualClock } from '../../../../../bench/learning/clock.ts';
 import { TrainingSpec } from '../../../../../src/api/index.ts';
-import { createRouting, STEADY } from '../../../../../src/learning/index.ts';
+import { createRouting, STEADY } from '../../../../../src/ml/learning/index.ts';
 import { MAX_REQUESTS_PER_SECOND } from '../../../../../src/network/overlay/joint/stream-messaging.ts';
 import { type SignedAges, withVote } from '../../../../../src/network/trust/signer/signed-ages.ts';
 import { ExchangeLoop } from '../../../../../src/validator/learn/exchange-loop.ts';

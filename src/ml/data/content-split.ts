@@ -1,0 +1,101 @@
+import { seeded, shuffle } from '../../lib/base/index.ts';
+import { rowsWhere, sortedRows, withTemporary } from './row-arrays.ts';
+import { allRows, rankOf } from './row-keys.ts';
+import type { Rows } from './split.ts';
+
+/** The repeats of a held-out row cannot be trained on. Up to this share of a table is given up so that held-out rows are all different. */
+const MAX_UNUSED_SHARE = 0.1;
+/** A row counts at most this many times as often as the average one, so that a very frequent row does not fill a set. */
+const MAX_WEIGHT = 4;
+
+export interface SplitSizes {
+  readonly seed: number;
+  readonly testRows: number;
+  readonly validationRows: number;
+}
+
+/** The rows of a table by their use. Repeats of held-out rows may be in none of the sets. */
+export interface RowSets {
+  readonly test: Rows;
+  readonly validation: Rows;
+  readonly train: Rows;
+}
+
+export interface DivideOptions extends SplitSizes {
+  /** Rows with this rank or a higher one may have been trained on. */
+  readonly limit: number;
+  /** Number of different keys. */
+  readonly distinct: number;
+}
+
+/** How many of the available rows are test rows. If there are too few, both sets shrink by the same factor. */
+export function testRowsAmong(available: number, { testRows, validationRows }: SplitSizes): number {
+  const share = Math.floor((available * testRows) / (testRows + validationRows));
+  return Math.min(available, Math.max(1, share));
+}
+
+/**
+ * The rows with the lowest ranks are test rows, and the next ones validation rows. Rows with the same key are never in two sets.
+ * @returns undefined if nothing would be left to train on
+ */
+export function divideByRank(
+  keys: Float64Array,
+  options: DivideOptions,
+): (RowSets & { readonly neededLimit: number }) | undefined {
+  const { seed, testRows, validationRows } = options;
+  const bounds = withTemporary(keys.map((key) => rankOf(key, seed)).sort(), (sorted) => boundsOf(sorted, options));
+  if (bounds === undefined) return undefined;
+  const { cut, limit, neededLimit } = bounds;
+  const isBelow = (rank: number) => (row: number) => rankOf(keys[row] as number, seed) < rank;
+  const [isTest, isHeldOut] = [isBelow(cut), isBelow(limit)];
+  return withTemporary(shuffle(allRows({ rows: keys.length }), seeded(seed)), (order) => {
+    const heldOut = rowsWhere(order, isHeldOut);
+    const validation = rowsWhere(heldOut, (row) => !isTest(row));
+    return {
+      test: mostDifferent(rowsWhere(heldOut, isTest), keys, testRows),
+      validation: mostDifferent(validation, keys, validationRows),
+      train: rowsWhere(order, (row) => !isHeldOut(row)),
+      neededLimit,
+    };
+  });
+}
+
+/** Test rows have ranks below `cut`, and validation rows below `limit`. */
+function boundsOf(
+  sorted: Float64Array,
+  options: DivideOptions,
+): Record<'cut' | 'limit' | 'neededLimit', number> | undefined {
+  const { testRows, validationRows, distinct } = options;
+  const testEnd = endOfSet(sorted, 0, testRows, distinct);
+  const neededLimit = sorted[endOfSet(sorted, testEnd, validationRows, distinct)] ?? Number.MAX_SAFE_INTEGER;
+  const limit = Math.min(options.limit, neededLimit);
+  const available = sorted.findIndex((rank) => rank >= limit);
+  if (available < 0) return undefined;
+  const cut = sorted[sorted[available] === neededLimit ? testEnd : testRowsAmong(available, options)] as number;
+  return { cut, limit, neededLimit };
+}
+
+/** Where a set of `wanted` rows ends in the sorted ranks. */
+function endOfSet(sorted: Float64Array, start: number, wanted: number, distinct: number): number {
+  const enough = Math.max(wanted, sorted.length * MAX_UNUSED_SHARE);
+  let end = start;
+  for (let different = 0, rows = 0; end < sorted.length && different < wanted && rows < enough; different++) {
+    const first = end;
+    while (sorted[end] === sorted[first]) end++;
+    rows += Math.min(end - first, (MAX_WEIGHT * sorted.length) / distinct);
+  }
+  return end;
+}
+
+/** At most `count` of the rows: one of each key, then a second one of each, and so on. */
+function mostDifferent(rows: Rows, keys: Float64Array, count: number): Rows {
+  if (rows.length <= count) return rows;
+  const seen = new Map<number | undefined, number>();
+  const turns = rows.map((row) => {
+    const turn = seen.get(keys[row]) ?? 0;
+    seen.set(keys[row], turn + 1);
+    return turn;
+  });
+  const places = sortedRows(allRows({ rows: rows.length }), turns);
+  return places.slice(0, count).map((at) => rows[at] as number);
+}

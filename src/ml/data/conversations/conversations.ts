@@ -1,0 +1,97 @@
+/** Reads the data of language models from a file, a folder or an archive: texts, chats, and prompts with completions. */
+import { isRecord } from '../../../lib/base/index.ts';
+import type { ReadContext } from '../dataset.ts';
+import { DataError } from '../errors.ts';
+import { forTraining, mayBeData } from '../files/archived-table.ts';
+import { watchedSource } from '../files/byte-source.ts';
+import type { DataFile } from '../files/data-file.ts';
+import { isArchive } from '../files/file-format.ts';
+import { type PartsOptions, tablePartsIn } from '../parts/table-parts.ts';
+import { sourceOf } from '../tables.ts';
+import { answerOf, type Content, contentOf, FORMS, type Form, fieldsOf, formOf } from './forms.ts';
+import { type ConversationSpec, type FileRecord, recordsOf } from './records.ts';
+
+/** One row of a file. */
+export type Conversation = { readonly row: number; readonly file?: string } & Content;
+
+const TABLE = /\.(jsonl?|ndjson|parquet|[ct]sv|xlsx)(\.gz)?$/i;
+const DOCUMENT = /\.(txt|md)(\.gz)?$/i;
+const METADATA = /(^|\/)(dataset[_-](infos?|dict|metadata)|state)\.json$/;
+/** The tables to learn from, or else all documents. */
+const PARTS: PartsOptions = {
+  collect: (file) =>
+    mayBeData(file) && !METADATA.test(file.path) && (TABLE.test(file.path) || DOCUMENT.test(file.path)),
+  choose(paths) {
+    const tables = paths.filter((path) => TABLE.test(path));
+    return tables.length > 0 ? forTraining(tables) : paths;
+  },
+};
+/** The rows from which the task is detected. */
+const SAMPLE_ROWS = 50;
+
+/**
+ * The rows of a file, one after another.
+ * @param name name of the file, for messages
+ * @throws DataError that names the row and the fix
+ */
+export async function* readConversations(
+  data: DataFile,
+  name: string,
+  spec: ConversationSpec,
+  context: ReadContext,
+): AsyncGenerator<Conversation> {
+  for await (const { row, file, record, notes } of allRecords(data, name, spec, context, PARTS)) {
+    const content = contentOf(record, `Row ${row} of ${file}`, spec.text);
+    yield { row, file, ...content, notes: [...notes, ...(content.notes ?? [])] };
+  }
+}
+
+/** The form of the rows, if they are clearly data for generation and not a table with labels. */
+export async function conversationFormOf(
+  data: DataFile,
+  name: string,
+  spec: ConversationSpec,
+  context: ReadContext,
+): Promise<Form | undefined> {
+  const sample: FileRecord[] = [];
+  try {
+    for await (const one of allRecords(data, name, spec, context, { ...PARTS, mayBeImages: true }))
+      if (sample.push(one) === SAMPLE_ROWS) break;
+  } catch (error) {
+    // The reader of the detected task reports it.
+    if (!(error instanceof DataError)) throw error;
+  }
+  const rows = sample.map(({ record }) => fieldsOf(isRecord(record) ? record : {}));
+  const [first] = rows;
+  const form = first && formOf(first);
+  const areMost = (texts: readonly unknown[], pattern: RegExp): boolean =>
+    new Set(texts.filter((text) => typeof text === 'string' && pattern.test(text))).size > rows.length / 3;
+  if (form === 'messages') {
+    const isList = (value: unknown): boolean => Array.isArray(value) || (typeof value === 'string' && value[0] === '[');
+    return rows.some((fields) => [...fields.values()].some(isList)) ? form : undefined;
+  }
+  // Labels repeat or are numbers, and a table that spaces separate has no sentences.
+  if (areMost(rows.map(answerOf), /\p{L}/u)) return form;
+  const texts = rows.map((fields) => fields.size === 1 && fields.get('text'));
+  return !sample[0]?.isPartial && areMost(texts, /(\p{L}{1,30} ){4}|\p{Lo}{12}/u) ? form : undefined;
+}
+
+async function* allRecords(
+  data: DataFile,
+  name: string,
+  spec: ConversationSpec,
+  context: ReadContext,
+  options: PartsOptions,
+): AsyncGenerator<FileRecord & { readonly file: string; readonly notes: readonly string[] }> {
+  const bytes = 'records' in data ? data.records : data;
+  const source = 'folder' in bytes ? { ...bytes, name } : watchedSource(sourceOf(bytes, name), context.onProgress);
+  const parts =
+    'folder' in source || (await isArchive(source, context))
+      ? await tablePartsIn(source, options, context)
+      : { notes: [], each: () => [{ source, context }] };
+  if (parts === undefined)
+    throw new DataError('DataFormatUnknown', `${name} has no texts. Add .txt files, or JSON Lines with ${FORMS}.`);
+  for await (const part of parts.each())
+    for await (const one of recordsOf(part.source, spec, part.context))
+      yield { ...one, file: part.source.name, notes: parts.notes };
+}

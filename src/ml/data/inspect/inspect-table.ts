@@ -1,0 +1,195 @@
+/** Guesses the task of a table from a sample, and reads that sample as validators will read all rows. */
+import { defined } from '../../../lib/base/index.ts';
+import { suggestArchitecture } from '../bins/suggest-bins.ts';
+import type { ReadContext } from '../dataset.ts';
+import { DataError } from '../errors.ts';
+import { readTextExamples } from '../examples/text-examples.ts';
+import { listed } from '../names.ts';
+import type { CellTable } from '../text/cell-table.ts';
+import type { TableRecord } from '../text/cells.ts';
+import { columnFor, indexOfColumn } from '../text/column-names.ts';
+import { type CsvOptions, noRows, openedTable, readCells } from '../text/csv.ts';
+import type { Layout } from '../text/layout.ts';
+import { hasAllColumns } from '../text/row-writer.ts';
+import { isPlace } from '../text/text-columns.ts';
+import { isListed } from '../text/values.ts';
+import { guessLabel, leaks, SampledColumn } from './column-roles.ts';
+import { classNames, type Inspection, type InspectOptions } from './inspection.ts';
+import { sampleTable } from './sample-table.ts';
+
+/** Names and addresses have fewer words. */
+const SENTENCE_WORDS = 6;
+const TITLE_WORDS = 3;
+/** A table with more features than this besides its texts is learned from those. */
+const MAX_BESIDE_TEXTS = 3;
+const MAX_DROPPED_SHARE = 0.1;
+
+type Guess = Pick<Inspection, 'task' | 'data' | 'leaks' | 'notes'>;
+
+/** @throws DataError */
+export async function inspectTable(
+  table: CellTable,
+  given: CsvOptions,
+  options: InspectOptions,
+  context: ReadContext,
+): Promise<Inspection> {
+  // A separate file of labels is matched with the rows by position, so these cannot be sampled.
+  const isWhole = given.beside !== undefined;
+  const isSettled = options.isSettled === true || isWhole;
+  const label = given.label ?? (isSettled ? undefined : await labelOf(table, given, context));
+  const present = options.isSettled === true && given.ignore ? { ignore: stillIgnored(table, given, context) } : {};
+  const { source, layout } = openedTable(table, { ...given, ...present, label }, context);
+  const { rows, records } = await sampleTable(source, layout, context);
+  const guess: Guess = isSettled
+    ? { task: given.task === 'regression' ? given.task : 'classification', data: present, notes: [] }
+    : guessSettings(table, layout, records, options);
+  const wanted = { ...given, ...guess.data, task: guess.task };
+  const isSampled = !isWhole && records.length < rows;
+  const sample = isSampled
+    ? {
+        ...table,
+        async *records() {
+          yield records;
+        },
+      }
+    : table;
+  const read = await (wanted.text === undefined ? readCells : readTextExamples)(sample, wanted, context);
+  read.close();
+  return {
+    ...guess,
+    kind: wanted.text === undefined ? 'table' : 'texts',
+    rows: isSampled ? Math.round((rows * read.rows) / records.length) : read.rows,
+    classes: classNames(read.classes, read.schema?.classes),
+    columns: wanted.text ?? read.schema?.columns.map(({ name = '' }) => name) ?? [],
+    ...('shape' in read && { shape: read.shape, ...suggestArchitecture(read) }),
+    notes: [
+      ...(given.label === undefined && !isSettled ? [`To predict another column than ${label}, set data.label.`] : []),
+      ...guess.notes,
+      ...(isSampled ? [`A sample of ${records.length} rows was checked. Validators check all.`] : []),
+      ...(read.notes ?? []),
+    ],
+  };
+}
+
+/** A new export need not have the columns that were left out. */
+function stillIgnored(
+  table: CellTable,
+  { ignore = [], ...given }: CsvOptions,
+  context: ReadContext,
+): string[] | undefined {
+  const { names = [] } = openedTable(table, { ...given, label: given.label ?? 'last' }, context).layout;
+  const left = ignore.filter((name) => isPlace(name) || indexOfColumn(names, name) >= 0);
+  return left.length === 0 ? undefined : left;
+}
+
+function columnsIn(
+  table: CellTable,
+  layout: Layout,
+  records: readonly TableRecord[],
+  missingValues?: readonly string[],
+): (at: number) => SampledColumn {
+  const whole = records.filter((record) => hasAllColumns(record, layout));
+  return (at) => {
+    const cells = whole.map(({ cells: { [at]: cell = '' } }) => (isListed(cell, missingValues) ? '' : cell));
+    // In a spec, `last` is always a position.
+    const name = layout.names?.[at]?.replace(/^last$/, '') || String(at + 1);
+    return new SampledColumn(name, cells, table.dialect.decimal);
+  };
+}
+
+async function labelOf(table: CellTable, given: CsvOptions, context: ReadContext): Promise<string> {
+  const opened = openedTable(table, { ...given, label: 'last' }, context);
+  const { layout } = opened;
+  if (layout.sample.length === 0) throw await noRows(opened);
+  const others =
+    given.text === undefined
+      ? [...layout.features, layout.labelAt]
+      : [...Array(layout.width).keys()].filter((at) => !layout.features.includes(at));
+  return guessLabel(table.name, others.map(columnsIn(table, layout, layout.sample))).name;
+}
+
+function guessSettings(
+  table: CellTable,
+  layout: Layout,
+  records: readonly TableRecord[],
+  options: InspectOptions,
+): Guess {
+  const { spec, keep = [], isPretrained } = options;
+  const columnAt = columnsIn(table, layout, records, spec.missingValues);
+  const label = columnAt(layout.labelAt);
+  const isRegression =
+    spec.task === undefined ? spec.classes === undefined && label.isQuantity : spec.task === 'regression';
+  const task = isRegression ? 'regression' : 'classification';
+  if (!isRegression && spec.task === undefined && label.isUnique(0.9) && label.isFreeText) {
+    throw new DataError(
+      'LabelOutOfRange',
+      `Nearly every row of ${table.name} has another text in column ${label.name}, so these are no classes. Set data.label to another column.`,
+    );
+  }
+  const kept = keep.map((name) => columnFor(name, '--keep', { ...layout, file: table.name }));
+  const features = layout.features.filter((at) => !kept.includes(at)).map(columnAt);
+  const firstRowsAt = columnsIn(table, layout, layout.sample);
+  const identifiers = layout.features
+    .map(firstRowsAt)
+    .filter((one) => one.isIdentifier)
+    .map(({ name }) => name);
+  const unused = features
+    .filter(({ name }) => !spec.categories?.includes(name))
+    .filter((one) => one.isFreeText || (identifiers.includes(one.name) && one.isUnique(0.9)));
+  const sentences = features.filter((one) => one.hasWords(SENTENCE_WORDS));
+  const others = layout.features.length - new Set([...unused, ...sentences]).size;
+  const isText = isPretrained === true || others === 0 || (sentences.length > 0 && others <= MAX_BESIDE_TEXTS);
+  const text = spec.text ?? (isText ? textColumns(table.name, features) : undefined);
+  if (text !== undefined)
+    return { task, data: { label: label.name, text: [...text], missing: spec.missing ?? 'drop' }, notes: [] };
+
+  const used = features.filter((one) => !unused.includes(one));
+  const categories = extended(
+    spec.categories,
+    used.filter((one) => one.hasMixedCodes),
+  );
+  const missing = spec.missing ?? missingFor(table.name, label, used);
+  return {
+    task,
+    data: defined({ label: label.name, ignore: extended(spec.ignore, unused), categories, missing }),
+    leaks: namesOf(used.filter((one) => leaks(one, label, isRegression))),
+    notes: [
+      ...(unused.length === 0
+        ? []
+        : [`Left out as identifiers, or as texts with too many values: ${listed(namesOf(unused))}.`]),
+      ...sentences.slice(0, 1).map(({ name }) => `To learn from the texts instead, set data.text to ${name}.`),
+    ],
+  };
+}
+
+/** With `fill`, later exports and rows to predict may have gaps too. A label cannot be filled. @throws DataError if `drop` loses much */
+function missingFor(file: string, label: SampledColumn, features: readonly SampledColumn[]): 'fill' | 'drop' {
+  const labelled = [...label.cells.keys()].filter((row) => label.cells[row] !== '');
+  if (labelled.length === label.cells.length) return 'fill';
+  const present = features.filter(({ cells }) => cells.some((cell) => cell !== ''));
+  const lost = labelled.filter((row) => present.some(({ cells }) => cells[row] === '')).length;
+  if (lost <= MAX_DROPPED_SHARE * labelled.length) return 'drop';
+  throw new DataError(
+    'DataMalformed',
+    `Some rows of ${file} have no ${label.name}. Remove them. Or set data.missing to drop, which also leaves out the ` +
+      `${Math.round((100 * lost) / labelled.length)} % of the others that have missing cells.`,
+  );
+}
+
+const namesOf = (columns: readonly SampledColumn[]): readonly string[] => columns.map(({ name }) => name);
+
+/** A list of the spec with further columns. It must not be empty. */
+const extended = (given: string[] | undefined, columns: readonly SampledColumn[]): string[] | undefined =>
+  columns.length === 0 ? given : [...new Set([...(given ?? []), ...namesOf(columns)])];
+
+/** Those with several words, such as subject and body, or else those with any. @throws DataError if there is none */
+function textColumns(file: string, features: readonly SampledColumn[]): readonly string[] {
+  for (const words of [TITLE_WORDS, 1]) {
+    const found = features.filter((one) => one.hasWords(words) && !one.isIdentifier);
+    if (found.length > 0) return namesOf(found);
+  }
+  throw new DataError(
+    'DataMalformed',
+    `${file} has no column of texts for a pretrained model. If it has, set data.text to its name.`,
+  );
+}

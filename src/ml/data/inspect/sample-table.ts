@@ -1,0 +1,72 @@
+/** Takes a sample of a table in one pass, with memory that does not depend on its length. */
+import { setImmediate } from 'node:timers/promises';
+import { seeded } from '../../../lib/base/index.ts';
+import type { ReadContext } from '../dataset.ts';
+import { DataError } from '../errors.ts';
+import type { CellTable } from '../text/cell-table.ts';
+import type { TableRecord } from '../text/cells.ts';
+import type { Layout } from '../text/layout.ts';
+import { hasAllColumns, isBlank } from '../text/row-writer.ts';
+import { MAX_CATEGORIES } from '../text/survey.ts';
+import { numberOf } from '../text/values.ts';
+
+/** Memory for the random rows, and again for the unusual ones. */
+const MAX_BYTES = 8 * 1024 * 1024;
+const BYTES_PER_CELL = 32;
+const MAX_LABELS = 2000;
+
+export interface TableSample {
+  /** Number of records in the whole table. */
+  readonly rows: number;
+  /** All records of a small table. Of a large one: random ones, and the first with each label, category or fault. */
+  readonly records: readonly TableRecord[];
+}
+
+const bytesOf = ({ cells }: TableRecord): number =>
+  cells.reduce((sum, { length }) => sum + length + BYTES_PER_CELL, 4 * BYTES_PER_CELL);
+
+/** The same table gives the same sample. @throws DataError if it has too many rows */
+export async function sampleTable(table: CellTable, layout: Layout, { limits }: ReadContext): Promise<TableSample> {
+  const random = seeded(1);
+  const isUnusual = unusualRecords(table, layout);
+  const unusual: TableRecord[] = [];
+  let drawn: TableRecord[] = [];
+  let [rows, rate, drawnBytes, unusualBytes] = [0, 1, 0, 0];
+  for await (const records of table.records()) {
+    for (const record of records) {
+      if (record.row <= layout.above || isBlank(record)) continue;
+      if (++rows > limits.rows)
+        throw new DataError('DataTooLarge', `${table.name} has more than ${limits.rows} rows, the limit. Use fewer.`);
+      // Records are copied, because a cell keeps the whole block of text in memory that it was cut from.
+      if (unusualBytes < MAX_BYTES && isUnusual(record)) {
+        unusual.push(structuredClone(record));
+        unusualBytes += bytesOf(record);
+      } else if (random() < rate) {
+        drawn.push(structuredClone(record));
+        drawnBytes += bytesOf(record);
+      }
+      if (drawnBytes <= MAX_BYTES) continue;
+      rate /= 2;
+      drawn = drawn.filter(() => random() < 0.5);
+      drawnBytes = drawn.reduce((sum, one) => sum + bytesOf(one), 0);
+    }
+    // Files are read synchronously, which would keep Ctrl-C waiting.
+    await setImmediate();
+  }
+  return { rows, records: [...unusual, ...drawn].sort((a, b) => a.row - b.row) };
+}
+
+function unusualRecords({ dialect }: CellTable, layout: Layout): (record: TableRecord) => boolean {
+  const columns = [layout.labelAt, ...layout.features].map((at) => ({ at, seen: new Set<string>() }));
+  return (record) => {
+    let isUnusual = !hasAllColumns(record, layout);
+    for (const { at, seen } of columns) {
+      const [cell = '', isLabel] = [record.cells[at], at === layout.labelAt];
+      if (cell !== '' && seen.size > (isLabel ? MAX_LABELS : 2 * MAX_CATEGORIES)) continue;
+      if (!(isLabel || Number.isNaN(numberOf(cell, dialect.decimal))) || seen.has(cell)) continue;
+      seen.add(structuredClone(cell));
+      isUnusual = true;
+    }
+    return isUnusual;
+  };
+}

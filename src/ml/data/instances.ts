@@ -1,0 +1,151 @@
+import { isRecord } from '../../lib/base/index.ts';
+import { BadInputError } from './errors.ts';
+import { expectedValue, featuresIn, widthOf, writeCell, writeFill } from './features.ts';
+import { folded } from './names.ts';
+import type { SourceColumn, TableSchema } from './schema.ts';
+import { isMissing } from './text/values.ts';
+
+/** Maximum number of records in one call of `predict`. */
+export const MAX_INSTANCES = 4096;
+
+/** One value of a record for `predict`. */
+export type Cell = number | string | boolean | null;
+/** A record for `predict`: a list of values in the order of the table's features, or an object with column names as keys. */
+export type Instance = readonly Cell[] | Readonly<Record<string, Cell>>;
+
+/** What `predict` expects of a record. */
+export interface InstanceShape {
+  /** Name of the model, for messages. */
+  readonly model: string;
+  /** Number of features in a record. */
+  readonly columns: number;
+  /** Number of tokens, if features are token ids. */
+  readonly vocabulary: number | undefined;
+  /** Columns of the model's table, if they have names or kinds. */
+  readonly schema?: TableSchema | undefined;
+}
+
+/**
+ * Converts the records of a `predict` call into rows of features.
+ * @throws BadInputError that says which record is wrong and what is expected
+ */
+export function featuresOf(instances: readonly Instance[], shape: InstanceShape): Float32Array {
+  const { columns } = shape;
+  if (!Array.isArray(instances) || instances.length === 0) {
+    throw new BadInputError('instances must be a list of at least one record: {"instances": [[...], ...]}.');
+  }
+  if (instances.length > MAX_INSTANCES) {
+    throw new BadInputError(
+      `${instances.length} instances are too many for one request: send at most ${MAX_INSTANCES}.`,
+    );
+  }
+  const features = new Float32Array(instances.length * columns);
+  const source = shape.schema?.columns ?? [];
+  // Plain numbers need no schema.
+  const isPlain = source.every(
+    ({ kind, origin, fill, missingValues }) =>
+      kind === 'number' && origin === undefined && fill === undefined && missingValues === undefined,
+  );
+  instances.forEach((instance: unknown, i) => {
+    const into = features.subarray(i * columns, (i + 1) * columns);
+    const values = isRecord(instance) ? valuesByName(instance, i, shape) : instance;
+    if (isPlain || featuresIn(source) !== columns) writeNumbers(values, i, shape, into);
+    else writeValues(values, i, shape, source, into);
+  });
+  return features;
+}
+
+/** The message for an instance that overflows when it is scaled, or in a layer of the model. */
+export const overflowMessage = (i: number, { model }: InstanceShape): string =>
+  `Instance ${i} has values so large that model ${model} overflows float32. Send values in the range of its training data.`;
+
+/** The values of a record in the order of the table's features. The record may also have a label, which is ignored. */
+function valuesByName(
+  instance: Readonly<Record<string, unknown>>,
+  i: number,
+  { model, schema }: InstanceShape,
+): unknown[] {
+  const names = schema?.columns.flatMap(({ name }) => name ?? []) ?? [];
+  if (names.length === 0) {
+    throw new BadInputError(
+      `Instance ${i} is an object, but the columns of model ${model} have no names: send a list of numbers.`,
+    );
+  }
+  const given = new Map(Object.entries(instance).map(([name, value]) => [folded(name), { name, value }]));
+  const values = names.map((name) => {
+    const exact = Object.hasOwn(instance, name);
+    const found = exact ? { value: instance[name] } : given.get(folded(name));
+    if (found === undefined)
+      throw new BadInputError(`Instance ${i} has no value for "${name}"; model ${model} takes ${preview(names)}.`);
+    given.delete(folded(name));
+    return found.value;
+  });
+  if (schema?.label !== undefined) given.delete(folded(schema.label));
+  const [unknown] = [...given.values()].filter(({ name }) => !names.includes(name));
+  if (unknown === undefined) return values;
+  throw new BadInputError(
+    `Instance ${i} has a value for "${unknown.name}", which is not a column of model ${model}: it takes ${preview(names)}.`,
+  );
+}
+
+const preview = (names: readonly string[]): string => names.slice(0, 8).join(', ') + (names.length > 8 ? ', ...' : '');
+
+function writeNumbers(instance: unknown, i: number, shape: InstanceShape, into: Float32Array): void {
+  const { model, columns, vocabulary } = shape;
+  if (!Array.isArray(instance) || instance.length !== columns) {
+    const found = Array.isArray(instance) ? `${instance.length} numbers` : typeof instance;
+    throw new BadInputError(`Instance ${i} has ${found}; model ${model} takes ${columns} numbers.`);
+  }
+  instance.forEach((value: unknown, c) => {
+    if (typeof value !== 'number' || !Number.isFinite(Math.fround(value))) {
+      throw new BadInputError(
+        `Instance ${i} has a value at position ${c} that is not a finite number in the range of float32 (±3.4e38).`,
+      );
+    }
+    if (vocabulary !== undefined && !isToken(value, vocabulary)) {
+      throw new BadInputError(
+        `Instance ${i} has ${value} at position ${c}; model ${model} takes token ids, whole numbers from 0 to ${vocabulary - 1}.`,
+      );
+    }
+    into[c] = value;
+  });
+}
+
+/** For tables whose columns are not all plain numbers. */
+function writeValues(
+  instance: unknown,
+  i: number,
+  { model }: InstanceShape,
+  columns: readonly SourceColumn[],
+  into: Float32Array,
+): void {
+  if (!Array.isArray(instance) || instance.length !== columns.length) {
+    const found = Array.isArray(instance) ? `${instance.length} values` : typeof instance;
+    throw new BadInputError(`Instance ${i} has ${found}; model ${model} takes ${columns.length} values.`);
+  }
+  let at = 0;
+  columns.forEach(({ unit: _, ...column }, c) => {
+    const value: unknown = instance[c];
+    const cell = value === null ? '' : String(value).trim();
+    // Numbers must not be sent as strings, except for an empty string, which is a missing value.
+    const hasValidType = typeof value !== 'object' && (typeof value === 'number' || column.kind !== 'number');
+    const problem = hasValidType || isMissing(cell) ? writeCell(cell, column, 'point', into, at) : 'invalid';
+    const isAbsent = problem === 'missing' || (problem !== undefined && column.kind === 'category');
+    const isFilled = isAbsent && writeFill(column, into, at);
+    if (problem !== undefined && !isFilled) {
+      const where = column.name === undefined ? `at position ${c}` : `for "${column.name}"`;
+      if (typeof value === 'number' && !Number.isFinite(Math.fround(value))) {
+        throw new BadInputError(
+          `Instance ${i} has ${value} ${where}, which is outside the range of float32 (±3.4e38).`,
+        );
+      }
+      const shown = value === undefined ? 'no value' : JSON.stringify(value)?.slice(0, 60);
+      throw new BadInputError(`Instance ${i} has ${shown} ${where}, which must be ${expectedValue(column)}.`);
+    }
+    at += widthOf(column);
+  });
+}
+
+/** Whether the embedding has this token id. The backends do not check it. */
+export const isToken = (value: number, vocabulary: number): boolean =>
+  Number.isInteger(value) && value >= 0 && value < vocabulary;

@@ -1,0 +1,160 @@
+/** Chooses held-out rows among those that were never trained on; see docs/adr/0038. Pure. */
+import { createHash } from 'node:crypto';
+import type { SplitRecord } from '../../api/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
+import { divideByRank, type RowSets, type SplitSizes, testRowsAmong } from './content-split.ts';
+import type { Dataset } from './dataset.ts';
+import { withTemporary } from './row-arrays.ts';
+import { keyColumnsOf, keysOf } from './row-keys.ts';
+import { concatRows, splitRows } from './split.ts';
+import { holdOut } from './validation-rows.ts';
+
+/** A limit is given up if it leaves fewer rows than this, and less than a quarter of those that are wanted. */
+const MIN_ROWS = 20;
+/** If rows occur this often on average, their repeats are observations of few possible inputs, and a model must see all of those. */
+const USUAL_REPEATS = 16;
+/** With fewer different rows than this, twice is enough. */
+const FEW_ROWS = 64;
+
+/** What a split continues: nothing, an earlier split, or the split by position, which is all that releases up to 0.3.0 know. */
+export type SplitBasis = 'none' | 'position' | SplitRecord;
+
+/** Whether the rows must be those of releases up to 0.3.0. */
+export const isInheritedSplit = (basis: SplitBasis | undefined): boolean =>
+  typeof basis === 'object' ? basis.isInherited === true : basis === 'position';
+
+export interface StableSplitOptions extends SplitSizes {
+  readonly basis: SplitBasis;
+  /** A table that never changes is split by position, unless it repeats rows. */
+  readonly isConstant?: boolean;
+  /** Whether rows with the same key are pieces of one text, and not repeats. */
+  readonly hasPieces?: boolean;
+  /** The columns that texts were joined from. */
+  readonly text?: unknown;
+}
+
+/** What a validator needs to know of a split. */
+export interface SplitSummary {
+  readonly record: SplitRecord;
+  readonly testRows: number;
+  readonly validationRows: number;
+  /** The limit that would give all wanted rows. A higher one in the basis makes no difference. */
+  readonly neededLimit: number;
+  /** Whether the basis `none` gives the same split. */
+  readonly isInitial: boolean;
+  /** Whether the basis `position` does. */
+  readonly isByPosition: boolean;
+  readonly isShort: boolean;
+  /** Whether training rows repeat held-out rows. */
+  readonly hasRepeats: boolean;
+  /** Digest of the set of rows. */
+  readonly rows: string;
+}
+
+interface Choice extends RowSets, Pick<SplitSummary, 'record' | 'neededLimit'> {
+  /** Whether it is the split by position with the seed and sizes of the spec. */
+  readonly isAsWritten?: boolean;
+}
+
+interface Context extends StableSplitOptions {
+  readonly table: Dataset;
+  readonly keys: Float64Array;
+  readonly distinct: number;
+  readonly columns: string;
+}
+
+/**
+ * Splits a table. If the record of the result has the same ranks as the basis, no held-out row was a training row in any split that
+ * led to that basis. With that record as the basis, the result is the same again. The sizes must leave rows to train on.
+ */
+export function stableSplit(table: Dataset, options: StableSplitOptions): RowSets & { readonly summary: SplitSummary } {
+  const keys = keysOf(table);
+  const [distinct, rows] = withTemporary(distinctOf(keys), (all) => [all.length, digestOf(all)] as const);
+  const columns = digestOf(JSON.stringify([keyColumnsOf(table), options.text]));
+  const context = { ...options, table, keys, columns, distinct };
+  const initial = initialSplit(context, 0);
+  const { record, neededLimit, isAsWritten = false, ...sets } = continued(context) ?? initial;
+  const [testRows, validationRows] = [sets.test.length, sets.validation.length];
+  const summary = {
+    ...{ record, neededLimit, testRows, validationRows },
+    isByPosition: isAsWritten && (options.isConstant === true || isInheritedSplit(record)),
+    isInitial: deepEqual(record, initial.record),
+    isShort: testRows < options.testRows || validationRows < options.validationRows,
+    hasRepeats: record.position !== undefined && hasRepeats(keys, sets),
+    rows,
+  };
+  return { ...sets, summary };
+}
+
+/** Undefined if the basis says nothing about this table. */
+function continued(context: Context): Choice | undefined {
+  const { basis, testRows, validationRows } = context;
+  if (basis === 'position') {
+    const split = byPosition(context, context);
+    return context.isConstant ? split : { ...split, record: { ...split.record, isInherited: true } };
+  }
+  if (basis === 'none' || basis.columns !== context.columns) return undefined;
+  const kept =
+    basis.position === undefined ? byContent(context, basis) : withinPositions(context, basis, basis.position);
+  const isEnough =
+    kept !== undefined &&
+    kept.test.length > 0 &&
+    kept.validation.length >= Math.min(1, validationRows) &&
+    kept.test.length + kept.validation.length >= Math.min(MIN_ROWS, (testRows + validationRows) / 4);
+  return isEnough ? kept : initialSplit(context, basis.position === undefined ? basis.resets + 1 : 0);
+}
+
+function initialSplit(context: Context, resets: number): Choice {
+  const { table, distinct, seed, columns, isConstant, hasPieces } = context;
+  const hasFewInputs = !hasPieces && table.rows >= distinct * (distinct < FEW_ROWS ? 2 : USUAL_REPEATS);
+  if (hasFewInputs || (isConstant && distinct === table.rows)) return byPosition(context, context);
+  return byContent(context, { seed, columns, resets, limit: Number.MAX_SAFE_INTEGER }) ?? byPosition(context, context);
+}
+
+function byContent(context: Context, basis: SplitRecord): Choice | undefined {
+  const divided = divideByRank(context.keys, { ...context, seed: basis.seed, limit: basis.limit });
+  return divided && { ...divided, record: { ...basis, limit: Math.min(basis.limit, divided.neededLimit) } };
+}
+
+function byPosition({ table, keys, columns }: Context, { seed, testRows, validationRows }: SplitSizes): Choice {
+  const { test, train: others } = splitRows(table.rows, { seed, testRows });
+  const { train, validation } = holdOut(table, others, validationRows, seed);
+  const limit = testRows + validationRows;
+  const position = { testRows, validationRows, table: digestOf(keys, validation) };
+  const record = { seed, limit, columns, resets: 0, position };
+  return { test, validation, train, record, neededLimit: limit, isAsWritten: true };
+}
+
+/** Takes the wanted rows from those that a split by position has held out; undefined if the table has changed since. */
+function withinPositions(context: Context, basis: SplitRecord, sizes: Omit<SplitSizes, 'seed'>): Choice | undefined {
+  if (sizes.testRows + sizes.validationRows >= context.table.rows) return undefined;
+  const first = byPosition(context, { ...sizes, seed: basis.seed });
+  if (!deepEqual(first.record.position, basis.position)) return undefined;
+  const neededLimit = context.testRows + context.validationRows;
+  const limit = Math.min(basis.limit, neededLimit, first.record.limit);
+  if (limit === first.record.limit && limit === neededLimit && sizes.testRows === context.testRows)
+    return { ...first, record: { ...basis, limit }, isAsWritten: basis.seed === context.seed };
+  const order = concatRows(concatRows(first.test, first.validation), first.train);
+  const cut = testRowsAmong(limit, context);
+  const sets = { test: order.slice(0, cut), validation: order.slice(cut, limit), train: order.slice(limit) };
+  return { ...sets, neededLimit, record: { ...basis, limit } };
+}
+
+function hasRepeats(keys: Float64Array, { test, validation, train }: RowSets): boolean {
+  const heldOut = new Set([...test, ...validation].map((row) => keys[row]));
+  return train.some((row) => heldOut.has(keys[row]));
+}
+
+/** Sorted, and outside of the JavaScript heap, which is too small for millions of keys. */
+function distinctOf(keys: Float64Array): Float64Array {
+  const sorted = keys.toSorted();
+  let count = 0;
+  for (const key of sorted) if (key !== sorted[count - 1]) sorted[count++] = key;
+  return sorted.subarray(0, count);
+}
+
+function digestOf(...parts: readonly (string | NodeJS.TypedArray)[]): string {
+  const digest = createHash('sha256');
+  for (const part of parts) digest.update(part);
+  return digest.digest('hex').slice(0, 16);
+}

@@ -1,0 +1,134 @@
+/** Suggests `data.schema` for a table. Others will read it, so its numbers are rounded, and rare names are pointed out. Pure. */
+import type { DataSchema } from '../../api/index.ts';
+import { cut } from '../../lib/base/index.ts';
+import { columnsOf, momentsOf, robustTargetScaling, sampledRows, withoutOutliers } from './bins/column-statistics.ts';
+import { suggestArchitecture, suggestBins } from './bins/suggest-bins.ts';
+import type { Dataset } from './dataset.ts';
+import type { SourceColumn } from './schema.ts';
+import { scalingOf } from './split.ts';
+
+/** A category or class with fewer rows can identify the people in them. */
+export const MIN_ROWS = 10;
+/** Rows that are read at once. */
+const READ_ROWS = 256;
+/** Rare names that a warning shows. */
+const MAX_SHOWN = 5;
+/** The most that a number of the spec can have. */
+const MAX_DECIMALS = 18;
+
+export interface Suggestion {
+  /** For the Model, beside `data`. The bins of the schema need it. */
+  readonly architecture?: { readonly preset: 'tabular' };
+  readonly schema: DataSchema;
+  /** For images and arrays. */
+  readonly shape?: readonly number[];
+  readonly scale?: string;
+  readonly warnings: readonly string[];
+}
+
+/** @param isText whether the rows only stand for texts */
+export function suggestSchema(table: Dataset, isText: boolean): Suggestion {
+  const { labels, classes: count, schema } = table;
+  const classes = schema?.classes ?? Array.from({ length: count }, (_, label) => String(label));
+  const ofLabels = count === 0 ? { target: targetOf(labels) } : { classes: [...classes] };
+  const rows = new Array<number>(count).fill(0);
+  for (const label of count === 0 ? [] : labels) rows[label] = (rows[label] ?? 0) + 1;
+  const warnings = [
+    ...rareNames('The labels have rare classes', classes, rows),
+    ...(schema?.labelUnit === undefined
+      ? []
+      : [`With a schema, labels must be plain numbers: remove ${schema.labelUnit}.`]),
+  ];
+  if (isText) return { schema: ofLabels, warnings };
+  const all = Int32Array.from({ length: table.rows }, (_, row) => row);
+  const { offset: means, factor: factors } = scalingOf(table, all, undefined);
+  if (schema === undefined || schema.columns.length === 0) {
+    const largest = means.reduce((most, mean, i) => Math.max(most, Math.abs(mean) + deviationOf(factors[i])), 0);
+    const isBytes = table.kind === 'uint8' || table.scale !== undefined;
+    return {
+      schema: ofLabels,
+      shape: table.shape,
+      ...(isBytes ? {} : { scale: plain(oneDigit(largest || 1)) }),
+      warnings,
+    };
+  }
+  const sums = sumsOf(table, all);
+  const model = suggestArchitecture(table);
+  const sample = model.architecture && columnsOf(table, sampledRows(all, table.columns));
+  const numbers = schema.columns.filter(({ kind }) => kind === 'number' || kind === 'date').length;
+  let at = 0;
+  const columns = schema.columns.map((column, i) => {
+    const { name = `column${i + 1}`, kind, categories, unit = table.timeUnits?.get(name), fill, origin = 0 } = column;
+    const start = at;
+    at += categories?.length ?? 1;
+    if (categories !== undefined) {
+      warnings.push(...rareNames(`Column ${cut(name, 60)} has rare categories`, categories, sums.subarray(start, at)));
+      return { name, categories: [...categories], ...(fill === undefined ? {} : { fill: String(fill) }) };
+    }
+    const values = sample?.[start];
+    const { mean = 0, deviation } = values
+      ? momentsOf(withoutOutliers(values))
+      : { mean: means[start], deviation: deviationOf(factors[start]) };
+    const scaling = kind === 'boolean' ? undefined : rounded(mean + origin, deviation);
+    const bins = scaling && values && suggestBins(values, origin, numbers)?.map(plain);
+    return {
+      name,
+      ...(kind === 'number' ? {} : { kind }),
+      ...(unit === undefined ? {} : { unit }),
+      ...(fill === undefined ? {} : { fill: fillOf(column, scaling?.offset) }),
+      ...scaling,
+      ...(bins && { bins }),
+    };
+  });
+  if (schema.columns.every(({ name }) => name === undefined))
+    warnings.push('The table has no header, so all files must have their columns in this order.');
+  return { ...model, schema: { columns, ...ofLabels }, warnings };
+}
+
+const deviationOf = (factor = 0): number => (factor === 0 ? 0 : 1 / factor);
+const oneDigit = (value: number): number => Number(value.toPrecision(1));
+
+/** Without an exponent. */
+const plain = (value: number): string =>
+  (value || 0).toLocaleString('en', { useGrouping: false, maximumFractionDigits: MAX_DECIMALS });
+
+/** The factor has one digit, and the offset has none below the first one of the deviation. */
+function rounded(mean: number, deviation: number): { readonly offset: string; readonly factor: string } {
+  const spread = deviation || Math.abs(mean) || 1;
+  const step = 10 ** Math.floor(Math.log10(spread));
+  return {
+    offset: plain(Number((Math.round(mean / step) * step).toPrecision(15))),
+    factor: plain(oneDigit(1 / spread)),
+  };
+}
+
+function fillOf({ kind, fill }: SourceColumn, offset = '0'): string {
+  if (kind === 'boolean') return String(Number(fill) >= 0.5);
+  return kind === 'date' ? new Date(Number(offset) * 1000).toISOString().slice(0, 10) : offset;
+}
+
+function targetOf(labels: Dataset['labels']): ReturnType<typeof rounded> {
+  const { offset, factor } = robustTargetScaling(labels);
+  return rounded(offset, 1 / factor);
+}
+
+/** The sum of each feature, which for a category is its number of rows. */
+function sumsOf(table: Dataset, rows: Int32Array): Float64Array {
+  const sums = new Float64Array(table.columns);
+  for (let start = 0; start < rows.length; start += READ_ROWS) {
+    table.read(rows.subarray(start, start + READ_ROWS)).forEach((value, i) => {
+      sums[i % table.columns] = (sums[i % table.columns] ?? 0) + value;
+    });
+  }
+  return sums;
+}
+
+function rareNames(what: string, names: readonly string[], rows: ArrayLike<number>): readonly string[] {
+  const rare = names.flatMap((name, i) => ((rows[i] ?? 0) < MIN_ROWS ? [`${cut(name, 40)} (${rows[i]})`] : []));
+  if (rare.length === 0) return [];
+  const more = rare.length > MAX_SHOWN ? ` and ${rare.length - MAX_SHOWN} more` : '';
+  return [
+    `${what}, with fewer than ${MIN_ROWS} rows: ${rare.slice(0, MAX_SHOWN).join(', ')}${more}. Their names can identify people. ` +
+      'Merge them in the data before you share the schema.',
+  ];
+}

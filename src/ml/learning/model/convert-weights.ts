@@ -1,0 +1,171 @@
+/** Converts weights for data whose columns, categories or classes are in another order, or are scaled in another way. Pure. */
+import { deepEqual } from '../../../lib/base/index.ts';
+import type { NamedTensor } from '../types.ts';
+import { convertRamps, type EarlierFeature } from './convert-ramps.ts';
+import type { ModelDescription } from './description.ts';
+import { scalingAt } from './feature-scaling.ts';
+import { GRAPH_INPUT, type GraphLayer, graphOf } from './graph.ts';
+
+/** Weights of a Dense layer. The kernel has a row for each input. */
+interface Dense {
+  readonly kernel: Float32Array;
+  readonly bias: Float32Array | undefined;
+  readonly units: number;
+}
+
+/** Whether the weights of one model can be used for the other, but mean something else there. */
+export function needsConversion(from: ModelDescription, to: ModelDescription): boolean {
+  const form = ({ task, architecture, columns, classes, shape, encoding }: ModelDescription) => [
+    task,
+    architecture,
+    encoding === undefined && columns,
+    classes,
+    shape,
+  ];
+  const meaning = (one: ModelDescription) => [
+    featureNames(one),
+    one.schema?.classes,
+    one.scaling,
+    one.encoding,
+    one.targetScaling,
+  ];
+  return (
+    to.architecture.pretrained?.lora === undefined &&
+    deepEqual(form(from), form(to)) &&
+    !deepEqual(meaning(from), meaning(to))
+  );
+}
+
+/**
+ * A copy of weights of `from` with which `to` predicts the same. The input is converted if only Dense layers read it, and the output
+ * if a Dense layer has a unit for each class or the quantity. Offsets need a bias.
+ * @param isRescaled false: only the order is converted, which is right if the data have other units
+ */
+export function convertWeights(
+  tensors: readonly NamedTensor[],
+  from: ModelDescription,
+  to: ModelDescription,
+  isRescaled: boolean,
+): NamedTensor[] {
+  const copy = tensors.map((tensor): NamedTensor => ({ ...tensor, data: tensor.data.slice() }));
+  const denseOf = ({ name, className, shape }: GraphLayer): Dense[] => {
+    const [kernel, bias] = ['kernel', 'bias'].map((own) => copy.find((one) => one.name === `${name}/${own}`)?.data);
+    return className === 'Dense' && kernel !== undefined ? [{ kernel, bias, units: shape.at(-1) ?? 0 }] : [];
+  };
+  const isHead = to.architecture.pretrained !== undefined;
+  const { layers } = graphOf(isHead ? { ...to, architecture: { preset: 'logistic' } } : to);
+  const hasOtherClasses = from.classes !== to.classes;
+  for (const [i, tensor] of copy.entries())
+    if (hasOtherClasses && tensor.name.startsWith(`${layers.at(-1)?.name}/`)) copy[i] = withClasses(tensor, from, to);
+  const readers = layers.filter(({ inputs }) => inputs.includes(GRAPH_INPUT));
+  const first = readers.flatMap(denseOf);
+  const [reader] = first;
+  if (from.encoding !== undefined && to.encoding !== undefined && reader?.bias !== undefined) {
+    const data = convertRamps(
+      reader.kernel,
+      reader.bias,
+      { from: from.encoding, to: to.encoding },
+      earlierFeatures(from, to, isRescaled),
+    );
+    const shape = [to.encoding.length, reader.units];
+    for (const [i, tensor] of copy.entries()) if (tensor.data === reader.kernel) copy[i] = { ...tensor, shape, data };
+  } else if (first.length === readers.length) for (const layer of first) convertInput(layer, from, to, isRescaled);
+  for (const layer of layers.slice(-1).flatMap(denseOf)) {
+    if (!hasOtherClasses) reorderClasses(layer, from, to);
+    if (isRescaled) rescaleTarget(layer, from, to);
+  }
+  return copy;
+}
+
+function earlierFeatures(
+  from: ModelDescription,
+  to: ModelDescription,
+  isRescaled: boolean,
+): (feature: number) => EarlierFeature | undefined {
+  const sources = sourcesOf(featureNames(from), featureNames(to), Math.max(from.columns, to.columns));
+  const [earlierColumns, columns] = [columnNames(from), columnNames(to)];
+  return (present) => {
+    const feature = sources[present] ?? present;
+    const [was = '', is = ''] = [earlierColumns[feature], columns[present]];
+    // A category or a column can be renamed, but no category moves to another column.
+    if (was !== is && (columns.includes(was) || earlierColumns.includes(is))) return undefined;
+    const [before, now] = [scalingAt(from.scaling, feature), scalingAt(to.scaling, present)];
+    return {
+      feature,
+      valueAt: (x) => (isRescaled ? (x / now.factor + now.offset - before.offset) * before.factor : x),
+    };
+  };
+}
+
+function convertInput(
+  { kernel, bias, units }: Dense,
+  from: ModelDescription,
+  to: ModelDescription,
+  isRescaled: boolean,
+): void {
+  const old = kernel.slice();
+  for (const [row, source] of sourcesOf(featureNames(from), featureNames(to), to.columns).entries()) {
+    const now = scalingAt(to.scaling, row);
+    const before = isRescaled ? scalingAt(from.scaling, source) : now;
+    // A constant column has the factor 0.
+    const ratio = now.factor === 0 ? 1 : before.factor / now.factor;
+    for (let unit = 0; unit < units; unit++) {
+      const weight = old[source * units + unit] ?? 0;
+      kernel[row * units + unit] = weight * ratio;
+      if (bias !== undefined) bias[unit] = (bias[unit] ?? 0) + weight * (now.offset - before.offset) * before.factor;
+    }
+  }
+}
+
+/** A kernel or bias of the output for another number of classes. A new class starts as the mean of the others, so it is never predicted. */
+function withClasses(tensor: NamedTensor, from: ModelDescription, to: ModelDescription): NamedTensor {
+  if (tensor.shape.at(-1) !== from.classes) return tensor;
+  const namesOf = ({ schema, classes }: ModelDescription) => schema?.classes ?? [...Array(classes).keys()].map(String);
+  const places = new Map(namesOf(from).map((name, i) => [name, i]));
+  const sources = namesOf(to).map((name) => places.get(name) ?? -1);
+  const rows = tensor.data.length / from.classes;
+  const data = new Float32Array(rows * to.classes);
+  for (let row = 0; row < rows; row++) {
+    const old = tensor.data.subarray(row * from.classes, (row + 1) * from.classes);
+    const mean = old.reduce((sum, value) => sum + value, 0) / from.classes;
+    data.set(
+      sources.map((source) => old[source] ?? mean),
+      row * to.classes,
+    );
+  }
+  return { ...tensor, shape: tensor.shape.with(-1, to.classes), data };
+}
+
+function reorderClasses({ kernel, bias, units }: Dense, from: ModelDescription, to: ModelDescription): void {
+  const sources = sourcesOf(from.schema?.classes ?? [], to.schema?.classes ?? [], units);
+  for (const values of [kernel, bias])
+    values?.set(values.map((_, i) => values[i - (i % units) + (sources[i % units] ?? 0)] ?? 0));
+}
+
+function rescaleTarget(
+  { kernel, bias }: Dense,
+  { targetScaling: from }: ModelDescription,
+  { targetScaling: to }: ModelDescription,
+): void {
+  if (from === undefined || to === undefined) return;
+  kernel.set(kernel.map((weight) => (weight * to.factor) / from.factor));
+  bias?.set(bias.map((value) => (value / from.factor + from.offset - to.offset) * to.factor));
+}
+
+/** The earlier index of each name. New names take the places that are left in their order, so renaming changes nothing. */
+function sourcesOf(before: readonly string[], now: readonly string[], length: number): number[] {
+  const places = new Map(before.map((name, i) => [name, i]));
+  const found = Array.from({ length }, (_, i) => places.get(now[i] ?? ''));
+  const taken = new Set(found);
+  const left = [...found.keys()].filter((i) => !taken.has(i)).values();
+  return found.map((place, i) => place ?? left.next().value ?? i);
+}
+
+/** The column of each feature. */
+const columnNames = ({ schema }: ModelDescription): string[] =>
+  (schema?.columns ?? []).flatMap(({ name, categories = [''] }, i) => categories.map(() => name ?? String(i)));
+
+const featureNames = ({ schema }: ModelDescription): string[] =>
+  (schema?.columns ?? []).flatMap(({ name, categories = [''] }, i) =>
+    categories.map((one) => JSON.stringify([name ?? i, one])),
+  );

@@ -1,0 +1,119 @@
+/** Reads the version in a folder of `murmur pull`, for `architecture.from`; see docs/adr/0040. */
+import { z } from 'zod';
+import { elementsOf, fromLittleEndian, MalformedError } from '../../../lib/codec/index.ts';
+import {
+  assemble,
+  decodeManifest,
+  type Manifest,
+  manifestCid,
+  WrongBytesError,
+} from '../../../network/chunks/index.ts';
+import { DataError, ModelError } from '../../data/index.ts';
+import type { PulledModel } from '../types.ts';
+import { descriptionOf, type ModelDescription } from './description.ts';
+import { MAX_WEIGHTS } from './layer-sizes.ts';
+import { sha256OfJson } from './spec-digest.ts';
+
+/** The manifest, which describes the model and lists the chunks. The version's CID has its sha2-256. */
+export const MANIFEST_FILE = 'manifest.cbor';
+const MAX_FILE_BYTES = 4 * 1024 * 1024;
+
+export const ADAPTER_REFUSED =
+  'architecture.from names a LoRA adapter. Name its folder in architecture.pretrained.adapter.claim instead.';
+
+/** The files with the weights of a version, and the size of each but the last. They are cut at chunk boundaries. */
+export function weightFilesOf(manifest: Manifest): { readonly names: readonly string[]; readonly bytes: number } {
+  const bytes = Math.floor(MAX_FILE_BYTES / manifest.chunkBytes) * manifest.chunkBytes;
+  const count = Math.max(1, Math.ceil(manifest.bytes / bytes));
+  return { names: Array.from({ length: count }, (_, i) => `group1-shard${i + 1}of${count}.bin`), bytes };
+}
+
+/**
+ * The version of a manifest. Each chunk is checked against its CID.
+ * @param read loads a file from the folder of the manifest
+ * @throws DataError, ModelError
+ */
+export async function pulledByManifest(
+  block: Uint8Array,
+  read: (file: string, maxBytes: number) => Promise<Uint8Array>,
+): Promise<PulledModel> {
+  try {
+    const manifest = decodeManifest(block);
+    if (manifest.v === 1) {
+      throw new ModelError(
+        `The ${MANIFEST_FILE} of architecture.from has the format of release 0.2.0, which does not describe the model. Create a new ` +
+          'Model with the model.json beside it.',
+      );
+    }
+    const description = restorable(manifest.description);
+    if (manifest.bytes > MAX_WEIGHTS * Float32Array.BYTES_PER_ELEMENT)
+      throw new MalformedError('a version', `it has more than ${MAX_WEIGHTS} weights`);
+    const { names, bytes } = weightFilesOf(manifest);
+    const files: Uint8Array[] = [];
+    for (const name of names) files.push(await read(name, bytes));
+    const tensors = await assemble(manifest, async (_, index) => {
+      const at = index * manifest.chunkBytes;
+      return files[Math.floor(at / bytes)]?.subarray(at % bytes, (at % bytes) + manifest.chunkBytes);
+    });
+    return { version: manifestCid(block).toString(), description, tensors, base: manifest.base?.toString() };
+  } catch (error) {
+    if (!(error instanceof WrongBytesError)) throw unreadable(error);
+    throw new DataError(
+      'DataDigestMismatch',
+      `The files group1-*.bin of architecture.from are not those that its ${MANIFEST_FILE} lists. Copy the pulled folder again.`,
+    );
+  }
+}
+
+/** The field `murmuration` of a pulled model.json. TensorFlow.js ignores it, and leaves it out when it saves the model again. */
+export const pulledField = (version: string, description: ModelDescription, topology: unknown): object => ({
+  murmuration: { version, description, topologySha256: sha256OfJson(topology) },
+});
+
+const weightGroup = z.object({
+  weights: z.array(z.object({ name: z.string().max(256), shape: z.array(z.int().min(0)).max(8) })),
+});
+const pulledJson = z.object({
+  murmuration: z.object({ version: z.string().max(128), description: z.looseObject({}), topologySha256: z.string() }),
+  modelTopology: z.looseObject({}),
+  weightsManifest: z.tuple([weightGroup], weightGroup),
+});
+
+/** The version in a model.json; undefined unless it has the {@link pulledField}, and its layers were not edited. @throws ModelError */
+export function pulledByJson(json: unknown, weights: Uint8Array): PulledModel | undefined {
+  const { data } = pulledJson.safeParse(json);
+  if (data === undefined || data.murmuration.topologySha256 !== sha256OfJson(data.modelTopology)) return undefined;
+  const values = floatsIn(weights);
+  let end = 0;
+  const tensors = data.weightsManifest[0].weights.map(({ name, shape }) => {
+    const start = end;
+    end += elementsOf(shape);
+    return { name, shape, data: values.subarray(start, end) };
+  });
+  try {
+    return { version: data.murmuration.version, description: restorable(data.murmuration.description), tensors };
+  } catch (error) {
+    throw unreadable(error);
+  }
+}
+
+const floatsIn = (bytes: Uint8Array): Float32Array =>
+  fromLittleEndian(new Uint8Array(bytes.subarray(0, bytes.length - (bytes.length % 4))).buffer);
+
+function restorable(given: Readonly<Record<string, unknown>>): ModelDescription {
+  const description = given.task === undefined ? undefined : descriptionOf({ v: 2, description: given });
+  if (description === undefined)
+    throw new ModelError(
+      'architecture.from names a pretrained model. Name its folder in architecture.pretrained.claim.',
+    );
+  if (description.architecture.pretrained?.lora !== undefined) throw new ModelError(ADAPTER_REFUSED);
+  return description;
+}
+
+const unreadable = (error: unknown): unknown =>
+  error instanceof MalformedError
+    ? new ModelError(
+        `The version of architecture.from cannot be read (${error.message}). Use the release that pulled it, or a later one.`,
+        { cause: error },
+      )
+    : error;

@@ -1,0 +1,109 @@
+import { createHash } from 'node:crypto';
+import path from 'node:path';
+import { z } from 'zod';
+import { type ArchitectureSource, FILE_PATH, isWebUrl } from '../../../api/index.ts';
+import {
+  DataError,
+  type DataSource,
+  loadWhole,
+  localSource,
+  ModelError,
+  mounted,
+  remoteSource,
+  type SourceContext,
+  urlSource,
+} from '../../data/index.ts';
+import type { PulledModel, StartModel } from '../types.ts';
+import { MAX_WEIGHTS } from './layer-sizes.ts';
+import { ADAPTER_REFUSED, MANIFEST_FILE, pulledByJson, pulledByManifest } from './pulled-files.ts';
+import { jsonOf } from './start-json.ts';
+
+const MAX_JSON_BYTES = 4 * 1024 * 1024;
+const MAX_FILES = 1024;
+
+/** The part of model.json that names files. The rest is read by start-model.ts in the worker. */
+const manifest = z.object({
+  weightsManifest: z.array(z.object({ paths: z.array(z.string().max(1024)) })).max(MAX_FILES),
+});
+
+export type StartContext = Pick<SourceContext, 'fetch' | 'list' | 'signal' | 'deadlineMilliseconds'> & {
+  /** Directory in which the claim is mounted. */
+  readonly claim?: string | undefined;
+};
+
+/**
+ * Loads the manifest of a pulled version or a model.json of TensorFlow.js, and the files with weights from the same folder. Their digest
+ * is checked; the content is still untrusted.
+ * @throws DataError: DataUnreachable, DataTooLarge or DataDigestMismatch; ModelError if the named file is invalid
+ */
+export async function loadStart(from: ArchitectureSource, context: StartContext): Promise<StartModel | PulledModel> {
+  const source = sourceOf(from, context);
+  const read = (file: string | undefined, maxBytes: number): Promise<Uint8Array> =>
+    loadWhole(file === undefined ? source : source.sibling(file), maxBytes, context);
+  const name = path.posix.basename(from.claim?.path ?? URL.parse(from.url ?? '')?.pathname ?? '');
+  checkFormat(name);
+  const named = await read(undefined, MAX_JSON_BYTES);
+  const digest = createHash('sha256').update(named);
+  if (name.endsWith('.cbor')) {
+    checkDigest(from, digest.digest('hex'), `${name} has`, `sha256sum ${name}`);
+    return pulledByManifest(named, read);
+  }
+  const json = jsonOf(named);
+  const parts: Uint8Array[] = [];
+  let remaining = MAX_WEIGHTS * Float32Array.BYTES_PER_ELEMENT;
+  for (const file of filesOf(json)) {
+    const bytes = await read(file, remaining);
+    digest.update(bytes);
+    parts.push(bytes);
+    remaining -= bytes.length;
+  }
+  checkDigest(from, digest.digest('hex'), 'model.json and its weights have', 'cat model.json WEIGHTS | sha256sum');
+  const weights = Buffer.concat(parts);
+  return pulledByJson(json, weights) ?? { json: named, weights };
+}
+
+function filesOf(json: unknown): readonly string[] {
+  const parsed = manifest.safeParse(json);
+  const files = parsed.data?.weightsManifest.flatMap(({ paths }) => paths) ?? [];
+  if (!parsed.success || files.length > MAX_FILES) {
+    throw new ModelError(
+      'architecture.from is not a layers model of TensorFlow.js: its model.json has no weightsManifest. ' +
+        `Name a model.json, or the ${MANIFEST_FILE} of a pulled folder.`,
+    );
+  }
+  const outside = files.find((file) => !FILE_PATH.test(file));
+  if (outside === undefined) return files;
+  throw new ModelError(
+    `The model.json of architecture.from names the file "${outside.slice(0, 80)}", which is not in the folder of model.json. Save the model again.`,
+  );
+}
+
+/** @throws ModelError if this is the name of a file of another format */
+function checkFormat(file: string): void {
+  if (/^adapter_(config\.json|model\.safetensors)$/.test(file)) throw new ModelError(ADAPTER_REFUSED);
+  if (!/\.(keras|h5|onnx|safetensors)$|^head_config\.json$/.test(file)) return;
+  throw new ModelError(
+    `architecture.from cannot read ${file}. Create a new Model with the ${MANIFEST_FILE} that murmur pull writes beside it, or with ` +
+      'a model.json of TensorFlow.js.',
+  );
+}
+
+function checkDigest({ sha256 }: ArchitectureSource, found: string, subject: string, command: string): void {
+  if (found === sha256) return;
+  throw new DataError(
+    'DataDigestMismatch',
+    `${subject} sha256 ${found}, but architecture.from.sha256 is ${sha256}. Restore the files, or create a new Model with the ` +
+      `digest that "${command}" prints.`,
+  );
+}
+
+function sourceOf({ url, claim }: ArchitectureSource, context: StartContext): DataSource {
+  if (url !== undefined && !isWebUrl(url)) return remoteSource(url);
+  if (url !== undefined)
+    return urlSource(
+      url,
+      'Fix the network connection to it, or create a new Model with another architecture.from.url.',
+    );
+  const volume = () => mounted(context.claim, 'claim of architecture.from');
+  return localSource(claim?.path ?? 'model.json', volume, `Put the file into claim ${claim?.claimName}.`);
+}

@@ -1,0 +1,30 @@
+import { BUDGET_FIELDS, type Privacy } from '../../../api/index.ts';
+import { dropOldest } from '../../../lib/base/index.ts';
+import { accountantOf, noiseMultiplierFor } from './accountant.ts';
+
+/** More than the models of a network. */
+const MAX_CACHED = 1024;
+
+/** What follows from `learning.privacy`. It is equal on all validators and in the operator. */
+export interface PrivacyBudget {
+  readonly noiseMultiplier: number;
+  /** Epsilon after this number of steps. */
+  epsilonAfter(steps: number): number;
+}
+
+/** Finding the noise takes up to some tenths of a second. */
+const cache = new Map<string, PrivacyBudget>();
+
+/** Identifies a budget. Steps count only in the budget that they were taken under. */
+export const termsOf = (privacy: Privacy): string => BUDGET_FIELDS.map((field) => privacy[field]).join(' ');
+
+export function budgetOf(privacy: Privacy): PrivacyBudget {
+  const known = cache.get(termsOf(privacy));
+  if (known !== undefined) return known;
+  const sampling = { samplingRate: Number(privacy.samplingRate), delta: Number(privacy.delta) };
+  const noiseMultiplier = noiseMultiplierFor({ epsilon: Number(privacy.epsilon), steps: privacy.steps }, sampling);
+  const budget = { noiseMultiplier, epsilonAfter: accountantOf({ ...sampling, noiseMultiplier }) };
+  cache.set(termsOf(privacy), budget);
+  dropOldest(cache, MAX_CACHED);
+  return budget;
+}

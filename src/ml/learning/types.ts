@@ -1,0 +1,322 @@
+import type { Architecture, Metrics, ModelEvaluation, OwnReading, PinnedFile, TrainedRows } from '../../api/index.ts';
+import type { NamedTensor } from '../../lib/codec/index.ts';
+import type { Claim } from '../../network/audit/index.ts';
+import type {
+  DataFile,
+  DataLimits,
+  Encoding,
+  InputScaling,
+  Instance,
+  Labels,
+  OnDataProgress,
+  PartitionSlot,
+  SplitBasis,
+  SplitSummary,
+  TableSchema,
+} from '../data/index.ts';
+import type { Pipeline } from '../pipeline/index.ts';
+import type { Auditability, Claimant, ClaimedUpdate, Committed, Repeated } from './audit/types.ts';
+import type { Relation, Way } from './exchange/strategy.ts';
+import type { EmbeddingKeeper } from './head/embedding-keeper.ts';
+import type { RoundHost } from './rounds/types.ts';
+import type { LearnableModelSpec } from './spec.ts';
+import type { TargetScaling } from './task/task-options.ts';
+import type { PulledModel } from './version-types.ts';
+
+export type { NamedTensor, PulledModel, TargetScaling };
+
+/** A model's weights and their age. All learners of one model have tensors of the same names, shapes and order. */
+export interface Snapshot {
+  /** Number of updates (mini-batches) that the model has seen. */
+  readonly age: number;
+  readonly tensors: readonly NamedTensor[];
+}
+
+/** Mean loss of the task, and accuracy, 0..1; NaN for regression. */
+export interface Evaluation {
+  readonly loss: number;
+  readonly accuracy: number;
+  /** All metrics of the task. Only evaluations on the test rows have them. */
+  readonly metrics?: Metrics;
+  /** With `learning.baseline`: the same of the copy that is trained alone. Only for the weights in training. */
+  readonly alone?: Metrics;
+}
+
+export type ErrorAnalysis = Omit<ModelEvaluation, 'version' | 'isOwn'>;
+
+/** Weights and their loss on the validation rows. */
+export interface ValidatedSnapshot extends Snapshot {
+  readonly validationLoss: number;
+  /** With `data.probe: own`: restored weights that the spec pins. They are returned whatever the limit. */
+  readonly isPinned?: true;
+}
+
+/** An evaluation, and how long it took the worker. */
+export interface TimedEvaluation extends Evaluation {
+  readonly milliseconds: number;
+}
+
+/** The outcome of a received message. A refused message changes nothing. */
+export interface MergeOutcome {
+  /** The local age after the merge. */
+  readonly age: number;
+  readonly accepted: boolean;
+  /** Whether the message had a higher age than the local model. */
+  readonly isNews: boolean;
+  /** Why the message was refused, as a sentence; absent when accepted. */
+  readonly reason?: string;
+  /** ||w_k - w_r|| / ||w_k||; NaN when the message could not be read. */
+  readonly distance: number;
+  /**
+   * The fraction by which a merge reduces the local loss on the reference set; below 0 if it increases it, NaN if the message could not be
+   * read or was not evaluated. See Judgement.gain.
+   */
+  readonly gain: number;
+  /** The validation loss of the weights in training, if `Sender.isMeasured` and the message was merged. */
+  readonly losses?: { readonly before: number; readonly after: number };
+}
+
+/** The outcome of an update. */
+export interface Updated {
+  readonly age: number;
+  /** NaN with `learning.privacy`, since it would reveal the rows. */
+  readonly loss: number;
+  /** With `learning.privacy`: how many of the leased steps were not taken. */
+  readonly unused?: number;
+  /** With `learning.audit`: no claim was made, so the update earns nothing. */
+  readonly isUnclaimed?: true;
+  /** With `learning.epochs`: they are over, and the weights have settled with this update or an earlier one. */
+  readonly end?: 'now' | 'earlier';
+  /** With `learning.weighByRows`: the number of training rows. */
+  readonly rows?: number;
+}
+
+/** The sender of a message. */
+export interface Sender {
+  readonly relation: Relation;
+  /** Its peer id. */
+  readonly peer?: string;
+  /** 0..1: how far to move towards its model. */
+  readonly trust: number;
+  /** Ages of the model that the other validators report; without any, every age is believed. See believable-age.ts. */
+  readonly ages?: readonly number[];
+  /** Present if it is a seat of another owner. Then `ages` does not count, but the highest age that is proven. */
+  readonly foreign?: { readonly provenAge: number };
+  /** Whether it is paid by what its models do to the validation loss. Without validation rows, the reference set is used. */
+  readonly isMeasured?: boolean;
+}
+
+/** The input of a model: rows of `columns` numbers, each scaled as `(x - offset) * factor` before the first layer. */
+export interface ModelInput {
+  /** Names and kinds of the table's columns, and names of the classes; absent if all are numbers without names. */
+  readonly schema?: TableSchema | undefined;
+  /** What was assumed when the shared data were read, because the file does not say it. Each is a sentence for the user. */
+  readonly notes?: readonly string[] | undefined;
+  /** The same for the validator's own data. */
+  readonly ownNotes?: readonly string[] | undefined;
+  readonly columns: number;
+  /** Shape of a record, if it is not a flat row: [28, 28, 1]. */
+  readonly shape?: readonly number[] | undefined;
+  /** The layers, if the spec's architecture is `from`. */
+  readonly layers?: Architecture['layers'];
+  /** Instead of `layers`, if that is a pulled version of a preset or a Keras model. */
+  readonly architecture?: Architecture | undefined;
+  readonly scaling: InputScaling;
+  /** For preset tabular. */
+  readonly encoding?: Encoding | undefined;
+  /** Number of classes; 0 for regression. Releases up to 0.2.0 leave it out, since their specs state it. */
+  readonly classes?: number | undefined;
+  readonly targetScaling?: TargetScaling | undefined;
+}
+
+/** Additional rows to train on, such as those of users. Not scaled, as in the data file. */
+export interface LentRows {
+  /** Row-major, with the model's number of columns. */
+  readonly features: Float32Array;
+  /** An Int32Array of classes or, for regression, a Float32Array of quantities. */
+  readonly labels: Labels;
+}
+
+/** How the model of a user is merged. Users are trusted less than validators. */
+export interface BlendTerms {
+  /** Its largest share of the merged model, 0..1. The local age does not change, and other models are not compared with its loss. */
+  readonly maxShare: number;
+}
+
+export type LearnerLog = (
+  level: 'debug' | 'info' | 'warn' | 'error',
+  message: string,
+  fields?: Readonly<Record<string, unknown>>,
+) => void;
+
+/** 'tensorflow-gpu' | 'tensorflow' | 'wasm' | 'cpu', in order of preference. */
+export type BackendName = 'tensorflow-gpu' | 'tensorflow' | 'wasm' | 'cpu';
+
+/** What trains a model: a backend of TensorFlow.js, or one of onnxruntime for LoRA. */
+export type TrainingBackend = BackendName | 'onnxruntime' | 'webgpu' | 'webgpu-software';
+
+export interface ModelInit {
+  /** The Model's uid. It seeds the first weights, so that all validators start with the same ones, and messages carry it. */
+  readonly uid: string;
+  /** Name of the Model, for error messages. */
+  readonly name: string;
+  readonly spec: LearnableModelSpec;
+  /** Seed of the reference set. */
+  readonly probeSeed: number;
+}
+
+/** A layers model of TensorFlow.js: model.json, and the content of all files with weights, in order. */
+export interface StartModel {
+  readonly json: Uint8Array;
+  readonly weights: Uint8Array;
+}
+
+/** The files of a pretrained model on this machine. They were checked against the pinned hashes. */
+export interface BaseModel {
+  /** CID of the version that has them. */
+  readonly cid: string;
+  readonly folder: string;
+  /** Scratch folder for converted weights. */
+  readonly cache: string;
+  /** If they are given, exact arithmetic checks them again whenever it has loaded the weights. */
+  readonly files?: readonly PinnedFile[];
+  /** The files of `architecture.pretrained.adapter`. `cid` does not cover them. */
+  readonly adapter?: { readonly folder: string; readonly files: readonly PinnedFile[] };
+}
+
+export interface LearnerInit {
+  readonly model: ModelInit;
+  readonly partition: TrainingSlot;
+  /** The raw data file, as `loadData` returns it. Bytes in memory are copied to the worker. */
+  readonly data: DataFile;
+  /** Name of `data`, for messages. Default: the file of the spec's source. */
+  readonly dataName?: string | undefined;
+  /** For partition `own`: the validator's own data file to train on; `data` is then for testing only. */
+  readonly ownData?: DataFile | undefined;
+  /** How the validator's own file is written. */
+  readonly ownReading?: OwnReading | undefined;
+  /** If the architecture is `from`: the files of that model, as `loadStart` returns them. */
+  readonly start?: StartModel | PulledModel | undefined;
+  /** Whether the Model has neither a checkpoint nor a certified version, so that refusing its `start` loses nothing. */
+  readonly isUntrained?: boolean | undefined;
+  /** If the architecture is `pretrained`. */
+  readonly base?: BaseModel | undefined;
+  /** For a pretrained model without adapter: keeps and exchanges its embeddings. Absent: they are computed at each start. */
+  readonly embeddings?: EmbeddingKeeper | undefined;
+  /** With `spec.pipeline`: what runs the layers. */
+  readonly pipeline?: Pick<Pipeline, 'train'> | undefined;
+  /** How features are scaled, if not computed from `data`: for a model that others train on other rows. */
+  readonly scaling?: ModelInput['scaling'] | undefined;
+  readonly encoding?: Encoding | undefined;
+  /** The same for the labels of a regression. */
+  readonly targetScaling?: TargetScaling | undefined;
+  /** Columns and classes of the model's table, if `data` is a different table. */
+  readonly schema?: TableSchema | undefined;
+  /** Folder for tables that are too large for memory. Default: the system's temporary folder. */
+  readonly scratch?: string | undefined;
+  /** Default: DEFAULT_DATA_LIMITS. */
+  readonly limits?: DataLimits | undefined;
+  /** For the model of a job: the most weights to train. Its batches must be small too. */
+  readonly maxWeights?: number | undefined;
+  /** Weights to start from, usually from `CheckpointStore.load()`. They are moved to the worker, and cannot be used afterwards. */
+  readonly resume?: Snapshot | undefined;
+  /** The split that the weights were trained with so far. Default: `position`. */
+  readonly split?: SplitBasis | undefined;
+  /** With `learning.audit`: in whose name updates are claimed. Absent: none are claimed or repeated. */
+  readonly audit?: Claimant | undefined;
+  /** The only backend to use; the validator passes MURMURATION_BACKEND. Default: the best that loads. */
+  readonly backend?: BackendName | undefined;
+  /** Milliseconds that one call may take before the worker is stopped as hung. Default 60 000; 15 times that if pretrained. */
+  readonly deadlineMilliseconds?: number | undefined;
+  /** Milliseconds without progress after which a starting worker is stopped as hung. Default 180 000; 15 times that if pretrained. */
+  readonly startStallMilliseconds?: number | undefined;
+  /** Called about once a second while the data are read. */
+  readonly onProgress?: OnDataProgress | undefined;
+  readonly log: LearnerLog;
+  /** Called after each call with the name of the method and the CPU time that it took in the worker. */
+  readonly spent?: ((operation: string, cpuSeconds: number) => void) | undefined;
+}
+
+/**
+ * One model in training, in a worker thread. Calls run one at a time, in order. After `close`, or when the
+ * worker has crashed, every call rejects with LearnerStoppedError.
+ */
+export interface Learner extends RoundHost {
+  /** The backend in use; 'cpu' before `ready` has resolved. */
+  readonly backend: TrainingBackend;
+  /** Size of the largest message that `merge` can accept: nothing longer needs to be read. 0 before `ready` has resolved. */
+  readonly maxMessageBytes: number;
+  /** The input of `predict`; undefined before `ready` has resolved. */
+  readonly input: ModelInput | undefined;
+  /** Warnings of own data that do not fit the model, once `ready` has resolved. They describe private rows. */
+  readonly misfits?: readonly string[];
+  /** Undefined without `learning.audit` or `LearnerInit.audit`, and before `ready` has resolved. */
+  readonly audit: Auditability | undefined;
+  /** Which rows are held out; undefined before `ready` has resolved. */
+  readonly split?: SplitSummary | undefined;
+  /** Size of the start state of an update: nothing longer needs to be read. 0 unless `audit` has terms. */
+  readonly maxStateBytes: number;
+  /** Resolves when data and model are loaded; rejects with DataError or ModelError. */
+  ready(): Promise<void>;
+  /**
+   * Trains `localSteps` mini-batches on this validator's part of the data, unless the strategy has nothing to train now. The age
+   * grows by `localSteps`; the loss is their mean.
+   * @param leased with `learning.privacy`, the most steps to take instead. Default: none
+   */
+  update(leased?: number): Promise<Updated>;
+  /** The strategy's compressed message in this direction (default: to an equal peer); undefined if it has nothing to send. */
+  message(way?: Way): Promise<Uint8Array | undefined>;
+  /**
+   * Checks and merges a message of the given sender (default: an equal peer). Never rejects because of its content. The bytes are moved to
+   * the worker: they cannot be used afterwards. The same holds for the weights that `load`, `score`, `validate` and `evaluate` are given.
+   */
+  merge(bytes: Uint8Array, sender?: Sender): Promise<MergeOutcome>;
+  /** The local weights and age, compressed, but complete with every strategy. For users, who do not take part in the strategy. */
+  frame(): Promise<Uint8Array>;
+  /** Merges the weights of such a frame; age and strategy do not change. Never rejects because of its content. */
+  blend(bytes: Uint8Array, terms: BlendTerms): Promise<MergeOutcome>;
+  /** Replaces the local weights and age with those of such a frame, without checking how good they are; rejects with ModelError. */
+  adopt(bytes: Uint8Array): Promise<void>;
+  /** Metrics of other weights, or of the local ones, on the test rows. */
+  evaluate(snapshot?: Snapshot): Promise<TimedEvaluation>;
+  /** What these weights get wrong on the test rows, and how a trivial model does there. They are moved to the worker. */
+  analyze(snapshot: Snapshot): Promise<ErrorAnalysis>;
+  /** Loss of other weights, or of the local ones, on the validation rows; undefined if no rows are held out for validation. */
+  validate(snapshot?: Snapshot): Promise<number | undefined>;
+  /** The local weights with the lowest validation loss since the start, if it is below `limit`. */
+  best(limit: number): Promise<ValidatedSnapshot | undefined>;
+  snapshot(): Promise<Snapshot>;
+  /** Loads the weights and age of `snapshot`; rejects with ModelError if it belongs to another model. */
+  load(snapshot: Snapshot): Promise<void>;
+  /** Loss and accuracy of other weights, or of the local ones, on the reference set. The local model does not change. */
+  score(snapshot?: Snapshot): Promise<Evaluation>;
+  /**
+   * Class probabilities, or one quantity, for each row as in the data file. Rejects with BadInputError, or with TrainingDivergedError if the
+   * model is at fault.
+   */
+  predict(instances: readonly Instance[]): Promise<number[][]>;
+  /**
+   * The unscaled features of a validation row; undefined if there is none, if the validator has private rows, and for a pretrained model.
+   * @param at 0..1
+   */
+  validationRow(at: number): Promise<Float32Array | undefined>;
+  /** Trains on another part of the rows, for example after the fleet has grown. Weights and age do not change. */
+  repartition(partition: TrainingSlot): Promise<void>;
+  /** Trains on these rows too, instead of the previous user rows. If it rejects with BadInputError, the previous rows are kept. */
+  lend(rows: LentRows | undefined): Promise<void>;
+  /** The claims of the updates since the last call, with consecutive counters. Their start states are kept for 10 s or more from now. */
+  takeClaims(): Promise<Claim[]>;
+  /**
+   * The start state of an own claim, if it is still kept and repeating the update gives exactly this claim.
+   * @param committed the signed commitment. It is checked too, in case it was damaged before it was signed
+   */
+  openClaim(claim: Claim, committed?: Committed): Promise<Uint8Array | undefined>;
+  /** Repeats the update of any validator. Training is not affected. Never rejects because of its content. The state is copied. */
+  repeat(update: ClaimedUpdate): Promise<Repeated>;
+  close(): Promise<void>;
+}
+
+/** A validator's part of the rows, and with `learning.epochs` what was trained before it got that part. */
+export interface TrainingSlot extends PartitionSlot {
+  readonly trained?: TrainedRows;
+}

@@ -1,0 +1,91 @@
+import { DEFAULT_PATIENCE, type Metrics } from '../../../api/index.ts';
+import type { PartitionSlot, Sample } from '../../data/index.ts';
+import type { Compiled } from '../runtime/compiled-model.ts';
+import { BestWeights, type Calibrate } from './best-weights.ts';
+import { Evaluator } from './evaluator.ts';
+import type { TrainingRows } from './training-rows.ts';
+
+/** The copy is trained for at most this many steps. */
+export const MAX_BASELINE_STEPS = 20_000;
+/** After a restart it catches up by this many steps for each step of the model. */
+const MAX_PACE = 2;
+
+export interface BaselineOptions {
+  /** A second instance of the model, since an optimizer has state. */
+  readonly compiled: Compiled;
+  readonly start: Float32Array;
+  readonly rows: Pick<TrainingRows, 'next' | 'repartition'>;
+  readonly test: Sample;
+  /** Absent if no rows are held out for validation. */
+  readonly validation: Sample | undefined;
+  readonly calibrate: Calibrate | undefined;
+  readonly learning: { readonly localSteps: number; readonly batchSize: number };
+}
+
+/**
+ * What a validator would reach alone (`learning.baseline`): a copy of the model that is trained on its rows only and never merged.
+ * As with versions, the weights with the lowest validation loss count. Training ends when they no longer improve.
+ */
+export class Baseline {
+  readonly #options: BaselineOptions;
+  readonly #evaluator: Evaluator;
+  readonly #weights: Float32Array;
+  readonly #best: BestWeights | undefined;
+  #steps = 0;
+  #isDone = false;
+  /** Whether it has had enough steps to be compared with the model. */
+  #isComparable = false;
+  #metrics: Metrics | undefined;
+
+  constructor(options: BaselineOptions) {
+    const { compiled, start, validation, calibrate, learning } = options;
+    const evaluator = new Evaluator(compiled);
+    this.#options = options;
+    this.#evaluator = evaluator;
+    this.#weights = start.slice();
+    this.#best =
+      validation &&
+      new BestWeights({
+        lossOf: (weights) => evaluator.evaluate(weights, validation).loss,
+        calibrate,
+        rows: validation.size,
+        batchSize: learning.batchSize,
+      });
+  }
+
+  /** Trains towards the age of the model. */
+  follow(age: number): void {
+    const { compiled, rows, learning } = this.#options;
+    const until = Math.min(age, this.#steps + MAX_PACE * learning.localSteps, MAX_BASELINE_STEPS);
+    if (this.#isDone || until <= this.#steps) return;
+    compiled.write(this.#weights);
+    while (this.#steps < until) {
+      const { features, labels } = rows.next();
+      compiled.step(features, labels, ++this.#steps);
+    }
+    const isSound = compiled.read(this.#weights);
+    if (isSound) this.#best?.observe(this.#weights, this.#steps);
+    const isPlateau = this.#steps - (this.#best?.best?.age ?? this.#steps) >= DEFAULT_PATIENCE;
+    this.#isDone = !isSound || isPlateau || this.#steps === MAX_BASELINE_STEPS;
+    this.#isComparable ||= this.#isDone || MAX_PACE * this.#steps >= age;
+    this.#metrics = undefined;
+  }
+
+  /** On the test rows; undefined while the copy is far behind the model, which would make it look worse than it is. */
+  metrics(): Metrics | undefined {
+    if (!this.#isComparable) return undefined;
+    this.#metrics ??= this.#evaluator.evaluateFully(
+      this.#best?.best?.flat ?? this.#weights,
+      this.#options.test,
+    ).metrics;
+    return this.#metrics;
+  }
+
+  repartition(slot: PartitionSlot): void {
+    this.#options.rows.repartition(slot);
+  }
+
+  dispose(): void {
+    this.#options.compiled.dispose();
+  }
+}

@@ -1,0 +1,30 @@
+import { errorMessage, systemClock, untilAborted } from '../../../lib/base/index.ts';
+import { startWorker, Thread } from '../../../lib/threads/index.ts';
+import { DataError } from '../../data/index.ts';
+import type { LearnerInit } from '../types.ts';
+import { fromWire } from './protocol.ts';
+import { HEAP_MB } from './sharing.ts';
+
+export type CheckDataOptions = Pick<
+  LearnerInit,
+  'model' | 'data' | 'dataName' | 'ownData' | 'ownReading' | 'start' | 'scratch'
+>;
+
+/**
+ * Reads data files as a learner would, on a thread of its own, and keeps nothing. No model is loaded, so it can run beside a learner.
+ * @throws DataError if a learner would refuse the files
+ */
+export async function checkData(options: CheckDataOptions, signal: AbortSignal): Promise<void> {
+  const worker = startWorker(new URL('./check-data-worker.ts', import.meta.url), { name: 'check', heapMb: HEAP_MB });
+  const stoppedError = (what: string) => new Error(`the worker ${what}`);
+  const thread = new Thread(worker, { clock: systemClock, errorOf: fromWire, stoppedError });
+  try {
+    await untilAborted(thread.call(options), signal);
+  } catch (error) {
+    if (signal.aborted || error instanceof DataError) throw error;
+    const message = `Reading the data failed (${errorMessage(error)}). Check the file with murmur data.`;
+    throw new DataError('DataMalformed', message, { cause: error });
+  } finally {
+    await thread.close();
+  }
+}

@@ -1,0 +1,100 @@
+import { seeded, seedOf } from '../../../lib/base/index.ts';
+import {
+  allRows,
+  concatRows,
+  DataError,
+  type Dataset,
+  givenScaling,
+  originsOf,
+  type Rows,
+  Sample,
+  type Scaling,
+  scalingOf,
+  withoutRepeats,
+} from '../../data/index.ts';
+import { vocabularyOf } from '../model/topology.ts';
+import type { ModelInput } from '../types.ts';
+import { modelInputOf } from './model-input.ts';
+import { type Prepared, withProgress } from './prepared.ts';
+import { pulledOf } from './restore.ts';
+import { TrainingRows } from './training-rows.ts';
+
+/** The rows of the shared table by their use, and how their features are scaled. */
+export interface EngineRows {
+  readonly scaling: Scaling;
+  readonly input: ModelInput;
+  /** Whether the rows of the tables are the model's input. */
+  readonly areInput: boolean;
+  /** Number of tokens, where features are token ids. */
+  readonly vocabulary: number | undefined;
+  readonly train: Rows;
+  /** The validator's own table, without the rows that repeat held-out ones. */
+  readonly own: Dataset | undefined;
+  readonly reference: Rows;
+  readonly test: Sample;
+  /** Absent if no rows are held out for validation. */
+  readonly validation: Sample | undefined;
+  /** See Learner.validationRow. */
+  readonly validationRow: (at: number) => Float32Array | undefined;
+  readonly sampleOf: (rows: Rows) => Sample;
+  /** The validator's part, or its own table. @param seed with the model's uid, it gives the order of mini-batches */
+  readonly trainingRows: (seed: string) => TrainingRows;
+}
+
+/** @throws DataError, ModelError */
+export function engineRowsOf({ options, tables, split, compiled, input }: Prepared): EngineRows {
+  const { shared, scale } = tables;
+  const { spec, uid, name } = options.model;
+  const vocabulary = vocabularyOf(spec.architecture);
+  const given = options.scaling ?? tables.scaling;
+  const scaling =
+    given === undefined
+      ? scalingOf(withProgress(shared, options), split.fitted, vocabulary === undefined ? scale : 1)
+      : givenScaling(given, shared.columns, name, originsOf(shared.schema));
+  const sampleOf = (rows: Rows): Sample => new Sample(shared, rows, scaling);
+  const { train, validation, reference } = split;
+  // If the shared rows repeat each other anyway, they may have so few different inputs that all of them must be learned.
+  const unseen = (table: Dataset): Dataset =>
+    split.summary.hasRepeats ? table : withoutRepeats(table, shared, concatRows(split.test, validation));
+  const own = tables.own && unseen(tables.own);
+  if (own?.rows === 0)
+    throw new DataError(
+      'DataMalformed',
+      "All rows of the validator's own data are test or validation rows of data.source, so nothing is left to train on. Add other rows.",
+    );
+  const trained = {
+    ...{ model: options.model, scaling, vocabulary, unseen },
+    table: own ?? shared,
+    rows: own === undefined ? train : allRows(own),
+    targetScaling: compiled.task.output.scaling,
+  };
+  const described = (): ModelInput => {
+    const { task, notes } = compiled;
+    const ofTables = modelInputOf(
+      tables,
+      spec.architecture,
+      scaling,
+      task.output.scaling,
+      pulledOf(options) !== undefined,
+    );
+    return notes.length === 0 ? ofTables : { ...ofTables, notes: [...notes, ...(ofTables.notes ?? [])] };
+  };
+  return {
+    input: input ?? { ...described(), ...(options.encoding && { encoding: options.encoding }) },
+    areInput: input === undefined,
+    validationRow(at) {
+      const row = validation[Math.floor(at * validation.length)];
+      return row === undefined || own !== undefined || input !== undefined
+        ? undefined
+        : shared.read(Int32Array.of(row));
+    },
+    trainingRows: (seed) =>
+      new TrainingRows(
+        { ...trained, random: seeded(seedOf(`${uid}/${seed}`)) },
+        { index: options.partition.index, of: options.partition.of },
+      ),
+    ...{ scaling, vocabulary, train, reference, sampleOf, own },
+    test: sampleOf(split.test),
+    validation: validation.length > 0 ? sampleOf(validation) : undefined,
+  };
+}

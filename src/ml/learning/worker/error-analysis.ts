@@ -1,0 +1,70 @@
+import type { Metrics, TaskName } from '../../../api/index.ts';
+import { type Dataset, type Labels, labelsAt } from '../../data/index.ts';
+import { confusionOf } from '../task/confusion.ts';
+import { argMax } from '../task/logits.ts';
+import { residualsOf } from '../task/residuals.ts';
+import { Tally } from '../task/tally.ts';
+import type { Outcome, Task } from '../task/task.ts';
+import type { ErrorAnalysis } from '../types.ts';
+import type { EngineRows } from './engine-rows.ts';
+import type { Evaluator } from './evaluator.ts';
+
+export interface AnalysisOptions {
+  readonly name: TaskName | undefined;
+  readonly task: Task;
+  readonly evaluator: Evaluator;
+  /** The shared table, which is public if the model has `learning.privacy`. No other is read. */
+  readonly table: Dataset;
+  readonly rows: Pick<EngineRows, 'train' | 'test'>;
+}
+
+/** What weights get wrong on the test rows, and how a trivial model does there. */
+export function analysisOf(weights: Float32Array, options: AnalysisOptions): ErrorAnalysis {
+  const { name, task, evaluator, table, rows } = options;
+  const outcomes: Outcome[] = [];
+  const tally = new Tally(task, task.createMeter());
+  evaluator.visit(weights, rows.test, {
+    add(outputs, actual) {
+      tally.add(outputs, actual);
+      outcomes.push({
+        actual,
+        predicted: name === 'regression' ? (task.predict(outputs)[0] as number) : argMax(outputs),
+      });
+    },
+  });
+  const measured = { rows: outcomes.length, metrics: tally.metrics() };
+  if (name === 'generation') {
+    // An adapter of zeros leaves the base as it is.
+    const { metrics = {} } = evaluator.evaluateFully(new Float32Array(weights.length), rows.test);
+    return { ...measured, baseline: { metrics } };
+  }
+  const trained = labelsAt(table.labels, rows.train);
+  if (name === 'regression') {
+    const answer = meanOf(trained);
+    const metrics = metricsOfConstant(task.targets(Float32Array.of(answer)), outcomes, task);
+    return { ...measured, baseline: { metrics, answer }, residuals: residualsOf(outcomes) };
+  }
+  const names = Array.from({ length: table.classes }, (_, label) => table.schema?.classes?.[label] ?? String(label));
+  const logits = logFrequenciesOf(trained, table.classes);
+  const baseline = { metrics: metricsOfConstant(logits, outcomes, task), answer: names[argMax(logits)] };
+  return { ...measured, baseline, confusion: confusionOf(outcomes, names) };
+}
+
+function metricsOfConstant(outputs: Float32Array, outcomes: readonly Outcome[], task: Task): Metrics {
+  const tally = new Tally(task, task.createMeter());
+  for (const { actual } of outcomes) tally.add(outputs, actual);
+  return tally.metrics();
+}
+
+function meanOf(labels: Labels): number {
+  let sum = 0;
+  for (const label of labels) sum += label;
+  return sum / labels.length;
+}
+
+/** Each class counts once more than it occurs, so that none has an infinite loss. */
+function logFrequenciesOf(labels: Labels, classes: number): Float32Array {
+  const counts = new Array<number>(classes).fill(1);
+  for (const label of labels) counts[label] = (counts[label] as number) + 1;
+  return Float32Array.from(counts, (count) => Math.log(count));
+}

@@ -1,0 +1,36 @@
+import { isTabular } from '../../../api/index.ts';
+import { type Dataset, labelsAt, ModelError, type Rows, robustTargetScaling } from '../../data/index.ts';
+import type { LearnableModelSpec } from '../spec.ts';
+import { classWeightsOf } from '../task/class-weights.ts';
+import { targetScalingOf } from '../task/regression.ts';
+import type { Task } from '../task/task.ts';
+import { taskOf } from '../task/tasks.ts';
+import type { TargetScaling } from '../types.ts';
+
+/**
+ * The task of a model, with the target scaling or class weights that follow from its labels. They are computed from the shared rows that
+ * are not test rows, so all validators get the same result. With `data.probe: own`, balanced class weights differ between validators.
+ * @param given the scaling of another learner of the same model
+ * @throws ModelError if the spec does not fit the classes of the data
+ */
+export function fitTask(spec: LearnableModelSpec, table: Dataset, rows: Rows, given?: TargetScaling): Task {
+  const { task, architecture, learning } = spec;
+  const { classes, schema } = table;
+  const labels = () => labelsAt(table.labels, rows);
+  if (task === 'regression') {
+    const target = spec.data.schema?.target;
+    const declared = target && { offset: Number(target.offset), factor: Number(target.factor) };
+    if (declared?.factor === 0)
+      throw new ModelError('data.schema.target.factor is 0. Set it to 1 / standard deviation of the labels.');
+    const scalingOf = isTabular(spec) ? robustTargetScaling : targetScalingOf;
+    return taskOf({ task, architecture, classes, targetScaling: given ?? declared ?? scalingOf(labels()) });
+  }
+  if (learning.target?.metric === 'auc' && classes !== 2) {
+    throw new ModelError(
+      `learning.target.metric auc needs two classes, but the data have ${classes}. Use balancedAccuracy or f1.`,
+    );
+  }
+  if (learning.classWeights === undefined) return taskOf({ architecture, classes });
+  const names = Array.from({ length: classes }, (_, label) => schema?.classes?.[label] ?? String(label));
+  return taskOf({ architecture, classes, classWeights: classWeightsOf(learning.classWeights, names, labels()) });
+}

@@ -1,0 +1,110 @@
+import { chosenTestRows, hasOwnProbe, hasValidationRows, servingPolicyOf } from '../../../api/index.ts';
+import {
+  checkTestRows,
+  concatRows,
+  DataError,
+  type Dataset,
+  defaultValidationRows,
+  type Rows,
+  referenceRows,
+  rowsWhere,
+  type SplitSummary,
+  splitRows,
+  stableSplit,
+} from '../../data/index.ts';
+import type { LearnableModelSpec } from '../spec.ts';
+import type { LearnerInit } from '../types.ts';
+
+/** By default, at most this share of a validator's own rows are test rows, and the same holds for a small probe. */
+const MAX_OWN_SHARE = 1 / 5;
+/** Fewer rows would judge models by chance. */
+const MIN_PROBE_ROWS = 50;
+
+/** The rows of a table by their use. */
+export interface HeldOutRows {
+  readonly test: Rows;
+  readonly train: Rows;
+  /** Empty if versions are not compared. */
+  readonly validation: Rows;
+  /** For judging the models of others. */
+  readonly reference: Rows;
+  /** The training and validation rows, to which scaling and class weights are fitted. */
+  readonly fitted: Rows;
+  readonly summary: SplitSummary;
+}
+
+/** @throws DataError if nothing would be left to train on, or an own probe would lack a class */
+export function heldOutRows(
+  table: Dataset,
+  { model, split: basis = 'position' }: Pick<LearnerInit, 'model' | 'split'>,
+): HeldOutRows {
+  const { spec, probeSeed } = model;
+  const { data } = spec;
+  const isNeeded = hasValidationRows(spec, servingPolicyOf(spec));
+  const sizes = { seed: data.split.seed, ...sizesOf(table.rows, spec, isNeeded) };
+  const split = stableSplit(table, {
+    ...{ ...sizes, basis, text: data.text },
+    isConstant: data.source?.builtin !== undefined,
+    hasPieces: spec.task === 'generation',
+  });
+  const { train, validation, summary } = split;
+  // Sums depend on the order of rows, which must stay that of release 0.3.0.
+  const fitted = summary.isByPosition ? splitRows(table.rows, sizes).train : concatRows(validation, train);
+  if (!hasOwnProbe(data)) return { ...split, fitted, reference: referenceRows(train, probeSeed) };
+  // Models are judged on rows that nobody trains on. On its training rows, a validator's own model would beat all others.
+  const examples = oneOfEachClass(table, concatRows(validation, train));
+  const others = (all: Rows): Rows => rowsWhere(all, (row) => !examples.has(row));
+  const left = others(train);
+  if (left.length === 0) throw tooFew('too few rows to hold out one of each class');
+  return {
+    ...split,
+    fitted,
+    train: left,
+    // An example of a rare class may have been trained on before the labels changed, so it is no validation row.
+    validation: isNeeded ? validation : new Int32Array(),
+    reference: Int32Array.from([...examples, ...referenceRows(others(validation), probeSeed)]),
+  };
+}
+
+/** Validators' own tables differ in size, so the default number of test rows is cut to a share of each. @throws DataError */
+function sizesOf(
+  rows: number,
+  { data }: LearnableModelSpec,
+  isValidated: boolean,
+): Pick<SplitSummary, 'testRows' | 'validationRows'> {
+  const { split } = data;
+  const isOwn = hasOwnProbe(data);
+  const isCut = isOwn && chosenTestRows(split) === undefined;
+  const testRows = isCut ? Math.min(split.testRows, Math.ceil(rows * MAX_OWN_SHARE)) : split.testRows;
+  checkTestRows(rows, testRows);
+  const left = rows - testRows;
+  const validationRows =
+    split.validationRows ?? (isOwn ? probeSizeOf(left) : isValidated ? defaultValidationRows(left) : 0);
+  if (validationRows < left) return { testRows, validationRows };
+  throw new DataError(
+    'DataMalformed',
+    `The data have ${left} rows besides the test rows and data.split.validationRows is ${validationRows}, so nothing is left to ` +
+      'train on. Set it to about a tenth of the rows, or remove it.',
+  );
+}
+
+const probeSizeOf = (rows: number): number =>
+  Math.max(1, defaultValidationRows(rows), Math.min(MIN_PROBE_ROWS, Math.floor(rows * MAX_OWN_SHARE)));
+
+/** The first row of each class. Without a class in its probe, a validator would reject the models that have learned it. */
+function oneOfEachClass({ labels, classes, schema }: Dataset, rows: Rows): ReadonlySet<number> {
+  if (classes === 0) return new Set();
+  const firsts = new Map<number | undefined, number>();
+  for (const row of rows) if (!firsts.has(labels[row])) firsts.set(labels[row], row);
+  if (firsts.size === classes) return new Set(firsts.values());
+  const absent = (schema?.classes ?? []).filter((_, label) => !firsts.has(label));
+  const more = absent.length > 3 ? ` and ${absent.length - 3} more` : '';
+  throw tooFew(`no row of class "${absent.slice(0, 3).join('", "').slice(0, 150)}"${more} besides the test rows`);
+}
+
+const tooFew = (what: string): DataError =>
+  new DataError(
+    'DataMalformed',
+    `The validator's own data have ${what}, so it cannot judge the models of others. Add such rows, or set ` +
+      'data.source to a reference file that has all classes and that all validators may read.',
+  );

@@ -1,0 +1,36 @@
+/** A model keeps the tokens of release 0.3.0 for as long as it keeps the split of that release; see docs/adr/0043. */
+import { isDeepStrictEqual } from 'node:util';
+import { TOKENIZATION, type Tokenization } from '../../../lib/base/index.ts';
+import { BadInputError, isInheritedSplit, type RawExamples, type SplitBasis } from '../../data/index.ts';
+import type { EncoderModel } from '../../pretrained/index.ts';
+
+/** Limits the time that a start takes if all embeddings are kept. */
+const MAX_COMPARED_TEXTS = 10_000;
+
+export const tokenizationFor = (split: SplitBasis | undefined): Tokenization =>
+  isInheritedSplit(split) ? 1 : TOKENIZATION;
+
+export const INHERITED_TOKENS_NOTE =
+  'Some rows are still learned with the wrong tokens of release 0.3.0. Once all validators are upgraded, add or remove a row, or create the Model again.';
+
+/** The note, if the model gives one of the first texts other tokens than serving does. */
+export async function inheritedTokensNotes(model: EncoderModel, examples: RawExamples): Promise<readonly string[]> {
+  if (model.modality !== 'text' || model.tokenization === TOKENIZATION) return [];
+  const current = model.withTokenization(TOKENIZATION);
+  for (let row = 0; row < Math.min(examples.rows, MAX_COMPARED_TEXTS); row++) {
+    const text = await examples.read(row);
+    if (await differ(async () => [await model.prepare(text), await current.prepare(text)]))
+      return [INHERITED_TOKENS_NOTE];
+  }
+  return [];
+}
+
+/** Whether two tokenizations of a row differ. They do if one refuses it. */
+export async function differ(both: () => Promise<readonly [unknown, unknown]>): Promise<boolean> {
+  try {
+    return !isDeepStrictEqual(...(await both()));
+  } catch (error) {
+    if (error instanceof BadInputError) return true;
+    throw error;
+  }
+}

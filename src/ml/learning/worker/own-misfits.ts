@@ -1,0 +1,19 @@
+import { hasOwnProbe } from '../../../api/index.ts';
+import { misfitsOf } from '../../data/index.ts';
+import { vocabularyOf } from '../model/topology.ts';
+import type { Prepared } from './prepared.ts';
+
+/** See Learner.misfits. */
+export function ownMisfitsOf({ options, tables }: Prepared): readonly string[] {
+  const { data, architecture, task } = options.model.spec;
+  const [own, reference] = hasOwnProbe(data) ? [tables.shared] : [tables.own, tables.shared];
+  if (own === undefined) return [];
+  return misfitsOf({
+    own,
+    reference,
+    schema: data.schema,
+    scale: tables.scale,
+    hasQuantities: architecture.pretrained === undefined && vocabularyOf(architecture) === undefined,
+    isRegression: task === 'regression',
+  });
+}

@@ -1,0 +1,50 @@
+import { seedOf } from '../../../lib/base/index.ts';
+import { ModelError, type Tables } from '../../data/index.ts';
+import { checkTokens } from '../model/check-tokens.ts';
+import { graphFor } from '../model/graph.ts';
+import { checkJobSize, sizeOf } from '../model/job-size.ts';
+import { vocabularyOf } from '../model/topology.ts';
+import { CompiledModel } from '../runtime/compiled-model.ts';
+import type { Backend } from '../runtime/tensorflow/backend.ts';
+import { buildModel } from '../runtime/tensorflow/build-model.ts';
+import { fitTask } from './fit-task.ts';
+import { heldOutRows } from './held-out-rows.ts';
+import { prepareStart } from './prepare-start.ts';
+import { prepareTabular } from './prepare-tabular.ts';
+import { closeTables, type EngineOptions, type Prepared, withProgress } from './prepared.ts';
+
+/** Builds a model of layers for tables of numbers. It closes the tables if it fails. @throws DataError, ModelError */
+export async function prepareLayers(backend: Backend, given: EngineOptions, tables: Tables): Promise<Prepared> {
+  let compiled: CompiledModel | undefined;
+  try {
+    const { shared } = tables;
+    const split = heldOutRows(withProgress(shared, given), given);
+    const task = fitTask(given.model.spec, shared, split.fitted, given.targetScaling);
+    const start = prepareStart(given, tables, task.output.scaling);
+    const init = prepareTabular(start.options, tables, split.train);
+    const record = { ...start.record, encoding: init.encoding };
+    const { spec, uid } = init.model;
+    const isScaled = spec.data.schema?.columns?.some(({ offset, factor }) => (offset ?? factor) !== undefined);
+    if (isScaled === true && vocabularyOf(spec.architecture) !== undefined)
+      throw new ModelError(
+        'The model takes token ids, which cannot be scaled. Remove offset and factor from data.schema.columns.',
+      );
+    checkTokens({ ...tables, shared: withProgress(shared, init) }, spec);
+    const size = sizeOf(graphFor(spec.architecture, record, task.output).layers, spec.learning.batchSize);
+    if (given.maxWeights !== undefined) checkJobSize(size, given.maxWeights);
+    given.onSize?.(size);
+    const compile = async (): Promise<CompiledModel> => {
+      const model = await buildModel(backend, spec.architecture, record, task, seedOf(uid));
+      return new CompiledModel(backend, model, spec, shared.columns, task);
+    };
+    compiled = await compile();
+    if (start.flat !== undefined) compiled.write(start.flat(compiled.layout));
+    const copy = spec.learning.baseline === true ? await compile() : undefined;
+    const blueprint = { spec, shape: record.shape, encoding: record.encoding };
+    return { options: init, tables: start.tables, split, compiled, copy, blueprint, backend: backend.name };
+  } catch (error) {
+    compiled?.dispose();
+    closeTables(tables);
+    throw error;
+  }
+}

@@ -1,0 +1,146 @@
+/** Makes a Model continue a pulled version: with its architecture, columns, classes and scaling; see docs/adr/0040. */
+
+import { deepEqual } from '../../../lib/base/index.ts';
+import {
+  DataError,
+  declaredEncoding,
+  type InputScaling,
+  ModelError,
+  type TableSchema,
+  type Tables,
+} from '../../data/index.ts';
+import type { ModelDescription } from '../model/description.ts';
+import { isNear, isSameScaling } from '../model/feature-scaling.ts';
+import type { LearnableModelSpec } from '../spec.ts';
+import type { PulledModel } from '../types.ts';
+import type { EngineOptions } from './prepared.ts';
+
+export const pulledOf = ({ start }: Pick<EngineOptions, 'start'>): PulledModel | undefined =>
+  start !== undefined && 'description' in start ? start : undefined;
+
+/** Whether `serving.version` is the CID that the pulled version had in its former Model. */
+export const pinsPulled = (options: EngineOptions): boolean =>
+  options.model.spec.serving?.version === (pulledOf(options)?.version ?? null);
+
+/** The options with which the data are read as those of the pulled version were. @throws ModelError if the spec contradicts it */
+export function restoring(given: EngineOptions, pulled: PulledModel): EngineOptions {
+  const { spec } = given.model;
+  const { description } = pulled;
+  const { classes, scaling, encoding, targetScaling } = description;
+  checkBase(given, pulled);
+  checkSpec(spec, description);
+  const { from, pretrained } = spec.architecture;
+  const architecture = pretrained === undefined ? { ...description.architecture, from } : spec.architecture;
+  const data = classes === 0 ? spec.data : { ...spec.data, classes };
+  const model = { ...given.model, spec: { ...spec, architecture, data } };
+  return { ...given, model, schema: schemaOf(description, spec), scaling, encoding, targetScaling };
+}
+
+/** Readers speak of "the model's data", which here are those that the version was trained on. */
+export function explained(error: unknown): unknown {
+  if (!(error instanceof DataError) || !/model's data|model needs|must be one of/.test(error.message)) return error;
+  return new DataError(
+    error.reason,
+    `Columns, categories and classes are fixed by architecture.from; others need a Model without it. ${error.message}`,
+  );
+}
+
+/** @throws ModelError if the records, or what the spec says about them, are not those of the version */
+export function checkTables(tables: Tables, spec: LearnableModelSpec, description: ModelDescription): void {
+  const { shape, schema, classes } = tables.shared;
+  const wanted = description.shape ?? [description.columns];
+  // Layers that came from a model.json reshape flat rows themselves.
+  const isFlat = description.shape === undefined && tables.shared.columns === description.columns;
+  if (!isFlat && !deepEqual(shape, wanted)) {
+    throw new ModelError(
+      `The model of architecture.from takes records of shape ${shown(wanted)}, but those of the data have ${shown(shape)}. ` +
+        'Use data of this shape, or set data.shape to it.',
+    );
+  }
+  if (spec.data.schema !== undefined) {
+    const numbers = (length: number): string[] => Array.from({ length }, (_, label) => String(label));
+    const names = description.schema?.classes ?? numbers(description.classes);
+    same('data.schema.classes', schema?.classes ?? numbers(classes), names);
+    for (const [i, column] of (description.schema?.columns ?? []).entries()) {
+      if (column.name === undefined) continue;
+      for (const key of ['name', 'kind', 'categories', 'unit'] as const)
+        same(`data.schema.columns[${i}].${key}`, schema?.columns[i]?.[key], column[key]);
+    }
+  }
+  checkScaling(tables, spec, description.scaling);
+  const declared = spec.data.schema?.columns ?? [];
+  if (
+    declared.some(({ bins }) => bins !== undefined) &&
+    JSON.stringify(declaredEncoding(declared)) !== JSON.stringify(description.encoding)
+  )
+    throw new ModelError(
+      'The model of architecture.from was not trained with these bins. Remove bins from data.schema.columns.',
+    );
+}
+
+/** @throws ModelError if the spec states another scaling than that of the pulled model. It may state that it adds none */
+export function checkScaling(tables: Tables, { data }: LearnableModelSpec, pulled: InputScaling): void {
+  const stated = tables.scaling ?? (data.scale === undefined ? undefined : { factor: 1 / Number(data.scale) });
+  const { columns } = tables.shared;
+  if (stated === undefined || [pulled, { factor: 1 }].some((one) => isSameScaling(stated, one, columns))) return;
+  const field = tables.scaling === undefined ? 'data.scale' : 'offset and factor from data.schema.columns';
+  throw new ModelError(
+    `The model of architecture.from keeps the scaling that it was trained with, but the spec has another. Remove ${field}.`,
+  );
+}
+
+function checkBase({ model, base }: EngineOptions, pulled: PulledModel): void {
+  const [given, wanted] = [model.spec.architecture.pretrained, pulled.description.architecture.pretrained];
+  if (wanted === undefined) {
+    if (given !== undefined) throw noHead();
+  } else if (given === undefined || base?.cid !== pulled.base || given.quantize !== wanted.quantize) {
+    throw new ModelError(
+      'architecture.from is a head, and needs the very pretrained model that it was trained on. Create a new Model with ' +
+        `architecture.pretrained ${shown(wanted)}${wanted.hub === undefined ? '' : ', and with the revision in head_config.json'}.`,
+    );
+  }
+}
+
+export const noHead = (): ModelError =>
+  new ModelError(
+    'architecture.from is not the manifest.cbor of a pulled head. Create a new Model without architecture.pretrained.',
+  );
+
+function checkSpec({ task = 'classification', data, learning }: LearnableModelSpec, pulled: ModelDescription): void {
+  same('task', task, pulled.task);
+  same('data.text', data.text, pulled.text);
+  same('data.classes', data.classes ?? pulled.classes, pulled.classes);
+  const target = data.schema?.target;
+  if (target !== undefined && pulled.targetScaling !== undefined && !isNear(target, pulled.targetScaling))
+    throw differs('data.schema.target', target, pulled.targetScaling);
+  for (const { name, kind } of pulled.schema?.columns ?? []) {
+    if (kind !== 'category' && name !== undefined && data.categories?.includes(name) === true)
+      throw new ModelError(
+        `The model of architecture.from takes "${name}" as a ${kind}. Remove it from data.categories.`,
+      );
+  }
+  if (pulled.architecture.preset === 'pegasos' && learning.optimizer.weightDecay !== undefined)
+    throw new ModelError(
+      'The model of architecture.from has the preset pegasos. Remove learning.optimizer.weightDecay.',
+    );
+}
+
+/** The schema of the version. Only how dates are written is up to the new file. */
+function schemaOf({ schema, shape }: ModelDescription, { data }: LearnableModelSpec): TableSchema {
+  // Images whose classes have no names are described without a schema.
+  if (schema === undefined) return { columns: [], ...(shape?.length === 3 && { image: shape }) };
+  const dates = data.dialect?.dates;
+  if (dates === undefined) return schema;
+  return { ...schema, columns: schema.columns.map((one) => (one.kind === 'date' ? { ...one, dates } : one)) };
+}
+
+function same(field: string, given: unknown, pulled: unknown): void {
+  if (!deepEqual(given, pulled)) throw differs(field, given, pulled);
+}
+
+const differs = (field: string, given: unknown, pulled: unknown): ModelError =>
+  new ModelError(
+    `${field} is ${shown(given)}, but for the model of architecture.from it was ${shown(pulled)}. Change it back.`,
+  );
+
+const shown = (value: unknown): string => JSON.stringify(value)?.slice(0, 180) ?? 'not set';

@@ -1,0 +1,48 @@
+import { weighsByRows } from '../../../api/index.ts';
+import type { Examples } from '../../data/index.ts';
+import { TrainingDivergedError } from '../errors.ts';
+import type { Trainee } from '../exchange/trainee.ts';
+import type { Compiled } from '../runtime/compiled-model.ts';
+import type { ModelInit, Updated } from '../types.ts';
+import { divergedMessage } from './diverged-message.ts';
+import type { TrainingRows } from './training-rows.ts';
+
+/** How the steps of an update are taken: plainly, with privacy, or with a claim for audits. */
+export interface StepPolicy extends Pick<Trainee, 'train'> {
+  /** Runs an update, in which the strategy may call `train`, and returns what the validator learns of it. See Learner.update. */
+  update(run: () => Updated, leased: number): Updated;
+}
+
+export interface StepContext {
+  readonly model: ModelInit;
+  readonly compiled: Compiled;
+  readonly rows: TrainingRows;
+}
+
+/** Trains on the next rows of the validator. */
+export const plainSteps = (context: StepContext): StepPolicy => ({
+  train: trainOn(context, () => context.rows.next()),
+  update: (run) => ({ ...run(), ...(weighsByRows(context.model.spec) && { rows: context.rows.size }) }),
+});
+
+/** Takes `learning.localSteps` steps of the optimizer. */
+export const trainOn = (context: StepContext, batchAt: (step: number) => Examples): Trainee['train'] =>
+  takeSteps(context, context.model.spec.learning.localSteps, (age, step) => {
+    const { features, labels } = batchAt(step);
+    return context.compiled.step(features, labels, age);
+  });
+
+/** @param take takes the step that leads to `age`, and returns its loss */
+export function takeSteps(
+  { model, compiled }: StepContext,
+  steps: number,
+  take: (age: number, step: number) => number,
+): Trainee['train'] {
+  return (weights, age) => {
+    compiled.write(weights);
+    let sum = 0;
+    for (let step = 0; step < steps; step++) sum += take(age + step + 1, step);
+    if (!Number.isFinite(sum) || !compiled.read(weights)) throw new TrainingDivergedError(divergedMessage(model, age));
+    return { steps, loss: sum / steps };
+  };
+}

@@ -1,0 +1,89 @@
+import type { Random } from '../../../lib/base/index.ts';
+import type { Dataset, PartitionSlot } from '../../data/index.ts';
+import { Batches, concatTables, type Examples, partitionRows, type Rows, type Scaling } from '../../data/index.ts';
+import type { LentRows, ModelInit, TargetScaling } from '../types.ts';
+import { UserRowsChecker } from './user-rows.ts';
+
+export interface TrainingRowsOptions {
+  readonly model: ModelInit;
+  readonly table: Dataset;
+  /** The rows of the table that may be trained on. */
+  readonly rows: Rows;
+  readonly scaling: Scaling;
+  /** For regression. */
+  readonly targetScaling: TargetScaling | undefined;
+  /** Number of tokens, where features are token ids. */
+  readonly vocabulary: number | undefined;
+  /** Leaves out the rows that repeat held-out ones. */
+  readonly unseen: (table: Dataset) => Dataset;
+  readonly random: Random;
+}
+
+/** The rows that one validator trains on, its part of the data and those of users, in endless mini-batches. */
+export class TrainingRows {
+  readonly #options: TrainingRowsOptions;
+  readonly #checker: UserRowsChecker;
+  #partition: PartitionSlot;
+  #userRows: Dataset | undefined;
+  #batches: Batches;
+  #size = 0;
+
+  /** @throws DataError if the part has no rows */
+  constructor(options: TrainingRowsOptions, partition: PartitionSlot) {
+    const { model, table, scaling, targetScaling, vocabulary } = options;
+    this.#options = options;
+    this.#checker = new UserRowsChecker({ model: model.name, table, scaling, targetScaling, vocabulary });
+    this.#partition = partition;
+    this.#batches = this.#batchesOf(partition);
+  }
+
+  get partition(): PartitionSlot {
+    return this.#partition;
+  }
+
+  /** Rows of users included. */
+  get size(): number {
+    return this.#size;
+  }
+
+  get hasUserRows(): boolean {
+    return this.#userRows !== undefined;
+  }
+
+  next(): Examples {
+    return this.#batches.next();
+  }
+
+  /** See Learner.repartition. */
+  repartition(partition: PartitionSlot): void {
+    this.#batches = this.#batchesOf(partition);
+    this.#partition = partition;
+  }
+
+  /** See Learner.lend. */
+  lend(rows: LentRows | undefined): void {
+    this.#userRows =
+      rows === undefined || rows.labels.length === 0 ? undefined : this.#options.unseen(this.#checker.tableOf(rows));
+    this.#batches = this.#batchesOf(this.#partition);
+  }
+
+  #batchesOf(partition: PartitionSlot): Batches {
+    const { model, table, rows, scaling, random } = this.#options;
+    const { data, learning } = model.spec;
+    const part = partitionRows(rows, table.labels, data.partition, partition);
+    const [source, all] =
+      this.#userRows === undefined
+        ? [table, part]
+        : [concatTables(table, this.#userRows), withLast(part, table.rows, this.#userRows.rows)];
+    this.#size = all.length;
+    return new Batches(source, all, scaling, learning.batchSize, random);
+  }
+}
+
+/** These row numbers, and `more` others from `end` on. */
+function withLast(rows: Rows, end: number, more: number): Rows {
+  const all = new Int32Array(rows.length + more);
+  all.set(rows);
+  for (let i = 0; i < more; i++) all[rows.length + i] = end + i;
+  return all;
+}

@@ -1,0 +1,48 @@
+import { randomUUID } from 'node:crypto';
+import { bodyDigest } from '../../../network/audit/index.ts';
+import { BadInputError } from '../../data/index.ts';
+import type { CompletionPiece } from '../../inference/index.ts';
+import { labelOf } from '../answers.ts';
+import type { Answering } from '../pretrained/types.ts';
+import type { Answer } from '../types.ts';
+import { chatChoice, textChoice } from './choices.ts';
+import { completionCallIn } from './completion-request.ts';
+import { Generations } from './generations.ts';
+
+/** Answers `POST /v1/completions` and `/v1/chat/completions`. @throws BadInputError, and what the predictor throws */
+export async function completionAnswer(answering: Answering, verb: 'completions' | 'chat'): Promise<Answer> {
+  const { name, call, version, info, clock, random } = answering;
+  const asked = completionCallIn(call.body, verb, random() * 2 ** 32);
+  const { requests, isStreamed, includesUsage, includesLogprobs } = asked;
+  const isSigned = call.needsReceipt === true;
+  const isChat = verb === 'chat';
+  if (isSigned && isChat && info.isChatDated === true) {
+    throw new BadInputError(
+      `The chat template of model "${name}" has today's date, so its answers cannot be repeated and get no receipts. Use POST /v1/completions.`,
+    );
+  }
+  const head = {
+    // Every byte of a signed answer follows from the request.
+    id: `${isChat ? 'chatcmpl' : 'cmpl'}-${isSigned ? bodyDigest(call.body).slice(0, 32) : randomUUID()}`,
+    object: isChat ? `chat.completion${isStreamed ? '.chunk' : ''}` : 'text_completion',
+    created: isSigned ? 0 : Math.floor(clock.now() / 1000),
+    model: name,
+  };
+  const writers = requests.map((_, index) => (isChat ? chatChoice : textChoice)(index, includesLogprobs));
+  const generations = await Generations.start(answering, asked);
+  const answer = { status: 200, served: labelOf(version) };
+
+  async function* events(): AsyncIterable<object> {
+    for await (const [index, piece] of generations.pieces())
+      for (const choice of writers[index]?.chunks(piece) ?? [])
+        yield { ...head, choices: [choice], ...(includesUsage && { usage: null }) };
+    if (includesUsage) yield { ...head, choices: [], usage: generations.usage };
+  }
+  if (isStreamed) return { ...answer, body: '', events: events() };
+
+  const pieces = requests.map((): CompletionPiece[] => []);
+  for await (const [index, piece] of generations.pieces()) pieces[index]?.push(piece);
+  const choices = writers.map((writer, index) => writer.whole(pieces[index] ?? []));
+  const [tokenization] = pieces.flatMap((all) => all.at(-1)?.tokenization ?? []).sort((a, b) => b - a);
+  return { ...answer, body: JSON.stringify({ ...head, choices, usage: generations.usage }), tokenization };
+}

@@ -1,0 +1,214 @@
+import { servingPolicyOf } from '../../../api/index.ts';
+import { type Clock, deepEqual, errorMessage, type Log } from '../../../lib/base/index.ts';
+import type { CharterModel } from '../../../network/membership/index.ts';
+import type { ProblemReport } from '../../../network/overlay/index.ts';
+import type { BaseUse, Engine, TrainedWeights } from '../../inference/index.ts';
+import { type BaseModel, describeModel } from '../../learning/index.ts';
+import { servedLora } from '../../pretrained/index.ts';
+import { labelOf } from '../answers.ts';
+import type { LoadedVersion, StoredWeights } from '../loaded-versions.ts';
+import type { ModelWeights } from '../model-weights.ts';
+import type { Call, LastWeights, Opened, PretrainedServable, Training, VersionName } from '../types.ts';
+import { BaseCheck } from './base-check.ts';
+import { existingAdapter } from './existing-adapter.ts';
+
+type Learner = NonNullable<Training['learner']>;
+
+/** How the spec of a model uses its base. */
+export function useOf({ uid, spec, pin }: CharterModel, base: BaseModel): BaseUse {
+  const { task, data, architecture, pipeline, serving } = spec;
+  const { quantize, lora: trained } = architecture.pretrained ?? {};
+  const lora = pin?.adapter === undefined ? trained : servedLora(pin.adapter, trained);
+  const output = task === 'generation' ? 'text' : task === 'embedding' || data !== undefined ? 'embeddings' : 'logits';
+  return { base, output, quantize, lora, hasPrefixCache: serving?.prefixCache, ...(pipeline && { pipeline: uid }) };
+}
+
+/** A classifier that is trained means nothing without its head. */
+const answersAlone = ({ spec }: CharterModel): boolean => spec.data === undefined || spec.task === 'generation';
+
+/** The weights of one model whose base is on this validator: the base alone, with a version, or with a copy of the weights in training. */
+export class PretrainedWeights implements ModelWeights {
+  readonly #check: BaseCheck;
+  readonly #use: BaseUse;
+  readonly #engine: Engine;
+  readonly #log: Log;
+  /** The last one that was found to fit. */
+  #model: CharterModel;
+  #alone: Opened | undefined;
+  #openingAlone: Promise<Opened> | undefined;
+  #copy: (Opened & { readonly learner: Learner }) | undefined;
+  #last: (Opened & { readonly weights: LastWeights }) | undefined;
+  #copying: { readonly learner: Learner; readonly done: Promise<Opened> } | undefined;
+
+  constructor(model: CharterModel, use: BaseUse, engine: Engine, clock: Clock, log: Log) {
+    this.#use = use;
+    this.#engine = engine;
+    this.#log = log;
+    this.#model = model;
+    this.#check = new BaseCheck(() => engine.predictor(use), clock, log);
+  }
+
+  get problem(): ProblemReport | undefined {
+    return this.#engine.problem?.(this.#use) ?? this.#check.problem;
+  }
+
+  get isUnchecked(): boolean {
+    return !this.#check.hasPassed;
+  }
+
+  fits(model: CharterModel, base: BaseModel | undefined): boolean {
+    if (base === undefined || !deepEqual(base, this.#use.base)) return false;
+    // The object is the same until the charter changes.
+    if (model === this.#model) return true;
+    if (!deepEqual(useOf(model, base), useOf(this.#model, base))) return false;
+    if (answersAlone(model) !== answersAlone(this.#model)) return false;
+    this.#model = model;
+    return true;
+  }
+
+  named(model: CharterModel, { version, cid }: Pick<Call, 'version' | 'cid'>): PretrainedServable | undefined {
+    const policy = servingPolicyOf(model.spec);
+    const pinned = version === undefined && policy.kind === 'pinned' ? policy.cid : undefined;
+    return version === '0' || (cid ?? pinned) === this.#use.base.cid ? this.#base() : undefined;
+  }
+
+  /** What answers while no version does. For generation that is the base, unless the policy asks for the weights in training. */
+  servable(training: Training | undefined, model: CharterModel): PretrainedServable | undefined {
+    const learner = training?.learner;
+    const prefersBase = answersAlone(model) && servingPolicyOf(model.spec).kind !== 'latest';
+    if (!prefersBase && learner === undefined && training?.last !== undefined) return this.#ofLast(training.last);
+    if (prefersBase || training === undefined || learner?.input === undefined) return this.#base();
+    return this.#servable({ training: true, age: training.age }, () =>
+      this.#copy?.learner === learner ? this.#copy : this.#copyOf(training, learner),
+    );
+  }
+
+  /** Versions of pretrained models always have their own. */
+  description(): undefined {}
+
+  /** @throws ModelError, or an Error if the version belongs to another base */
+  load({ version, manifest, description, tensors }: StoredWeights): LoadedVersion {
+    const { cid } = this.#use.base;
+    const base = 'base' in manifest ? manifest.base?.toString() : undefined;
+    if (base !== cid)
+      throw new Error(`it was trained on the base ${base ?? 'of no pretrained model'}, and this model has ${cid}`);
+    const opened = this.#opened(version, { description, tensors });
+    return { servable: this.#servable(version, () => opened), isLoaded: () => true, unload: opened.predictor.unload };
+  }
+
+  check(): void {
+    void this.#check.runIfDue();
+  }
+
+  async refresh(given: Training | undefined, answering: VersionName | undefined): Promise<void> {
+    if (given?.last === undefined) this.#unloadLast();
+    if (answering !== undefined && labelOf(answering) !== this.#use.base.cid) this.#unloadBase();
+    const training = answering !== undefined && 'training' in answering ? given : undefined;
+    if (training?.learner === undefined || training.learner !== this.#copy?.learner)
+      return this.#dropCopyOfOthers(training);
+    if (training.age === this.#copy.version.age) return;
+    await this.#copyOf(training, training.learner).catch((error: unknown) =>
+      this.#log.debug({ reason: errorMessage(error) }, 'could not copy the weights in training'),
+    );
+  }
+
+  unload(): void {
+    this.#dropCopyOfOthers(undefined);
+    this.#unloadBase();
+    this.#unloadLast();
+  }
+
+  #ofLast(weights: LastWeights): PretrainedServable {
+    const version = { training: true, age: weights.age } as const;
+    return this.#servable(version, () => {
+      if (this.#last?.weights !== weights) this.#unloadLast();
+      this.#last ??= { ...this.#opened(version, weights), weights };
+      return this.#last;
+    });
+  }
+
+  #unloadLast(): void {
+    this.#last?.predictor.unload();
+    this.#last = undefined;
+  }
+
+  /** The base alone or with its existing adapter, as version 0; undefined if it cannot answer for this model. */
+  #base(): PretrainedServable | undefined {
+    if (!answersAlone(this.#model)) return undefined;
+    const version = { cid: this.#use.base.cid, age: 0, updates: 0 };
+    return this.#servable(version, () => {
+      if (this.#use.base.adapter !== undefined) return this.#alone ?? this.#withExistingAdapter(version);
+      this.#alone ??= { version, predictor: this.#engine.predictor({ ...this.#use, lora: undefined }) };
+      return this.#alone;
+    });
+  }
+
+  #withExistingAdapter(version: VersionName): Promise<Opened> {
+    if (this.#openingAlone !== undefined) return this.#openingAlone;
+    const done: Promise<Opened> = existingAdapter(this.#model.spec, this.#use)
+      .then((adapter) => {
+        const opened = { version, predictor: this.#engine.predictor(this.#use, adapter) };
+        if (this.#openingAlone === done) this.#alone = opened;
+        else opened.predictor.unload();
+        return opened;
+      })
+      .finally(() => {
+        if (this.#openingAlone === done) this.#openingAlone = undefined;
+      });
+    this.#openingAlone = done;
+    return done;
+  }
+
+  #unloadBase(): void {
+    this.#openingAlone = undefined;
+    this.#alone?.predictor.unload();
+    this.#alone = undefined;
+  }
+
+  #dropCopyOfOthers(training: Training | undefined): void {
+    this.#copy?.predictor.unload();
+    this.#copy = undefined;
+    if (this.#copying?.learner !== training?.learner) this.#copying = undefined;
+  }
+
+  #copyOf({ spec }: Training, learner: Learner): Promise<Opened> {
+    if (this.#copying?.learner === learner) return this.#copying.done;
+    const done: Promise<Opened> = learner
+      .snapshot()
+      .then(({ age, tensors }) => {
+        if (learner.input === undefined) throw new TypeError('the learner is not ready');
+        const copy = this.#opened(
+          { training: true, age },
+          { description: describeModel(spec, learner.input), tensors },
+        );
+        const isWanted = this.#copying?.done === done;
+        // An unloaded predictor still answers the requests that have waited for it.
+        (isWanted ? this.#copy : copy)?.predictor.unload();
+        if (isWanted) this.#copy = { ...copy, learner };
+        return copy;
+      })
+      .finally(() => {
+        if (this.#copying?.done === done) this.#copying = undefined;
+      });
+    this.#copying = { learner, done };
+    return done;
+  }
+
+  #opened(version: VersionName, trained: TrainedWeights): Opened {
+    const { description } = trained;
+    // A version has the adapter of the spec that it was trained with.
+    const use = { ...this.#use, lora: description.architecture.pretrained?.lora };
+    return { version, description, predictor: this.#engine.predictor(use, trained) };
+  }
+
+  #servable(version: VersionName, get: () => Opened | Promise<Opened>): PretrainedServable {
+    return {
+      version,
+      open: async () => {
+        const opened = await get();
+        return { ...opened, info: this.#check.info ?? (await opened.predictor.load()) };
+      },
+      onUnusable: () => this.#check.doubt(),
+    };
+  }
+}

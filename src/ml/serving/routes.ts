@@ -1,0 +1,163 @@
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { RECEIPT_HEADER, receiptHeaderOf } from '../../network/audit/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import { errorAnswer } from './answers.ts';
+import { checkApiKey } from './api-key.ts';
+import { bodyText } from './body-text.ts';
+import type { Drain } from './drain.ts';
+import type { Answer, Call } from './types.ts';
+import { openAiModelOf } from './verbs.ts';
+
+/** Has the CID of the version that answered, or `training`. */
+const VERSION_HEADER = 'murmuration-version';
+const RETRY_AFTER_SECONDS = 2;
+
+export interface RoutesOptions {
+  readonly model: (name: string) => CharterModel | undefined;
+  readonly answer: (model: CharterModel, call: Call) => Promise<Answer>;
+  readonly drain: Pick<Drain, 'begin' | 'isDraining'>;
+  /** Called after each answer to a request for predictions. `model` is empty if there is no such model. */
+  readonly predicted?: ((model: string, code: number, seconds: number) => void) | undefined;
+}
+
+/** `call` is the last part of the path of a POST: `digits:predict` or `1200:predict`. */
+type Request = FastifyRequest<{ Params: { name?: string; version?: string; call?: string } }>;
+
+export const noSuchModel = (name: string): string =>
+  `This validator has no model "${name}". GET /status lists its models.`;
+
+/** The methods besides GET, HEAD and POST. */
+export const UNUSED_METHODS = ['PUT', 'PATCH', 'DELETE', 'OPTIONS'];
+
+/** The answer to another method at a path that takes only POST. */
+export const onlyPost = ({ method }: FastifyRequest): Answer =>
+  errorAnswer(405, `This address does not take ${method}. Send a POST request with a JSON body.`);
+
+/**
+ * `GET /v1/models/<name>`, `GET /v1/models/<name>/metadata` and `POST /v1/models/<name>:predict`, all also with `/versions/<number>`
+ * after the name.
+ */
+export function servePredictions(server: FastifyInstance, options: RoutesOptions): void {
+  const { model: find, answer, drain, predicted } = options;
+
+  const send = (reply: FastifyReply, given: Answer): FastifyReply => sendAnswer(reply, given, drain);
+
+  /** The model that a POST is for, or its refusal. */
+  const admit = (request: Request): CharterModel | Answer => {
+    const { name, verb } = targetOf(request);
+    if (verb !== 'predict') return errorAnswer(404, `Only POST /v1/models/${name}:predict is served.`);
+    const model = find(name);
+    if (model === undefined) return errorAnswer(404, noSuchModel(name));
+    return checkApiKey(model, request.headers) ?? model;
+  };
+
+  const post = {
+    // Before the body is read.
+    onRequest: (request: Request, reply: FastifyReply, done: () => void): void => {
+      const admitted = admit(request);
+      if ('status' in admitted) send(reply, admitted);
+      else done();
+    },
+    handler: async (request: Request, reply: FastifyReply) => {
+      // Again, since the charter may have changed while the body was read.
+      const admitted = admit(request);
+      if ('status' in admitted) return send(reply, admitted);
+      const body = typeof request.body === 'string' ? request.body : '';
+      const signal = signalFor(admitted, reply);
+      const { version } = targetOf(request);
+      const needsReceipt = asksForReceipt(request);
+      return send(reply, await answer(admitted, { verb: 'predict', version, body, needsReceipt, signal }));
+    },
+    onResponse: (request: Request, reply: FastifyReply, done: () => void): void => {
+      // Model names from clients must not create new time series.
+      predicted?.(find(targetOf(request).name)?.name ?? '', reply.statusCode, reply.elapsedTime / 1000);
+      done();
+    },
+  };
+
+  const get = (verb: Call['verb']) => async (request: Request, reply: FastifyReply) => {
+    const { name = '', version } = request.params;
+    if ((version ?? name).endsWith(':predict')) return send(reply, onlyPost(request));
+    const model = find(name);
+    if (model === undefined) return send(reply, errorAnswer(404, noSuchModel(name)));
+    const given = await answer(model, { verb, version, body: '', signal: signalFor(model, reply) });
+    if (verb !== 'status' || given.status !== 200 || model.spec.architecture.pretrained === undefined)
+      return send(reply, given);
+    return send(reply, { ...given, body: JSON.stringify({ ...JSON.parse(given.body), ...openAiModelOf(name) }) });
+  };
+
+  server.register(async (http) => {
+    prepareScope(http, drain);
+    for (const path of ['/v1/models/:name', '/v1/models/:name/versions/:version']) {
+      http.get(path, get('status'));
+      http.get(`${path}/metadata`, get('metadata'));
+    }
+    for (const url of ['/v1/models/:call', '/v1/models/:name/versions/:call']) {
+      http.post(url, post);
+      http.route({
+        method: UNUSED_METHODS,
+        url,
+        handler: (request: Request, reply) =>
+          targetOf(request).verb === 'predict' ? send(reply, onlyPost(request)) : reply.callNotFound(),
+      });
+    }
+  });
+}
+
+/** Makes a scope of routes read bodies as text, and count its requests for the drain. */
+export function prepareScope(http: FastifyInstance, drain: RoutesOptions['drain']): void {
+  // Every body is JSON, as for TensorFlow Serving: `curl -d` declares it as a form. It stays text, so that it can be forwarded.
+  http.removeAllContentTypeParsers();
+  http.addContentTypeParser(
+    '*',
+    { parseAs: 'buffer' },
+    async ({ headers, routeOptions }: FastifyRequest, body: Buffer) => bodyText(body, headers, routeOptions.bodyLimit),
+  );
+  http.addHook('onRequest', (_request, reply, done) => {
+    reply.raw.once('close', drain.begin());
+    done();
+  });
+}
+
+/** Any value of the header asks for one, so that a mistyped value does not give an unsigned answer. */
+export const asksForReceipt = ({ headers }: FastifyRequest): boolean => headers[RECEIPT_HEADER] !== undefined;
+
+export function setHeaders(
+  reply: FastifyReply,
+  { status, served, receipt }: Answer,
+  drain: RoutesOptions['drain'],
+): void {
+  if (served !== undefined) reply.header(VERSION_HEADER, served);
+  if (receipt !== undefined) reply.header(RECEIPT_HEADER, receiptHeaderOf(receipt));
+  if (status === 401) reply.header('www-authenticate', 'Bearer');
+  if (status === 405) reply.header('allow', 'POST');
+  if (status === 429) reply.header('retry-after', RETRY_AFTER_SECONDS);
+  if (drain.isDraining) reply.header('connection', 'close');
+}
+
+export function sendAnswer(reply: FastifyReply, answer: Answer, drain: RoutesOptions['drain']): FastifyReply {
+  setHeaders(reply, answer, drain);
+  return reply.code(answer.status).type('application/json; charset=utf-8').send(answer.body);
+}
+
+/** Aborted when the response is sent, or the client has left. */
+export function closeSignalOf({ raw }: FastifyReply): AbortSignal {
+  const closed = new AbortController();
+  if (raw.destroyed) closed.abort();
+  else raw.once('close', () => closed.abort());
+  return closed.signal;
+}
+
+/** Only for a pretrained model. Others answer too quickly to be cancelled. */
+const signalFor = ({ spec }: CharterModel, reply: FastifyReply): AbortSignal | undefined =>
+  spec.architecture.pretrained && closeSignalOf(reply);
+
+function targetOf({ params: { name, call = '' } }: Request): {
+  readonly name: string;
+  readonly version?: string;
+  readonly verb: string | undefined;
+} {
+  const colon = call.lastIndexOf(':');
+  const [what, verb] = colon === -1 ? [call] : [call.slice(0, colon), call.slice(colon + 1)];
+  return name === undefined ? { name: what, verb } : { name, version: what, verb };
+}

@@ -1,0 +1,27 @@
+import { expect, it } from 'vitest';
+import { BestWeights } from '../../../../../src/ml/learning/worker/best-weights.ts';
+
+it('keeps a copy of the weights with the lowest loss', () => {
+  const tracker = new BestWeights({ lossOf: ([loss]) => loss!, rows: 1, batchSize: 32 });
+  const weights = new Float32Array(1);
+  [Number.NaN, 3, 1, 2, Number.NaN].forEach((loss, i) => {
+    tracker.observe(weights.fill(loss), 10 * (i + 1));
+  });
+  expect(tracker.best).toEqual({ flat: Float32Array.of(1), age: 30, loss: 1 });
+});
+
+it('validates a young model after each update, and later for about a tenth of the training time', () => {
+  const ages: number[] = [];
+  const tracker = new BestWeights({ lossOf: ([age]) => ages.push(age!), rows: 960, batchSize: 32 });
+  for (let age = 10; age <= 3000; age += 10) tracker.observe(Float32Array.of(age), age);
+  expect(ages.slice(0, 5)).toEqual([10, 20, 30, 40, 50]);
+  expect(ages.at(-1)! - ages.at(-2)!).toBe(100);
+});
+
+it('does not validate the best weights a second time', () => {
+  let evaluations = 0;
+  const tracker = new BestWeights({ lossOf: () => ++evaluations, rows: 1, batchSize: 32 });
+  tracker.observe(Float32Array.of(1, 2), 1);
+  expect(tracker.lossOf(Float32Array.of(1, 2))).toBe(1);
+  expect(tracker.lossOf(Float32Array.of(1, 3))).toBe(2);
+});

@@ -1,0 +1,96 @@
+import { describe, expect, it } from 'vitest';
+import { TrainingSpec } from '../../../../../src/api/index.ts';
+import { seeded } from '../../../../../src/lib/base/index.ts';
+import { describeModel, type Snapshot } from '../../../../../src/ml/learning/index.ts';
+import { InferenceModel } from '../../../../../src/ml/learning/runtime/inference-model.ts';
+import { fitScale } from '../../../../../src/ml/learning/task/temperature.ts';
+import { BestWeights } from '../../../../../src/ml/learning/worker/best-weights.ts';
+import { engine, wasm } from '../fleet.ts';
+
+const sigmoid = (x: number): number => 1 / (1 + Math.exp(-x));
+
+/** Rows whose true log odds are `x`. */
+function draws(length: number, seed = 1) {
+  const random = seeded(seed);
+  return Array.from({ length }, () => {
+    const x = 5 * random() - 3.5;
+    return { x, label: Number(random() < sigmoid(x)) };
+  });
+}
+
+describe('a calibration', () => {
+  it.each([0.7, 1, 8])('undoes logits that are %d times the true ones', (factor) => {
+    const rows = draws(4000).map(({ x, label }) => ({ logits: Float32Array.of(0, factor * x), label, weight: 1 }));
+    expect(Math.abs(fitScale(rows) * factor - 1)).toBeLessThan(0.1);
+  });
+
+  it('keeps the odds that class weights ask for', () => {
+    const rows = draws(4000).map(({ x, label }) => ({
+      logits: Float32Array.of(0, x + Math.log(9)),
+      label,
+      weight: label ? 9 : 1,
+    }));
+    expect(Math.abs(fitScale(rows) - 1)).toBeLessThan(0.1);
+  });
+
+  it('does not become certain because ten rows are right', () => {
+    const rows = Array.from({ length: 10 }, () => ({ logits: Float32Array.of(0, 2), label: 1, weight: 1 }));
+    expect(fitScale(rows)).toBeLessThan(1.2);
+  });
+
+  it('leaves restored weights as they are', () => {
+    const calibrate = () => ({ flat: Float32Array.of(2), loss: 0 });
+    const tracker = new BestWeights({ lossOf: () => 1, calibrate, rows: 1, batchSize: 1 });
+    tracker.startWith(Float32Array.of(1), true);
+    expect(tracker.best?.flat).toEqual(Float32Array.of(1));
+  });
+});
+
+describe('the proposal of a tabular model', () => {
+  const csv = (seed: number) =>
+    Buffer.from(['x,y', ...draws(3000, seed).map(({ x, label }) => `${x},${label}`)].join('\n'));
+  const data = {
+    source: { configMap: { name: 'a' } },
+    partition: 'own',
+    split: { testRows: 100, validationRows: 1000 },
+  };
+  const architecture = { preset: 'tabular' };
+
+  it('serves the true odds times the class weight, and is calibrated on public rows alone', async () => {
+    const weight = 3;
+    const classWeights = { byClass: { 1: String(weight) } };
+    const teacher = await engine({
+      spec: TrainingSpec.parse({ architecture, data, learning: { classWeights } }),
+      data: csv(1),
+      ownData: csv(2),
+    });
+    while (teacher.age < 80) teacher.update();
+    const overconfident = teacher.snapshot();
+    for (const tensor of overconfident.tensors.slice(-2)) tensor.data.set(tensor.data.map((value) => 4 * value));
+
+    const learning = { classWeights, privacy: { epsilon: '1' } };
+    const spec = TrainingSpec.parse({ architecture, data, learning });
+    const proposalWith = async (ownData: Buffer) => {
+      const learner = await engine({ spec, data: csv(1), ownData, resume: structuredClone(overconfident) });
+      learner.update(0);
+      expect(learner.validate(), 'the weights in training stay').toBeCloseTo(teacher.validate(overconfident)!, 4);
+      return learner.best(Number.POSITIVE_INFINITY)!;
+    };
+    const proposal = await proposalWith(Buffer.from('x,y\n1,0\n0,1'));
+    expect((await proposalWith(csv(2))).tensors.at(-1)).toEqual(proposal.tensors.at(-1));
+    expect(teacher.validate(proposal), 'a voter confirms the loss').toBeCloseTo(proposal.validationLoss, 5);
+
+    const served = await InferenceModel.create(await wasm(), 'a', describeModel(spec, teacher.input));
+    const xs = Float32Array.from(draws(100, 3), ({ x }) => x);
+    const errorOf = ({ tensors }: Snapshot): number => {
+      served.write(tensors);
+      const errors = served
+        .predict(xs.slice())
+        .map((row, at) => Math.abs(row![1]! - sigmoid(xs[at]! + Math.log(weight))));
+      return errors.reduce((a, b) => a + b) / xs.length;
+    };
+    expect(errorOf(overconfident)).toBeGreaterThan(0.1);
+    expect(errorOf(proposal)).toBeLessThan(0.04);
+    served.dispose();
+  });
+});

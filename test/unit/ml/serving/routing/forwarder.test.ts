@@ -1,0 +1,142 @@
+import { describe, expect, it } from 'vitest';
+import { silent } from '../../../../../src/lib/base/index.ts';
+import { encode } from '../../../../../src/lib/codec/index.ts';
+import { answerForwarded, Drain, Forwarder } from '../../../../../src/ml/serving/index.ts';
+import type { Answer, Call } from '../../../../../src/ml/serving/types.ts';
+import { RequestError, type RequestHandler } from '../../../../../src/network/overlay/index.ts';
+import { ManualClock, settled } from '../../../network/chunks/manual-clock.ts';
+import { digits } from '../../../validator/flock.ts';
+import { cidOf } from '../fixtures.ts';
+
+const call: Call = { verb: 'predict', version: '7', body: '{"instances": [[1]]}' };
+const answerOf = (served: string): Answer => ({ status: 200, body: '{"predictions": [[1]]}', served });
+
+function handlerOf(
+  answer: (uid: string, call: Call) => Answer | Promise<Answer> | undefined,
+  drain = new Drain(new ManualClock()),
+): RequestHandler {
+  const handlers: RequestHandler[] = [];
+  answerForwarded(
+    { handle: (_protocol, _options, given) => void handlers.push(given) },
+    { isValidator: (peer) => peer === 'validator', answer: async (uid, asked) => answer(uid, asked) },
+    drain,
+  );
+  return handlers[0]!;
+}
+
+/** Neighbours are asked in the order of their keys, where their reports make no difference. */
+function setUp(neighbours: Record<string, { report?: { serves?: string }; handler: RequestHandler }>) {
+  const clock = new ManualClock();
+  const asked: string[] = [];
+  const forwarder = new Forwarder({
+    overlay: {
+      peerId: 'self',
+      requestStreamed: () => expect.unreachable('a short call needs no stream'),
+      request: (peer, _protocol, bytes, { signal }) => {
+        asked.push(peer);
+        return neighbours[peer]!.handler(bytes, 'validator', signal!);
+      },
+    },
+    peers: () => Object.keys(neighbours),
+    reportOf: (peer) => neighbours[peer]!.report,
+    signerOf: () => undefined,
+    clock,
+    random: () => 0,
+    log: silent,
+  });
+  return {
+    clock,
+    asked,
+    forward: (more: Partial<Call> = {}) => forwarder.forward({ ...digits(), uid: 'uid' }, { ...call, ...more }),
+  };
+}
+
+describe('forwarding', () => {
+  const report = { serves: 'training' };
+  const good = { report, handler: handlerOf(() => answerOf('training')) };
+
+  it('passes the call and its answer on unchanged', async () => {
+    const seen: unknown[] = [];
+    const handler = handlerOf((...asked) => (seen.push(...asked) ? answerOf('training') : undefined));
+    expect(await setUp({ one: { report, handler } }).forward()).toEqual(answerOf('training'));
+    expect(seen).toMatchObject(['uid', call]);
+  });
+
+  it('answers 429 if a neighbour is busy and no other one answers', async () => {
+    const busy = { report, handler: handlerOf(() => ({ status: 429, body: '{}' })) };
+    const unable = { report, handler: handlerOf(() => undefined) };
+    expect(await setUp({ busy, good }).forward()).toEqual(answerOf('training'));
+    expect(await setUp({ busy, unable }).forward()).toMatchObject({ status: 429 });
+  });
+
+  it('cancels the call when the sender has left', async () => {
+    const left = new AbortController();
+    const handler = handlerOf((_uid, { signal }) => {
+      left.abort();
+      expect(signal?.aborted).toBe(true);
+      return undefined;
+    });
+    await handler(encode({ v: 1, model: 'uid', ...call }), 'validator', left.signal);
+  });
+
+  it('finishes the completion of an earlier release before it stops, and takes no other', async () => {
+    const clock = new ManualClock();
+    const drain = new Drain(clock, () => true);
+    const generation = Promise.withResolvers<Answer>();
+    const handler = handlerOf(() => generation.promise, drain);
+    const ask = () =>
+      handler(encode({ v: 1, model: 'uid', verb: 'chat', body: '{}' }), 'validator', new AbortController().signal);
+    void ask();
+    await settled();
+    const stopped = drain.run(() => undefined).then(() => 'stopped');
+    await clock.pass(5_000);
+    expect(await Promise.race([stopped, settled()])).toBeUndefined();
+    expect(await ask()).toEqual(encode({ v: 1 }));
+    generation.resolve(answerOf('training'));
+    await clock.pass(100);
+    expect(await stopped).toBe('stopped');
+  });
+
+  it('asks those that serve the model, then those without a report, and no others', async () => {
+    const handler = handlerOf(() => undefined);
+    const { forward, asked } = setUp({
+      loading: { report: {}, handler },
+      silent: { handler },
+      serving: { report, handler },
+    });
+    expect([await forward(), asked]).toEqual([undefined, ['serving', 'silent']]);
+  });
+
+  it('accepts no other version than the required one', async () => {
+    const { forward } = setUp({ good, pinned: { report, handler: handlerOf(() => answerOf(cidOf(2))) } });
+    expect(await forward({ cid: cidOf(2) })).toEqual(answerOf(cidOf(2)));
+    expect(await forward({ cid: cidOf(3) })).toBeUndefined();
+    expect(await forward({ cid: 'bafy-mistyped' })).toBeUndefined();
+  });
+
+  it.each([
+    ['is not CBOR', Uint8Array.of(0xff)],
+    ['is not JSON', encode({ v: 1, answer: { ...answerOf('training'), body: '<html>' } })],
+    ['redirects', encode({ v: 1, answer: { ...answerOf('training'), status: 302 } })],
+    ['has a line break for a header', encode({ v: 1, answer: answerOf('a\r\nb: c') })],
+  ])('asks the next neighbour if an answer %s', async (_what, bytes) => {
+    expect(await setUp({ bad: { report, handler: async () => bytes }, good }).forward()).toEqual(answerOf('training'));
+  });
+
+  it('asks the next neighbour if one does not answer in time', async () => {
+    const timeout = new RequestError('timeout', { peer: 'gone', protocol: '' }, '');
+    const handler: RequestHandler = (_bytes, _from, signal) =>
+      new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(timeout)));
+    const { forward, clock } = setUp({ gone: { report, handler }, good });
+    const answer = forward();
+    await clock.pass(5_000);
+    expect(await answer).toEqual(answerOf('training'));
+  });
+
+  it.each([
+    ['user', encode({ v: 1, model: 'uid', ...call }), 'not-allowed'],
+    ['validator', encode({ v: 1 }), 'malformed'],
+  ])('refuses a %s (%#)', async (peer, bytes, code) => {
+    await expect(good.handler(bytes, peer, new AbortController().signal)).rejects.toMatchObject({ code });
+  });
+});
