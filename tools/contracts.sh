@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks the contracts: format, lint, generated files and tests. The last line is
 # `N passed, N failed, N skipped`. MURMURATION_FULL=1 fuzzes for longer.
-#   contracts.sh generate    formats them, and writes src/chain/compiled and the test vectors
+#   contracts.sh generate    formats them, and writes src/market/chain/compiled and the test vectors
 #   contracts.sh forge ...   runs Forge in contracts/
 #   contracts.sh anvil       prints the path of Anvil
 # The tools are installed into contracts/node_modules, which only this script needs.

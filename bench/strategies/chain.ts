@@ -1,10 +1,17 @@
-import type { Address, ChainJob, ChainKey, ChainView, ContractsRelease, JobReport } from '../../src/chain/index.ts';
+import type {
+  Address,
+  ChainJob,
+  ChainKey,
+  ChainView,
+  ContractsRelease,
+  JobReport,
+} from '../../src/market/chain/index.ts';
+import { type Draft, type Facts, periodsFrom, quote } from '../../src/market/settlement/index.ts';
+import { totalOf, workIn } from '../../src/market/settlement/job-account.ts';
 import { encodeJobSpec } from '../../src/network/joint/index.ts';
 import type { ChainCharter, CharterJob } from '../../src/network/membership/index.ts';
-import { type Draft, type Facts, periodsFrom, quote } from '../../src/settlement/index.ts';
-import { totalOf, workIn } from '../../src/settlement/job-account.ts';
-import { aJob, aView, TOKEN } from '../../test/unit/chain/views.ts';
-import { chainOf } from '../../test/unit/settlement/fixtures.ts';
+import { aJob, aView, TOKEN } from '../../test/unit/market/chain/views.ts';
+import { chainOf } from '../../test/unit/market/settlement/fixtures.ts';
 
 const SPEC = encodeJobSpec({ data: { source: { builtin: 'digits' } } });
 const CALENDAR = { genesis: 0, periodSeconds: 86_400 };

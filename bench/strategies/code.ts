@@ -1,10 +1,10 @@
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import * as settlement from '../../src/market/settlement/index.ts';
 import * as audit from '../../src/network/audit/index.ts';
 import { planBonds } from '../../src/operator/jobs/calls.ts';
 import { charterJobs } from '../../src/operator/jobs/charter-jobs.ts';
 import { matchJobs } from '../../src/operator/jobs/match.ts';
-import * as settlement from '../../src/settlement/index.ts';
 import { JobPace } from '../../src/validator/jobs/job-pace.ts';
 import { unpack } from '../../test/unit/releases/sources.ts';
 

@@ -1,4 +1,4 @@
-import { CHALLENGES_PER_PERIOD } from '../../src/chain/limits.ts';
+import { CHALLENGES_PER_PERIOD } from '../../src/market/chain/limits.ts';
 import type { Code } from './code.ts';
 import { Market } from './market.ts';
 import type { Seat } from './seat.ts';

@@ -1,5 +1,5 @@
-import type { Address } from '../../src/chain/index.ts';
-import type { Ledger } from '../../src/settlement/index.ts';
+import type { Address } from '../../src/market/chain/index.ts';
+import type { Ledger } from '../../src/market/settlement/index.ts';
 import type { JobPace } from '../../src/validator/jobs/job-pace.ts';
 import type { Code } from './code.ts';
 import type { Strategy } from './strategies.ts';

@@ -1,5 +1,5 @@
-import type { Address } from '../../src/chain/index.ts';
-import type { Draft, Facts, Row } from '../../src/settlement/index.ts';
+import type { Address } from '../../src/market/chain/index.ts';
+import type { Draft, Facts, Row } from '../../src/market/settlement/index.ts';
 import type { Order } from './chain.ts';
 
 type Tally = Row['tallies'][number];

@@ -1,7 +1,7 @@
 import { type Random, shuffle } from '../../src/lib/base/index.ts';
+import { ownPart } from '../../src/market/settlement/index.ts';
 import type { AuditOutcome } from '../../src/network/audit/index.ts';
 import type { ChainCharter, CharterJob } from '../../src/network/membership/index.ts';
-import { ownPart } from '../../src/settlement/index.ts';
 import type { Order } from './chain.ts';
 import type { Seat } from './seat.ts';
 

@@ -1,6 +1,6 @@
+import type { Draft, Facts, Sheet } from '../../src/market/settlement/index.ts';
+import { NEWEST_RULES, type PayRules, sheetSchema } from '../../src/market/settlement/sheet.ts';
 import type { ChainCharter } from '../../src/network/membership/index.ts';
-import type { Draft, Facts, Sheet } from '../../src/settlement/index.ts';
-import { NEWEST_RULES, type PayRules, sheetSchema } from '../../src/settlement/sheet.ts';
 import { CURRENT } from './code.ts';
 import type { Seat } from './seat.ts';
 

@@ -1,4 +1,4 @@
-// Compiles the contracts into src/chain/compiled. With --check it writes nothing, and fails if those files differ.
+// Compiles the contracts into src/market/chain/compiled. With --check it writes nothing, and fails if those files differ.
 import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { writeOrCheck } from './generated-file.ts';
@@ -71,11 +71,11 @@ if (problems.length > 0) throw new Error(problems.map((it) => it.formattedMessag
 for (const name of NAMES) {
   const compiled = contracts?.[`src/${name}.sol`]?.[name];
   if (compiled === undefined) throw new Error(`contracts/src/${name}.sol has no contract ${name}`);
-  writeOrCheck(`src/chain/compiled/${name.toLowerCase()}.ts`, moduleOf(name, compiled));
+  writeOrCheck(`src/market/chain/compiled/${name.toLowerCase()}.ts`, moduleOf(name, compiled));
 }
 
 // The tests of the client also use the token that misbehaves.
 const ODD = 'test/support/Token.sol';
 const odd = compile([ODD], { [ODD]: { Token: ['evm.deployedBytecode.object'] } }).contracts?.[ODD]?.Token?.evm;
 if (odd === undefined) throw new Error(`contracts/${ODD} does not compile`);
-writeOrCheck('test/unit/chain/odd-token.hex', `0x${odd.deployedBytecode.object}\n`);
+writeOrCheck('test/unit/market/chain/odd-token.hex', `0x${odd.deployedBytecode.object}\n`);

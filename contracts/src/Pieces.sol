@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.39;
 
-/// @notice Proofs for the tree of src/chunks/merkle.ts (RFC 6962), over the SHA-256 digests of pieces of 1 KiB.
+/// @notice Proofs for the tree of src/network/chunks/merkle.ts (RFC 6962), over the SHA-256 digests of pieces of 1 KiB.
 library Pieces {
     /// @param path the siblings from the leaf upwards, without levels on which the node has none
     function verify(bytes32 root, uint256 count, uint256 index, bytes calldata piece, bytes32[] calldata path)

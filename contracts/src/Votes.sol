@@ -30,7 +30,7 @@ struct Evidence {
     SignedVote b;
 }
 
-/// @notice The digests that stake keys sign, as in src/trust/votes/vote.ts.
+/// @notice The digests that stake keys sign, as in src/network/trust/votes/vote.ts.
 library Votes {
     bytes32 private constant DOMAIN = keccak256(
         abi.encode(keccak256("EIP712Domain(string name,string version)"), keccak256("Murmuration"), keccak256("2"))

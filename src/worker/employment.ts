@@ -1,6 +1,6 @@
 import { MIN_DEPOSIT_PRICES, payFor } from '../api/index.ts';
-import { type Address, type Chain, ChainError, formatAmount, type WorkersView } from '../chain/index.ts';
 import { type Clock, pause, sleep } from '../lib/base/index.ts';
+import { type Address, type Chain, ChainError, formatAmount, type WorkersView } from '../market/chain/index.ts';
 import { printable } from '../network/joint/index.ts';
 import type { WorkerPlace } from '../network/membership/index.ts';
 import { LEAVE, OfferClosedError, TELL_OWNER, WorkerError } from './errors.ts';

@@ -1,7 +1,14 @@
 /** The file that `murmur worker enlist` writes. It never changes after the deposit: the host is read from the offer on the chain. Pure. */
 import { z } from 'zod';
-import { type Address, addressSchema, type Deployment, type Hex, hashSchema, workerKey } from '../chain/index.ts';
 import { jsonIfValid } from '../lib/codec/index.ts';
+import {
+  type Address,
+  addressSchema,
+  type Deployment,
+  type Hex,
+  hashSchema,
+  workerKey,
+} from '../market/chain/index.ts';
 import { parseIdentity, parseWithIdentity } from '../network/membership/index.ts';
 import { payAmount } from '../network/overlay/index.ts';
 import { WorkerError } from './errors.ts';

@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { deploymentFileSchema } from '../../src/chain/index.ts';
+import { deploymentFileSchema } from '../../src/market/chain/index.ts';
 import { cidOf, DAG_CBOR } from '../../src/network/chunks/index.ts';
 import { checkedEvidence, parseStakeKey, StakeKey, showEvidence, voteDigest } from '../../src/network/trust/index.ts';
 

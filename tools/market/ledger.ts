@@ -5,6 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { table } from '../../src/cli/render/table.ts';
 import {
   type Address,
   type ChainView,
@@ -12,8 +13,7 @@ import {
   deploymentFileSchema,
   formatAmount,
   parseAmount,
-} from '../../src/chain/index.ts';
-import { table } from '../../src/cli/render/table.ts';
+} from '../../src/market/chain/index.ts';
 
 /** A statement that is missing for longer than this will not come. */
 const PATIENCE_PERIODS = 20;

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fromHex, type Hex, toHex } from '../../../src/chain/index.ts';
 import { PersistentVolumeClaim, Pod } from '../../../src/lib/kube/index.ts';
+import { fromHex, type Hex, toHex } from '../../../src/market/chain/index.ts';
 import { ValidatorNode } from '../../../src/operator/kinds.ts';
 import { condition, eventually, Home } from '../../../test/scenario/cluster.ts';
-import { deployForTest, startAnvil, type TestMarket, TOKEN } from '../../../test/unit/chain/anvil.ts';
+import { deployForTest, startAnvil, type TestMarket, TOKEN } from '../../../test/unit/market/chain/anvil.ts';
 
 const NODES = ['flock-0', 'flock-1'] as const;
 const [FIRST] = NODES;

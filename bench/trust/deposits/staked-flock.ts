@@ -3,10 +3,10 @@ import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pino } from 'pino';
 import { CONFIRMATION_FILE, SET_FILE } from '../../../src/api/index.ts';
-import { addressOfKey } from '../../../src/chain/index.ts';
+import { addressOfKey } from '../../../src/market/chain/index.ts';
 import { depositIdentity, mountedTerms, type TrainingModel } from '../../../src/network/membership/index.ts';
 import { encodeVotingSet, SignerClient, votingSetOf } from '../../../src/network/trust/index.ts';
-import { deployForTest, type TestMarket, TOKEN } from '../../../test/unit/chain/anvil.ts';
+import { deployForTest, type TestMarket, TOKEN } from '../../../test/unit/market/chain/anvil.ts';
 import { digits, eventually, Flock, NETWORK } from '../../../test/unit/validator/flock.ts';
 import { Signatures } from './signatures.ts';
 

@@ -1,9 +1,9 @@
 /** The deployment and the policy that a successor agreement is to name. */
 
-import { deploymentOf } from '../../chain/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { usageError } from '../../client/errors.ts';
 import { deepEqual } from '../../lib/base/index.ts';
+import { deploymentOf } from '../../market/chain/index.ts';
 import { type AgreedChain, printable } from '../../network/joint/index.ts';
 import type { Io } from '../io.ts';
 import type { JointNetwork } from '../network/joint-network.ts';

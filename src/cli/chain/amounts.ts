@@ -1,6 +1,7 @@
 /** Amounts, shares and times of a chain, as people write and read them. Pure. */
-import { type ChainView, formatAmount, parseAmount } from '../../chain/index.ts';
+
 import { usageError } from '../../client/errors.ts';
+import { type ChainView, formatAmount, parseAmount } from '../../market/chain/index.ts';
 import { shown } from '../../network/joint/index.ts';
 
 export type Token = ChainView['token'];

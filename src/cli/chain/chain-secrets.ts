@@ -1,10 +1,10 @@
 /** Creates the Secrets that `spec.chain` names. They have no owner, so the gas account outlives its Network. */
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { CHAIN_SECRET_KEYS } from '../../api/index.ts';
-import type { Address } from '../../chain/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { failed } from '../../client/errors.ts';
 import { AlreadyExists, Secret } from '../../lib/kube/index.ts';
+import type { Address } from '../../market/chain/index.ts';
 import { walletInSecret } from './wallet.ts';
 
 const encoded = (key: string, text: string) => ({ [key]: Buffer.from(text).toString('base64') });

@@ -1,5 +1,5 @@
 /** Says what the deployment of a Network is exposed to. Pure. */
-import type { ChainView, Proposal, TimelockControl } from '../../chain/index.ts';
+import type { ChainView, Proposal, TimelockControl } from '../../market/chain/index.ts';
 import type { Agreement } from '../../network/joint/index.ts';
 import { type Finding, findingsOf } from '../doctor/finding.ts';
 import { exposuresOf, MOVE_FIX } from './exposures.ts';

@@ -1,8 +1,15 @@
 /** Finds the deployment that a command is about, in a file or in the cluster, and connects to its chain. */
-import { type Chain, ChainError, connectChain, type Deployment, type DeploymentFile } from '../../chain/index.ts';
+
 import { withConnection } from '../../client/cluster/connection.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { given } from '../../client/repeated-flags.ts';
+import {
+  type Chain,
+  ChainError,
+  connectChain,
+  type Deployment,
+  type DeploymentFile,
+} from '../../market/chain/index.ts';
 import { printable } from '../../network/joint/index.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';

@@ -1,9 +1,9 @@
 /** Reads and writes the file of a deployment. One that is read may come from anybody. */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { type DeploymentFile, deploymentFileSchema } from '../../chain/index.ts';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
 import { realDisk, replaceFile } from '../../lib/disk/index.ts';
+import { type DeploymentFile, deploymentFileSchema } from '../../market/chain/index.ts';
 import { printable } from '../../network/joint/index.ts';
 import type { Io } from '../io.ts';
 import { readText } from '../network/files.ts';

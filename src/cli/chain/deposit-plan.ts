@@ -1,5 +1,6 @@
 /** Decides what `murmur stake deposit` sends. Pure. */
 import type { ValidatorNode } from '../../api/index.ts';
+import { failed, usageError } from '../../client/errors.ts';
 import {
   type Address,
   type Call,
@@ -8,8 +9,7 @@ import {
   type Deployment,
   depositDigest,
   dueDeposit,
-} from '../../chain/index.ts';
-import { failed, usageError } from '../../client/errors.ts';
+} from '../../market/chain/index.ts';
 import { verifySignature } from '../../network/trust/index.ts';
 import { tokens } from './amounts.ts';
 import type { StakeKey } from './stake-keys.ts';

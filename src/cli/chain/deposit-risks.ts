@@ -1,6 +1,14 @@
 /** What an owner can lose by a deposit. Pure. */
-import { type Address, type ChainKey, type ChainView, type Deposit, dueDeposit, ZERO_HASH } from '../../chain/index.ts';
+
 import { duration } from '../../client/numbers.ts';
+import {
+  type Address,
+  type ChainKey,
+  type ChainView,
+  type Deposit,
+  dueDeposit,
+  ZERO_HASH,
+} from '../../market/chain/index.ts';
 import type { Agreement } from '../../network/joint/index.ts';
 import { percent, tokens, WHOLE } from './amounts.ts';
 import { exposuresOf, MOVE_FIX } from './exposures.ts';

@@ -1,6 +1,7 @@
 /** What the flags of `chain deploy` say about deposits. Pure. */
-import type { Bonds } from '../../chain/index.ts';
+
 import { usageError } from '../../client/errors.ts';
+import type { Bonds } from '../../market/chain/index.ts';
 import { readTokens, type Token, tokens } from './amounts.ts';
 import type { Founding } from './founders.ts';
 

@@ -1,10 +1,10 @@
 /** Reads the deployments of Networks from their chains, and checks them. */
 import { findCondition, NETWORK_CONDITIONS, type Network, REASONS } from '../../api/index.ts';
-import type { Chain } from '../../chain/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { CommandError, reasonOf } from '../../client/errors.ts';
 import { duration } from '../../client/numbers.ts';
 import { Forbidden } from '../../lib/kube/index.ts';
+import type { Chain } from '../../market/chain/index.ts';
 import { type Finding, findingsOf } from '../doctor/finding.ts';
 import type { Io } from '../io.ts';
 import { checkContracts, type GovernanceFacts } from './check-contracts.ts';

@@ -1,5 +1,5 @@
 /** The weaknesses of a deployment that only new contracts remove. Pure. */
-import type { ChainView } from '../../chain/index.ts';
+import type { ChainView } from '../../market/chain/index.ts';
 import { type OwnerNames, statementPowers } from './quorums.ts';
 
 export const MOVE_FIX = 'Move the network to new contracts: see docs/market/moving.md.';

@@ -1,11 +1,11 @@
 /** Lists proposals, and finds the one that a command names. A long search of logs goes on from one command to the next. */
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import type { Chain, Journal, Proposal } from '../../chain/index.ts';
 import { failed } from '../../client/errors.ts';
 import { cacheFolder } from '../../client/folders.ts';
 import { errorMessage } from '../../lib/base/index.ts';
 import { readIfThere, realDisk, replaceFile } from '../../lib/disk/index.ts';
+import type { Chain, Journal, Proposal } from '../../market/chain/index.ts';
 import type { Io } from '../io.ts';
 import { timeText } from './amounts.ts';
 import { chooseProposal } from './proposals.ts';

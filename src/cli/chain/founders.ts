@@ -1,9 +1,9 @@
 /** The network in the cluster that a deployment is for, with its founders. */
 import { isJointNetwork, type Network } from '../../api/index.ts';
-import { addressOfKey, type Member, wantedLimits } from '../../chain/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
 import { failed, usageError } from '../../client/errors.ts';
+import { addressOfKey, type Member, wantedLimits } from '../../market/chain/index.ts';
 import { resolveAgreements, seatsOf } from '../../network/joint/index.ts';
 import { listNetworks, readNetwork } from '../network/joint-network.ts';
 import { validatorsOf } from './stake-keys.ts';

@@ -1,6 +1,6 @@
 /** What `job submit` adds to a buyer's spec, and says about it. Pure. */
 import { DEFAULT_HUB, type ModelSpec } from '../../api/index.ts';
-import type { JobTerms } from '../../chain/index.ts';
+import type { JobTerms } from '../../market/chain/index.ts';
 import { canonicalJson, vetJobSpec } from '../../network/joint/index.ts';
 import type { TermsFlags } from './job-terms.ts';
 

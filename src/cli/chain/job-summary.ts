@@ -1,4 +1,6 @@
 /** What is shown about a job. */
+
+import { failed } from '../../client/errors.ts';
 import {
   type Chain,
   type ChainJob,
@@ -6,8 +8,7 @@ import {
   formatAmount,
   type JobOptions,
   STATEMENT_PERIODS,
-} from '../../chain/index.ts';
-import { failed } from '../../client/errors.ts';
+} from '../../market/chain/index.ts';
 import { shown, vetJobSpec } from '../../network/joint/index.ts';
 import { startOfPeriod, timeText, WHOLE } from './amounts.ts';
 

@@ -1,8 +1,8 @@
 /** Makes the terms of a job from what a buyer asks for. Pure. */
 import { createHash } from 'node:crypto';
 import { loraSettingsOf, type ModelSpec } from '../../api/index.ts';
-import type { ChainView, Hex, JobTerms } from '../../chain/index.ts';
 import { usageError } from '../../client/errors.ts';
+import type { ChainView, Hex, JobTerms } from '../../market/chain/index.ts';
 import { readTokens, tokens, WHOLE } from './amounts.ts';
 
 const MILLION = 1_000_000n;

@@ -1,10 +1,10 @@
 /** The chain of a Network in the cluster. */
 import { CHAIN_SECRET_KEYS, type ChainSpec, type Network } from '../../api/index.ts';
-import { type Deployment, deploymentOf } from '../../chain/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { failed, timedOut, usageError } from '../../client/errors.ts';
 import { duration } from '../../client/numbers.ts';
 import { type Existing, Secret } from '../../lib/kube/index.ts';
+import { type Deployment, deploymentOf } from '../../market/chain/index.ts';
 import type { Io } from '../io.ts';
 import { listNetworks, NetworkKind, problemsOf } from '../network/joint-network.ts';
 

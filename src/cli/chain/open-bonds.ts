@@ -1,7 +1,7 @@
 /** The bonds that still tie keys to a deployment. Pure. */
 
-import type { Address, ChainView } from '../../chain/index.ts';
-import { STATEMENT_PERIODS } from '../../chain/index.ts';
+import type { Address, ChainView } from '../../market/chain/index.ts';
+import { STATEMENT_PERIODS } from '../../market/chain/index.ts';
 import { startOfPeriod, timeText } from './amounts.ts';
 
 /** A line for each job that these keys have promised to train or to keep. */

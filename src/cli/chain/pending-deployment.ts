@@ -2,10 +2,10 @@
 import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
 import { z } from 'zod';
-import { type DeployProgress, hashSchema } from '../../chain/index.ts';
 import { failed } from '../../client/errors.ts';
 import { jsonIfValid } from '../../lib/codec/index.ts';
 import { readIfThere, realDisk, removeIfThere } from '../../lib/disk/index.ts';
+import { type DeployProgress, hashSchema } from '../../market/chain/index.ts';
 import type { Io } from '../io.ts';
 import { writeJson } from './deployment-file.ts';
 

@@ -1,8 +1,8 @@
 /** The policy that says which jobs a network accepts: from flags, and as text. Pure. */
 import { Accepts } from '../../api/index.ts';
-import { formatAmount } from '../../chain/index.ts';
 import { usageError } from '../../client/errors.ts';
 import { count, plural } from '../../client/numbers.ts';
+import { formatAmount } from '../../market/chain/index.ts';
 import { readTokens, type Token } from './amounts.ts';
 import type { Rows } from './transact.ts';
 

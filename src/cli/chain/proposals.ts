@@ -1,6 +1,7 @@
 /** Finds proposals by the beginning of their ids, and describes them. Pure. */
-import type { Proposal } from '../../chain/index.ts';
+
 import { failed, usageError } from '../../client/errors.ts';
+import type { Proposal } from '../../market/chain/index.ts';
 import { shown } from '../../network/joint/index.ts';
 import { ether, type Token, timeText } from './amounts.ts';
 import { changeValue } from './rule-changes.ts';

@@ -1,7 +1,7 @@
 /** Who holds the weight of a deployment, and which of them together make a quorum. Pure. */
 
-import { type Address, addressOfKey, type ChainKey, type ChainView } from '../../chain/index.ts';
 import { compareNames } from '../../lib/base/index.ts';
+import { type Address, addressOfKey, type ChainKey, type ChainView } from '../../market/chain/index.ts';
 import { type Agreement, quorumOf, seatsOf } from '../../network/joint/index.ts';
 import { quorumWeight } from '../../network/trust/index.ts';
 

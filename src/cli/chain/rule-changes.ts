@@ -1,6 +1,7 @@
 /** Makes the changes of a proposal from flags, and describes them. Pure. */
-import type { Address, Bonds, ChainView, JobOrder, Penalties, Release, RuleChange } from '../../chain/index.ts';
+
 import { usageError } from '../../client/errors.ts';
+import type { Address, Bonds, ChainView, JobOrder, Penalties, Release, RuleChange } from '../../market/chain/index.ts';
 import { shown } from '../../network/joint/index.ts';
 import { percent, readTokens, type Token, tokens } from './amounts.ts';
 

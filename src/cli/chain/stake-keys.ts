@@ -1,10 +1,10 @@
 /** The validators in the cluster that can have deposits. */
 import { isJointNetwork, isServer, type Network, type ValidatorNode } from '../../api/index.ts';
-import { type Address, addressOfKey } from '../../chain/index.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
 import { usageError } from '../../client/errors.ts';
 import { compareNames } from '../../lib/base/index.ts';
+import { type Address, addressOfKey } from '../../market/chain/index.ts';
 import { type Agreement, resolveAgreements, shown } from '../../network/joint/index.ts';
 import type { Io } from '../io.ts';
 import { readNetwork } from '../network/joint-network.ts';

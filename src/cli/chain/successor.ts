@@ -1,9 +1,9 @@
 /** Keeps stake keys from serving two deployments of one name. */
 import { findCondition, isJointNetwork, NETWORK_CONDITIONS, REASONS } from '../../api/index.ts';
-import { type DeploymentFile, deploymentOf } from '../../chain/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { deepEqual } from '../../lib/base/index.ts';
+import { type DeploymentFile, deploymentOf } from '../../market/chain/index.ts';
 import {
   addedSpentSeats,
   NEW_SEATS_FIX,

@@ -1,7 +1,8 @@
 /** Shows what transactions will do, asks, and sends them. */
-import type { Address, Call, Deployment, Receipt } from '../../chain/index.ts';
+
 import { failed, timedOut } from '../../client/errors.ts';
 import { duration } from '../../client/numbers.ts';
+import type { Address, Call, Deployment, Receipt } from '../../market/chain/index.ts';
 import { printable } from '../../network/joint/index.ts';
 import type { Io } from '../io.ts';
 import { confirm } from '../io.ts';

@@ -1,5 +1,8 @@
 /** Checks a deployment that comes from a file, before it is trusted. */
 
+import type { Connection } from '../../client/cluster/connection.ts';
+import { failed } from '../../client/errors.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import {
   type Chain,
   ChainError,
@@ -7,10 +10,7 @@ import {
   type DeploymentFile,
   deploymentOf,
   type Member,
-} from '../../chain/index.ts';
-import type { Connection } from '../../client/cluster/connection.ts';
-import { failed } from '../../client/errors.ts';
-import { deepEqual } from '../../lib/base/index.ts';
+} from '../../market/chain/index.ts';
 import { exposuresOf } from './exposures.ts';
 import { type ChosenNetwork, foundingOf } from './founders.ts';
 import { ownerNames } from './quorums.ts';

@@ -1,9 +1,9 @@
 /** The account that a command sends from. Its key comes from a keystore or a Secret, never from an argument. */
 import { CHAIN_SECRET_KEYS } from '../../api/index.ts';
-import { type Address, addressOfKey, looksLikeKeystore } from '../../chain/index.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { Secret } from '../../lib/kube/index.ts';
+import { type Address, addressOfKey, looksLikeKeystore } from '../../market/chain/index.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { type AskPassword, readKey } from '../keys/formats.ts';

@@ -1,5 +1,12 @@
 /** Decides what `murmur stake withdraw` sends. Pure. */
-import { type Address, type Call, type ChainView, callId, type Deposit, type Holder } from '../../chain/index.ts';
+import {
+  type Address,
+  type Call,
+  type ChainView,
+  callId,
+  type Deposit,
+  type Holder,
+} from '../../market/chain/index.ts';
 
 type Held = Deposit & { readonly key: Address };
 

@@ -2,8 +2,8 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { generateKeyPairFromSeed, privateKeyToProtobuf } from '@libp2p/crypto/keys';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
-import { decryptKeystore, encryptKeystore, KeystoreError, looksLikeKeystore } from '../../chain/index.ts';
 import { failed, reasonOf, usageError } from '../../client/errors.ts';
+import { decryptKeystore, encryptKeystore, KeystoreError, looksLikeKeystore } from '../../market/chain/index.ts';
 import { parseIdentity } from '../../network/membership/index.ts';
 import { addressOf as addressBytes, parseStakeKey, publicKeyOf } from '../../network/trust/index.ts';
 

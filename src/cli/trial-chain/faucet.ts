@@ -1,8 +1,8 @@
 /** Gas and test tokens, made with methods that only Anvil has. */
 import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
-import { type Address, addressOfAccount, deployTestToken, toHex } from '../../chain/index.ts';
 import { failed } from '../../client/errors.ts';
+import { type Address, addressOfAccount, deployTestToken, toHex } from '../../market/chain/index.ts';
 import type { Io } from '../io.ts';
 
 /** Of ether and of the test token. */

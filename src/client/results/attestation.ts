@@ -1,7 +1,7 @@
 /** Reads what a chain says about a version: its attestation, its job and its parents. */
 import { join } from 'node:path';
-import type { Chain, ChainJob, Hex } from '../../chain/index.ts';
-import { ZERO_HASH } from '../../chain/index.ts';
+import type { Chain, ChainJob, Hex } from '../../market/chain/index.ts';
+import { ZERO_HASH } from '../../market/chain/index.ts';
 import { loadData, sha256OfData } from '../../ml/data/index.ts';
 import { specSha256Of } from '../../ml/learning/index.ts';
 import { versionOfDigest } from '../../network/chunks/index.ts';

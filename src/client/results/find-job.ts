@@ -1,5 +1,5 @@
 /** Reads a job and its result from the chain. */
-import type { Chain, ChainJob, JobResult } from '../../chain/index.ts';
+import type { Chain, ChainJob, JobResult } from '../../market/chain/index.ts';
 import { failed } from '../errors.ts';
 
 /** A chain, and the words that select it in the commands that messages advise. */

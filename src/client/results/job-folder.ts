@@ -1,7 +1,7 @@
 /** What the folder of a job's result says about its origin. Pure. */
 import { shortCid } from '../../api/index.ts';
-import type { ChainJob, Deployment } from '../../chain/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
+import type { ChainJob, Deployment } from '../../market/chain/index.ts';
 import { ModelError } from '../../ml/data/index.ts';
 import { checkTensors, descriptionOf, type ModelDescription } from '../../ml/learning/index.ts';
 import { decodeManifest, type Manifest } from '../../network/chunks/index.ts';

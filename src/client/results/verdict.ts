@@ -1,5 +1,5 @@
 /** Compares a version with what the chain says about it. Pure. */
-import { type Attestation, type ChainJob, modelDigest, ZERO_HASH } from '../../chain/index.ts';
+import { type Attestation, type ChainJob, modelDigest, ZERO_HASH } from '../../market/chain/index.ts';
 import { digestOfVersion, type PieceRoot } from '../../network/chunks/index.ts';
 import type { CheckedFiles } from './check-files.ts';
 import type { DescribedManifest } from './job-folder.ts';

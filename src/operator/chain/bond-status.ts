@@ -1,5 +1,5 @@
 import { type ChainStatus, NETWORK_CONDITIONS, REASONS } from '../../api/index.ts';
-import type { Address, ChainView } from '../../chain/index.ts';
+import type { Address, ChainView } from '../../market/chain/index.ts';
 import type { Network } from '../kinds.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';

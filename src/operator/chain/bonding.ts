@@ -1,4 +1,4 @@
-import type { Call, Chain } from '../../chain/index.ts';
+import type { Call, Chain } from '../../market/chain/index.ts';
 import { type Round, spareTokens } from './follower.ts';
 
 export interface BondingRound extends Pick<Round, 'view' | 'account'> {

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { type Address, addressSchema, type Call, type ChainJob, type ChainView } from '../../chain/index.ts';
 import { jsonIfValid } from '../../lib/codec/index.ts';
+import { type Address, addressSchema, type Call, type ChainJob, type ChainView } from '../../market/chain/index.ts';
 
 /** Losses are kept so that each is reported once. */
 const MAX_LOSSES = 1000;

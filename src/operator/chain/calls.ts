@@ -5,9 +5,9 @@ import {
   type CertifiedStatement,
   type ChainView,
   STATEMENT_PERIODS,
-} from '../../chain/index.ts';
+} from '../../market/chain/index.ts';
+import { periodAt } from '../../market/settlement/index.ts';
 import type { Evidence } from '../../network/trust/index.ts';
-import { periodAt } from '../../settlement/index.ts';
 
 const MAX_TURN_MS = 300_000;
 

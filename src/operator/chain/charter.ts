@@ -1,5 +1,5 @@
-import type { ChainView } from '../../chain/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
+import type { ChainView } from '../../market/chain/index.ts';
 import {
   type ChainCharter,
   type CharterJob,

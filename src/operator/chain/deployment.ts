@@ -1,4 +1,4 @@
-import type { Deployment } from '../../chain/index.ts';
+import type { Deployment } from '../../market/chain/index.ts';
 import type { ChainCharter } from '../../network/membership/index.ts';
 
 /** Whether a charter is about this deployment. */

@@ -1,7 +1,7 @@
 import type { ChainSpec } from '../../api/index.ts';
-import type { Address, Call } from '../../chain/index.ts';
 import { keyText, type ObjectKey, type Stores } from '../../lib/kube/index.ts';
-import { fetchStatements } from '../../settlement/index.ts';
+import type { Address, Call } from '../../market/chain/index.ts';
+import { fetchStatements } from '../../market/settlement/index.ts';
 import { jobCalls, reportedWork } from '../jobs/calls.ts';
 import { readJobs } from '../jobs/read-jobs.ts';
 import type { Terms } from '../joint/terms.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import type { Address, ChainView } from '../../chain/index.ts';
 import { jsonIfValid } from '../../lib/codec/index.ts';
+import type { Address, ChainView } from '../../market/chain/index.ts';
 
 /** Jobs that are listed one by one have at most this many entries together. */
 const MAX_ENTRIES = 2000;

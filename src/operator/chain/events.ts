@@ -1,6 +1,6 @@
 import { enlistedName, type ValidatorNodeStatus } from '../../api/index.ts';
-import { addressOfKey, type ChainView, formatAmount, type Outcome } from '../../chain/index.ts';
 import type { EventNote } from '../../lib/kube/index.ts';
+import { addressOfKey, type ChainView, formatAmount, type Outcome } from '../../market/chain/index.ts';
 
 /** The event of a Network for a transaction that was just sent, or has failed. */
 export function outcomeEvent({ id, call, state, hash, error }: Outcome, view: ChainView): EventNote | undefined {

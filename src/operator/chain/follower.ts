@@ -1,4 +1,6 @@
 import { type ChainSpec, REASONS } from '../../api/index.ts';
+import { type Clock, deepEqual, type Log, sleep } from '../../lib/base/index.ts';
+import type { Client, EventRecorder, Existing } from '../../lib/kube/index.ts';
 import {
   type Address,
   addressOfAccount,
@@ -11,9 +13,7 @@ import {
   deploymentOf,
   type Outcome,
   type Sender,
-} from '../../chain/index.ts';
-import { type Clock, deepEqual, type Log, sleep } from '../../lib/base/index.ts';
-import type { Client, EventRecorder, Existing } from '../../lib/kube/index.ts';
+} from '../../market/chain/index.ts';
 import type { AccusedDeposit } from '../../network/membership/index.ts';
 import type { Network } from '../kinds.ts';
 import { type BondRecord, lossText, NO_BONDS, readBonds, withCalls, withView } from './bonds.ts';

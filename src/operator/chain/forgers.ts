@@ -1,4 +1,4 @@
-import { type Address, type Call, ChainError, type Statement, type WorkerDeposit } from '../../chain/index.ts';
+import { type Address, type Call, ChainError, type Statement, type WorkerDeposit } from '../../market/chain/index.ts';
 import { type AccusedDeposit, MAX_ACCUSED } from '../../network/membership/index.ts';
 import type { HeldStatement } from './calls.ts';
 import type { Round } from './follower.ts';

@@ -1,6 +1,6 @@
 import type { NetworkSpec } from '../../api/index.ts';
-import { type Address, addressOfKey, type ChainView, lowerCase, wantedLimits } from '../../chain/index.ts';
 import { dropOldest } from '../../lib/base/index.ts';
+import { type Address, addressOfKey, type ChainView, lowerCase, wantedLimits } from '../../market/chain/index.ts';
 import type { Terms } from '../joint/terms.ts';
 import type { ValidatorNode } from '../kinds.ts';
 

@@ -1,4 +1,4 @@
-import type { Address } from '../../chain/index.ts';
+import type { Address } from '../../market/chain/index.ts';
 import type { Reporting } from './reporting.ts';
 
 /** The version of the rules of pay that most of our validators with a deposit follow; undefined if none says. */

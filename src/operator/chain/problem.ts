@@ -1,6 +1,6 @@
 import { REASONS, type Reason } from '../../api/index.ts';
-import { ChainError } from '../../chain/index.ts';
 import { errorMessage } from '../../lib/base/index.ts';
+import { ChainError } from '../../market/chain/index.ts';
 import { RecordTakenError } from './record.ts';
 import { SecretError } from './secrets.ts';
 

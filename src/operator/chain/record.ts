@@ -1,6 +1,6 @@
 import { FIELD_MANAGER, LABELS } from '../../api/index.ts';
-import type { Address, Deployment, Journal } from '../../chain/index.ts';
 import { type Client, ConfigMap, type Existing, ownerReference, selects } from '../../lib/kube/index.ts';
+import type { Address, Deployment, Journal } from '../../market/chain/index.ts';
 import type { Network } from '../kinds.ts';
 import { managed } from '../labels.ts';
 

@@ -1,5 +1,5 @@
-import type { Address } from '../../chain/index.ts';
 import { keyText, type ObjectKey, Pod, type Stores } from '../../lib/kube/index.ts';
+import type { Address } from '../../market/chain/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { dialable } from '../network/plan.ts';
 import { isFresh, type ReceivedReport } from '../network/received-report.ts';

@@ -1,7 +1,7 @@
 import { CHAIN_SECRET_KEYS, type ChainSpec } from '../../api/index.ts';
-import { decryptKeystore, KeystoreError, looksLikeKeystore } from '../../chain/index.ts';
 import { errorMessage } from '../../lib/base/index.ts';
 import { type Client, KubeError, Secret } from '../../lib/kube/index.ts';
+import { decryptKeystore, KeystoreError, looksLikeKeystore } from '../../market/chain/index.ts';
 import { MalformedKeyError, parseStakeKey } from '../../network/trust/index.ts';
 
 /** A Secret of `spec.chain` cannot be used. The message has nothing of its content. */

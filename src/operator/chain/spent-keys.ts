@@ -1,5 +1,5 @@
 import { REASONS } from '../../api/index.ts';
-import type { ChainView, Deployment } from '../../chain/index.ts';
+import type { ChainView, Deployment } from '../../market/chain/index.ts';
 import { NEW_SEATS_FIX, spentKeysText } from '../../network/joint/index.ts';
 import type { ChainCharter } from '../../network/membership/index.ts';
 import type { Terms } from '../joint/terms.ts';

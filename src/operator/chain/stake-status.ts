@@ -1,6 +1,6 @@
 import type { DepositStatus, ValidatorNodeStatus } from '../../api/index.ts';
-import { type Address, depositDigest, formatAmount, toHex } from '../../chain/index.ts';
 import { dropOldest } from '../../lib/base/index.ts';
+import { type Address, depositDigest, formatAmount, toHex } from '../../market/chain/index.ts';
 import { type ChainCharter, depositIdentity } from '../../network/membership/index.ts';
 import type { Report } from '../../network/overlay/index.ts';
 import { verifySignature } from '../../network/trust/index.ts';

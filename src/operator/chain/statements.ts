@@ -1,5 +1,5 @@
-import type { CertifiedStatement } from '../../chain/index.ts';
 import { errorMessage } from '../../lib/base/index.ts';
+import type { CertifiedStatement } from '../../market/chain/index.ts';
 import { type HeldStatement, isAcceptable } from './calls.ts';
 import { pollMs, type Round } from './follower.ts';
 import type { Reporting } from './reporting.ts';

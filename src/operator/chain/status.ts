@@ -1,7 +1,7 @@
 import { type ChainStatus, type JobStatus, NETWORK_CONDITIONS, REASONS } from '../../api/index.ts';
-import { type ChainView, formatAmount, STATEMENT_PERIODS } from '../../chain/index.ts';
+import { type ChainView, formatAmount, STATEMENT_PERIODS } from '../../market/chain/index.ts';
+import { periodAt } from '../../market/settlement/index.ts';
 import { printable } from '../../network/joint/index.ts';
-import { periodAt } from '../../settlement/index.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import { timeText } from '../reconcile/time-text.ts';

@@ -1,4 +1,4 @@
-import { type Address, type Call, type ChainJob, type ChainView, formatAmount } from '../../chain/index.ts';
+import { type Address, type Call, type ChainJob, type ChainView, formatAmount } from '../../market/chain/index.ts';
 import type { CharterJob } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { Match } from './match.ts';

@@ -1,7 +1,7 @@
 import type { Accepts } from '../../api/index.ts';
-import { type ChainJob, type ChainView, keptSeconds } from '../../chain/index.ts';
+import { type ChainJob, type ChainView, keptSeconds } from '../../market/chain/index.ts';
+import { WORK_UNITS } from '../../market/settlement/index.ts';
 import type { CharterJob } from '../../network/membership/index.ts';
-import { WORK_UNITS } from '../../settlement/index.ts';
 import type { Match } from './match.ts';
 import { minPriceOf, priceOf } from './policy.ts';
 

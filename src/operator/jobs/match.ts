@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Accepts, JobStatus, ModelSpec } from '../../api/index.ts';
-import { type Address, type ChainJob, type ChainView, formatAmount, keptSeconds } from '../../chain/index.ts';
+import { type Address, type ChainJob, type ChainView, formatAmount, keptSeconds } from '../../market/chain/index.ts';
 import { commitmentOf, expiringPlaces, lastingPlaces, MAX_SPARE_MODELS, placeCount, ranked } from './places.ts';
 import { budgetRefusalOf, minPriceOf, offerOf, refusalOf, specOfJob } from './policy.ts';
 

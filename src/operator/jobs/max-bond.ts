@@ -1,5 +1,5 @@
 import { DEFAULT_MAX_BOND_UNITS } from '../../api/index.ts';
-import { type ChainView, formatAmount } from '../../chain/index.ts';
+import { type ChainView, formatAmount } from '../../market/chain/index.ts';
 import { priceOf } from './policy.ts';
 
 /** The unit of fixed deposits is a tiny part of one, and their usual bond is a hundredth. */

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Accepts } from '../../api/index.ts';
-import type { ChainJob, ChainView } from '../../chain/index.ts';
+import type { ChainJob, ChainView } from '../../market/chain/index.ts';
 import { hasMinPrice, offerOf } from './policy.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { type Accepts, modelUid, readSpec } from '../../api/index.ts';
-import type { Address, ChainView } from '../../chain/index.ts';
 import type { Existing } from '../../lib/kube/index.ts';
+import type { Address, ChainView } from '../../market/chain/index.ts';
 import type { Charter, CharterJob, CharterModel } from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
 import type { Action } from '../reconcile/action.ts';

@@ -1,7 +1,7 @@
 import type { Accepts, ModelSpec } from '../../api/index.ts';
-import { type ChainJob, type ChainView, formatAmount, parseAmount } from '../../chain/index.ts';
+import { type ChainJob, type ChainView, formatAmount, parseAmount } from '../../market/chain/index.ts';
+import { WORK_UNITS } from '../../market/settlement/index.ts';
 import { type VettedJobSpec, vetJobSpec } from '../../network/joint/index.ts';
-import { WORK_UNITS } from '../../settlement/index.ts';
 
 /** A smaller job would take a place, and earn next to nothing. */
 export const MIN_WORK = 100;

@@ -1,6 +1,7 @@
 /** Which jobs have room in a charter. This is decided before a Model is created or a bond is posted; see ADR 49. Pure. */
-import type { Address, ChainView } from '../../chain/index.ts';
+
 import { roundTrip } from '../../lib/codec/index.ts';
+import type { Address, ChainView } from '../../market/chain/index.ts';
 import {
   type CharterJob,
   MAX_CHARTER_JOBS,

@@ -1,5 +1,5 @@
 import { type JobStatus, MAX_STATUS_JOBS } from '../../api/index.ts';
-import { type Address, type ChainView, formatAmount } from '../../chain/index.ts';
+import { type Address, type ChainView, formatAmount } from '../../market/chain/index.ts';
 import { planBonds } from './calls.ts';
 import type { Match } from './match.ts';
 import { bondRefusal } from './max-bond.ts';

@@ -1,4 +1,4 @@
-import { connectChain } from '../../chain/index.ts';
+import { connectChain } from '../../market/chain/index.ts';
 import { auditFeature } from '../audit/feature.ts';
 import { chainFeature } from '../chain/feature.ts';
 import type { FollowerTools } from '../chain/follower.ts';

@@ -11,8 +11,8 @@ import {
   type WorkersStatus,
   workersServiceName,
 } from '../../api/index.ts';
-import { formatAmount } from '../../chain/index.ts';
 import { compareNames, defined } from '../../lib/base/index.ts';
+import { formatAmount } from '../../market/chain/index.ts';
 import { multiaddrOf, multiaddrsOf } from '../../network/membership/index.ts';
 import { peerIdSuffix } from '../../network/overlay/index.ts';
 import { effectiveSpec } from '../model/default-version.ts';

@@ -1,5 +1,5 @@
+import { SURPLUS, WORK_UNITS } from '../../market/settlement/index.ts';
 import type { ChainCharter, CharterJob } from '../../network/membership/index.ts';
-import { SURPLUS, WORK_UNITS } from '../../settlement/index.ts';
 import { OPENING_TIMEOUT_MS } from '../audit/protocol.ts';
 
 /** Version 1 of the rules divides pay by steps, and validators of release 0.3.0 offer this much more than is paid for. */

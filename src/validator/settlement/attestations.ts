@@ -1,8 +1,8 @@
 import type { CID } from 'multiformats/cid';
 import type { Logger } from 'pino';
 import { hasOwnProbe } from '../../api/index.ts';
-import { type Attestation, type Hex, modelDigest, toHex, ZERO_HASH } from '../../chain/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
+import { type Attestation, type Hex, modelDigest, toHex, ZERO_HASH } from '../../market/chain/index.ts';
 import { type ChunkFetcher, type ChunkStore, checkedChunks, pieceRootOf } from '../../network/chunks/index.ts';
 import { type Charter, type CharterModel, jobOf } from '../../network/membership/index.ts';
 import type { StoredVersions } from '../versions/stored-versions.ts';

@@ -1,7 +1,5 @@
 import type { Logger } from 'pino';
-import type { Hex } from '../../chain/index.ts';
-import type { ChainCharter, Identity } from '../../network/membership/index.ts';
-import type { Vote } from '../../network/trust/index.ts';
+import type { Hex } from '../../market/chain/index.ts';
 import {
   awaitsResult,
   Board,
@@ -19,7 +17,9 @@ import {
   type Step,
   signMessage,
   triesForgers,
-} from '../../settlement/index.ts';
+} from '../../market/settlement/index.ts';
+import type { ChainCharter, Identity } from '../../network/membership/index.ts';
+import type { Vote } from '../../network/trust/index.ts';
 import type { Attestations } from './attestations.ts';
 import type { Books } from './books.ts';
 import type { Voter, Voters } from './voters.ts';

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import path from 'node:path';
 import type { Logger } from 'pino';
-import type { CertifiedStatement } from '../../chain/index.ts';
 import { oneAtATime } from '../../lib/base/index.ts';
 import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile } from '../../lib/disk/index.ts';
-import { decodeCertified, encodeCertified, Ledger } from '../../settlement/index.ts';
+import type { CertifiedStatement } from '../../market/chain/index.ts';
+import { decodeCertified, encodeCertified, Ledger } from '../../market/settlement/index.ts';
 import type { Problems } from '../problems.ts';
 
 /** More than can be waiting to be sent. Each repeats what the earlier ones say, unless those had arrived. */

@@ -1,7 +1,7 @@
-import { loadEncodings } from '../../chain/index.ts';
+import { loadEncodings } from '../../market/chain/index.ts';
+import { encodeStatements, STATEMENTS_PROTOCOL, STATEMENTS_TIMEOUT_MS } from '../../market/settlement/index.ts';
 import type { ChainCharter } from '../../network/membership/index.ts';
 import { Refusal } from '../../network/overlay/index.ts';
-import { encodeStatements, STATEMENTS_PROTOCOL, STATEMENTS_TIMEOUT_MS } from '../../settlement/index.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import { Books } from './books.ts';
 import type { SettlementParts } from './parts.ts';

@@ -1,6 +1,5 @@
 import { meets, metricOf } from '../../api/index.ts';
 import { encode } from '../../lib/codec/index.ts';
-import { type ChainCharter, type CharterJob, isForeign } from '../../network/membership/index.ts';
 import {
   abandonPeriods,
   type Ledger,
@@ -9,7 +8,8 @@ import {
   needsOldRows,
   type PayRules,
   type Sheet,
-} from '../../settlement/index.ts';
+} from '../../market/settlement/index.ts';
+import { type ChainCharter, type CharterJob, isForeign } from '../../network/membership/index.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { SettlementParts } from './parts.ts';
 import type { Voter } from './voters.ts';

@@ -1,16 +1,16 @@
 import { z } from 'zod';
-import type { CertifiedStatement } from '../../chain/index.ts';
-import { STATEMENT_PERIODS } from '../../chain/index.ts';
 import { bytesUpTo, decodeChecked, encode } from '../../lib/codec/index.ts';
-import { count } from '../../network/membership/index.ts';
-import { type Overlay, Refusal, refusingMalformed } from '../../network/overlay/index.ts';
+import type { CertifiedStatement } from '../../market/chain/index.ts';
+import { STATEMENT_PERIODS } from '../../market/chain/index.ts';
 import {
   decodeCertified,
   encodeCertified,
   MAX_MESSAGE_BYTES,
   MAX_STATEMENT_BYTES,
   MESSAGE_ID_BYTES,
-} from '../../settlement/index.ts';
+} from '../../market/settlement/index.ts';
+import { count } from '../../network/membership/index.ts';
+import { type Overlay, Refusal, refusingMalformed } from '../../network/overlay/index.ts';
 
 /**
  * Voters ask their neighbours for what they lack: `{v, network, period, have, statements}` in, `{v, messages, statements}` back. So messages

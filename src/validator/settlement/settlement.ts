@@ -1,9 +1,6 @@
-import type { CertifiedStatement, Encodings } from '../../chain/index.ts';
-import { STATEMENT_PERIODS } from '../../chain/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
-import type { Findings } from '../../network/audit/index.ts';
-import { type ChainCharter, type CharterJob, jobOf, parseIdentity } from '../../network/membership/index.ts';
-import { RequestError } from '../../network/overlay/index.ts';
+import type { CertifiedStatement, Encodings } from '../../market/chain/index.ts';
+import { STATEMENT_PERIODS } from '../../market/chain/index.ts';
 import {
   Electorate,
   type Entry,
@@ -17,7 +14,10 @@ import {
   StatementVotes,
   turnAt,
   turnMs,
-} from '../../settlement/index.ts';
+} from '../../market/settlement/index.ts';
+import type { Findings } from '../../network/audit/index.ts';
+import { type ChainCharter, type CharterJob, jobOf, parseIdentity } from '../../network/membership/index.ts';
+import { RequestError } from '../../network/overlay/index.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import { Attestations } from './attestations.ts';
 import { Ballot } from './ballot.ts';

@@ -1,5 +1,5 @@
-import { type Address, addressOfKey } from '../../chain/index.ts';
 import { dropOldest } from '../../lib/base/index.ts';
+import { type Address, addressOfKey } from '../../market/chain/index.ts';
 import { MAX_CHARTER_KEYS, type Member } from '../../network/membership/index.ts';
 import { isRater } from '../../network/overlay/index.ts';
 import type { Topology } from '../topology.ts';

@@ -2,10 +2,10 @@
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { toHex } from '../../../src/chain/index.ts';
 import { seeded } from '../../../src/lib/base/index.ts';
+import { toHex } from '../../../src/market/chain/index.ts';
 import { parseStakeKey, StakeKey } from '../../../src/network/trust/index.ts';
-import { deployForTest, TOKEN } from '../../unit/chain/anvil.ts';
+import { deployForTest, TOKEN } from '../../unit/market/chain/anvil.ts';
 import { eventually, Flock } from '../../unit/validator/flock.ts';
 import { OWN, startOwner } from './owner.ts';
 import { type Counts, POLICY } from './planned.ts';

@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { type Accepts, API_VERSION, ChainStatus, ModelSpec } from '../../../src/api/index.ts';
-import type { ChainView } from '../../../src/chain/index.ts';
 import { kubernetesResources, murmurationDefinitions, resourcesOf } from '../../../src/embedded/kinds/index.ts';
 import { parseText } from '../../../src/embedded/server/body.ts';
 import { openStore } from '../../../src/embedded/store/index.ts';
 import { silent, systemClock } from '../../../src/lib/base/index.ts';
 import { jsonBody } from '../../../src/lib/kube/client/json-body.ts';
 import type { Existing } from '../../../src/lib/kube/index.ts';
+import type { ChainView } from '../../../src/market/chain/index.ts';
 import {
   type Charter,
   decodeSignedCharter,
@@ -28,7 +28,7 @@ import type { Model } from '../../../src/operator/kinds.ts';
 import { planModel } from '../../../src/operator/model/plan.ts';
 import { modelWarnings } from '../../../src/operator/model/written-spec.ts';
 import { charterContent } from '../../../src/operator/network/plan.ts';
-import { anAddress } from '../../unit/chain/views.ts';
+import { anAddress } from '../../unit/market/chain/views.ts';
 import { aSpec, useOf } from '../../unit/operator/chain/worlds.ts';
 
 /** Matching admits only some new Models at once. */

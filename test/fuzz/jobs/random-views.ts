@@ -1,9 +1,9 @@
 /** Views with any values that the contracts admit. */
 
-import type { Address, ChainJob, ChainView } from '../../../src/chain/index.ts';
 import type { Random } from '../../../src/lib/base/index.ts';
+import type { Address, ChainJob, ChainView } from '../../../src/market/chain/index.ts';
 import { pick } from '../../fault/specs/mutation.ts';
-import { aJob, aKey, anAddress, aView, TOKEN } from '../../unit/chain/views.ts';
+import { aJob, aKey, anAddress, aView, TOKEN } from '../../unit/market/chain/views.ts';
 import { randomSpec, TEXTS, upTo } from './random-specs.ts';
 
 const UINT128 = 2n ** 128n - 1n;

@@ -3,12 +3,12 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connectChain, deploymentFileSchema } from '../../../src/chain/index.ts';
 import { run } from '../../../src/cli/run.ts';
+import { connectChain, deploymentFileSchema } from '../../../src/market/chain/index.ts';
 import { generateStakeKey, StakeKey } from '../../../src/network/trust/index.ts';
 import { freePort, Home } from '../../scenario/cluster.ts';
-import { deployForTest, startAnvil } from '../../unit/chain/anvil.ts';
 import { fakeIo } from '../../unit/cli/fake-io.ts';
+import { deployForTest, startAnvil } from '../../unit/market/chain/anvil.ts';
 
 export interface NetworkOptions {
   /** The URL of the hub's mirror. */

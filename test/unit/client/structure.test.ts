@@ -29,7 +29,7 @@ it('lets commands and the client import chain, joint networks and audits only in
     ({ from, to }) => /^src\/(cli|client)\//.test(from) && !ofFeature.test(from) && isOfFeatureModule(to),
   );
   // `murmur key` reads and writes Ethereum's keystore files.
-  expect(direct.map(text)).toEqual(['src/cli/keys/formats.ts imports src/chain/index.ts']);
+  expect(direct.map(text)).toEqual(['src/cli/keys/formats.ts imports src/market/chain/index.ts']);
 });
 
 it.each(['status', 'up', 'predict', 'chat'])('loads none of these features for murmur %s', (command) => {

@@ -2,9 +2,9 @@
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { type DeploymentFile, ZERO_HASH } from '../../../src/chain/index.ts';
-import { type Entry, readJournal, writeJournal } from '../../../src/chain/send/journal.ts';
-import { anAddress } from '../chain/views.ts';
+import { type DeploymentFile, ZERO_HASH } from '../../../src/market/chain/index.ts';
+import { type Entry, readJournal, writeJournal } from '../../../src/market/chain/send/journal.ts';
+import { anAddress } from '../market/chain/views.ts';
 import { folder } from '../validator/fixtures.ts';
 import { hasHistory, unpack } from './sources.ts';
 

@@ -6,14 +6,23 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { addressOfKey, type CertifiedStatement, loadEncodings } from '../../../src/chain/index.ts';
+import { addressOfKey, type CertifiedStatement, loadEncodings } from '../../../src/market/chain/index.ts';
+import * as settlement from '../../../src/market/settlement/index.ts';
 import { findingsOf } from '../../../src/network/audit/index.ts';
 import { generateIdentity, parseIdentity } from '../../../src/network/membership/index.ts';
 import { generateStakeKey, StakeKey, voteDigest } from '../../../src/network/trust/index.ts';
-import * as settlement from '../../../src/settlement/index.ts';
 import { Ballot } from '../../../src/validator/settlement/ballot.ts';
 import type { Voter } from '../../../src/validator/settlement/voters.ts';
-import { chainOf, electorateOf, factsOf, jobOf, KEYS, settled, sheetOf, versionOf } from '../settlement/fixtures.ts';
+import {
+  chainOf,
+  electorateOf,
+  factsOf,
+  jobOf,
+  KEYS,
+  settled,
+  sheetOf,
+  versionOf,
+} from '../market/settlement/fixtures.ts';
 import { hasHistory, unpack } from './sources.ts';
 
 const current = { ...settlement, Ballot };

@@ -1,7 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { ChainError, type DepositState, type WorkersView, ZERO_ADDRESS, ZERO_HASH } from '../../../src/chain/index.ts';
 import type { Clock } from '../../../src/lib/base/index.ts';
+import {
+  ChainError,
+  type DepositState,
+  type WorkersView,
+  ZERO_ADDRESS,
+  ZERO_HASH,
+} from '../../../src/market/chain/index.ts';
 import { RequestError } from '../../../src/network/overlay/index.ts';
 import { Employment, type EmploymentOptions } from '../../../src/worker/employment.ts';
 import { EMPTY_LEDGER, earnedOf, withPaid, withWork, writeOff } from '../../../src/worker/ledger.ts';

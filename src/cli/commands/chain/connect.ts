@@ -1,4 +1,8 @@
 import { type ChainSpec, KINDS, Network, type SeatSpec } from '../../../api/index.ts';
+import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
+import { failed, usageError } from '../../../client/errors.ts';
+import { duration } from '../../../client/numbers.ts';
+import { deepEqual, isRecord } from '../../../lib/base/index.ts';
 import {
   type Address,
   type ChainView,
@@ -6,11 +10,7 @@ import {
   deploymentOf,
   dueDeposit,
   formatAmount,
-} from '../../../chain/index.ts';
-import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
-import { failed, usageError } from '../../../client/errors.ts';
-import { duration } from '../../../client/numbers.ts';
-import { deepEqual, isRecord } from '../../../lib/base/index.ts';
+} from '../../../market/chain/index.ts';
 import { readTokens, tokenSummary, tokens } from '../../chain/amounts.ts';
 import { ensureGasAccount, mayHaveKey, storeRpc } from '../../chain/chain-secrets.ts';
 import { type ChainFlags, hostOf, withChain } from '../../chain/connect.ts';

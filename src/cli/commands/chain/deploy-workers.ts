@@ -1,4 +1,4 @@
-import { deployWorkers, inspectChain, type WorkersDeployment } from '../../../chain/index.ts';
+import { deployWorkers, inspectChain, type WorkersDeployment } from '../../../market/chain/index.ts';
 import { ether } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { readDeployment, writeJson } from '../../chain/deployment-file.ts';

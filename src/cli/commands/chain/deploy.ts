@@ -1,4 +1,7 @@
 import { randomBytes } from 'node:crypto';
+import { withConnection } from '../../../client/cluster/connection.ts';
+import { usageError } from '../../../client/errors.ts';
+import { duration } from '../../../client/numbers.ts';
 import {
   type Address,
   amountOfWeight,
@@ -6,10 +9,7 @@ import {
   type DeployOptions,
   deployContracts,
   inspectChain,
-} from '../../../chain/index.ts';
-import { withConnection } from '../../../client/cluster/connection.ts';
-import { usageError } from '../../../client/errors.ts';
-import { duration } from '../../../client/numbers.ts';
+} from '../../../market/chain/index.ts';
 import { ether, percent, tokenSummary, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, explained, hostOf, neededRpc } from '../../chain/connect.ts';
 import { checkIsFree, writeJson } from '../../chain/deployment-file.ts';

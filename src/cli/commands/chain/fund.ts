@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { z } from 'zod';
-import { type Address, formatAmount, parseAmount } from '../../../chain/index.ts';
 import { failed, fileReason, usageError } from '../../../client/errors.ts';
 import { parseJson } from '../../../client/pod/exchange.ts';
+import { type Address, formatAmount, parseAmount } from '../../../market/chain/index.ts';
 import type { OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { printJson } from '../../render/json.ts';

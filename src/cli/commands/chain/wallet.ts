@@ -1,6 +1,6 @@
 import { secp256k1 } from '@noble/curves/secp256k1.js';
-import { addressOfKey, encryptKeystore } from '../../../chain/index.ts';
 import { usageError } from '../../../client/errors.ts';
+import { addressOfKey, encryptKeystore } from '../../../market/chain/index.ts';
 import { publicKeyOf } from '../../../network/trust/index.ts';
 import type { OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';

@@ -1,4 +1,4 @@
-import { formatAmount, type Proposal } from '../../../chain/index.ts';
+import { formatAmount, type Proposal } from '../../../market/chain/index.ts';
 import { shown } from '../../../network/joint/index.ts';
 import { type Token, tokenSummary, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';

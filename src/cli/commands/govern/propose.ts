@@ -1,5 +1,5 @@
-import type { Call, Proposal } from '../../../chain/index.ts';
 import { failed, usageError } from '../../../client/errors.ts';
+import type { Call, Proposal } from '../../../market/chain/index.ts';
 import { tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { namedProposal } from '../../chain/find-proposals.ts';

@@ -1,5 +1,5 @@
-import { type Call, ChainError, type Proposal } from '../../../chain/index.ts';
 import { failed } from '../../../client/errors.ts';
+import { type Call, ChainError, type Proposal } from '../../../market/chain/index.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { namedProposal } from '../../chain/find-proposals.ts';
 import { fullId, proposalRows, proposalSummary, proposalWarnings, shortId, stateText } from '../../chain/proposals.ts';

@@ -1,5 +1,5 @@
-import { type Call, formatAmount, STATEMENT_PERIODS } from '../../../chain/index.ts';
 import { failed } from '../../../client/errors.ts';
+import { type Call, formatAmount, STATEMENT_PERIODS } from '../../../market/chain/index.ts';
 import { startOfPeriod, timeText, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { neededJob, refundOf } from '../../chain/job-summary.ts';

@@ -1,4 +1,6 @@
 import { randomInt } from 'node:crypto';
+import { failed } from '../../../client/errors.ts';
+import { resultOf } from '../../../client/results/find-job.ts';
 import {
   type Address,
   type Call,
@@ -6,9 +8,7 @@ import {
   type ChainView,
   type JobStorage,
   type OpenChallenge,
-} from '../../../chain/index.ts';
-import { failed } from '../../../client/errors.ts';
-import { resultOf } from '../../../client/results/find-job.ts';
+} from '../../../market/chain/index.ts';
 import { timeText, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, type ConnectedChain, withChain } from '../../chain/connect.ts';
 import { neededJob } from '../../chain/job-summary.ts';

@@ -1,7 +1,13 @@
-import { type Call, type ChainJob, type ChainView, formatAmount, type JobStorage } from '../../../chain/index.ts';
 import { failed, usageError } from '../../../client/errors.ts';
 import { duration, plural } from '../../../client/numbers.ts';
 import { findJob, resultOf } from '../../../client/results/find-job.ts';
+import {
+  type Call,
+  type ChainJob,
+  type ChainView,
+  formatAmount,
+  type JobStorage,
+} from '../../../market/chain/index.ts';
 import { readTokens, timeText, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, type ConnectedChain, withChain } from '../../chain/connect.ts';
 import { type Rows, rowLines, transact } from '../../chain/transact.ts';

@@ -1,5 +1,4 @@
 import { shortCid } from '../../../api/index.ts';
-import type { ChainJob } from '../../../chain/index.ts';
 import { failed, usageError } from '../../../client/errors.ts';
 import { bytes, count, plural } from '../../../client/numbers.ts';
 import { type FetchContext, fetchChunks, fetchManifestBlock } from '../../../client/pull/fetch-version.ts';
@@ -10,6 +9,7 @@ import { ResultDownload } from '../../../client/results/download.ts';
 import { findJob, resultOf } from '../../../client/results/find-job.ts';
 import { describedManifest, resultFiles } from '../../../client/results/job-folder.ts';
 import { identityFile, readIdentity } from '../../../client/user/identity.ts';
+import type { ChainJob } from '../../../market/chain/index.ts';
 import { updatesOf, versionOfDigest } from '../../../network/chunks/index.ts';
 import { shown as safe, vetJobSpec } from '../../../network/joint/index.ts';
 import { isEndpoint, startBuyerNode } from '../../../network/overlay/index.ts';

@@ -1,6 +1,6 @@
-import { type Address, type Chain, ChainError, type ChainView } from '../../../chain/index.ts';
 import { failed, timedOut } from '../../../client/errors.ts';
 import { count, duration, plural } from '../../../client/numbers.ts';
+import { type Address, type Chain, ChainError, type ChainView } from '../../../market/chain/index.ts';
 import { shown } from '../../../network/joint/index.ts';
 import { tokenSummary } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';

@@ -1,9 +1,9 @@
 import { ModelSpec, specWarnings } from '../../../api/index.ts';
-import { type Call, ChainError, type ChainView, type JobTerms } from '../../../chain/index.ts';
 import { usageError } from '../../../client/errors.ts';
 import { count, duration, plural } from '../../../client/numbers.ts';
 import { identityFile, userIdentity } from '../../../client/user/identity.ts';
 import { isRecord } from '../../../lib/base/index.ts';
+import { type Call, ChainError, type ChainView, type JobTerms } from '../../../market/chain/index.ts';
 import {
   agreedSpecOf,
   encodeJobSpec,

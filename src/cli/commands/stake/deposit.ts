@@ -1,8 +1,8 @@
 import type { Network } from '../../../api/index.ts';
-import { type Address, type ChainView, formatAmount, lowerCase } from '../../../chain/index.ts';
 import { withConnection } from '../../../client/cluster/connection.ts';
 import { failed, usageError } from '../../../client/errors.ts';
 import { deepEqual } from '../../../lib/base/index.ts';
+import { type Address, type ChainView, formatAmount, lowerCase } from '../../../market/chain/index.ts';
 import { readTokens, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { consentOf, depositCalls } from '../../chain/deposit-plan.ts';

@@ -1,5 +1,5 @@
-import { type ChainKey, type ChainView, formatAmount } from '../../../chain/index.ts';
 import { compareNames } from '../../../lib/base/index.ts';
+import { type ChainKey, type ChainView, formatAmount } from '../../../market/chain/index.ts';
 import { timeText, tokenSummary, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { openBonds } from '../../chain/open-bonds.ts';

@@ -1,6 +1,13 @@
-import { type Address, type Chain, ChainError, type ChainView, formatAmount, lowerCase } from '../../../chain/index.ts';
 import { failed, usageError } from '../../../client/errors.ts';
 import { duration } from '../../../client/numbers.ts';
+import {
+  type Address,
+  type Chain,
+  ChainError,
+  type ChainView,
+  formatAmount,
+  lowerCase,
+} from '../../../market/chain/index.ts';
 import { timeText, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { openBonds } from '../../chain/open-bonds.ts';

@@ -1,8 +1,8 @@
 /** Chooses an offer of work, and says what enlisting for it means. Pure. */
 import { MIN_DEPOSIT_PRICES, ROWS_PER_PRICE } from '../../../api/index.ts';
-import type { WorkersView, WorkOffer } from '../../../chain/index.ts';
 import { failed, usageError } from '../../../client/errors.ts';
 import { count, duration, plural } from '../../../client/numbers.ts';
+import type { WorkersView, WorkOffer } from '../../../market/chain/index.ts';
 import { shown } from '../../../network/joint/index.ts';
 import type { WorkerPlace } from '../../../network/membership/index.ts';
 import { readTokens, type Token, tokens } from '../../chain/amounts.ts';

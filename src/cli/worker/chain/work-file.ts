@@ -1,6 +1,7 @@
 /** Reads the file of an enlisted worker, and finds the contract of a market's file. */
-import type { Address, DeploymentFile } from '../../../chain/index.ts';
+
 import { failed, usageError } from '../../../client/errors.ts';
+import type { Address, DeploymentFile } from '../../../market/chain/index.ts';
 import { parseWorkFile, WorkerError, type WorkFile } from '../../../worker/index.ts';
 
 /** Undefined if the text is something else. @throws CommandError if it is damaged */

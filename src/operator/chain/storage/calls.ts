@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto';
-import type { Address, Call, Chain, JobResult } from '../../../chain/index.ts';
 import { errorMessage } from '../../../lib/base/index.ts';
+import type { Address, Call, Chain, JobResult } from '../../../market/chain/index.ts';
 import {
   decodePieceReply,
   encodePieceRequest,

@@ -6,7 +6,7 @@ import {
   type JobResult,
   type JobStorage,
   keptSeconds,
-} from '../../../chain/index.ts';
+} from '../../../market/chain/index.ts';
 import { bondRefusal } from '../../jobs/max-bond.ts';
 import { priceOf } from '../../jobs/policy.ts';
 

@@ -1,5 +1,6 @@
 /** The transactions of an employer. They are repeated until a finalized block shows their effect. Pure. */
 
+import { deepEqual } from '../../../lib/base/index.ts';
 import {
   type Address,
   type Call,
@@ -7,8 +8,7 @@ import {
   MAX_ENLISTED,
   type WorkerDeposit,
   type WorkOffer,
-} from '../../../chain/index.ts';
-import { deepEqual } from '../../../lib/base/index.ts';
+} from '../../../market/chain/index.ts';
 import { admissionOf } from './enlisted.ts';
 import { MAX_ACCOUNTS } from './ledger.ts';
 import type { Hiring, HiringModel } from './world.ts';

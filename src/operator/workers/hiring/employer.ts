@@ -1,4 +1,6 @@
 import { type ChainSpec, REASONS, ROWS_PER_PRICE } from '../../../api/index.ts';
+import { errorMessage, type Log } from '../../../lib/base/index.ts';
+import { jsonIfValid } from '../../../lib/codec/index.ts';
 import {
   type Address,
   type Call,
@@ -7,9 +9,7 @@ import {
   lowerCase,
   parseAmount,
   type WorkTerms,
-} from '../../../chain/index.ts';
-import { errorMessage, type Log } from '../../../lib/base/index.ts';
-import { jsonIfValid } from '../../../lib/codec/index.ts';
+} from '../../../market/chain/index.ts';
 import { type Problem, problemOf } from '../../chain/problem.ts';
 import { Allowances, type PayingHost } from './allowances.ts';
 import { hiringCalls } from './calls.ts';

@@ -7,10 +7,10 @@ import {
   REASONS,
   workersServiceName,
 } from '../../../api/index.ts';
-import { deploymentOf, modelDigest } from '../../../chain/index.ts';
 import { deepEqual } from '../../../lib/base/index.ts';
 import { decodeChecked, encode } from '../../../lib/codec/index.ts';
 import { keyOf, keyText, type ObjectKey, Service, type Stores } from '../../../lib/kube/index.ts';
+import { deploymentOf, modelDigest } from '../../../market/chain/index.ts';
 import { MAX_WORKER_HOSTS } from '../../../network/membership/index.ts';
 import {
   PAYROLL_MESSAGE,

@@ -1,6 +1,6 @@
 /** Decides which deposits are admitted. Pure. */
 import { enlistedName, MAX_WORKERS, MIN_DEPOSIT_PRICES } from '../../../api/index.ts';
-import type { WorkerDeposit } from '../../../chain/index.ts';
+import type { WorkerDeposit } from '../../../market/chain/index.ts';
 import type { CharterWorker } from '../../../network/membership/index.ts';
 import type { Account } from './ledger.ts';
 import type { Hiring, HiringModel } from './world.ts';

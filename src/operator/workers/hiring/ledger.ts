@@ -1,6 +1,6 @@
 /** What the owner owes its enlisted workers. Amounts are totals since a deposit was made, so counting or paying twice adds nothing. Pure. */
 import { z } from 'zod';
-import type { WorkerDeposit } from '../../../chain/index.ts';
+import type { WorkerDeposit } from '../../../market/chain/index.ts';
 import { chainAddressText, count } from '../../../network/membership/index.ts';
 import { type PayrollReply, payAmount } from '../../../network/overlay/index.ts';
 

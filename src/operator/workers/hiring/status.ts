@@ -1,6 +1,6 @@
 /** What a Model shows of hiring. Pure. */
 import { modelUid, REASONS, type WorkersStatus } from '../../../api/index.ts';
-import { formatAmount } from '../../../chain/index.ts';
+import { formatAmount } from '../../../market/chain/index.ts';
 import type { Problem } from '../../chain/problem.ts';
 import type { WorkersWorld } from '../world.ts';
 import { isOffered, isWanted } from './calls.ts';

@@ -1,4 +1,4 @@
-import type { Address, Hex, WorkersView, WorkTerms } from '../../../chain/index.ts';
+import type { Address, Hex, WorkersView, WorkTerms } from '../../../market/chain/index.ts';
 import type { WorkerPlace } from '../../../network/membership/index.ts';
 import type { Problem } from '../../chain/problem.ts';
 import type { Ledger } from './ledger.ts';

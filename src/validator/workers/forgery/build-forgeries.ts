@@ -1,7 +1,7 @@
 import path from 'node:path';
-import type { Address } from '../../../chain/index.ts';
 import { deadline, systemClock } from '../../../lib/base/index.ts';
 import { usedBytes } from '../../../lib/threads/index.ts';
+import type { Address } from '../../../market/chain/index.ts';
 import { type ForgeryReport, MAX_REPORTED_FORGERIES } from '../../../network/overlay/index.ts';
 import type { Tasks } from '../../learn/model-tasks.ts';
 import type { Bases } from '../../pretrained/bases.ts';

@@ -1,7 +1,7 @@
 /** A signed result of an enlisted worker, with all that is needed to replay it. */
 import { z } from 'zod';
-import { type Address, workerKey } from '../../../chain/index.ts';
 import { bytesUpTo, decodeChecked } from '../../../lib/codec/index.ts';
+import { type Address, workerKey } from '../../../market/chain/index.ts';
 import {
   MAX_BATCHES_BYTES,
   MAX_SETUP_BYTES,

@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
-import type { Address } from '../../../chain/index.ts';
 import { dropOldest } from '../../../lib/base/index.ts';
 import { MalformedError } from '../../../lib/codec/index.ts';
+import type { Address } from '../../../market/chain/index.ts';
 import { type ForgeryReport, RequestError } from '../../../network/overlay/index.ts';
 import { CheckBudget, type Outcome } from '../../evidence/check-budget.ts';
 import { accusedKey, decodeWorkEvidence, isSignedByWorker, type WorkEvidence } from './evidence.ts';

@@ -2,11 +2,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { type Address, addressOfKey, ZERO_HASH } from '../../../../src/chain/index.ts';
 import type { Io } from '../../../../src/cli/io.ts';
+import { type Address, addressOfKey, ZERO_HASH } from '../../../../src/market/chain/index.ts';
 import { generateStakeKey, StakeKey } from '../../../../src/network/trust/index.ts';
-import { deployForTest, type TestMarket, TOKEN } from '../../chain/anvil.ts';
-import { anAddress } from '../../chain/views.ts';
+import { deployForTest, type TestMarket, TOKEN } from '../../market/chain/anvil.ts';
+import { anAddress } from '../../market/chain/views.ts';
 import { Manual, modelText, murmurIn, writeWallet } from './stage.ts';
 
 const keys = [1, 2].map(() => new StakeKey(generateStakeKey()));

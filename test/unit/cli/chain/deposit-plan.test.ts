@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { type Deposit, depositDigest, toHex, ZERO_HASH } from '../../../../src/chain/index.ts';
 import { consentOf, depositCalls } from '../../../../src/cli/chain/deposit-plan.ts';
-import { aDeployment, aKey, anAddress, aView, TOKEN } from '../../chain/views.ts';
+import { type Deposit, depositDigest, toHex, ZERO_HASH } from '../../../../src/market/chain/index.ts';
+import { aDeployment, aKey, anAddress, aView, TOKEN } from '../../market/chain/views.ts';
 import { a } from '../../network/joint/owners.ts';
 
 const [key, owner, operator] = [anAddress(1), anAddress(2), anAddress(3)];

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { addressOfKey, type ChainKey, type ChainView } from '../../../../src/chain/index.ts';
 import { depositRisks } from '../../../../src/cli/chain/deposit-risks.ts';
 import { quorumWithout } from '../../../../src/cli/chain/quorums.ts';
-import { aKey, anAddress, aView, TOKEN } from '../../chain/views.ts';
+import { addressOfKey, type ChainKey, type ChainView } from '../../../../src/market/chain/index.ts';
+import { aKey, anAddress, aView, TOKEN } from '../../market/chain/views.ts';
 import { PARTIES } from '../../network/joint/owners.ts';
 
 const owners = PARTIES.slice(0, 4).map(({ card }) => ({ ...card, seats: card.seats.slice(0, 1), weight: 1 }));

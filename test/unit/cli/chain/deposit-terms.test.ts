@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { amountOfWeight, dueDeposit, wantedLimits } from '../../../../src/chain/index.ts';
 import { type DepositTermFlags, depositTermsOf } from '../../../../src/cli/chain/deposit-terms.ts';
+import { amountOfWeight, dueDeposit, wantedLimits } from '../../../../src/market/chain/index.ts';
+import { Electorate } from '../../../../src/market/settlement/index.ts';
 import { bondRefusal } from '../../../../src/operator/jobs/max-bond.ts';
-import { Electorate } from '../../../../src/settlement/index.ts';
-import { aKey, anAddress, aView, TOKEN } from '../../chain/views.ts';
+import { aKey, anAddress, aView, TOKEN } from '../../market/chain/views.ts';
 
 function deploy(weights: readonly number[], flags: DepositTermFlags = {}, { isJoint = true, decimals = 18 } = {}) {
   const seats = weights.map((weight, at) => ({ stakeKey: `${at + 1}`, weight }));

@@ -3,6 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import type { Io } from '../../../../src/cli/io.ts';
 import {
   type Address,
   addressOfAccount,
@@ -11,11 +12,10 @@ import {
   connectChain,
   deployTestToken,
   toHex,
-} from '../../../../src/chain/index.ts';
-import type { Io } from '../../../../src/cli/io.ts';
+} from '../../../../src/market/chain/index.ts';
 import { agreementDigest, decodeAgreements } from '../../../../src/network/joint/index.ts';
 import { generateStakeKey, StakeKey } from '../../../../src/network/trust/index.ts';
-import { type Anvil, startAnvil, TOKEN } from '../../chain/anvil.ts';
+import { type Anvil, startAnvil, TOKEN } from '../../market/chain/anvil.ts';
 import { a, b, first, signed } from '../../network/joint/owners.ts';
 import { ChainCluster, Manual, murmurIn, typing, writeWallet } from './stage.ts';
 

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { concat, pad, toFunctionSelector } from 'viem';
 import { expect, it, onTestFinished } from 'vitest';
-import { addressOfKey } from '../../../../src/chain/index.ts';
-import { deployForTest, startAnvil, TOKEN } from '../../chain/anvil.ts';
-import { submitCall } from '../../chain/calls.ts';
-import { anAddress } from '../../chain/views.ts';
+import { addressOfKey } from '../../../../src/market/chain/index.ts';
+import { deployForTest, startAnvil, TOKEN } from '../../market/chain/anvil.ts';
+import { submitCall } from '../../market/chain/calls.ts';
+import { anAddress } from '../../market/chain/views.ts';
 import { a } from '../../network/joint/owners.ts';
 import { murmurIn, writeWallet } from './stage.ts';
 
@@ -17,7 +17,7 @@ async function leftWithBond({ isReplaced = false } = {}) {
   const anvil = await startAnvil();
   onTestFinished(anvil.stop);
   const [token, stakeKey] = [anAddress(0x70c), a.stakeKeys[0]!];
-  const code = await readFile(new URL('../../chain/odd-token.hex', import.meta.url), 'utf8');
+  const code = await readFile(new URL('../../market/chain/odd-token.hex', import.meta.url), 'utf8');
   await anvil.request('anvil_setCode', token, code.trim());
   const market = await deployForTest({ founders: [stakeKey], anvil, token });
   const [key, gas, { owner }] = [addressOfKey(stakeKey.publicKey), await market.account(), market];

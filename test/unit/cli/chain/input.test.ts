@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ModelSpec } from '../../../../src/api/index.ts';
-import { toHex } from '../../../../src/chain/index.ts';
 import { ether, readTokens, tokens } from '../../../../src/cli/chain/amounts.ts';
 import { jobSummary } from '../../../../src/cli/chain/job-summary.ts';
 import { orderOf, quorumWarnings, type TermsFlags } from '../../../../src/cli/chain/job-terms.ts';
@@ -11,8 +10,9 @@ import { policyOf } from '../../../../src/cli/chain/policy.ts';
 import { changesFrom } from '../../../../src/cli/chain/rule-changes.ts';
 import { openWallet } from '../../../../src/cli/chain/wallet.ts';
 import { withdrawalOf } from '../../../../src/cli/chain/withdrawal.ts';
+import { toHex } from '../../../../src/market/chain/index.ts';
 import { generateStakeKey } from '../../../../src/network/trust/index.ts';
-import { aJob, aKey, anAddress, aView, TOKEN } from '../../chain/views.ts';
+import { aJob, aKey, anAddress, aView, TOKEN } from '../../market/chain/views.ts';
 import { fakeIo } from '../fake-io.ts';
 import { modelText, murmurIn } from './stage.ts';
 

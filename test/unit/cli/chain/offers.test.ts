@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { WorkersView } from '../../../../src/chain/index.ts';
 import { chooseOffer } from '../../../../src/cli/worker/chain/offers.ts';
+import type { WorkersView } from '../../../../src/market/chain/index.ts';
 
 it('lets nobody enlist for an offer without a budget', () => {
   const viewOf = (budget: bigint) =>

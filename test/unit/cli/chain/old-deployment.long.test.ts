@@ -4,14 +4,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createPublicClient, encodeFunctionData, http, keccak256, parseAbi, toBytes } from 'viem';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Address, addressOfKey, type Call, connectChain, deploymentOf } from '../../../../src/chain/index.ts';
 import { checkChains } from '../../../../src/cli/chain/check-chains.ts';
 import { examineContracts } from '../../../../src/cli/chain/examine-contracts.ts';
 import { withConnection } from '../../../../src/client/cluster/connection.ts';
+import {
+  type Address,
+  addressOfKey,
+  type Call,
+  connectChain,
+  deploymentOf,
+} from '../../../../src/market/chain/index.ts';
 import { type Agreement, agreementDigest } from '../../../../src/network/joint/index.ts';
-import { deployForTest, type TestMarket, TOKEN } from '../../chain/anvil.ts';
-import { aHash, doubleVote, submitCall } from '../../chain/calls.ts';
-import { anAddress } from '../../chain/views.ts';
+import { deployForTest, type TestMarket, TOKEN } from '../../market/chain/anvil.ts';
+import { aHash, doubleVote, submitCall } from '../../market/chain/calls.ts';
+import { anAddress } from '../../market/chain/views.ts';
 import { a, b, c, d, first, next, signed } from '../../network/joint/owners.ts';
 import { hasHistory } from '../../releases/sources.ts';
 import { healthy } from '../doctor/facts.ts';

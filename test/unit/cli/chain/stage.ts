@@ -3,10 +3,16 @@ import { randomBytes } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Network } from '../../../../src/api/index.ts';
-import { type Address, addressOfAccount, depositDigest, encryptKeystore, toHex } from '../../../../src/chain/index.ts';
 import type { Io } from '../../../../src/cli/io.ts';
 import { run } from '../../../../src/cli/run.ts';
 import { isRecord } from '../../../../src/lib/base/index.ts';
+import {
+  type Address,
+  addressOfAccount,
+  depositDigest,
+  encryptKeystore,
+  toHex,
+} from '../../../../src/market/chain/index.ts';
 import { encodeAgreements, type SignedAgreement } from '../../../../src/network/joint/index.ts';
 import { generateStakeKey, type StakeKey } from '../../../../src/network/trust/index.ts';
 import { FakeApi, type Replies } from '../fake-api.ts';

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { encryptKeystore } from '../../../../src/chain/keystore.ts';
 import {
   type KeyFormat,
   type KeyKind,
@@ -9,6 +8,7 @@ import {
   writeKey,
 } from '../../../../src/cli/keys/formats.ts';
 import { CommandError } from '../../../../src/client/errors.ts';
+import { encryptKeystore } from '../../../../src/market/chain/keystore.ts';
 import { generateIdentity } from '../../../../src/network/membership/index.ts';
 import { generateStakeKey } from '../../../../src/network/trust/index.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { decryptKeystore } from '../../../../src/chain/keystore.ts';
+import { decryptKeystore } from '../../../../src/market/chain/keystore.ts';
 import { PASSWORD, published, SECRET } from './published.ts';
 
 // OpenSSL refuses r = 1 with this cost, and without it scrypt takes many seconds.

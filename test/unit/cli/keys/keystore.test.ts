@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { decryptKeystore, encryptKeystore, KeystoreError } from '../../../../src/chain/keystore.ts';
 import { addressOf, storedKey } from '../../../../src/cli/keys/formats.ts';
+import { decryptKeystore, encryptKeystore, KeystoreError } from '../../../../src/market/chain/keystore.ts';
 import { PASSWORD, published, SECRET } from './published.ts';
 
 /** Written by ethers 6.15, with a field Crypto and a password that Unicode can write in several ways. */

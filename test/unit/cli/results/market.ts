@@ -5,14 +5,14 @@ import { join } from 'node:path';
 import type { CID } from 'multiformats/cid';
 import { pino } from 'pino';
 import { TrainingSpec } from '../../../../src/api/index.ts';
+import { run } from '../../../../src/cli/run.ts';
 import {
   type Attestation,
   addressOfKey,
   encryptKeystore,
   modelDigest,
   ZERO_HASH,
-} from '../../../../src/chain/index.ts';
-import { run } from '../../../../src/cli/run.ts';
+} from '../../../../src/market/chain/index.ts';
 import {
   checkedChunks,
   decodeManifest,
@@ -30,7 +30,7 @@ import {
 import { createOverlay, jointAddress } from '../../../../src/network/overlay/index.ts';
 import { StakeKey } from '../../../../src/network/trust/index.ts';
 import { StorageCalls } from '../../../../src/operator/chain/storage/calls.ts';
-import { deployForTest, TOKEN } from '../../chain/anvil.ts';
+import { deployForTest, TOKEN } from '../../market/chain/anvil.ts';
 import { memberOf } from '../../network/overlay/fleet.ts';
 import { digits, eventually, Flock } from '../../validator/flock.ts';
 import { aChainCharter, aCharterJob } from '../../validator/jobs/charters.ts';

@@ -2,7 +2,7 @@ import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { CID } from 'multiformats/cid';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { CHALLENGES_PER_PERIOD } from '../../../../src/chain/index.ts';
+import { CHALLENGES_PER_PERIOD } from '../../../../src/market/chain/index.ts';
 import {
   decodeBlockReply,
   decodeManifest,
@@ -14,7 +14,7 @@ import {
 } from '../../../../src/network/chunks/index.ts';
 import { generateIdentity } from '../../../../src/network/membership/index.ts';
 import { startBuyerNode } from '../../../../src/network/overlay/index.ts';
-import { TOKEN } from '../../chain/anvil.ts';
+import { TOKEN } from '../../market/chain/anvil.ts';
 import { Owners } from '../../network/overlay/joint/owners.ts';
 import { eventually } from '../../validator/flock.ts';
 import { aChainCharter, aCharterJob } from '../../validator/jobs/charters.ts';

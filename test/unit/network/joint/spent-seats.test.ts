@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { type Agreement, agreementDigest, maySign } from '../../../../src/network/joint/index.ts';
-import { aDeployment, anAddress } from '../../chain/views.ts';
+import { aDeployment, anAddress } from '../../market/chain/views.ts';
 import { a, b, c, d, first, next, signed } from './owners.ts';
 
 const second = { ...aDeployment, contracts: { ...aDeployment.contracts, stakes: anAddress(9) } };

@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest';
 import { bondingCalls } from '../../../../src/operator/chain/bonding.ts';
 import { jobCalls } from '../../../../src/operator/jobs/calls.ts';
 import { matchJobs } from '../../../../src/operator/jobs/match.ts';
-import { anAddress, TOKEN } from '../../chain/views.ts';
+import { anAddress, TOKEN } from '../../market/chain/views.ts';
 import { ACCEPTS, job, KEYS, viewOf } from '../jobs/fixtures.ts';
 
 it.each([

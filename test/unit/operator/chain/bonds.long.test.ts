@@ -1,16 +1,16 @@
 // The operator on the embedded API server, behind the limits of a provider. Its validator is scripted.
 import { expect, it, onTestFinished } from 'vitest';
 import { API_VERSION, findCondition } from '../../../../src/api/index.ts';
-import { toHex } from '../../../../src/chain/index.ts';
 import { Event } from '../../../../src/lib/kube/index.ts';
+import { toHex } from '../../../../src/market/chain/index.ts';
 import { encodePieceReply, pieceProof } from '../../../../src/network/chunks/index.ts';
 import { Network } from '../../../../src/operator/kinds.ts';
 import { startEmbeddedPlane } from '../../../apiserver/embedded-plane.ts';
 import { connect, installKinds } from '../../../apiserver/harness.ts';
 import { fleet, setStage } from '../../../apiserver/operator/stage.ts';
 import { FULL } from '../../../full-form.ts';
-import { deployWithHolder } from '../../chain/kept-result.ts';
-import { provider, startProxy } from '../../chain/proxy.ts';
+import { deployWithHolder } from '../../market/chain/kept-result.ts';
+import { provider, startProxy } from '../../market/chain/proxy.ts';
 import { hasHistory } from '../../releases/sources.ts';
 
 const OLD = hasHistory() ? (['0.3.0'] as const) : [];

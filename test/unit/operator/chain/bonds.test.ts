@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { ChainJob, ChainView, Holding } from '../../../../src/chain/index.ts';
+import type { ChainJob, ChainView, Holding } from '../../../../src/market/chain/index.ts';
 import { bondsCondition } from '../../../../src/operator/chain/bond-status.ts';
 import { NO_BONDS, readBonds, withCalls, withView } from '../../../../src/operator/chain/bonds.ts';
 import type { Followed } from '../../../../src/operator/chain/follower.ts';
-import { aJob, anAddress, aView } from '../../chain/views.ts';
+import { aJob, anAddress, aView } from '../../market/chain/views.ts';
 import { useOf } from './worlds.ts';
 
 const [key, foreign] = [anAddress(1), anAddress(2)];

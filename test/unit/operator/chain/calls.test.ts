@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { type CertifiedStatement, ChainError, callId, type Outcome } from '../../../../src/chain/index.ts';
 import { silent } from '../../../../src/lib/base/index.ts';
+import { type CertifiedStatement, ChainError, callId, type Outcome } from '../../../../src/market/chain/index.ts';
 import type { Evidence } from '../../../../src/network/trust/index.ts';
 import { type CallWorld, planCalls } from '../../../../src/operator/chain/calls.ts';
 import { earnedBy, NO_EARNINGS, readEarnings, withPay } from '../../../../src/operator/chain/earnings.ts';
 import { ourKeys } from '../../../../src/operator/chain/keys.ts';
 import { Statements } from '../../../../src/operator/chain/statements.ts';
-import { aJob, aKey, anAddress, aView } from '../../chain/views.ts';
+import { aJob, aKey, anAddress, aView } from '../../market/chain/views.ts';
 import { a, aNode, aSpec, b, c, jointSpec } from './worlds.ts';
 
 const [owner, stranger, account] = [anAddress(0xa1), anAddress(0xe1), anAddress(0xa2)];

@@ -13,7 +13,7 @@ import {
 } from '../../../../src/network/membership/index.ts';
 import { withDeposits } from '../../../../src/operator/chain/charter.ts';
 import { isFollowed } from '../../../../src/operator/chain/use.ts';
-import { aDeployment, aKey, anAddress, aView } from '../../chain/views.ts';
+import { aDeployment, aKey, anAddress, aView } from '../../market/chain/views.ts';
 import { agreementOf, DIGITS, testOwner } from '../joint/other-owners.ts';
 import { a, aNode, aSpec, b, c, charterOf, jointSpec, someTerms, useOf } from './worlds.ts';
 

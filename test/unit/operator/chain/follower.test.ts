@@ -1,10 +1,10 @@
 import { expect, it, vi } from 'vitest';
-import { type Call, ChainError, toHex } from '../../../../src/chain/index.ts';
 import { silent } from '../../../../src/lib/base/index.ts';
 import { Secret } from '../../../../src/lib/kube/index.ts';
+import { type Call, ChainError, toHex } from '../../../../src/market/chain/index.ts';
 import { ChainFollower } from '../../../../src/operator/chain/follower.ts';
-import { hastyClock } from '../../chain/proxy.ts';
-import { aView } from '../../chain/views.ts';
+import { hastyClock } from '../../market/chain/proxy.ts';
+import { aView } from '../../market/chain/views.ts';
 import { a, aSpec } from './worlds.ts';
 
 it('takes no offer for storage from a failed probe until one passes, but answers challenges', async () => {

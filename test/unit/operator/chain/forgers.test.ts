@@ -1,9 +1,9 @@
 import { pino } from 'pino';
 import { expect, it } from 'vitest';
-import { ChainError, type Outcome, type WorkersView } from '../../../../src/chain/index.ts';
+import { ChainError, type Outcome, type WorkersView } from '../../../../src/market/chain/index.ts';
 import type { HeldStatement } from '../../../../src/operator/chain/calls.ts';
 import { Forgers, type ForgersRound } from '../../../../src/operator/chain/forgers.ts';
-import { address } from '../../settlement/fixtures.ts';
+import { address } from '../../market/settlement/fixtures.ts';
 
 const key = address(7);
 const atStake = [{ key, isAtStake: true }];

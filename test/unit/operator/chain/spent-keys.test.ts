@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { aKey, anAddress, aView } from '../../chain/views.ts';
+import { aKey, anAddress, aView } from '../../market/chain/views.ts';
 import { a, aNode, b, c, charterOf, jointSpec, someTerms, useOf } from './worlds.ts';
 
 const view = aView();

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { type ChainView, depositDigest, toHex } from '../../../../src/chain/index.ts';
-import { encryptKeystore } from '../../../../src/chain/keystore.ts';
 import { checkChains } from '../../../../src/cli/chain/check-chains.ts';
+import { type ChainView, depositDigest, toHex } from '../../../../src/market/chain/index.ts';
+import { encryptKeystore } from '../../../../src/market/chain/keystore.ts';
 import { depositIdentity, generateIdentity } from '../../../../src/network/membership/index.ts';
 import { StakeKey } from '../../../../src/network/trust/index.ts';
 import { NO_EARNINGS } from '../../../../src/operator/chain/earnings.ts';
@@ -10,7 +10,7 @@ import type { Followed } from '../../../../src/operator/chain/follower.ts';
 import { ChainSecrets } from '../../../../src/operator/chain/secrets.ts';
 import { stakeOnChain } from '../../../../src/operator/chain/stake-status.ts';
 import { chainFindings } from '../../../../src/operator/chain/status.ts';
-import { aDeployment, aKey, anAddress, aView, TOKEN } from '../../chain/views.ts';
+import { aDeployment, aKey, anAddress, aView, TOKEN } from '../../market/chain/views.ts';
 import { a, aNode, aSpec, charterOf, useOf } from './worlds.ts';
 
 const view = aView({ keys: [aKey(a.key)] });

@@ -1,11 +1,11 @@
 import { NetworkSpec } from '../../../../src/api/index.ts';
-import { addressOfKey, type ChainView } from '../../../../src/chain/index.ts';
+import { addressOfKey, type ChainView } from '../../../../src/market/chain/index.ts';
 import { generateStakeKey, publicKeyOf } from '../../../../src/network/trust/index.ts';
 import { chainCharterOf } from '../../../../src/operator/chain/charter.ts';
 import { chainUseOf, type UseWorld } from '../../../../src/operator/chain/use.ts';
 import type { Terms } from '../../../../src/operator/joint/terms.ts';
 import type { ValidatorNode } from '../../../../src/operator/kinds.ts';
-import { aDeployment, aView } from '../../chain/views.ts';
+import { aDeployment, aView } from '../../market/chain/views.ts';
 
 function newKey() {
   const secret = generateStakeKey();

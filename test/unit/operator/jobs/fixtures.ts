@@ -1,7 +1,7 @@
 import type { Accepts } from '../../../../src/api/index.ts';
-import type { ChainJob, ChainView } from '../../../../src/chain/index.ts';
+import type { ChainJob, ChainView } from '../../../../src/market/chain/index.ts';
 import { encodeJobSpec } from '../../../../src/network/joint/index.ts';
-import { aJob, aKey, anAddress, aView, TOKEN } from '../../chain/views.ts';
+import { aJob, aKey, anAddress, aView, TOKEN } from '../../market/chain/views.ts';
 
 export const ACCEPTS: Accepts = { minPrice: '500', maxWeights: 100_000, maxJobs: 1, hosts: [] };
 export const KEYS = [1, 2, 3, 4].map(anAddress);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { charterJobs } from '../../../../src/operator/jobs/charter-jobs.ts';
 import { JobPace } from '../../../../src/validator/jobs/job-pace.ts';
-import { TOKEN } from '../../chain/views.ts';
+import { TOKEN } from '../../market/chain/views.ts';
 import { ACCEPTS, bonded, job, viewOf } from './fixtures.ts';
 
 it.each([1, 10, 50])(

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import type { ChainJob, JobStorage } from '../../../../src/chain/index.ts';
+import type { ChainJob, JobStorage } from '../../../../src/market/chain/index.ts';
 import { jobCalls, planBonds } from '../../../../src/operator/jobs/calls.ts';
 import { charterJobs } from '../../../../src/operator/jobs/charter-jobs.ts';
 import { type MatchOptions, matchJobs } from '../../../../src/operator/jobs/match.ts';
 import { priceOf } from '../../../../src/operator/jobs/policy.ts';
 import { jobStatuses } from '../../../../src/operator/jobs/status.ts';
-import { anAddress, TOKEN } from '../../chain/views.ts';
+import { anAddress, TOKEN } from '../../market/chain/views.ts';
 import { ACCEPTS, bonded, job, KEYS, viewOf } from './fixtures.ts';
 
 /** The phase of each job, with a star if it has a Model. */

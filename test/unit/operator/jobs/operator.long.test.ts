@@ -2,8 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import { expect, it, onTestFinished } from 'vitest';
 import { findCondition, KEY_FILE } from '../../../../src/api/index.ts';
-import { addressOfKey, toHex } from '../../../../src/chain/index.ts';
 import { Secret } from '../../../../src/lib/kube/index.ts';
+import { addressOfKey, toHex } from '../../../../src/market/chain/index.ts';
 import { encodeJobSpec } from '../../../../src/network/joint/index.ts';
 import { parseStakeKey, StakeKey } from '../../../../src/network/trust/index.ts';
 import { Model, Network } from '../../../../src/operator/kinds.ts';
@@ -11,7 +11,7 @@ import { startEmbeddedPlane } from '../../../apiserver/embedded-plane.ts';
 import { connect, installKinds } from '../../../apiserver/harness.ts';
 import { fleet, setStage } from '../../../apiserver/operator/stage.ts';
 import { FULL } from '../../../full-form.ts';
-import { deployForTest, TOKEN } from '../../chain/anvil.ts';
+import { deployForTest, TOKEN } from '../../market/chain/anvil.ts';
 
 const NODES = ['flock-0', 'flock-1'];
 

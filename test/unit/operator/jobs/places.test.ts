@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ChainJob, ChainView } from '../../../../src/chain/index.ts';
+import type { ChainJob, ChainView } from '../../../../src/market/chain/index.ts';
 import { type MatchOptions, matchJobs } from '../../../../src/operator/jobs/match.ts';
-import { TOKEN } from '../../chain/views.ts';
+import { TOKEN } from '../../market/chain/views.ts';
 import { ACCEPTS, bonded, job, viewOf } from './fixtures.ts';
 
 const accepts = { ...ACCEPTS, maxJobs: 2 };

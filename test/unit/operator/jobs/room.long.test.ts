@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { ChainJob, ChainView, JobStorage } from '../../../../src/chain/index.ts';
+import type { ChainJob, ChainView, JobStorage } from '../../../../src/market/chain/index.ts';
 import { startOwner } from '../../../fuzz/jobs/owner.ts';
 import { specWith } from '../../../fuzz/jobs/random-specs.ts';
-import { aKey, anAddress, TOKEN } from '../../chain/views.ts';
+import { aKey, anAddress, TOKEN } from '../../market/chain/views.ts';
 import { ACCEPTS, bonded, job, KEYS, viewOf } from './fixtures.ts';
 
 /** Creates the Models of jobs, signs the charter, and opens it as a validator does. */

@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { pino } from 'pino';
 import { describe, expect, it } from 'vitest';
 import { Model } from '../../../../src/api/index.ts';
+import { systemClock } from '../../../../src/lib/base/index.ts';
 import {
   type Address,
   type Call,
@@ -10,8 +11,7 @@ import {
   type WorkerDeposit,
   type WorkersView,
   type WorkOffer,
-} from '../../../../src/chain/index.ts';
-import { systemClock } from '../../../../src/lib/base/index.ts';
+} from '../../../../src/market/chain/index.ts';
 import { modelProblems } from '../../../../src/network/joint/models.ts';
 import type { CharterModel } from '../../../../src/network/membership/index.ts';
 import { workersPart } from '../../../../src/operator/workers/charter.ts';

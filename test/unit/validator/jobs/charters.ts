@@ -1,5 +1,5 @@
 import type { ChainCharter, CharterJob } from '../../../../src/network/membership/index.ts';
-import { aDeployment } from '../../chain/views.ts';
+import { aDeployment } from '../../market/chain/views.ts';
 
 export const aCharterJob = (job: Partial<CharterJob>): CharterJob => ({
   ...{ id: 1, peerId: '', specDigest: `0x${'0'.repeat(64)}`, pay: 'gain', work: 1000, start: 1, end: 1000 },

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { FULL } from '../../../full-form.ts';
-import { anAddress } from '../../chain/views.ts';
+import { anAddress } from '../../market/chain/views.ts';
 import { noTraining } from '../audit/cheats.ts';
 import { digits, eventually } from '../flock.ts';
 import { eagerCheckerWorld, forgerWorld } from '../forger.ts';

@@ -1,8 +1,8 @@
 import { expect, it, vi } from 'vitest';
-import { type Attestation, toHex } from '../../../../src/chain/index.ts';
+import { type Attestation, toHex } from '../../../../src/market/chain/index.ts';
 import type { BuiltVersion } from '../../../../src/network/chunks/index.ts';
 import { Attestations } from '../../../../src/validator/settlement/attestations.ts';
-import { chainOf, jobOf, word } from '../../settlement/fixtures.ts';
+import { chainOf, jobOf, word } from '../../market/settlement/fixtures.ts';
 import { charterOf, silent, version } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 

@@ -1,11 +1,11 @@
 import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { type CertifiedStatement, ZERO_HASH } from '../../../../src/chain/index.ts';
 import { realDisk } from '../../../../src/lib/disk/index.ts';
+import { type CertifiedStatement, ZERO_HASH } from '../../../../src/market/chain/index.ts';
 import { Problems } from '../../../../src/validator/problems.ts';
 import { Books, type BooksOptions } from '../../../../src/validator/settlement/books.ts';
-import { KEYS } from '../../settlement/fixtures.ts';
+import { KEYS } from '../../market/settlement/fixtures.ts';
 import { folder, silent } from '../fixtures.ts';
 
 const [key] = KEYS;

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
+import { fetchStatements } from '../../../../src/market/settlement/index.ts';
 import { encodeAccusation, RECEIPT_HEADER, receiptInHeader } from '../../../../src/network/audit/index.ts';
 import { versionOfDigest } from '../../../../src/network/chunks/index.ts';
-import { fetchStatements } from '../../../../src/settlement/index.ts';
 import { patient } from '../../../time-limits.ts';
-import { TOKEN } from '../../chain/anvil.ts';
+import { TOKEN } from '../../market/chain/anvil.ts';
 import { noTraining } from '../audit/cheats.ts';
 import { type Bird, digits, eventually } from '../flock.ts';
 import { forgerWorld } from '../forger.ts';

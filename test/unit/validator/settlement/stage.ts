@@ -1,13 +1,18 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Address, addressOfKey, type CertifiedStatement, type JobTerms } from '../../../../src/chain/index.ts';
+import {
+  type Address,
+  addressOfKey,
+  type CertifiedStatement,
+  type JobTerms,
+} from '../../../../src/market/chain/index.ts';
+import { fetchStatements } from '../../../../src/market/settlement/index.ts';
 import type { ChainCharter } from '../../../../src/network/membership/index.ts';
 import type { Overlay } from '../../../../src/network/overlay/index.ts';
 import { StakeKey } from '../../../../src/network/trust/index.ts';
 import { charterJobs } from '../../../../src/operator/jobs/charter-jobs.ts';
-import { fetchStatements } from '../../../../src/settlement/index.ts';
-import { deployForTest, type TestMarket, TOKEN } from '../../chain/anvil.ts';
-import { submitCall } from '../../chain/calls.ts';
+import { deployForTest, type TestMarket, TOKEN } from '../../market/chain/anvil.ts';
+import { submitCall } from '../../market/chain/calls.ts';
 import { eventually, type Flock } from '../flock.ts';
 
 export type Egg = Awaited<ReturnType<Flock['hatch']>>;

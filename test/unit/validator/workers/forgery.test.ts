@@ -13,8 +13,8 @@ import { examine, type Finding } from '../../../../src/validator/workers/forgery
 import { ForgeryInbox } from '../../../../src/validator/workers/forgery/inbox.ts';
 import { answerForgeries, fetchForgery } from '../../../../src/validator/workers/forgery/protocol.ts';
 import { ForgeryStore } from '../../../../src/validator/workers/forgery/store.ts';
+import { address } from '../../market/settlement/fixtures.ts';
 import { digitsSpec } from '../../ml/learning/fleet.ts';
-import { address } from '../../settlement/fixtures.ts';
 import { scratch } from '../../worker/fixtures.ts';
 
 const [log, { signal }] = [pino({ level: 'silent' }), new AbortController()];

@@ -1,8 +1,8 @@
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { deployWorkers, modelDigest, workerKey } from '../../../../src/chain/index.ts';
 import { encode } from '../../../../src/lib/codec/index.ts';
+import { deployWorkers, modelDigest, workerKey } from '../../../../src/market/chain/index.ts';
 import { TaskRunner } from '../../../../src/ml/learning/runner/task-runner.ts';
 import {
   decodeSignedCharter,

@@ -1,9 +1,15 @@
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { enlistedName } from '../../../../api/index.ts';
-import { type Address, ChainError, formatAmount, signEnlistment, type WorkersView } from '../../../../chain/index.ts';
 import { failed, usageError } from '../../../../client/errors.ts';
 import { realDisk, syncFolder } from '../../../../lib/disk/index.ts';
+import {
+  type Address,
+  ChainError,
+  formatAmount,
+  signEnlistment,
+  type WorkersView,
+} from '../../../../market/chain/index.ts';
 import { generateIdentity, parseIdentity } from '../../../../network/membership/index.ts';
 import { keyOfWork, type WorkFile, workFileText } from '../../../../worker/index.ts';
 import { tokens } from '../../../chain/amounts.ts';

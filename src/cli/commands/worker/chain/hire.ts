@@ -10,7 +10,6 @@ import {
   ROWS_PER_PRICE,
   withValue,
 } from '../../../../api/index.ts';
-import { type ChainView, deploymentOf, formatAmount } from '../../../../chain/index.ts';
 import { chooseModel } from '../../../../client/cluster/choose.ts';
 import { type Connection, withConnection } from '../../../../client/cluster/connection.ts';
 import { listedKinds } from '../../../../client/cluster/list.ts';
@@ -18,6 +17,7 @@ import { failed, usageError } from '../../../../client/errors.ts';
 import { duration } from '../../../../client/numbers.ts';
 import { quoted } from '../../../../client/repeated-flags.ts';
 import { deepEqual, defined } from '../../../../lib/base/index.ts';
+import { type ChainView, deploymentOf, formatAmount } from '../../../../market/chain/index.ts';
 import { readTokens, tokens } from '../../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../../chain/connect.ts';
 import { readDeployment } from '../../../chain/deployment-file.ts';

@@ -1,12 +1,12 @@
 import { enlistedName } from '../../../../api/index.ts';
+import { failed, usageError } from '../../../../client/errors.ts';
 import {
   type Address,
   type Call,
   formatAmount,
   type WorkerDeposit,
   type WorkersView,
-} from '../../../../chain/index.ts';
-import { failed, usageError } from '../../../../client/errors.ts';
+} from '../../../../market/chain/index.ts';
 import { keyOfWork, type WorkFile } from '../../../../worker/index.ts';
 import { type Token, timeText, tokens } from '../../../chain/amounts.ts';
 import { type ChainFlags, type ConnectedChain, withChain, withDeployment } from '../../../chain/connect.ts';

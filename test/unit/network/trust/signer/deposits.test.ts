@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { describe, expect, it } from 'vitest';
-import { addressOfKey, depositDigest } from '../../../../../src/chain/index.ts';
+import { addressOfKey, depositDigest } from '../../../../../src/market/chain/index.ts';
 import {
   type ChainCharter,
   depositIdentity,

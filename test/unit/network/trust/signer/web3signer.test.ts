@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { keccak_256 } from '@noble/hashes/sha3.js';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { depositDigest } from '../../../../../src/chain/index.ts';
+import { depositDigest } from '../../../../../src/market/chain/index.ts';
 import { MalformedKeyError, type Vote, verifySignature, verifyVote } from '../../../../../src/network/trust/index.ts';
 import { openVoteSigner, stakePublicKey } from '../../../../../src/network/trust/signer/key-file.ts';
 import { CONSENT, versionCid } from '../fixtures.ts';

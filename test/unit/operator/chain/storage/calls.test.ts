@@ -9,7 +9,7 @@ import {
   type JobStorage,
   keptSeconds,
   ZERO_HASH,
-} from '../../../../../src/chain/index.ts';
+} from '../../../../../src/market/chain/index.ts';
 import {
   decodePieceRequest,
   encodePieceReply,
@@ -17,7 +17,7 @@ import {
   pieceRootOf,
 } from '../../../../../src/network/chunks/index.ts';
 import { StorageCalls, type StorageRound } from '../../../../../src/operator/chain/storage/calls.ts';
-import { aJob, aKey, anAddress, aView, TOKEN } from '../../../chain/views.ts';
+import { aJob, aKey, anAddress, aView, TOKEN } from '../../../market/chain/views.ts';
 
 const [A, B, FOREIGN] = [anAddress(1), anAddress(2), anAddress(3)];
 const BYTES = randomBytes(5000);
