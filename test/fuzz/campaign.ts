@@ -13,6 +13,7 @@ import type { Connection } from '@libp2p/interface';
 import { multiaddr } from '@multiformats/multiaddr';
 import { CID } from 'multiformats/cid';
 import { pino } from 'pino';
+import { USER_PROTOCOL } from '../../src/ml/user-protocol/index.ts';
 import {
   BLOCK_PROTOCOL,
   CHALLENGE_PROTOCOL,
@@ -29,7 +30,6 @@ import { createNode, type OverlayNode } from '../../src/network/overlay/peers/li
 import { sendRequest, streamTransport } from '../../src/network/overlay/requests/ask.ts';
 import { lengthPrefix } from '../../src/network/overlay/requests/frame-reader.ts';
 import { ReputationBook } from '../../src/network/trust/index.ts';
-import { USER_PROTOCOL } from '../../src/user/index.ts';
 import { encodeLatest, LEARN_PROTOCOL, VERSIONS_PROTOCOL } from '../../src/validator/member-protocols.ts';
 import { seeded } from '../unit/network/chunks/fixtures.ts';
 import { digits, eventually, Flock } from '../unit/validator/flock.ts';

@@ -12,7 +12,7 @@ const layers = [
   ['audit', 'chain', 'joint', 'pretrained'],
   ['downloads', 'learning', 'overlay', 'settlement'],
   ['inference'],
-  ['serving', 'user', 'worker'],
+  ['serving', 'user-protocol', 'worker'],
   ['client'],
   ['operator', 'validator', 'embedded', 'ui'],
   ['cli'],
@@ -59,8 +59,8 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   embedded: ['api'],
   audit: ['api', 'codec', 'membership', 'trust'],
   joint: ['api', 'codec', 'membership', 'trust'],
-  // A library for programs outside of a cluster.
-  user: ['api', 'audit', 'codec', 'data', 'learning', 'membership', 'overlay'],
+  // Programs outside of a cluster load it.
+  'user-protocol': ['api', 'codec', 'data', 'learning', 'membership'],
 };
 /** The users' library computes reputation, but must not load signers and votes. */
 const reputation = 'src/network/trust/reputation/reputation.ts';
@@ -103,12 +103,26 @@ describe('the architecture', () => {
 
   it.each(Object.entries(allowedImports))('lets %s import only base and %j', (module, allowed) => {
     const more = between.filter(
-      ({ from, to }) =>
-        moduleOf(from) === module &&
-        !['base', ...allowed].includes(moduleOf(to)) &&
-        !(module === 'user' && to === reputation),
+      ({ from, to }) => moduleOf(from) === module && !['base', ...allowed].includes(moduleOf(to)),
     );
     expect(more.map(text)).toEqual([]);
+  });
+
+  it("keeps signers, votes and the validators' modules out of the users' library", () => {
+    const allowed = [
+      'base',
+      'api',
+      'codec',
+      'disk',
+      'kube',
+      'data',
+      'learning',
+      'membership',
+      'overlay',
+      'user-protocol',
+    ];
+    const ofLibrary = between.filter(({ from, to }) => from.startsWith('src/client/user/') && to !== reputation);
+    expect(ofLibrary.filter(({ to }) => !allowed.includes(moduleOf(to))).map(text)).toEqual([]);
   });
 
   it('has no import cycle, not even of types', () => {

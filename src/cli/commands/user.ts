@@ -14,10 +14,10 @@ import {
   type SessionOptions,
   withModel,
 } from '../../client/user/join-overlay.ts';
+import { forgetAt, type Round, type Share, User, UserError } from '../../client/user/library.ts';
 import { type Entry, removeEntry, writeEntry } from '../../client/user/membership.ts';
 import { decodeText, hasUtf16Mark } from '../../lib/base/index.ts';
 import { DataError, type DataFile } from '../../ml/data/index.ts';
-import { forgetAt, type Round, type Share, User, UserError } from '../../user/index.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { printJson } from '../render/json.ts';

@@ -1,7 +1,9 @@
 /** Connects a program to a network as a user, with an invitation or with a kubeconfig. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { acceptInvitation, parseInvitation, UserError, type UserPeer } from '../../user/index.ts';
+import { UserError } from '../../ml/user-protocol/index.ts';
 import type { Connection } from '../cluster/connection.ts';
+import { acceptInvitation, parseInvitation } from './invitation.ts';
+import type { UserPeer } from './peer.ts';
 
 /** Connects with an invitation from `murmur user invite`. Needs no access to the cluster. */
 export interface WithInvitation {

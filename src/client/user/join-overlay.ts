@@ -1,6 +1,5 @@
 import type { Logger } from 'pino';
 import { type Model, PORTS } from '../../api/index.ts';
-import { startPeer, type UserPeer } from '../../user/index.ts';
 import { chooseModel, runningFor } from '../cluster/choose.ts';
 import { type Connection, withConnection } from '../cluster/connection.ts';
 import type { ClusterOptions } from '../cluster/find-kubeconfig.ts';
@@ -9,6 +8,7 @@ import { failed } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import type { VerifiedCharter } from '../pull/read-charter.ts';
 import type { UserIdentity } from './identity.ts';
+import { startPeer, type UserPeer } from './peer.ts';
 
 /** The model that a user joins, and the authority to trust. */
 export interface SessionOptions extends ClusterOptions {

@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { Counter, type Registry } from 'prom-client';
 import { gauge } from '../../lib/metrics/index.ts';
-import { openerOf } from '../../user/index.ts';
+import { openerOf } from '../../ml/user-protocol/index.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Service } from '../service.ts';
 import type { ValidatorContext } from '../start/context.ts';

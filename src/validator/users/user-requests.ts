@@ -2,8 +2,6 @@ import type { Logger } from 'pino';
 import type { ModelUsers } from '../../api/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
 import type { Learner, ModelInput } from '../../ml/learning/index.ts';
-import { hasData, isCurrent, type Member, type TrainingModel } from '../../network/membership/index.ts';
-import { type Overlay, Refusal } from '../../network/overlay/index.ts';
 import {
   MAX_USER_PAYLOAD_BYTES,
   MAX_USER_REQUEST_BYTES,
@@ -12,7 +10,9 @@ import {
   type UserQuestion,
   userAnswer,
   userQuestion,
-} from '../../user/index.ts';
+} from '../../ml/user-protocol/index.ts';
+import { hasData, isCurrent, type Member, type TrainingModel } from '../../network/membership/index.ts';
+import { type Overlay, Refusal } from '../../network/overlay/index.ts';
 import { finiteOrNull } from '../learn/measurements.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import { feedUserRows } from './feed-user-rows.ts';

@@ -9,15 +9,6 @@ import { type Disk, isVolumeFull, namesIn, removeIfThere, replaceFile } from '..
 import { BadInputError, concatLabels } from '../../ml/data/index.ts';
 import type { LentRows } from '../../ml/learning/index.ts';
 import {
-  type Charter,
-  count,
-  currentMembers,
-  peerIdText,
-  type TrainingModel,
-  uidText,
-} from '../../network/membership/index.ts';
-import { Refusal } from '../../network/overlay/index.ts';
-import {
   type DataTaken,
   decodeRegressionRows,
   decodeRows,
@@ -26,7 +17,16 @@ import {
   type Sealed,
   sealedShape,
   UserError,
-} from '../../user/index.ts';
+} from '../../ml/user-protocol/index.ts';
+import {
+  type Charter,
+  count,
+  currentMembers,
+  peerIdText,
+  type TrainingModel,
+  uidText,
+} from '../../network/membership/index.ts';
+import { Refusal } from '../../network/overlay/index.ts';
 
 const second = 1000;
 /** Maximum number of sealed boxes per user and model. Many small ones would cost more space than their rows. */

@@ -1,10 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { onTestFinished } from 'vitest';
 import type { ModelUsers } from '../../../../src/api/index.ts';
-import { readTable } from '../../../../src/ml/data/index.ts';
-import type { LentRows } from '../../../../src/ml/learning/index.ts';
-import type { Member } from '../../../../src/network/membership/index.ts';
-import type { Overlay } from '../../../../src/network/overlay/index.ts';
 import {
   type Share,
   USER_PROTOCOL,
@@ -12,7 +8,11 @@ import {
   type UserInit,
   type UserQuestion,
   userQuestion,
-} from '../../../../src/user/index.ts';
+} from '../../../../src/client/user/library.ts';
+import { readTable } from '../../../../src/ml/data/index.ts';
+import type { LentRows } from '../../../../src/ml/learning/index.ts';
+import type { Member } from '../../../../src/network/membership/index.ts';
+import type { Overlay } from '../../../../src/network/overlay/index.ts';
 import { digits } from '../flock.ts';
 
 export const network = 'test/default';

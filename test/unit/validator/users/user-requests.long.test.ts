@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LentRows } from '../../../../src/ml/learning/index.ts';
+import { encodeRows, seal, USER_PROTOCOL, userAnswer, userQuestion } from '../../../../src/ml/user-protocol/index.ts';
 import { generateIdentity } from '../../../../src/network/membership/index.ts';
-import { encodeRows, seal, USER_PROTOCOL, userAnswer, userQuestion } from '../../../../src/user/index.ts';
 import { npy, zip } from '../../ml/data/data-files.ts';
 import { csv as loansCsv } from '../../ml/learning/restore/loans.ts';
 import { pull, started, train } from '../../ml/learning/restore/pulled-folders.ts';

@@ -3,6 +3,7 @@ import path from 'node:path';
 import { pino } from 'pino';
 import { describe, expect, it } from 'vitest';
 import type { ModelUsers } from '../../../../src/api/index.ts';
+import { encodeRows, UserError } from '../../../../src/ml/user-protocol/index.ts';
 import {
   decodeSignedCharter,
   generateIdentity,
@@ -10,7 +11,6 @@ import {
   memoryCharterStore,
 } from '../../../../src/network/membership/index.ts';
 import { createOverlay, type Overlay } from '../../../../src/network/overlay/index.ts';
-import { encodeRows, UserError } from '../../../../src/user/index.ts';
 import type { World } from '../../../../src/validator/world.ts';
 import { FULL } from '../../../full-form.ts';
 import { type digits, eventually, Flock } from '../flock.ts';

@@ -1,6 +1,6 @@
 import { type Logger, pino } from 'pino';
-import { type Member, memoryCharterStore, type SignedCharter } from '../network/membership/index.ts';
-import { createOverlay, type Overlay } from '../network/overlay/index.ts';
+import { type Member, memoryCharterStore, type SignedCharter } from '../../network/membership/index.ts';
+import { createOverlay, type Overlay } from '../../network/overlay/index.ts';
 
 /** How a user's peer is started. */
 export interface PeerInit {

@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { encode, MalformedError } from '../../../src/lib/codec/index.ts';
+import { encode, MalformedError } from '../../../../src/lib/codec/index.ts';
 import {
   decodeRegressionRows,
   decodeRows,
   encodeRows,
   MAX_USER_PAYLOAD_BYTES,
   rowsPerBox,
-} from '../../../src/user/index.ts';
+} from '../../../../src/ml/user-protocol/index.ts';
 
 const expected = { columns: 3, classes: 10 };
 const rows = { features: Float32Array.of(1, 2, 3, 4, 5, 6, 7, 8, 9), labels: Int32Array.of(0, 9, 4) };

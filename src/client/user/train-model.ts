@@ -1,4 +1,4 @@
-import type { DataFile } from '../ml/data/index.ts';
+import type { DataFile } from '../../ml/data/index.ts';
 import {
   type BackendName,
   createLearner as createRealLearner,
@@ -6,12 +6,11 @@ import {
   type LearnerInit,
   type LearnerLog,
   TrainingDivergedError,
-} from '../ml/learning/index.ts';
-import type { TrainingModel } from '../network/membership/index.ts';
+} from '../../ml/learning/index.ts';
+import { MAX_USER_PAYLOAD_BYTES, UserError, type UserOffer, userAnswer } from '../../ml/user-protocol/index.ts';
+import type { TrainingModel } from '../../network/membership/index.ts';
 import { askValidator, type Dialer, failureText } from './ask-validator.ts';
-import { UserError } from './errors.ts';
 import type { LocalRows } from './own-table.ts';
-import { MAX_USER_PAYLOAD_BYTES, type UserOffer, userAnswer } from './protocol.ts';
 
 /** Share of a user's rows that are held out, to measure the model on them. */
 const HELD_OUT = 0.2;

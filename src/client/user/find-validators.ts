@@ -1,11 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { LearnerLog } from '../ml/learning/index.ts';
-import type { CharterModel, Member } from '../network/membership/index.ts';
-import { type Overlay, providerKey, type Report } from '../network/overlay/index.ts';
+import type { LearnerLog } from '../../ml/learning/index.ts';
+import { UserError, type UserOffer, userAnswer } from '../../ml/user-protocol/index.ts';
+import type { CharterModel, Member } from '../../network/membership/index.ts';
+import { type Overlay, providerKey, type Report } from '../../network/overlay/index.ts';
 import { askValidator, connectTo, type Dialer, failureText, validatorsOf } from './ask-validator.ts';
 import { type Candidate, neutralReputation, reputationsOf } from './choose.ts';
-import { UserError } from './errors.ts';
-import { type UserOffer, userAnswer } from './protocol.ts';
 
 const second = 1000;
 const LOOK_UP_MS = 5 * second;

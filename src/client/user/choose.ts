@@ -1,6 +1,6 @@
-import type { Member } from '../network/membership/index.ts';
-import { isRater, type Report } from '../network/overlay/index.ts';
-import { aggregate, NEUTRAL, type Rating } from '../network/trust/reputation/reputation.ts';
+import type { Member } from '../../network/membership/index.ts';
+import { isRater, type Report } from '../../network/overlay/index.ts';
+import { aggregate, NEUTRAL, type Rating } from '../../network/trust/reputation/reputation.ts';
 
 /** A validator that takes users of a model. */
 export interface Candidate {

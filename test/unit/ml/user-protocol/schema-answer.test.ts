@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { encode, MalformedError } from '../../../src/lib/codec/index.ts';
-import { readTable } from '../../../src/ml/data/index.ts';
-import { MAX_USER_REPLY_BYTES, userAnswer } from '../../../src/user/index.ts';
+import { encode, MalformedError } from '../../../../src/lib/codec/index.ts';
+import { readTable } from '../../../../src/ml/data/index.ts';
+import { MAX_USER_REPLY_BYTES, userAnswer } from '../../../../src/ml/user-protocol/index.ts';
 
 const number = { kind: 'number' };
 const answer = (schema: object): Uint8Array => encode({ v: 1, schema: { columns: [number], ...schema } });

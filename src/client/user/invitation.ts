@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { UserError } from '../../ml/user-protocol/index.ts';
 import {
   addressText,
   decodeSignedCharter,
@@ -9,8 +10,7 @@ import {
   parseIdentity,
   peerIdText,
   type SignedCharter,
-} from '../network/membership/index.ts';
-import { UserError } from './errors.ts';
+} from '../../network/membership/index.ts';
 import { startPeer, type UserPeer } from './peer.ts';
 
 /** Version of the format. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { Report } from '../../../src/network/overlay/index.ts';
-import { type Candidate, rankValidators, reputationsOf } from '../../../src/user/index.ts';
+import { type Candidate, rankValidators, reputationsOf } from '../../../../src/client/user/library.ts';
+import type { Report } from '../../../../src/network/overlay/index.ts';
 
 const candidate = (peerId: string, change: Partial<Candidate> = {}): Candidate => ({
   peerId,

@@ -1,7 +1,7 @@
-import { errorMessage } from '../lib/base/index.ts';
-import { type Charter, currentMembers, type Member } from '../network/membership/index.ts';
-import { type Overlay, RequestError } from '../network/overlay/index.ts';
-import { MAX_USER_REPLY_BYTES, USER_PROTOCOL, type UserQuestion, userQuestion } from './protocol.ts';
+import { errorMessage } from '../../lib/base/index.ts';
+import { MAX_USER_REPLY_BYTES, USER_PROTOCOL, type UserQuestion, userQuestion } from '../../ml/user-protocol/index.ts';
+import { type Charter, currentMembers, type Member } from '../../network/membership/index.ts';
+import { type Overlay, RequestError } from '../../network/overlay/index.ts';
 
 const REQUEST_TIMEOUT_MS = 20_000;
 

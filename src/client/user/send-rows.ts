@@ -1,9 +1,14 @@
-import { type Dataset, labelsAt } from '../ml/data/index.ts';
-import type { Overlay } from '../network/overlay/index.ts';
+import { type Dataset, labelsAt } from '../../ml/data/index.ts';
+import {
+  type DataTaken,
+  encodeRows,
+  rowsPerBox,
+  seal,
+  type UserOffer,
+  userAnswer,
+} from '../../ml/user-protocol/index.ts';
+import type { Overlay } from '../../network/overlay/index.ts';
 import { askValidator, type Dialer } from './ask-validator.ts';
-import { type DataTaken, type UserOffer, userAnswer } from './protocol.ts';
-import { encodeRows, rowsPerBox } from './rows.ts';
-import { seal } from './seal.ts';
 
 /** Rows that a validator keeps of this user, and until when (unix seconds). */
 export type RowsKept = Omit<DataTaken, 'v'>;

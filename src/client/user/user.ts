@@ -1,14 +1,13 @@
-import { DataError, type DataFile } from '../ml/data/index.ts';
-import type { BackendName, Learner, LearnerInit, LearnerLog } from '../ml/learning/index.ts';
-import { hasData, type Member, type TrainingModel } from '../network/membership/index.ts';
-import type { Overlay } from '../network/overlay/index.ts';
+import { DataError, type DataFile } from '../../ml/data/index.ts';
+import type { BackendName, Learner, LearnerInit, LearnerLog } from '../../ml/learning/index.ts';
+import { type DataTaken, type ModelTaken, UserError, userAnswer } from '../../ml/user-protocol/index.ts';
+import { hasData, type Member, type TrainingModel } from '../../network/membership/index.ts';
+import type { Overlay } from '../../network/overlay/index.ts';
 import { agreedSchema, withAgreedClasses } from './agree-schema.ts';
 import { askValidator, connectTo, failureText, validatorsOf } from './ask-validator.ts';
 import { rankValidators } from './choose.ts';
-import { UserError } from './errors.ts';
 import { type FoundValidator, ValidatorFinder } from './find-validators.ts';
 import { type ByPosition, type LocalRows, readByPosition, readBySchema } from './own-table.ts';
-import { type DataTaken, type ModelTaken, userAnswer } from './protocol.ts';
 import { RowSender } from './send-rows.ts';
 import { OwnModel } from './train-model.ts';
 

@@ -1,7 +1,7 @@
 import { hkdfSync } from 'node:crypto';
 import { Aes256Gcm, CipherSuite, DhkemX25519HkdfSha256, HkdfSha256 } from '@hpke/core';
 import { peerIdFromString } from '@libp2p/peer-id';
-import { parseIdentity } from '../network/membership/index.ts';
+import { parseIdentity } from '../../network/membership/index.ts';
 import { UserError } from './errors.ts';
 import type { Sealed, UserOffer } from './protocol.ts';
 

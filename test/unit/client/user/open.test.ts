@@ -1,16 +1,23 @@
 import { tmpdir } from 'node:os';
 import { pino } from 'pino';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { ModelSpec } from '../../../src/api/index.ts';
-import { DEFAULT_DATA_LIMITS } from '../../../src/ml/data/files/limits.ts';
-import { type Dataset, readTable, type TableSchema } from '../../../src/ml/data/index.ts';
-import { prepareData } from '../../../src/ml/data/tables.ts';
-import { type Learner, type LearnerInit, TrainingDivergedError } from '../../../src/ml/learning/index.ts';
-import { type CharterModel, generateIdentity } from '../../../src/network/membership/index.ts';
-import { Refusal, RequestError } from '../../../src/network/overlay/index.ts';
-import { decodeRows, type Opener, openerOf, User, type UserInit, userQuestion } from '../../../src/user/index.ts';
-import { UserRequests, type UserRequestsOptions } from '../../../src/validator/users/user-requests.ts';
-import { png, zip } from '../ml/data/data-files.ts';
+import { ModelSpec } from '../../../../src/api/index.ts';
+import {
+  decodeRows,
+  type Opener,
+  openerOf,
+  User,
+  type UserInit,
+  userQuestion,
+} from '../../../../src/client/user/library.ts';
+import { DEFAULT_DATA_LIMITS } from '../../../../src/ml/data/files/limits.ts';
+import { type Dataset, readTable, type TableSchema } from '../../../../src/ml/data/index.ts';
+import { prepareData } from '../../../../src/ml/data/tables.ts';
+import { type Learner, type LearnerInit, TrainingDivergedError } from '../../../../src/ml/learning/index.ts';
+import { type CharterModel, generateIdentity } from '../../../../src/network/membership/index.ts';
+import { Refusal, RequestError } from '../../../../src/network/overlay/index.ts';
+import { UserRequests, type UserRequestsOptions } from '../../../../src/validator/users/user-requests.ts';
+import { png, zip } from '../../ml/data/data-files.ts';
 
 const network = 'test/default';
 const signal = new AbortController().signal;

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 
-const root = new URL('../../../', import.meta.url);
+const root = new URL('../../../../', import.meta.url);
 
 it('the users’ library is exported by the package', () => {
   const { exports } = JSON.parse(readFileSync(new URL('package.json', root), 'utf8'));

@@ -1,11 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { TableSchema } from '../ml/data/index.ts';
-import type { TrainingModel } from '../network/membership/index.ts';
-import { RequestError } from '../network/overlay/index.ts';
+import type { TableSchema } from '../../ml/data/index.ts';
+import { UserError, type UserOffer, userAnswer } from '../../ml/user-protocol/index.ts';
+import type { TrainingModel } from '../../network/membership/index.ts';
+import { RequestError } from '../../network/overlay/index.ts';
 import { askValidator, type Dialer, failureText } from './ask-validator.ts';
-import { UserError } from './errors.ts';
 import type { FoundValidator } from './find-validators.ts';
-import { type UserOffer, userAnswer } from './protocol.ts';
 
 /** Number of validators to ask. A single one could send a false schema, and the wrongly encoded rows would poison the model. */
 const MAX_ASKED = 5;

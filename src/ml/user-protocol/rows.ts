@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import type { TaskName } from '../api/index.ts';
-import { bytesUpTo, decodeChecked, encode, littleEndian, MalformedError } from '../lib/codec/index.ts';
-import type { LentRows } from '../ml/learning/index.ts';
+import type { TaskName } from '../../api/index.ts';
+import { bytesUpTo, decodeChecked, encode, littleEndian, MalformedError } from '../../lib/codec/index.ts';
+import type { LentRows } from '../learning/index.ts';
 import { MAX_USER_PAYLOAD_BYTES } from './protocol.ts';
 
 const bytes = bytesUpTo(MAX_USER_PAYLOAD_BYTES);

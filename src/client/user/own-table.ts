@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import { DataError, type DataFile, type Dataset, readTable, type TableSchema } from '../ml/data/index.ts';
-import type { TrainingModel } from '../network/membership/index.ts';
-import { UserError } from './errors.ts';
+import { DataError, type DataFile, type Dataset, readTable, type TableSchema } from '../../ml/data/index.ts';
+import { UserError } from '../../ml/user-protocol/index.ts';
+import type { TrainingModel } from '../../network/membership/index.ts';
 
 /** The user's file, and how it is shared. */
 export interface LocalFile {

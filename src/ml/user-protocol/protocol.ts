@@ -1,8 +1,8 @@
 import { z } from 'zod';
-import { Layers, ModelSpec } from '../api/index.ts';
-import { bytesUpTo, decodeChecked, encodeChecked } from '../lib/codec/index.ts';
-import { encodingSchema, tableSchema } from '../ml/data/index.ts';
-import { count, uidText } from '../network/membership/index.ts';
+import { Layers, ModelSpec } from '../../api/index.ts';
+import { bytesUpTo, decodeChecked, encodeChecked } from '../../lib/codec/index.ts';
+import { count, uidText } from '../../network/membership/index.ts';
+import { encodingSchema, tableSchema } from '../data/index.ts';
 
 /** The protocol between users and validators: one request, one response. */
 export const USER_PROTOCOL = '/murmuration/user/1.0.0';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { generateIdentity } from '../../../src/network/membership/index.ts';
-import { type BoxFor, openerOf, seal, UserError } from '../../../src/user/index.ts';
+import { type BoxFor, openerOf, seal, UserError } from '../../../../src/ml/user-protocol/index.ts';
+import { generateIdentity } from '../../../../src/network/membership/index.ts';
 
 const network = 'test/default';
 const secret = new TextEncoder().encode('rows that are nobody else’s business');
