@@ -4,10 +4,10 @@ import type { Snapshot } from '../../src/ml/learning/index.ts';
 import { fromTensors } from '../../src/ml/learning/model/weight-layout.ts';
 import { loadBackend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
 import { argMax, softmax } from '../../src/ml/learning/task/logits.ts';
-import { Engine, type EngineOptions } from '../../src/ml/learning/worker/engine.ts';
-import { engineRowsOf } from '../../src/ml/learning/worker/engine-rows.ts';
-import { Evaluator } from '../../src/ml/learning/worker/evaluator.ts';
-import { prepare } from '../../src/ml/learning/worker/prepare.ts';
+import { Engine, type EngineOptions } from '../../src/ml/learning/thread/engine.ts';
+import { engineRowsOf } from '../../src/ml/learning/thread/engine-rows.ts';
+import { Evaluator } from '../../src/ml/learning/thread/evaluator.ts';
+import { prepare } from '../../src/ml/learning/thread/prepare.ts';
 
 const BINS = 10;
 

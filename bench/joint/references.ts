@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stepSizeOf, TrainingSpec } from '../../src/api/index.ts';
 import { loadBackend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
-import { Engine } from '../../src/ml/learning/worker/engine.ts';
+import { Engine } from '../../src/ml/learning/thread/engine.ts';
 import { evaluationPoints, type Point } from '../learning/processes/curve.ts';
 import { runFlower } from '../learning/processes/flower.ts';
 import { MODEL, SPEC } from './manifests.ts';

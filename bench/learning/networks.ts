@@ -19,7 +19,7 @@ import { type Backend, loadBackend } from '../../src/ml/learning/runtime/tensorf
 import { buildModel } from '../../src/ml/learning/runtime/tensorflow/build-model.ts';
 import type { LearnableModelSpec } from '../../src/ml/learning/spec.ts';
 import { taskOf } from '../../src/ml/learning/task/tasks.ts';
-import { Evaluator } from '../../src/ml/learning/worker/evaluator.ts';
+import { Evaluator } from '../../src/ml/learning/thread/evaluator.ts';
 import { uidOf } from './processes/runs.ts';
 import type { Partition } from './tables.ts';
 

@@ -2,7 +2,7 @@ import { type Lora, loraSettingsOf, TrainingSpec } from '../../src/api/index.ts'
 import { seeded } from '../../src/lib/base/index.ts';
 import type { NamedTensor } from '../../src/lib/codec/index.ts';
 import { elementsOf } from '../../src/ml/graph/index.ts';
-import { AdamW } from '../../src/ml/learning/worker/lora/adamw.ts';
+import { AdamW } from '../../src/ml/learning/thread/lora/adamw.ts';
 import {
   type DecoderModel,
   decoderNetwork,

@@ -6,9 +6,9 @@ import { type Lora, loraSettingsOf, TrainingSpec } from '../../src/api/index.ts'
 import { seeded, shuffle } from '../../src/lib/base/index.ts';
 import { elementsOf } from '../../src/ml/graph/index.ts';
 import { RunningAverage } from '../../src/ml/learning/exchange/running-average.ts';
+import { AdamW } from '../../src/ml/learning/thread/lora/adamw.ts';
+import { PIECE_TOKENS, tokenize } from '../../src/ml/learning/thread/lora/sequences.ts';
 import type { NamedTensor } from '../../src/ml/learning/types.ts';
-import { AdamW } from '../../src/ml/learning/worker/lora/adamw.ts';
-import { PIECE_TOKENS, tokenize } from '../../src/ml/learning/worker/lora/sequences.ts';
 import { decoderNetwork, loadAdapterSession, openCheckpoint, openDecoder } from '../../src/ml/pretrained/index.ts';
 import type { Context } from './context.ts';
 import { loadOptions, viewsOf } from './executor.ts';

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { elementsOf } from '../../src/ml/graph/index.ts';
-import { AdamW } from '../../src/ml/learning/worker/lora/adamw.ts';
+import { AdamW } from '../../src/ml/learning/thread/lora/adamw.ts';
 import {
   encoderNetwork,
   loadAdapterSession,

@@ -5,7 +5,7 @@ import { ModelSpec } from '../../src/api/index.ts';
 import { seeded } from '../../src/lib/base/index.ts';
 import type { NamedTensor } from '../../src/lib/codec/index.ts';
 import { elementsOf } from '../../src/ml/graph/index.ts';
-import { PIECE_TOKENS, tokenize } from '../../src/ml/learning/worker/lora/sequences.ts';
+import { PIECE_TOKENS, tokenize } from '../../src/ml/learning/thread/lora/sequences.ts';
 import type { TrainingPass, TrainingResult } from '../../src/ml/pipeline/index.ts';
 import {
   decoderNetwork,

@@ -1,6 +1,6 @@
 import { TrainingSpec } from '../../src/api/index.ts';
 import type { Backend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
-import { Engine } from '../../src/ml/learning/worker/engine.ts';
+import { Engine } from '../../src/ml/learning/thread/engine.ts';
 import { csvOf, labelOf, type Parts, type Row } from './rows.ts';
 
 export const specOf = (learning: object): TrainingSpec =>

@@ -2,7 +2,7 @@ import { TrainingSpec } from '../../src/api/index.ts';
 import { seeded } from '../../src/lib/base/index.ts';
 import type { Evaluation } from '../../src/ml/learning/index.ts';
 import type { Backend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
-import { Engine } from '../../src/ml/learning/worker/engine.ts';
+import { Engine } from '../../src/ml/learning/thread/engine.ts';
 import { contentOf } from '../../src/validator/versions/propose-version.ts';
 
 const VALIDATORS = 4;

@@ -2,7 +2,7 @@ import { TrainingSpec } from '../../src/api/index.ts';
 import { type Random, seeded } from '../../src/lib/base/index.ts';
 import type { Snapshot } from '../../src/ml/learning/index.ts';
 import type { Backend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
-import { Engine } from '../../src/ml/learning/worker/engine.ts';
+import { Engine } from '../../src/ml/learning/thread/engine.ts';
 import { BestOffers } from '../../src/validator/versions/best-offers.ts';
 import { type Candidate, chooseBest } from '../../src/validator/versions/choose-best.ts';
 

@@ -3,7 +3,7 @@ import type { Metrics, TrainingSpec } from '../../src/api/index.ts';
 import { seeded, shuffle } from '../../src/lib/base/index.ts';
 import type { Snapshot } from '../../src/ml/learning/index.ts';
 import type { Backend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
-import { Engine } from '../../src/ml/learning/worker/engine.ts';
+import { Engine } from '../../src/ml/learning/thread/engine.ts';
 import { ReputationBook, trustInModels } from '../../src/network/trust/index.ts';
 import { RowWeights } from '../../src/validator/learn/row-weights.ts';
 import { BestOffers } from '../../src/validator/versions/best-offers.ts';

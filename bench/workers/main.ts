@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { argMax } from '../../src/ml/learning/task/logits.ts';
-import type { Engine } from '../../src/ml/learning/worker/engine.ts';
+import type { Engine } from '../../src/ml/learning/thread/engine.ts';
 import { download } from '../../test/models/download.ts';
 import { vulkanEnv } from '../../test/unit/ml/graph/vulkan.ts';
 import { grid, median, table } from '../figures.ts';

@@ -3,7 +3,7 @@
 import { seeded } from '../../src/lib/base/index.ts';
 import { TaskRunner } from '../../src/ml/learning/compute.ts';
 import type { TaskResult, WorkerTask } from '../../src/ml/learning/index.ts';
-import type { Engine } from '../../src/ml/learning/worker/engine.ts';
+import type { Engine } from '../../src/ml/learning/thread/engine.ts';
 import { type Cheat, honest, resultOf } from './cheats.ts';
 import { engineOf, log, type Workload } from './workloads.ts';
 

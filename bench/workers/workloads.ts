@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { TrainingSpec } from '../../src/api/index.ts';
 import { loadBackend } from '../../src/ml/learning/compute.ts';
 import type { BaseModel } from '../../src/ml/learning/index.ts';
-import { Engine } from '../../src/ml/learning/worker/engine.ts';
+import { Engine } from '../../src/ml/learning/thread/engine.ts';
 
 export interface Workload {
   readonly spec: object;

@@ -7,7 +7,7 @@ import { exactExecutorOf } from '../../src/ml/learning/runtime/executor.ts';
 import { loadBackend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
 import type { Task } from '../../src/ml/learning/task/task.ts';
 import { taskOf } from '../../src/ml/learning/task/tasks.ts';
-import { LoraModel } from '../../src/ml/learning/worker/lora/lora-model.ts';
+import { LoraModel } from '../../src/ml/learning/thread/lora/lora-model.ts';
 import {
   type AdapterNetwork,
   decoderNetwork,

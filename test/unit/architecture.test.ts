@@ -45,7 +45,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'exchange',
     'audit',
     'rounds',
-    'worker',
+    'thread',
     'runner',
   ],
   inference: ['layers', 'scheduler', 'grammar', 'runners', 'pretrained', 'vllm', 'engines', 'stages'],

@@ -8,5 +8,5 @@ export { TaskRunner } from './runner/task-runner.ts';
 export { chooseExecutor, exactExecutorOf, loadOptionsOf } from './runtime/executor.ts';
 export { InferenceModel } from './runtime/inference-model.ts';
 export { type Backend, insideWasm, loadBackend } from './runtime/tensorflow/backend.ts';
-export { collectGarbage } from './worker/free-memory.ts';
-export { type TokenizedRows, tokenizeRows } from './worker/lora/tokenize-rows.ts';
+export { collectGarbage } from './thread/free-memory.ts';
+export { type TokenizedRows, tokenizeRows } from './thread/lora/tokenize-rows.ts';

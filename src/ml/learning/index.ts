@@ -36,6 +36,13 @@ export * from './rounds/types.ts';
 export { startTaskThread, type TaskThread } from './runner/task-thread.ts';
 export { reportedBackend, webGpuModeOf } from './runtime/gpu-state.ts';
 export { maxLossOf } from './spec.ts';
+export { checkData } from './thread/check-data.ts';
+export { CheckpointStore } from './thread/checkpoint.ts';
+export { freeSnapshot } from './thread/free-memory.ts';
+export { createLearner } from './thread/learner.ts';
+export { fromWire, memoryOf } from './thread/protocol.ts';
+export { repeatOffline } from './thread/repeat-offline.ts';
+export { TrainingThreads } from './thread/sharing.ts';
 export type {
   BackendName,
   BaseModel,
@@ -57,10 +64,3 @@ export type {
   TrainingSlot,
   Updated,
 } from './types.ts';
-export { checkData } from './worker/check-data.ts';
-export { CheckpointStore } from './worker/checkpoint.ts';
-export { freeSnapshot } from './worker/free-memory.ts';
-export { createLearner } from './worker/learner.ts';
-export { fromWire, memoryOf } from './worker/protocol.ts';
-export { repeatOffline } from './worker/repeat-offline.ts';
-export { TrainingThreads } from './worker/sharing.ts';

@@ -6,8 +6,8 @@ import { bytesOf } from '../../../src/ml/learning/audit/start-state.ts';
 import type { ClaimedUpdate, Committed } from '../../../src/ml/learning/audit/types.ts';
 import type { Compiled } from '../../../src/ml/learning/runtime/compiled-model.ts';
 import type { LearnableModelSpec } from '../../../src/ml/learning/spec.ts';
-import { Engine, type EngineOptions } from '../../../src/ml/learning/worker/engine.ts';
-import { prepare } from '../../../src/ml/learning/worker/prepare.ts';
+import { Engine, type EngineOptions } from '../../../src/ml/learning/thread/engine.ts';
+import { prepare } from '../../../src/ml/learning/thread/prepare.ts';
 import type { Claim } from '../../../src/network/audit/index.ts';
 import { wasm } from '../../unit/ml/learning/fleet.ts';
 

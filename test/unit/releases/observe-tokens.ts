@@ -1,7 +1,7 @@
 /** Training and signed answers that depend on tokens. record-tokens.ts runs them in a release, and the tests in this checkout. */
 import { TrainingSpec } from '../../../src/api/index.ts';
 import { localEngine, type PretrainedCache } from '../../../src/ml/inference/index.ts';
-import { Engine, type EngineOptions } from '../../../src/ml/learning/worker/engine.ts';
+import { Engine, type EngineOptions } from '../../../src/ml/learning/thread/engine.ts';
 import { wasm } from '../ml/learning/fleet.ts';
 import { tickets } from '../ml/learning/head/tickets.ts';
 import { jsonLines, modelFolder } from '../ml/learning/lora/engines.ts';

@@ -3,7 +3,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { firstForged } from '../../../src/client/evidence/verify-receipt.ts';
 import { silent, systemClock } from '../../../src/lib/base/index.ts';
 import { PretrainedCache } from '../../../src/ml/inference/index.ts';
-import { INHERITED_TOKENS_NOTE } from '../../../src/ml/learning/worker/inherited-tokens.ts';
+import { INHERITED_TOKENS_NOTE } from '../../../src/ml/learning/thread/inherited-tokens.ts';
 import { bodyDigest, receiptInHeader, type SignedReceipt, signReceipt } from '../../../src/network/audit/index.ts';
 import { generateIdentity, parseIdentity } from '../../../src/network/membership/index.ts';
 import { forgeryCheck } from '../../../src/validator/receipts/check-forgery.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { pino } from 'pino';
 import { onTestFinished } from 'vitest';
 import { systemClock } from '../../../src/lib/base/index.ts';
-import type { Engine } from '../../../src/ml/learning/worker/engine.ts';
+import type { Engine } from '../../../src/ml/learning/thread/engine.ts';
 import { generateIdentity, workerInvitationText } from '../../../src/network/membership/index.ts';
 import { listenForWorkers, setupDigest, type WorkerSession } from '../../../src/network/overlay/index.ts';
 import { loraEngine } from '../ml/learning/lora/engines.ts';

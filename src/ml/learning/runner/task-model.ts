@@ -24,11 +24,11 @@ import { buildModel } from '../runtime/tensorflow/build-model.ts';
 import { tensorFlowRuntime } from '../runtime/tensorflow/tensorflow-trainer.ts';
 import type { Task } from '../task/task.ts';
 import { taskOf } from '../task/tasks.ts';
+import { encoderHeadOf, labelledInputOf } from '../thread/lora/encoder-rows.ts';
+import { LoraModel } from '../thread/lora/lora-model.ts';
+import { scheduleOf } from '../thread/lora/schedule.ts';
+import { readTokens } from '../thread/lora/token-rows.ts';
 import type { TrainingBackend } from '../types.ts';
-import { encoderHeadOf, labelledInputOf } from '../worker/lora/encoder-rows.ts';
-import { LoraModel } from '../worker/lora/lora-model.ts';
-import { scheduleOf } from '../worker/lora/schedule.ts';
-import { readTokens } from '../worker/lora/token-rows.ts';
 import type { TaskRunnerOptions } from './task-thread.ts';
 
 /** Weights, gradients and two moments, in the runtime and in the task; an activation and its gradient. */

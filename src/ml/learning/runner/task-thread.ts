@@ -2,9 +2,9 @@ import { systemClock, untilAborted } from '../../../lib/base/index.ts';
 import { startWorker, Thread } from '../../../lib/threads/index.ts';
 import { LearnerStoppedError } from '../errors.ts';
 import type { Replay, WorkerTask } from '../rounds/types.ts';
+import { fromWire } from '../thread/protocol.ts';
+import { HEAP_MB } from '../thread/sharing.ts';
 import type { BackendName, BaseModel, LearnerLog, TrainingBackend } from '../types.ts';
-import { fromWire } from '../worker/protocol.ts';
-import { HEAP_MB } from '../worker/sharing.ts';
 
 /** The thread gives a sign of life between batches. Loading a large base, or one long row, can take this long on a busy core. */
 const SILENCE_MS = 45 * 60_000;

@@ -1,6 +1,6 @@
 /** The thread of task-thread.ts; nothing imports it. */
 import { notify, serve } from '../../../lib/threads/index.ts';
-import { collectGarbage } from '../worker/free-memory.ts';
+import { collectGarbage } from '../thread/free-memory.ts';
 import { TaskRunner } from './task-runner.ts';
 import type { TaskCommand, TaskNotice } from './task-thread.ts';
 

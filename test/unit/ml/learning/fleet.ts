@@ -10,8 +10,8 @@ import type { PartitionSlot } from '../../../../src/ml/data/split.ts';
 import { openCsv, readCells } from '../../../../src/ml/data/text/csv.ts';
 import { type Backend, loadBackend } from '../../../../src/ml/learning/runtime/tensorflow/backend.ts';
 import type { LearnableModelSpec } from '../../../../src/ml/learning/spec.ts';
+import { Engine } from '../../../../src/ml/learning/thread/engine.ts';
 import type { BackendName, ModelInput, Snapshot, StartModel } from '../../../../src/ml/learning/types.ts';
-import { Engine } from '../../../../src/ml/learning/worker/engine.ts';
 
 /** Bundled data sets, as stored. */
 export const DIGITS = readFileSync(new URL('../../../../data/digits.csv.gz', import.meta.url));

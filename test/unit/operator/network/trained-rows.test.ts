@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { loraSettingsOf, ModelSpec, type ModelStatus } from '../../../../src/api/index.ts';
-import { type Schedule, scheduleOf } from '../../../../src/ml/learning/worker/lora/schedule.ts';
+import { type Schedule, scheduleOf } from '../../../../src/ml/learning/thread/lora/schedule.ts';
 import type { CharterModel, Member } from '../../../../src/network/membership/index.ts';
 import { trainedRowsOf } from '../../../../src/operator/network/trained-rows.ts';
 

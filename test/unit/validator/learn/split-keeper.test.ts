@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { seeded } from '../../../../src/lib/base/index.ts';
 import { memoryTable } from '../../../../src/ml/data/index.ts';
 import { sha256OfJson } from '../../../../src/ml/learning/index.ts';
-import { heldOutRows } from '../../../../src/ml/learning/worker/held-out-rows.ts';
+import { heldOutRows } from '../../../../src/ml/learning/thread/held-out-rows.ts';
 import type { StoredHistory } from '../../../../src/validator/learn/split/history-file.ts';
 import {
   type CertifiedRows,

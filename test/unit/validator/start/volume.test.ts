@@ -2,7 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Disk, realDisk, replaceFile, VolumeFullError } from '../../../../src/lib/disk/index.ts';
-import { CheckpointStore } from '../../../../src/ml/learning/worker/checkpoint.ts';
+import { CheckpointStore } from '../../../../src/ml/learning/thread/checkpoint.ts';
 import { openState } from '../../../../src/validator/start/volume.ts';
 import { reservedBytes } from '../../../../src/validator/volume/budget.ts';
 import { realWorld } from '../../../../src/validator/world.ts';

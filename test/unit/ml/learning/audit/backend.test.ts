@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { type BackendName, BackendUnavailableError } from '../../../../../src/ml/learning/index.ts';
-import { Engine } from '../../../../../src/ml/learning/worker/engine.ts';
-import { prepare } from '../../../../../src/ml/learning/worker/prepare.ts';
-import type { Prepared } from '../../../../../src/ml/learning/worker/prepared.ts';
-import { joinStateBudget, stateBudget } from '../../../../../src/ml/learning/worker/state-budget.ts';
-import { trainingBackend } from '../../../../../src/ml/learning/worker/training-backend.ts';
+import { Engine } from '../../../../../src/ml/learning/thread/engine.ts';
+import { prepare } from '../../../../../src/ml/learning/thread/prepare.ts';
+import type { Prepared } from '../../../../../src/ml/learning/thread/prepared.ts';
+import { joinStateBudget, stateBudget } from '../../../../../src/ml/learning/thread/state-budget.ts';
+import { trainingBackend } from '../../../../../src/ml/learning/thread/training-backend.ts';
 import { auditedSpec, type SpecChanges, tableOf } from '../../../../fault/audits/machine.ts';
 import { wasm } from '../fleet.ts';
 

@@ -7,8 +7,8 @@ import { verifyClaim } from '../../../../../src/client/evidence/verify-claim.ts'
 import { cidOfFiles } from '../../../../../src/ml/downloads/index.ts';
 import type { EmbeddingKeeper, EmbeddingPlan } from '../../../../../src/ml/learning/index.ts';
 import { CompiledModel } from '../../../../../src/ml/learning/runtime/compiled-model.ts';
-import { Engine, type EngineOptions } from '../../../../../src/ml/learning/worker/engine.ts';
-import { LoraModel } from '../../../../../src/ml/learning/worker/lora/lora-model.ts';
+import { Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
+import { LoraModel } from '../../../../../src/ml/learning/thread/lora/lora-model.ts';
 import { filesInFolder } from '../../../../../src/ml/pretrained/index.ts';
 import { type AuditTerms, commitTo, type Opening } from '../../../../../src/network/audit/index.ts';
 import { generateIdentity, parseIdentity } from '../../../../../src/network/membership/index.ts';

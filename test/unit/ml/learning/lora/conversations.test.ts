@@ -2,7 +2,7 @@ import { tmpdir } from 'node:os';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { DEFAULT_DATA_LIMITS, readConversations } from '../../../../../src/ml/data/index.ts';
-import { tokenize } from '../../../../../src/ml/learning/worker/lora/sequences.ts';
+import { tokenize } from '../../../../../src/ml/learning/thread/lora/sequences.ts';
 import { openCheckpoint, openDecoder, type TokenSequence } from '../../../../../src/ml/pretrained/index.ts';
 import { modelFolder } from './engines.ts';
 

@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { TrainingSpec } from '../../../../../src/api/index.ts';
-import { Engine, type EngineOptions } from '../../../../../src/ml/learning/worker/engine.ts';
+import { Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
 import { wasm } from '../fleet.ts';
 
 export const modelFolder = (name: string): string =>

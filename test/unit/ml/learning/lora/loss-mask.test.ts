@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import { DEFAULT_DATA_LIMITS, readConversations } from '../../../../../src/ml/data/index.ts';
 import { tokensOf } from '../../../../../src/ml/inference/runners/tokens.ts';
-import { tokenize } from '../../../../../src/ml/learning/worker/lora/sequences.ts';
+import { tokenize } from '../../../../../src/ml/learning/thread/lora/sequences.ts';
 import type { DecoderModel, TokenSequence } from '../../../../../src/ml/pretrained/index.ts';
 import { completionCallIn } from '../../../../../src/ml/serving/openai/completion-request.ts';
 import { chatModel } from '../../pretrained/chat-models.ts';

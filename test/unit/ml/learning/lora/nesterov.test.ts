@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { loraSettingsOf, ModelSpec } from '../../../../../src/api/index.ts';
-import { AdamW } from '../../../../../src/ml/learning/worker/lora/adamw.ts';
+import { AdamW } from '../../../../../src/ml/learning/thread/lora/adamw.ts';
 
 /** How far each gradient moves a weight, at a rate of 1. */
 function movesOf(nesterov: boolean | undefined, gradients: readonly number[]): number[] {

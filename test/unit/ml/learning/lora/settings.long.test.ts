@@ -1,9 +1,9 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { requiredAfter, TrainingSpec, withValue } from '../../../../../src/api/index.ts';
-import type { EngineOptions } from '../../../../../src/ml/learning/worker/engine.ts';
-import { AdamW } from '../../../../../src/ml/learning/worker/lora/adamw.ts';
-import { scheduleOf } from '../../../../../src/ml/learning/worker/lora/schedule.ts';
-import { tokenize } from '../../../../../src/ml/learning/worker/lora/sequences.ts';
+import type { EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
+import { AdamW } from '../../../../../src/ml/learning/thread/lora/adamw.ts';
+import { scheduleOf } from '../../../../../src/ml/learning/thread/lora/schedule.ts';
+import { tokenize } from '../../../../../src/ml/learning/thread/lora/sequences.ts';
 import {
   adaptedTensors,
   chooseAdapterFiles,

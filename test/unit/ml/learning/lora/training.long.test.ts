@@ -5,8 +5,8 @@ import { everyAgeOf, loraSettingsOf } from '../../../../../src/api/index.ts';
 import { loadOnnxRuntime } from '../../../../../src/ml/graph/index.ts';
 import { headOf } from '../../../../../src/ml/learning/head/predict-with-head.ts';
 import { describeModel, peftFiles } from '../../../../../src/ml/learning/index.ts';
-import type { Engine } from '../../../../../src/ml/learning/worker/engine.ts';
-import { LoraModel } from '../../../../../src/ml/learning/worker/lora/lora-model.ts';
+import type { Engine } from '../../../../../src/ml/learning/thread/engine.ts';
+import { LoraModel } from '../../../../../src/ml/learning/thread/lora/lora-model.ts';
 import {
   isAdapterTensor,
   loadEncoder,

@@ -3,7 +3,7 @@ import type { Architecture } from '../../../../../src/api/index.ts';
 import { describeModel } from '../../../../../src/ml/learning/model/description.ts';
 import { layersModelOf } from '../../../../../src/ml/learning/model/layers-model.ts';
 import type { LearnableModelSpec } from '../../../../../src/ml/learning/spec.ts';
-import type { Engine } from '../../../../../src/ml/learning/worker/engine.ts';
+import type { Engine } from '../../../../../src/ml/learning/thread/engine.ts';
 import { DIGITS, digitsSpec, engine, SPAMBASE, wasm } from '../fleet.ts';
 
 /** The predictions of TensorFlow.js with the weights of a learner and the result of `layersModelOf`. */

@@ -5,7 +5,7 @@ import { BadInputError, DataError, ModelError } from '../../../../../src/ml/data
 import { decodeFrame } from '../../../../../src/ml/learning/exchange/frame.ts';
 import { layoutOf } from '../../../../../src/ml/learning/model/weight-layout.ts';
 import type { LearnableModelSpec } from '../../../../../src/ml/learning/spec.ts';
-import type { Engine } from '../../../../../src/ml/learning/worker/engine.ts';
+import type { Engine } from '../../../../../src/ml/learning/thread/engine.ts';
 import { idx } from '../../data/data-files.ts';
 import { digits, digitsSpec, engine, featuresOf, fleet, gossip, SPAMBASE } from '../fleet.ts';
 

@@ -13,8 +13,8 @@ import { layersModelOf } from '../../../../../src/ml/learning/model/layers-model
 import { loadStart } from '../../../../../src/ml/learning/model/start-files.ts';
 import { startOf } from '../../../../../src/ml/learning/model/start-model.ts';
 import type { LearnableModelSpec } from '../../../../../src/ml/learning/spec.ts';
+import type { Engine } from '../../../../../src/ml/learning/thread/engine.ts';
 import type { StartModel } from '../../../../../src/ml/learning/types.ts';
-import type { Engine } from '../../../../../src/ml/learning/worker/engine.ts';
 import { digits, engine, featuresOf, wasm } from '../fleet.ts';
 
 type Json = { [key: string]: unknown };

@@ -13,7 +13,7 @@ import {
   MANIFEST_FILE,
   type ModelDescription,
 } from '../../../../../src/ml/learning/index.ts';
-import { Engine, type EngineOptions } from '../../../../../src/ml/learning/worker/engine.ts';
+import { Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
 import { buildVersion, cidOf } from '../../../../../src/network/chunks/index.ts';
 import { trainingRunOf } from '../../../../../src/validator/learn/training-run.ts';
 import { scratch } from '../../data/read-data.ts';

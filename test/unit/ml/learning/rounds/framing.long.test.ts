@@ -13,7 +13,7 @@ import {
 } from '../../../../../src/ml/learning/rounds/task-format.ts';
 import type { TaskRunner } from '../../../../../src/ml/learning/runner/task-runner.ts';
 import { simdRuntime } from '../../../../../src/ml/learning/runtime/simd-runtime.ts';
-import type { Engine } from '../../../../../src/ml/learning/worker/engine.ts';
+import type { Engine } from '../../../../../src/ml/learning/thread/engine.ts';
 import { FULL } from '../../../../full-form.ts';
 import { loraEngine, modelFolder } from '../lora/engines.ts';
 import { digitsHost, runnerOf, taskOf } from './hosts.ts';

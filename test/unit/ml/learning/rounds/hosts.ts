@@ -2,7 +2,7 @@ import { onTestFinished } from 'vitest';
 import type { RoundOutcome, RoundPlan, WorkerTask } from '../../../../../src/ml/learning/rounds/types.ts';
 import { TaskRunner } from '../../../../../src/ml/learning/runner/task-runner.ts';
 import type { TaskRunnerOptions } from '../../../../../src/ml/learning/runner/task-thread.ts';
-import type { Engine } from '../../../../../src/ml/learning/worker/engine.ts';
+import type { Engine } from '../../../../../src/ml/learning/thread/engine.ts';
 import { digitsSpec, engine } from '../fleet.ts';
 
 export async function digitsHost(changes: Parameters<typeof digitsSpec>[0] = {}): Promise<Engine> {

@@ -3,7 +3,7 @@ import { layoutOf } from '../../../../../src/ml/learning/model/weight-layout.ts'
 import { MeanChange, OuterOptimizer } from '../../../../../src/ml/learning/rounds/outer-step.ts';
 import { readResult, readStart, writeResult } from '../../../../../src/ml/learning/rounds/task-format.ts';
 import { fitPlan, taskSizeOf } from '../../../../../src/ml/learning/rounds/task-rows.ts';
-import type { Engine } from '../../../../../src/ml/learning/worker/engine.ts';
+import type { Engine } from '../../../../../src/ml/learning/thread/engine.ts';
 import { messageOf } from '../fleet.ts';
 import { digitsHost, playRound, runnerOf, taskOf } from './hosts.ts';
 

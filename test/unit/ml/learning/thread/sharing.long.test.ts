@@ -8,7 +8,7 @@ import {
   LearnerMovedError,
   TrainingThreads,
 } from '../../../../../src/ml/learning/index.ts';
-import { loadMeter } from '../../../../../src/ml/learning/worker/sharing.ts';
+import { loadMeter } from '../../../../../src/ml/learning/thread/sharing.ts';
 import { FULL } from '../../../../full-form.ts';
 import { ManualClock } from '../../../network/chunks/manual-clock.ts';
 import { DIGITS, digitsSpec } from '../fleet.ts';

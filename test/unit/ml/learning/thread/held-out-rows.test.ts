@@ -1,9 +1,9 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { TrainingSpec } from '../../../../../src/api/index.ts';
 import { allRows, readTable } from '../../../../../src/ml/data/index.ts';
-import { Engine, type EngineOptions } from '../../../../../src/ml/learning/worker/engine.ts';
-import { prepare } from '../../../../../src/ml/learning/worker/prepare.ts';
-import { closeTables } from '../../../../../src/ml/learning/worker/prepared.ts';
+import { Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
+import { prepare } from '../../../../../src/ml/learning/thread/prepare.ts';
+import { closeTables } from '../../../../../src/ml/learning/thread/prepared.ts';
 import { scratch } from '../../data/read-data.ts';
 import { coinRows, coinsCsv } from '../coins.ts';
 import { wasm } from '../fleet.ts';

@@ -2,8 +2,8 @@ import { EventEmitter } from 'node:events';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { WorkerHandle } from '../../../../../src/lib/threads/index.ts';
 import type { DataProgress } from '../../../../../src/ml/data/index.ts';
-import { createLearner } from '../../../../../src/ml/learning/worker/learner.ts';
-import { TrainingThreads } from '../../../../../src/ml/learning/worker/sharing.ts';
+import { createLearner } from '../../../../../src/ml/learning/thread/learner.ts';
+import { TrainingThreads } from '../../../../../src/ml/learning/thread/sharing.ts';
 import { DIGITS, digitsSpec } from '../fleet.ts';
 
 /** Stands for the training thread: reports what the test has it report. */

@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import { collectGarbage } from '../../../../../src/ml/learning/worker/free-memory.ts';
+import { collectGarbage } from '../../../../../src/ml/learning/thread/free-memory.ts';
 
 const MEBIBYTE = 1024 * 1024;
 

@@ -7,8 +7,8 @@ import { seeded } from '../../../../../src/lib/base/random.ts';
 import { encode } from '../../../../../src/lib/codec/index.ts';
 import { type Disk, realDisk, VolumeFullError } from '../../../../../src/lib/disk/index.ts';
 import { CheckpointsUnusableError } from '../../../../../src/ml/learning/errors.ts';
+import { CheckpointStore } from '../../../../../src/ml/learning/thread/checkpoint.ts';
 import type { Snapshot } from '../../../../../src/ml/learning/types.ts';
-import { CheckpointStore } from '../../../../../src/ml/learning/worker/checkpoint.ts';
 import { VolatileDisk } from '../../../network/chunks/volatile-disk.ts';
 
 const at = (age: number): Snapshot => ({

@@ -1,5 +1,5 @@
 /** The training worker, in which `predict([[name]])` runs one of these instead. */
-import { Engine } from '../../../../../src/ml/learning/worker/engine.ts';
+import { Engine } from '../../../../../src/ml/learning/thread/engine.ts';
 
 const core = await import('@tensorflow/tfjs-core');
 const ACTS: Readonly<Record<string, () => unknown>> = {
@@ -18,4 +18,4 @@ const ACTS: Readonly<Record<string, () => unknown>> = {
   },
 };
 Engine.prototype.predict = (instances) => [[Number(ACTS[String(instances)]?.())]];
-await import('../../../../../src/ml/learning/worker/worker.ts');
+await import('../../../../../src/ml/learning/thread/worker.ts');
