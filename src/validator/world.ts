@@ -5,7 +5,7 @@ import type { Random } from '../lib/base/index.ts';
 import { type Disk, realDisk } from '../lib/disk/index.ts';
 import { ModelCache, type ModelCacheOptions, StageThread, type StageThreadOptions } from '../ml/inference/index.ts';
 import { createLearner, type Learner, type LearnerInit, TrainingThreads } from '../ml/learning/index.ts';
-import { readCpuLimit } from './learn/pace/cpu-limit.ts';
+import { readCpuLimit } from './cpu-limit.ts';
 
 /** Time, randomness, disk and threads of a validator; tests pass in their own. */
 export interface World {

@@ -8,7 +8,7 @@ import {
 } from '../../api/index.ts';
 import { errorMessage } from '../../lib/base/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
-import type { StoredVersions } from '../versions/stored-versions.ts';
+import type { StoredVersions } from '../replicas/stored-versions.ts';
 import { type BackUpOptions, backUp } from './back-up.ts';
 
 const RETRY_MS = 30_000;

@@ -1,9 +1,9 @@
 import { defined } from '../../lib/base/index.ts';
 import { grantsOf, openBucket } from '../../ml/downloads/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
+import type { ValidatorContext } from '../context/context.ts';
+import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { Service } from '../service.ts';
-import type { ValidatorContext } from '../start/context.ts';
-import type { StoredVersions } from '../versions/stored-versions.ts';
 import { Backups } from './backups.ts';
 
 const CHECK_MS = 1000;

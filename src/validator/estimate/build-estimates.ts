@@ -1,9 +1,9 @@
 import type { SizeEstimate } from '../../api/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
+import type { ValidatorContext } from '../context/context.ts';
 import { isForVllm } from '../duties.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import type { Service } from '../service.ts';
-import type { ValidatorContext } from '../start/context.ts';
 import { estimateOf } from './estimate.ts';
 
 /** Reports what each pretrained model needs on this validator, as soon as the headers of its weights are read. */

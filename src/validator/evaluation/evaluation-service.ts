@@ -8,10 +8,10 @@ import { type Learner, LearnerStoppedError } from '../../ml/learning/index.ts';
 import { checkApiKey, noSuchModel } from '../../ml/serving/index.ts';
 import { FetchStalledError } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
-import { refuse } from '../http/json-server.ts';
+import { refuse } from '../json-server.ts';
 import { isComparable, type TrainingRun } from '../learn/training-run.ts';
+import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { Service } from '../service.ts';
-import type { StoredVersions } from '../versions/stored-versions.ts';
 
 const READ_MS = 30_000;
 /** An evaluation interrupts training. That of a version is kept; that of the weights in training for this time. */

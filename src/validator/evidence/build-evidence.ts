@@ -5,10 +5,10 @@ import {
   MAX_ACCUSED_INPUT_BYTES,
 } from '../../network/audit/index.ts';
 import type { ConvictionReport, Report } from '../../network/overlay/index.ts';
+import type { ValidatorContext } from '../context/context.ts';
+import { step, VOLUME_FIX } from '../context/start-error.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Service } from '../service.ts';
-import type { ValidatorContext } from '../start/context.ts';
-import { step, VOLUME_FIX } from '../start/start-error.ts';
 import { reservedBytes } from '../volume/budget.ts';
 import { AccusationInbox } from './accusation-inbox.ts';
 import { answerAccusations, askAccusation, SendingPace } from './accusation-protocol.ts';

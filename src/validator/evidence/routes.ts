@@ -5,7 +5,7 @@ import { MalformedError } from '../../lib/codec/index.ts';
 import { checkApiKey } from '../../ml/serving/index.ts';
 import type { Charter } from '../../network/membership/index.ts';
 import { type EvidenceStore, isAgainstMember, readEvidence, showEvidence } from '../../network/trust/index.ts';
-import { refuse } from '../http/json-server.ts';
+import { refuse } from '../json-server.ts';
 import type { AccusationInbox } from './accusation-inbox.ts';
 import type { SendingPace } from './accusation-protocol.ts';
 import type { Judgement } from './accusations.ts';

@@ -1,7 +1,7 @@
 import type { FastifyInstance } from 'fastify';
 import { CID } from 'multiformats/cid';
 import { isBlockCid } from '../../network/chunks/index.ts';
-import { createServer } from './json-server.ts';
+import { createServer } from '../json-server.ts';
 
 const RAW_BLOCK = 'application/vnd.ipld.raw';
 /** Maximum number of blocks that are read and hashed concurrently, over all clients: a manifest has up to 4 MiB. */

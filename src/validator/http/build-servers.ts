@@ -1,5 +1,7 @@
 import type { FastifyInstance } from 'fastify';
 import { type ListenAddress, parseListenAddress } from '../../api/index.ts';
+import type { ValidatorContext } from '../context/context.ts';
+import { PORT_FIX, step } from '../context/start-error.ts';
 import type { LearningCurves } from '../learn/learning-curves.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
@@ -7,13 +9,11 @@ import type { Reporting } from '../report/build-report.ts';
 import { refreshMetrics } from '../report/metrics-refresh.ts';
 import { describeStatus } from '../report/status.ts';
 import type { Service } from '../service.ts';
-import type { ValidatorContext } from '../start/context.ts';
-import { PORT_FIX, step } from '../start/start-error.ts';
+import type { Serving } from '../serving/build-serving.ts';
+import { Catalog } from '../serving/catalog.ts';
 import type { Uploads } from '../uploads/build-uploads.ts';
 import type { Versions } from '../versions/versions.ts';
 import { createGateway } from './block-gateway.ts';
-import type { Serving } from './build-serving.ts';
-import { Catalog } from './catalog.ts';
 import { createHttp } from './server.ts';
 
 /** The components whose state the servers show. */

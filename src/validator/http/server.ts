@@ -8,9 +8,9 @@ import {
   serveOpenAi,
   servePredictions,
 } from '../../ml/serving/index.ts';
+import { createServer, refuse } from '../json-server.ts';
 import type { LearningCurves } from '../learn/learning-curves.ts';
-import type { Catalog } from './catalog.ts';
-import { createServer, refuse } from './json-server.ts';
+import type { Catalog } from '../serving/catalog.ts';
 
 export interface HttpOptions {
   readonly metrics: Registry;

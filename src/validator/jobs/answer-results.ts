@@ -19,7 +19,7 @@ import {
 import type { CharterJob } from '../../network/membership/index.ts';
 import { type Overlay, Refusal, type RequestHandler } from '../../network/overlay/index.ts';
 import { encodeCertificate } from '../../network/trust/index.ts';
-import type { CertificateStore } from '../versions/certificates.ts';
+import type { CertificateStore } from '../volume/certificates.ts';
 import type { KeptResults, Result } from './kept-results.ts';
 
 const second = 1000;

@@ -1,8 +1,8 @@
+import type { ValidatorContext } from '../context/context.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { Service } from '../service.ts';
 import type { SettlementLink } from '../settlement/link.ts';
-import type { ValidatorContext } from '../start/context.ts';
 import type { Versions } from '../versions/versions.ts';
 import { type AnswerResultsOptions, answerResults } from './answer-results.ts';
 import { JobTraining } from './job-training.ts';

@@ -3,8 +3,8 @@ import { everyAgeOf, loraSettingsOf } from '../../api/index.ts';
 import { type Charter, jobOf, type TrainingModel } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
-import type { Exchanging, TrainingGate, TrainingState } from '../learn/training-gate.ts';
 import type { SettlementLink } from '../settlement/link.ts';
+import type { Exchanging, TrainingGate, TrainingState } from '../training-gate.ts';
 import { JobPace, type Pace } from './job-pace.ts';
 
 type Task = Pick<ModelTask, 'model' | 'progress' | 'learner'>;

@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
 import type { Holdings, Manifest } from '../../network/chunks/index.ts';
-import type { ValidatorContext } from '../start/context.ts';
+import type { ValidatorContext } from '../context/context.ts';
 import type { Topology } from '../topology.ts';
 import { jointTopology } from './joint-topology.ts';
 import { OtherOwners } from './other-owners.ts';

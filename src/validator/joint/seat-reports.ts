@@ -1,8 +1,8 @@
 import type { Report } from '../../network/overlay/index.ts';
+import type { ValidatorContext } from '../context/context.ts';
 import type { Evidence } from '../evidence/build-evidence.ts';
 import { encodeFitting } from '../report/report-size.ts';
 import type { Service } from '../service.ts';
-import type { ValidatorContext } from '../start/context.ts';
 import type { Joint } from './build-joint.ts';
 import { jointReportOf } from './joint-report.ts';
 import { SeatMailbox } from './seat-mailbox.ts';

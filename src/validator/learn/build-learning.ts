@@ -2,12 +2,13 @@ import type { OnDataProgress, OpenUpload } from '../../ml/data/index.ts';
 import { CheckpointStore, type TrainingSlot } from '../../ml/learning/index.ts';
 import { hasData, type TrainingModel } from '../../network/membership/index.ts';
 import { trustInModels } from '../../network/trust/index.ts';
+import type { ValidatorContext } from '../context/context.ts';
 import { encodeLearn, LEARN_PROTOCOL } from '../member-protocols.ts';
 import { reachOf } from '../model-limits.ts';
 import type { BaseSource } from '../pretrained/types.ts';
 import { slotOf } from '../roster.ts';
 import type { Service } from '../service.ts';
-import type { ValidatorContext } from '../start/context.ts';
+import { allGates } from '../training-gate.ts';
 import type { Versions } from '../versions/versions.ts';
 import { earlyStopping } from './early-stopping.ts';
 import { buildEmbeddings } from './embeddings/build-embeddings.ts';
@@ -21,7 +22,6 @@ import { buildPace } from './pace/build-pace.ts';
 import { TrainingPause } from './pause-training.ts';
 import { buildSplits } from './split/build-splits.ts';
 import type { ModelTaskOptions } from './task-options.ts';
-import { allGates } from './training-gate.ts';
 
 /** How long a neighbour may take to receive a model. */
 const SEND_MS = 10_000;

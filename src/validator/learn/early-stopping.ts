@@ -1,10 +1,10 @@
 import { isPlateau, type ModelSpec } from '../../api/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import type { Manifest } from '../../network/chunks/index.ts';
-import type { ValidatorContext } from '../start/context.ts';
-import type { StoredVersions } from '../versions/stored-versions.ts';
+import type { ValidatorContext } from '../context/context.ts';
+import type { StoredVersions } from '../replicas/stored-versions.ts';
+import type { TrainingGate } from '../training-gate.ts';
 import type { Tasks } from './model-tasks.ts';
-import type { TrainingGate } from './training-gate.ts';
 import type { TrainingRun } from './training-run.ts';
 
 export function earlyStopping(

@@ -3,8 +3,8 @@ import { everyAgeOf } from '../../api/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import type { Snapshot } from '../../ml/learning/index.ts';
 import type { Manifest } from '../../network/chunks/index.ts';
+import type { TrainingGate } from '../training-gate.ts';
 import type { ModelTask } from './model-task.ts';
-import type { TrainingGate } from './training-gate.ts';
 
 export interface EpochsOptions {
   readonly task: (uid: string) => Pick<ModelTask, 'model' | 'run' | 'progress'> | undefined;

@@ -1,9 +1,9 @@
 import type { MergeOutcome, OwnerTurns, Routing, Sender, SendPolicy, Updated, View } from '../../ml/learning/index.ts';
+import type { Exchanging } from '../training-gate.ts';
 import { Wakeup } from '../wakeup.ts';
 import type { World } from '../world.ts';
 import type { AdaptivePace } from './pace/adaptive-pace.ts';
 import type { RowWeights } from './row-weights.ts';
-import type { Exchanging } from './training-gate.ts';
 
 /** What the loop works with. */
 export interface ExchangeLoopOptions extends Pick<World, 'random' | 'sleep' | 'monotonic' | 'now'> {

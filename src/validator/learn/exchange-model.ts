@@ -11,12 +11,12 @@ import {
 } from '../../ml/learning/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
-import type { ValidatorMetrics } from '../report/metrics.ts';
+import type { ValidatorMetrics } from '../context/metrics.ts';
+import type { TrainingGate } from '../training-gate.ts';
 import type { World } from '../world.ts';
 import type { Deliveries } from './deliveries.ts';
 import { ExchangeLoop, type ExchangeLoopOptions } from './exchange-loop.ts';
 import { RowWeights } from './row-weights.ts';
-import type { TrainingGate } from './training-gate.ts';
 
 /** What an exchange of models with neighbours needs; the same for all models of a validator. */
 export interface NeighbourOptions

@@ -14,8 +14,8 @@ import {
 import { dataFetcher, type Reach } from '../../ml/downloads/index.ts';
 import { loadStart } from '../../ml/learning/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
+import type { ValidatorOptions } from '../context/options.ts';
 import type { ModelLimits } from '../model-limits.ts';
-import type { ValidatorOptions } from '../start/options.ts';
 import { DataWatch } from './data-watch.ts';
 import { type OwnSource, type OwnSourceOptions, ownSourceOf } from './own/own-source.ts';
 import type { LoadedData } from './start-learner.ts';

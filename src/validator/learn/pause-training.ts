@@ -2,9 +2,9 @@ import type { Logger } from 'pino';
 import { everyAgeOf, judgeTarget, type MetricName, meets, metricOf, type TargetState } from '../../api/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 import type { ModelReport, Report } from '../../network/overlay/index.ts';
+import type { TrainingGate, TrainingState } from '../training-gate.ts';
 import type { ModelTask } from './model-task.ts';
 import type { SameData } from './same-data.ts';
-import type { TrainingGate, TrainingState } from './training-gate.ts';
 
 export interface TrainingPauseOptions {
   /** This validator's peer id. */

@@ -10,8 +10,8 @@ import {
   type Snapshot,
 } from '../../ml/learning/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
+import type { ValidatorMetrics } from '../context/metrics.ts';
 import type { Problems } from '../problems.ts';
-import type { ValidatorMetrics } from '../report/metrics.ts';
 
 export interface CheckpointSaverOptions {
   readonly store: Pick<CheckpointStore, 'save' | 'load'>;

@@ -1,10 +1,10 @@
 import path from 'node:path';
 import { grantsOf, hubFetcher } from '../../ml/downloads/index.ts';
 import type { HubFetch } from '../../ml/pretrained/index.ts';
+import type { ValidatorContext } from '../context/context.ts';
 import { isForVllm } from '../duties.ts';
 import { reachOf } from '../model-limits.ts';
 import type { Service } from '../service.ts';
-import type { ValidatorContext } from '../start/context.ts';
 import type { Demand } from '../volume/budget.ts';
 import { answerBasePeers, basePeers } from './base-peers.ts';
 import { Bases, type BasesOptions, type SharedBase } from './bases.ts';

@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
+import type { ValidatorContext } from '../context/context.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Service } from '../service.ts';
-import type { ValidatorContext } from '../start/context.ts';
 import type { Versions } from '../versions/versions.ts';
 import { privacyGate } from './privacy-gate.ts';
 import { StepLeases } from './step-leases.ts';

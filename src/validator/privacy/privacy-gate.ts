@@ -1,7 +1,7 @@
 import { everyAgeOf, loraSettingsOf } from '../../api/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 import type { LeaseReport, ModelReport } from '../../network/overlay/index.ts';
-import type { Exchanging, TrainingGate, TrainingState } from '../learn/training-gate.ts';
+import type { Exchanging, TrainingGate, TrainingState } from '../training-gate.ts';
 import type { StepLease } from './step-leases.ts';
 
 /** Rounds without a step and without news in which a validator still exchanges models, so that all get the last steps of the others. */

@@ -1,11 +1,11 @@
 import { systemClock } from '../../lib/base/index.ts';
 import { CHUNKS_PROTOCOL, ChunkFetcher, Holdings, MAX_CHUNKS_FRAME_BYTES, Swarm } from '../../network/chunks/index.ts';
+import type { ValidatorContext } from '../context/context.ts';
 import { keptModels } from '../duties.ts';
 import { basePeers } from '../pretrained/base-peers.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import { reportChunks } from '../report/reporter.ts';
 import type { Service } from '../service.ts';
-import type { ValidatorContext } from '../start/context.ts';
 import { sourcesOf } from '../topology.ts';
 import type { Versions } from '../versions/versions.ts';
 import { BaseReplicas } from './base-replicas.ts';

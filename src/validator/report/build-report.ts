@@ -1,12 +1,12 @@
 import { hasData } from '../../network/membership/index.ts';
 import { type ModelReport, type Report, reportLimits, roundRobin } from '../../network/overlay/index.ts';
+import type { ValidatorContext } from '../context/context.ts';
 import { keptModels } from '../duties.ts';
-import type { Serving } from '../http/build-serving.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { Service } from '../service.ts';
-import type { ValidatorContext } from '../start/context.ts';
+import type { Serving } from '../serving/build-serving.ts';
 import { closedHeights } from '../versions/closed-heights.ts';
 import type { Versions } from '../versions/versions.ts';
 import { withOwnData } from './own-data-report.ts';

@@ -2,8 +2,8 @@ import { METRIC_NAMES, metricOf } from '../../api/index.ts';
 import { filesBytes } from '../../ml/pretrained/index.ts';
 import type { ChunkStore, Swarm } from '../../network/chunks/index.ts';
 import type { Member } from '../../network/membership/index.ts';
+import type { ValidatorMetrics } from '../context/metrics.ts';
 import type { Replicas } from '../replicas/replicas.ts';
-import type { ValidatorMetrics } from './metrics.ts';
 import type { ReportOptions } from './report.ts';
 
 /** Sets the gauges to the present values; called when metrics are read. */

@@ -5,7 +5,7 @@ import { deepEqual } from '../../lib/base/index.ts';
 import { type Attestation, type Hex, modelDigest, toHex, ZERO_HASH } from '../../market/chain/index.ts';
 import { type ChunkFetcher, type ChunkStore, checkedChunks, pieceRootOf } from '../../network/chunks/index.ts';
 import { type Charter, type CharterModel, jobOf } from '../../network/membership/index.ts';
-import type { StoredVersions } from '../versions/stored-versions.ts';
+import type { StoredVersions } from '../replicas/stored-versions.ts';
 
 /** What has arrived stays for the next attempt. */
 const FETCH_TIMEOUT_MS = 120_000;

@@ -2,7 +2,7 @@ import { loadEncodings } from '../../market/chain/index.ts';
 import { encodeStatements, STATEMENTS_PROTOCOL, STATEMENTS_TIMEOUT_MS } from '../../market/settlement/index.ts';
 import type { ChainCharter } from '../../network/membership/index.ts';
 import { Refusal } from '../../network/overlay/index.ts';
-import type { ValidatorContext } from '../start/context.ts';
+import type { ValidatorContext } from '../context/context.ts';
 import { Books } from './books.ts';
 import type { SettlementParts } from './parts.ts';
 import { answerWithNews } from './protocol.ts';

@@ -1,5 +1,5 @@
+import type { ValidatorContext } from '../context/context.ts';
 import type { Service } from '../service.ts';
-import type { ValidatorContext } from '../start/context.ts';
 import { DepositWatch } from './deposit-watch.ts';
 import type { SettlementParts } from './parts.ts';
 

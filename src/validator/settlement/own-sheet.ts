@@ -10,7 +10,7 @@ import {
   type Sheet,
 } from '../../market/settlement/index.ts';
 import { type ChainCharter, type CharterJob, isForeign } from '../../network/membership/index.ts';
-import type { ValidatorContext } from '../start/context.ts';
+import type { ValidatorContext } from '../context/context.ts';
 import type { SettlementParts } from './parts.ts';
 import type { Voter } from './voters.ts';
 

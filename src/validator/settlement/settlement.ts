@@ -18,7 +18,7 @@ import {
 import type { Findings } from '../../network/audit/index.ts';
 import { type ChainCharter, type CharterJob, jobOf, parseIdentity } from '../../network/membership/index.ts';
 import { RequestError } from '../../network/overlay/index.ts';
-import type { ValidatorContext } from '../start/context.ts';
+import type { ValidatorContext } from '../context/context.ts';
 import { Attestations } from './attestations.ts';
 import { Ballot } from './ballot.ts';
 import type { Books } from './books.ts';

@@ -1,10 +1,10 @@
 import { decodeSignedCharter } from '../../network/membership/index.ts';
+import type { ValidatorContext } from '../context/context.ts';
+import { PORT_FIX, step } from '../context/start-error.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Service } from '../service.ts';
 import { answerMembers } from './answer-members.ts';
 import { followFile } from './charter-file.ts';
-import type { ValidatorContext } from './context.ts';
-import { PORT_FIX, step } from './start-error.ts';
 
 /** Runs the overlay: follows the charter, keeps the reports of members, and answers their requests. */
 export function buildNetwork(context: ValidatorContext, tasks: Tasks): Service {

@@ -1,8 +1,8 @@
+import type { ValidatorOptions } from '../context/options.ts';
+import { makeStateFolder } from '../context/state.ts';
 import { worldWith } from '../world.ts';
-import type { ValidatorOptions } from './options.ts';
 import { runServices } from './run-services.ts';
 import { buildServices, ROLES, type Role } from './services.ts';
-import { makeStateFolder } from './volume.ts';
 
 /** A running validator. */
 export interface RunningValidator {

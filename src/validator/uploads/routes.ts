@@ -4,7 +4,7 @@ import { MalformedError } from '../../lib/codec/index.ts';
 import { isVolumeFull } from '../../lib/disk/index.ts';
 import { DataError } from '../../ml/data/index.ts';
 import { UPLOAD_CHUNK_BYTES, WrongBytesError } from '../../network/chunks/index.ts';
-import { refuse } from '../http/json-server.ts';
+import { refuse } from '../json-server.ts';
 import { NoRoomError } from '../volume/budget.ts';
 import { NotWantedError, type UploadStore } from './upload-store.ts';
 

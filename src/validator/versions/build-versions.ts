@@ -1,10 +1,10 @@
 import { wireName } from '../../network/membership/index.ts';
+import type { ValidatorContext } from '../context/context.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
+import { StoredVersions } from '../replicas/stored-versions.ts';
 import type { Service } from '../service.ts';
-import type { ValidatorContext } from '../start/context.ts';
 import { sourcesOf } from '../topology.ts';
-import { StoredVersions } from './stored-versions.ts';
 import { Versions } from './versions.ts';
 import type { VotingKey } from './versions-options.ts';
 

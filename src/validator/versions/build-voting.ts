@@ -1,11 +1,11 @@
 import path from 'node:path';
 import { everyAgeOf } from '../../api/index.ts';
 import type { SignerClient } from '../../network/trust/index.ts';
-import { MeteredSigner } from '../report/metered-signer.ts';
+import type { ValidatorContext } from '../context/context.ts';
 import type { Service } from '../service.ts';
-import type { ValidatorContext } from '../start/context.ts';
 import { DoppelgangerProtection } from './doppelganger.ts';
 import { doppelgangerStateFile } from './doppelganger-state.ts';
+import { MeteredSigner } from './metered-signer.ts';
 import { NetworkTime } from './network-time.ts';
 import type { Versions } from './versions.ts';
 import type { VotingKey } from './versions-options.ts';

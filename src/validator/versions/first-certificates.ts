@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import { parseBlockCid } from '../../network/chunks/index.ts';
 import type { Certificate } from '../../network/trust/index.ts';
-import type { StoredVersions } from './stored-versions.ts';
+import type { StoredVersions } from '../replicas/stored-versions.ts';
 
 export interface FirstCertificatesOptions {
   /** The newest certificate of a neighbour, not verified. */

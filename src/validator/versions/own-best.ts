@@ -5,8 +5,8 @@ import type { CharterModel } from '../../network/membership/index.ts';
 import { type ModelReport, reportLimits } from '../../network/overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import { isComparable, type TrainingRun } from '../learn/training-run.ts';
+import type { StoredVersions } from '../replicas/stored-versions.ts';
 import { type Ballot, type Candidate, chooseBest, type Election, incumbentOf } from './choose-best.ts';
-import type { StoredVersions } from './stored-versions.ts';
 
 /** This many of the newest versions are compared with the best. Validators measure them at slightly different times. */
 const CHALLENGERS = reportLimits.losses - 2;

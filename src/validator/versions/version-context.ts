@@ -2,8 +2,8 @@ import { MalformedError } from '../../lib/codec/index.ts';
 import { type ChunkFetcher, FetchStalledError, type Holdings, MANIFEST_FORMAT } from '../../network/chunks/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import { isComparable } from '../learn/training-run.ts';
+import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { VoterContext } from './judge-version.ts';
-import type { StoredVersions } from './stored-versions.ts';
 
 export interface VersionContextOptions {
   readonly stored: Pick<StoredVersions, 'list' | 'newest' | 'best' | 'isLost'>;

@@ -7,8 +7,8 @@ import type { CharterModel } from '../../network/membership/index.ts';
 import type { ModelReport, VersionReport } from '../../network/overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import { isComparable, type TrainingRun } from '../learn/training-run.ts';
+import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { OwnBest } from './own-best.ts';
-import type { StoredVersions } from './stored-versions.ts';
 
 /** Metrics of this many versions are remembered. */
 const MAX_MEASURED = 1024;

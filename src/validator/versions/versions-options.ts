@@ -2,18 +2,18 @@ import type { Logger } from 'pino';
 import type { ChunkFetcher, ChunkStore, Holdings } from '../../network/chunks/index.ts';
 import type { Overlay } from '../../network/overlay/index.ts';
 import type { Certificate, EvidenceStore, ReputationBook, Vote, VotingRule } from '../../network/trust/index.ts';
-import type { EmbeddingStore } from '../learn/embeddings/embedding-store.ts';
+import type { ValidatorMetrics } from '../context/metrics.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Problems } from '../problems.ts';
-import type { ValidatorMetrics } from '../report/metrics.ts';
+import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { Topology } from '../topology.ts';
+import type { CertificateStore } from '../volume/certificates.ts';
+import type { CertifiedTimes } from '../volume/certified-times.ts';
+import type { EmbeddingStore } from '../volume/embedding-store.ts';
 import type { World } from '../world.ts';
 import type { CatchUpOptions } from './catch-up.ts';
-import type { CertificateStore } from './certificates.ts';
-import type { CertifiedTimes } from './certified-times.ts';
 import type { WeightsCheck } from './judge-version.ts';
 import type { OwnBestOptions } from './own-best.ts';
-import type { StoredVersions } from './stored-versions.ts';
 
 /** The stake key of this validator. */
 export interface VotingKey {

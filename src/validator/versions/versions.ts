@@ -10,6 +10,7 @@ import {
   type VotingSet,
 } from '../../network/trust/index.ts';
 import { decodeLatest, encodeLatestReply, VERSIONS_PROTOCOL } from '../member-protocols.ts';
+import type { StoredVersions } from '../replicas/stored-versions.ts';
 import { Wakeup } from '../wakeup.ts';
 import { askLatest } from './ask-latest.ts';
 import { catchUp } from './catch-up.ts';
@@ -17,7 +18,6 @@ import { NotVotingError } from './doppelganger.ts';
 import { fetchFirstCertificates } from './first-certificates.ts';
 import { OwnBest } from './own-best.ts';
 import { Proposals } from './proposals.ts';
-import type { StoredVersions } from './stored-versions.ts';
 import { VersionReports } from './version-reports.ts';
 import type { VersionsOptions } from './versions-options.ts';
 

@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { REASONS } from '../../api/index.ts';
+import type { ValidatorContext } from '../context/context.ts';
 import type { Service } from '../service.ts';
-import type { ValidatorContext } from '../start/context.ts';
 import { overflowOf, refusalOf } from './budget.ts';
 import { Leftovers } from './leftovers.ts';
 

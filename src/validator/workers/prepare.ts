@@ -11,8 +11,8 @@ import {
 import { memoryFor } from '../../ml/pretrained/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import { MAX_WORK_BYTES, setupDigest } from '../../network/overlay/index.ts';
+import type { ValidatorContext } from '../context/context.ts';
 import type { Bases, SharedBase } from '../pretrained/bases.ts';
-import type { ValidatorContext } from '../start/context.ts';
 import type { Prepared } from './training.ts';
 
 export const sharedBaseOf = (bases: Bases, uid: string): SharedBase | undefined =>

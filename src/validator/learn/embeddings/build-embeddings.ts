@@ -2,7 +2,7 @@ import { REASONS } from '../../../api/index.ts';
 import { isVolumeFull } from '../../../lib/disk/index.ts';
 import type { EmbeddingKeeper } from '../../../ml/learning/index.ts';
 import type { CharterModel, TrainingModel } from '../../../network/membership/index.ts';
-import type { ValidatorContext } from '../../start/context.ts';
+import type { ValidatorContext } from '../../context/context.ts';
 import { answerEmbeddings, embeddingPeers } from './embedding-peers.ts';
 import { EmbeddingRoom } from './embedding-room.ts';
 import { PartExchange } from './part-exchange.ts';

@@ -10,7 +10,7 @@ import {
   matches,
 } from '../../../network/chunks/index.ts';
 import { type Overlay, providerKey, Refusal, RequestError, refusingMalformed } from '../../../network/overlay/index.ts';
-import type { EmbeddingStore } from './embedding-store.ts';
+import type { EmbeddingStore } from '../../volume/embedding-store.ts';
 
 /** Asks which parts of a shared data set a validator has: `{v, set}` in, `{v, parts}` back, with a CID or null for each part. */
 export const EMBEDDINGS_PROTOCOL = '/murmuration/embeddings/1.0.0';

@@ -1,9 +1,9 @@
 import type { CID } from 'multiformats/cid';
 import { MalformedError } from '../../../lib/codec/index.ts';
 import type { EmbeddingPart, EmbeddingWork } from '../../../ml/learning/index.ts';
+import { setOf } from '../../volume/embedding-store.ts';
 import type { World } from '../../world.ts';
 import type { EmbeddingPeers } from './embedding-peers.ts';
-import { setOf } from './embedding-store.ts';
 
 const second = 1000;
 /** Pause between two questions to the others while this validator waits for them. */

@@ -6,7 +6,7 @@ import { type Disk, readIfThere, replaceFile } from '../../../lib/disk/index.ts'
 import { OWN_DATA } from '../../../ml/data/index.ts';
 import { checkData } from '../../../ml/learning/index.ts';
 import type { TrainingModel } from '../../../network/membership/index.ts';
-import type { ValidatorOptions } from '../../start/options.ts';
+import type { ValidatorOptions } from '../../context/options.ts';
 import type { LoadedData } from '../start-learner.ts';
 import { type OwnSourceOptions, ownSourceOf } from './own-source.ts';
 

@@ -8,7 +8,7 @@ import {
   type SourceContext,
 } from '../../../ml/data/index.ts';
 import type { TrainingModel } from '../../../network/membership/index.ts';
-import type { ValidatorOptions } from '../../start/options.ts';
+import type { ValidatorOptions } from '../../context/options.ts';
 
 /** Where a validator's own data for one model are. */
 export interface OwnSource {

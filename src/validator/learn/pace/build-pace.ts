@@ -1,11 +1,11 @@
 import { everyAgeOf, hasAdaptivePace } from '../../../api/index.ts';
 import type { TrainingModel } from '../../../network/membership/index.ts';
-import type { ValidatorContext } from '../../start/context.ts';
+import type { ValidatorContext } from '../../context/context.ts';
+import type { TrainingGate } from '../../training-gate.ts';
 import type { Versions } from '../../versions/versions.ts';
 import type { ModelTask } from '../model-task.ts';
 import type { Tasks } from '../model-tasks.ts';
 import type { ModelTaskOptions } from '../task-options.ts';
-import type { TrainingGate } from '../training-gate.ts';
 import { AdaptivePace } from './adaptive-pace.ts';
 import { isFullSpeed } from './full-speed.ts';
 

@@ -1,8 +1,8 @@
 import path from 'node:path';
 import type { TrainingModel } from '../../../network/membership/index.ts';
 import { cappedWeights } from '../../../network/trust/index.ts';
-import type { ValidatorContext } from '../../start/context.ts';
-import type { StoredVersions } from '../../versions/stored-versions.ts';
+import type { ValidatorContext } from '../../context/context.ts';
+import type { StoredVersions } from '../../replicas/stored-versions.ts';
 import { heldOutOf } from '../training-run.ts';
 import { historyFile } from './history-file.ts';
 import { type CertifiedRows, SplitKeeper } from './split-keeper.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { samplesOf } from '../../../../src/cli/peers/read-metrics.ts';
 import { run } from '../../../../src/cli/run.ts';
-import { createValidatorMetrics } from '../../../../src/validator/report/metrics.ts';
+import { createValidatorMetrics } from '../../../../src/validator/context/metrics.ts';
 import { FakeApi } from '../fake-api.ts';
 import { fakeIo } from '../fake-io.ts';
 import { readyNode } from '../fleet/objects.ts';

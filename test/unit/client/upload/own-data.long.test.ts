@@ -5,7 +5,7 @@ import { TrainingSpec, viewOf } from '../../../../src/api/index.ts';
 import { giveOwnData, type OwnDataOptions } from '../../../../src/client/upload/own-data.ts';
 import { agreedSpecOf, withLocalFields } from '../../../../src/network/joint/index.ts';
 import type { Charter } from '../../../../src/network/membership/index.ts';
-import { createServer } from '../../../../src/validator/http/json-server.ts';
+import { createServer } from '../../../../src/validator/json-server.ts';
 import { loadFiles } from '../../../../src/validator/learn/load-files.ts';
 import { serveUploads } from '../../../../src/validator/uploads/routes.ts';
 import { wantedUploads } from '../../../../src/validator/uploads/wanted.ts';

@@ -9,7 +9,7 @@ import { type PackedUpload, packUpload } from '../../../../src/client/upload/pac
 import { type SendOptions, sendUpload } from '../../../../src/client/upload/send.ts';
 import { memorySource, readAll } from '../../../../src/ml/data/files/byte-source.ts';
 import { DEFAULT_DATA_LIMITS, filesIn, loadData, type SourceContext } from '../../../../src/ml/data/index.ts';
-import { createServer } from '../../../../src/validator/http/json-server.ts';
+import { createServer } from '../../../../src/validator/json-server.ts';
 import { serveUploads } from '../../../../src/validator/uploads/routes.ts';
 import { contentOf, holder, packed, signal, temporaryFolder } from '../../validator/uploads/holder.ts';
 

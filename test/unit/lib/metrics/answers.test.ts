@@ -5,8 +5,8 @@ import type { SignerRefusal, Vote } from '../../../../src/network/trust/index.ts
 import { signerServer } from '../../../../src/network/trust/index.ts';
 import type { ValidatorNode } from '../../../../src/operator/kinds.ts';
 import { operatorMetrics } from '../../../../src/operator/metrics.ts';
-import { MeteredSigner } from '../../../../src/validator/report/metered-signer.ts';
-import { createValidatorMetrics } from '../../../../src/validator/report/metrics.ts';
+import { createValidatorMetrics } from '../../../../src/validator/context/metrics.ts';
+import { MeteredSigner } from '../../../../src/validator/versions/metered-signer.ts';
 import { Stand } from '../../ml/serving/fixtures.ts';
 import { nodeOf } from '../../operator/cluster.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { operatorMetrics } from '../../../../src/operator/metrics.ts';
-import { createValidatorMetrics } from '../../../../src/validator/report/metrics.ts';
+import { createValidatorMetrics } from '../../../../src/validator/context/metrics.ts';
 import { type Declared, declared, isDeprecated, ofOperator, ofValidator } from './registries.ts';
 
 const all = { operator: declared(ofOperator()), validator: declared(ofValidator()) };

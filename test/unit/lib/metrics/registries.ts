@@ -2,9 +2,9 @@ import { pino } from 'pino';
 import type { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { assemble } from '../../../../src/operator/start/assembly.ts';
 import { auditMetrics } from '../../../../src/validator/audit/audit-metrics.ts';
+import { createValidatorMetrics } from '../../../../src/validator/context/metrics.ts';
 import { pipelineMetrics } from '../../../../src/validator/pipeline/pipeline-metrics.ts';
 import { receiptMetrics } from '../../../../src/validator/receipts/build-receipts.ts';
-import { createValidatorMetrics } from '../../../../src/validator/report/metrics.ts';
 import { userMetrics } from '../../../../src/validator/users/build-users.ts';
 import { examinedEvidence, workerMetrics } from '../../../../src/validator/workers/metrics.ts';
 

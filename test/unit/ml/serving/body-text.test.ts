@@ -3,7 +3,7 @@ import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync, zstdCompress
 import { afterAll, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/base/index.ts';
 import { Drain, type RoutesOptions, serveOpenAi, servePredictions } from '../../../../src/ml/serving/index.ts';
-import { createServer } from '../../../../src/validator/http/json-server.ts';
+import { createServer } from '../../../../src/validator/json-server.ts';
 import { SigningStand } from './receipt-stand.ts';
 
 const PREDICT = '/v1/models/digits:predict';

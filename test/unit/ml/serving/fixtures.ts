@@ -15,7 +15,7 @@ import {
 import type { Answer, Call } from '../../../../src/ml/serving/types.ts';
 import { type Manifest, manifestCid } from '../../../../src/network/chunks/manifest.ts';
 import type { CharterModel } from '../../../../src/network/membership/index.ts';
-import { createServer } from '../../../../src/validator/http/json-server.ts';
+import { createServer } from '../../../../src/validator/json-server.ts';
 import { digits } from '../../validator/flock.ts';
 
 type Learner = NonNullable<Training['learner']>;

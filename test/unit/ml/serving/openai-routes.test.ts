@@ -5,7 +5,7 @@ import { type Clock, systemClock } from '../../../../src/lib/base/index.ts';
 import { errorAnswer } from '../../../../src/ml/serving/answers.ts';
 import { Drain, serveOpenAi } from '../../../../src/ml/serving/index.ts';
 import type { Answer, Call } from '../../../../src/ml/serving/types.ts';
-import { createServer } from '../../../../src/validator/http/json-server.ts';
+import { createServer } from '../../../../src/validator/json-server.ts';
 import { ManualClock } from '../../network/chunks/manual-clock.ts';
 import { digits } from '../../validator/flock.ts';
 

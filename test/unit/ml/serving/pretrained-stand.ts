@@ -8,7 +8,7 @@ import { localEngine, type PretrainedCache, type TrainedWeights } from '../../..
 import { Drain, ModelServer, serveOpenAi, servePredictions, type Training } from '../../../../src/ml/serving/index.ts';
 import type { Manifest } from '../../../../src/network/chunks/index.ts';
 import type { CharterModel } from '../../../../src/network/membership/index.ts';
-import { createServer } from '../../../../src/validator/http/json-server.ts';
+import { createServer } from '../../../../src/validator/json-server.ts';
 import type { DecoderRecord } from '../pretrained/compare-decoder.ts';
 import { tinyFolder } from '../pretrained/recorded-encoders.ts';
 import { cidOf } from './fixtures.ts';

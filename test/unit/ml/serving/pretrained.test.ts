@@ -7,7 +7,7 @@ import {
   type PretrainedPredictor,
 } from '../../../../src/ml/inference/index.ts';
 import { serveOpenAi } from '../../../../src/ml/serving/index.ts';
-import { createServer } from '../../../../src/validator/http/json-server.ts';
+import { createServer } from '../../../../src/validator/json-server.ts';
 import { ManualClock, settled } from '../../network/chunks/manual-clock.ts';
 import { Stand } from './fixtures.ts';
 

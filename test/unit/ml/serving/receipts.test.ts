@@ -7,7 +7,7 @@ import { systemClock } from '../../../../src/lib/base/index.ts';
 import { decodeChecked, encode } from '../../../../src/lib/codec/index.ts';
 import { type Answer, Drain, serveOpenAi, servePredictions } from '../../../../src/ml/serving/index.ts';
 import { receiptHeaderOf, receiptInHeader, verifyReceipt } from '../../../../src/network/audit/index.ts';
-import { createServer } from '../../../../src/validator/http/json-server.ts';
+import { createServer } from '../../../../src/validator/json-server.ts';
 import { digits } from '../../validator/flock.ts';
 import { tinyModel } from './pretrained-stand.ts';
 import { BODY, NEVER, SigningStand, versionOf } from './receipt-stand.ts';

@@ -5,7 +5,7 @@ import type { CompletionPiece, PretrainedPredictor } from '../../../../src/ml/in
 import { type Call, Drain, serveOpenAi } from '../../../../src/ml/serving/index.ts';
 import { pretrainedAnswer } from '../../../../src/ml/serving/pretrained/pretrained-answer.ts';
 import type { PretrainedServable } from '../../../../src/ml/serving/types.ts';
-import { createServer } from '../../../../src/validator/http/json-server.ts';
+import { createServer } from '../../../../src/validator/json-server.ts';
 import { cidOf } from './fixtures.ts';
 import { tinyModel } from './pretrained-stand.ts';
 

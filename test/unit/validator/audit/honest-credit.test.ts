@@ -6,7 +6,7 @@ import { audited } from '../../../../src/validator/audit/audited-task.ts';
 import { readCertified } from '../../../../src/validator/audit/build-audits.ts';
 import { OPENING_TIMEOUT_MS } from '../../../../src/validator/audit/protocol.ts';
 import { UsualNorms } from '../../../../src/validator/audit/usual-norms.ts';
-import type { StoredVersions } from '../../../../src/validator/versions/stored-versions.ts';
+import type { StoredVersions } from '../../../../src/validator/replicas/stored-versions.ts';
 import { silent } from '../fixtures.ts';
 import { ScriptedLearner, STEPS, taskOf } from './fixtures.ts';
 

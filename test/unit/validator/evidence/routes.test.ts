@@ -3,7 +3,7 @@ import { encodeAccusation } from '../../../../src/network/audit/index.ts';
 import { apiKeyDigestOf } from '../../../../src/network/membership/index.ts';
 import { SendingPace } from '../../../../src/validator/evidence/accusation-protocol.ts';
 import { serveEvidence } from '../../../../src/validator/evidence/routes.ts';
-import { createServer } from '../../../../src/validator/http/json-server.ts';
+import { createServer } from '../../../../src/validator/json-server.ts';
 import { digits } from '../flock.ts';
 import { ANNA, CHARTER, forgedAnswer, judgeOf, MODEL } from './fixtures.ts';
 

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import type { Sender } from '../../../../src/ml/learning/index.ts';
 import { JobTraining, type JobTrainingOptions } from '../../../../src/validator/jobs/job-training.ts';
-import type { Exchanging } from '../../../../src/validator/learn/training-gate.ts';
+import type { Exchanging } from '../../../../src/validator/training-gate.ts';
 import { digits } from '../flock.ts';
 
 const model = digits({ learning: { localSteps: 10 } });

@@ -5,10 +5,10 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { pino } from 'pino';
 import { TrainingSpec } from '../../../../src/api/index.ts';
 import { CheckpointStore, createLearner, type Snapshot } from '../../../../src/ml/learning/index.ts';
+import { createValidatorMetrics } from '../../../../src/validator/context/metrics.ts';
 import { loadFiles } from '../../../../src/validator/learn/load-files.ts';
 import { ModelTask } from '../../../../src/validator/learn/model-task.ts';
 import { Problems } from '../../../../src/validator/problems.ts';
-import { createValidatorMetrics } from '../../../../src/validator/report/metrics.ts';
 
 /**
  * A process that learns one model as a validator does, alone, and tells every step on stdout. Started by tests, to be

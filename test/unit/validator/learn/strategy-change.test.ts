@@ -2,11 +2,11 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { CheckpointStore, createLearner } from '../../../../src/ml/learning/index.ts';
 import type { TrainingModel } from '../../../../src/network/membership/index.ts';
+import { createValidatorMetrics } from '../../../../src/validator/context/metrics.ts';
 import { loadFiles } from '../../../../src/validator/learn/load-files.ts';
 import { ModelTask } from '../../../../src/validator/learn/model-task.ts';
 import { ModelTasks } from '../../../../src/validator/learn/model-tasks.ts';
 import { Problems } from '../../../../src/validator/problems.ts';
-import { createValidatorMetrics } from '../../../../src/validator/report/metrics.ts';
 import { folder, silent } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 

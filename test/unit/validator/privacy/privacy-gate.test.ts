@@ -1,16 +1,16 @@
 import { expect, it } from 'vitest';
 import type { Learner } from '../../../../src/ml/learning/index.ts';
 import type { PrivacyLedger } from '../../../../src/network/membership/index.ts';
+import { createValidatorMetrics } from '../../../../src/validator/context/metrics.ts';
 import { JobTraining, type JobTrainingOptions } from '../../../../src/validator/jobs/job-training.ts';
 import {
   type ExchangeEvents,
   exchangeLoopOf,
   type NeighbourOptions,
 } from '../../../../src/validator/learn/exchange-model.ts';
-import { allGates, type TrainingGate } from '../../../../src/validator/learn/training-gate.ts';
 import { type PrivacyGateOptions, privacyGate } from '../../../../src/validator/privacy/privacy-gate.ts';
 import { StepLease } from '../../../../src/validator/privacy/step-leases.ts';
-import { createValidatorMetrics } from '../../../../src/validator/report/metrics.ts';
+import { allGates, type TrainingGate } from '../../../../src/validator/training-gate.ts';
 import { digits } from '../flock.ts';
 
 const model = digits({

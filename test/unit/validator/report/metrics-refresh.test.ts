@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { ScrubCounts, SwarmTraffic } from '../../../../src/network/chunks/index.ts';
+import { createValidatorMetrics, type ValidatorMetrics } from '../../../../src/validator/context/metrics.ts';
 import { Problems } from '../../../../src/validator/problems.ts';
 import type { Replicas } from '../../../../src/validator/replicas/replicas.ts';
-import { createValidatorMetrics, type ValidatorMetrics } from '../../../../src/validator/report/metrics.ts';
 import { refreshMetrics } from '../../../../src/validator/report/metrics-refresh.ts';
 
 const parts = { peers: () => [], usedBytes: () => 5, tasks: () => [], problems: new Problems() };

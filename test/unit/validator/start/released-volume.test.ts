@@ -9,7 +9,7 @@ import {
   ProtectionStore,
   verifyCertificate,
 } from '../../../../src/network/trust/index.ts';
-import { CertificateStore } from '../../../../src/validator/versions/certificates.ts';
+import { CertificateStore } from '../../../../src/validator/volume/certificates.ts';
 
 const [network, model] = ['birds/default', '5d0c2c8e-7a52-4f0e-9c52-0d9a4f6f5b11'];
 const authority = '12D3KooWKhonKf2pen9vpaJBtZ6EmB3UQQYmnAwnZ7zKRazmBTng';

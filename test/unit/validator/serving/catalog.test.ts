@@ -10,8 +10,8 @@ import {
   voteDigest,
   votingSetOf,
 } from '../../../../src/network/trust/index.ts';
-import { Catalog } from '../../../../src/validator/http/catalog.ts';
 import { Neighbours } from '../../../../src/validator/neighbours.ts';
+import { Catalog } from '../../../../src/validator/serving/catalog.ts';
 import { certify, charterOf, heldOf, member, peer, report, staker, version } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 

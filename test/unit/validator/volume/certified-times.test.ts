@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, it } from 'vitest';
-import { CertifiedTimes } from '../../../../src/validator/versions/certified-times.ts';
+import { CertifiedTimes } from '../../../../src/validator/volume/certified-times.ts';
 import { folder } from '../fixtures.ts';
 
 const noFailure = (file: string, error: unknown) => {

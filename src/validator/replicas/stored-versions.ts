@@ -14,7 +14,7 @@ import {
 } from '../../network/chunks/index.ts';
 import type { Charter, CharterModel } from '../../network/membership/index.ts';
 import type { CertifiedVersion } from '../replicas/replicas.ts';
-import type { CertificateStore } from './certificates.ts';
+import type { CertificateStore } from '../volume/certificates.ts';
 
 export interface StoredVersionsOptions {
   readonly charter: () => Charter | undefined;

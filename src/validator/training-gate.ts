@@ -1,5 +1,5 @@
-import type { Learner } from '../../ml/learning/index.ts';
-import type { TrainingModel } from '../../network/membership/index.ts';
+import type { Learner } from '../ml/learning/index.ts';
+import type { TrainingModel } from '../network/membership/index.ts';
 
 /** `paused`: no more training is wanted for now. `blocked`: it is wanted, but not allowed. Received models are merged in all states. */
 export type TrainingState = 'train' | 'paused' | 'blocked';

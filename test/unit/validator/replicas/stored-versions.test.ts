@@ -7,7 +7,7 @@ import {
   type Provenance,
 } from '../../../../src/network/chunks/index.ts';
 import { showsPlateau } from '../../../../src/validator/learn/early-stopping.ts';
-import { StoredVersions } from '../../../../src/validator/versions/stored-versions.ts';
+import { StoredVersions } from '../../../../src/validator/replicas/stored-versions.ts';
 import { charterOf, version } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 

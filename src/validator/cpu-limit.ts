@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { errorCode } from '../../../lib/disk/index.ts';
+import { errorCode } from '../lib/disk/index.ts';
 
 /** The files with quota and period in cgroup v2 and v1. */
 const QUOTA_FILES = [['cpu.max'], ['cpu/cpu.cfs_quota_us', 'cpu/cpu.cfs_period_us']];

@@ -1,10 +1,10 @@
 import { readdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { realDisk, VolumeFullError } from '../../../../../src/lib/disk/index.ts';
-import { ChunkStore, cidOf } from '../../../../../src/network/chunks/index.ts';
-import { EmbeddingStore, setOf } from '../../../../../src/validator/learn/embeddings/embedding-store.ts';
-import { folder } from '../../fixtures.ts';
+import { realDisk, VolumeFullError } from '../../../../src/lib/disk/index.ts';
+import { ChunkStore, cidOf } from '../../../../src/network/chunks/index.ts';
+import { EmbeddingStore, setOf } from '../../../../src/validator/volume/embedding-store.ts';
+import { folder } from '../fixtures.ts';
 
 const [SHARED, LATER, OWN] = ['a', 'b', 'c'].map((digit) => digit.repeat(64)) as [string, string, string];
 const KEYS = { shared: [SHARED, LATER], own: [OWN] };

@@ -16,15 +16,15 @@ import {
 } from '../../ml/serving/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
+import type { ValidatorContext } from '../context/context.ts';
 import { whyElsewhere } from '../duties.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import { steadyBases } from '../pretrained/steady-bases.ts';
 import type { BaseSource, BaseState } from '../pretrained/types.ts';
 import type { CertifiedVersion } from '../replicas/replicas.ts';
+import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { Service } from '../service.ts';
-import type { ValidatorContext } from '../start/context.ts';
-import type { StoredVersions } from '../versions/stored-versions.ts';
 
 /** Time that a validator needs after its start to meet its neighbours, and to check what is on its volume. */
 const JOINING_MS = 30_000;

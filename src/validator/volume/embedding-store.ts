@@ -2,11 +2,11 @@ import { createHash } from 'node:crypto';
 import path from 'node:path';
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
-import { oneAtATime } from '../../../lib/base/index.ts';
-import { decodeChecked, encode, unlessMalformed } from '../../../lib/codec/index.ts';
-import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile } from '../../../lib/disk/index.ts';
-import type { EmbeddingPart } from '../../../ml/learning/index.ts';
-import { type ChunkStore, cidOf, parseBlockCid } from '../../../network/chunks/index.ts';
+import { oneAtATime } from '../../lib/base/index.ts';
+import { decodeChecked, encode, unlessMalformed } from '../../lib/codec/index.ts';
+import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile } from '../../lib/disk/index.ts';
+import type { EmbeddingPart } from '../../ml/learning/index.ts';
+import { type ChunkStore, cidOf, parseBlockCid } from '../../network/chunks/index.ts';
 
 const keys = z.array(z.string().regex(/^[0-9a-f]{64}$/)).readonly();
 const partKeys = z.object({ shared: keys, own: keys }).readonly();

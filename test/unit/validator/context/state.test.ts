@@ -3,7 +3,7 @@ import path from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Disk, realDisk, replaceFile, VolumeFullError } from '../../../../src/lib/disk/index.ts';
 import { CheckpointStore } from '../../../../src/ml/learning/thread/checkpoint.ts';
-import { openState } from '../../../../src/validator/start/volume.ts';
+import { openState } from '../../../../src/validator/context/state.ts';
 import { reservedBytes } from '../../../../src/validator/volume/budget.ts';
 import { realWorld } from '../../../../src/validator/world.ts';
 import { folder, silent } from '../fixtures.ts';

@@ -13,11 +13,11 @@ import {
 } from '../../ml/inference/index.ts';
 import { useOf } from '../../ml/serving/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
+import type { ValidatorContext } from '../context/context.ts';
 import { isForVllm, whyElsewhere } from '../duties.ts';
 import { steadyBases } from '../pretrained/steady-bases.ts';
 import type { BaseSource } from '../pretrained/types.ts';
 import type { Service } from '../service.ts';
-import type { ValidatorContext } from '../start/context.ts';
 
 /** On the volume: the uid of the Model that chooses the base, so that no newer one takes its place after a restart. */
 const HOLDER_FILE = 'vllm-model';

@@ -5,15 +5,15 @@ import { createOverlay, jointAddress, type Overlay } from '../../network/overlay
 import type { ModelLimits } from '../model-limits.ts';
 import { Neighbours } from '../neighbours.ts';
 import { Problems } from '../problems.ts';
-import { createValidatorMetrics, type ValidatorMetrics } from '../report/metrics.ts';
 import { Roster } from '../roster.ts';
 import type { Topology } from '../topology.ts';
-import { VotingSets } from '../versions/voting-sets.ts';
 import type { World } from '../world.ts';
 import { backendOf } from './backend-choice.ts';
+import { createValidatorMetrics, type ValidatorMetrics } from './metrics.ts';
 import type { ValidatorOptions } from './options.ts';
 import { step } from './start-error.ts';
-import { openState, type ValidatorState } from './volume.ts';
+import { openState, type ValidatorState } from './state.ts';
+import { VotingSets } from './voting-sets.ts';
 
 /** What all components of a validator share. */
 export interface ValidatorContext {
