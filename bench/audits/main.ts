@@ -18,7 +18,7 @@ const PATIENCE_MS = 600_000;
 
 const HELP = `Measures what audits cost, and whether cheating pays. Exits with 1 if it does, or if an honest validator is convicted.
 
-    npm run bench:audits -- [--only PARTS] [--updates N] [--cheats NAMES] [--seconds N] [--runs N]
+    npm run bench -- audits [--only PARTS] [--updates N] [--cheats NAMES] [--seconds N] [--runs N]
 
   --only PARTS     digits and mnist (CPU time with and without audits), cheats, odds; separated by commas (default: all)
   --updates N      updates of each validator for the CPU time; the first half is shown apart (default 600)

@@ -8,7 +8,7 @@ import { measure } from './measure.ts';
 
 const HELP = `Measures the expected calibration error (ECE) and the log loss of the preset tabular, with and without calibration.
 
-    npm run bench:calibration -- [FILE] [--label COLUMN] [--epsilon E] [--clip C] [--runs N] [--steps N]
+    npm run bench -- calibration [FILE] [--label COLUMN] [--epsilon E] [--clip C] [--runs N] [--steps N]
 
   FILE            a CSV file with one line for each row. A fifth are test rows. Default: the built-in dataset spambase
   --label COLUMN  its label column

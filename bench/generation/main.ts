@@ -8,7 +8,7 @@ import { type ModelName, modelFiles } from './models.ts';
 import { type Server, startLlamaCpp, startValidator } from './servers.ts';
 import { measure, type Times, workloadsOf } from './workloads.ts';
 
-const HELP = `Usage: npm run bench:generation -- [flags]
+const HELP = `Usage: npm run bench -- generation [flags]
 
 Measures completions of a validator beside llama.cpp's server, over 127.0.0.1. See docs/benchmarks/generation.md.
 

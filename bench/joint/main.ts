@@ -22,7 +22,7 @@ const MAX_TIME_RATIO = 1.5;
 const HELP = `Trains handwritten digits in a joint network of three owners, each with an embedded cluster in a network namespace. One is behind
 NAT, and there are ${DELAY_MS} ms between them. Compares with one machine, each owner alone, and Flower. Needs root, iproute2, iptables and python3.
 
-    npm run bench:joint -- [--only DIVISION] [--seed N] [--runs N] [--updates N] [--minutes N] [--no-flower]
+    npm run bench -- joint [--only DIVISION] [--seed N] [--runs N] [--updates N] [--minutes N] [--no-flower]
 
   --only DIVISION  random, or skewed: 80 % of the rows are divided by label (default: both)
   --seed N         seed of the first run, for the test rows and the parts (default 101)

@@ -9,7 +9,7 @@ import { randomModel } from './random-model.ts';
 import { firstAnswer, lostVolume, type Serving, speedsOf } from './serve.ts';
 import { SHAPES, type ShapeName } from './shapes.ts';
 
-const HELP = `Usage: npm run bench:large -- [flags]
+const HELP = `Usage: npm run bench -- large [flags]
 
 Serves Llamas of real shapes on validators whose memory and disk are enforced. See docs/benchmarks/large.md.
 

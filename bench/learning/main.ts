@@ -41,7 +41,7 @@ type PartName = keyof typeof PARTS;
 const HELP = `Measures how well fleets learn, in a simulation with a simulated clock and network, and with validators in separate
 processes.
 
-    npm run bench:learning -- [--json FILE] [--only NAME[,NAME]] [--nodes N] [--seed N] [--data FILE.csv --label COLUMN]
+    npm run bench -- learning [--json FILE] [--only NAME[,NAME]] [--nodes N] [--seed N] [--data FILE.csv --label COLUMN]
 
   --json FILE     also write the figures to a file, as a JSON array
   --only NAMES    run only these comma-separated parts or figures (default: all that have figures)
@@ -60,12 +60,12 @@ Parts and their figures (those without figures print tables only; byzantine take
 ${listed(PARTS)}
 
 Examples:
-  npm run bench:learning -- --json figures.json
-  npm run bench:learning -- --only processes --seed 77 --seeds 3
-  npm run bench:learning -- --only mu_err_10,int8
-  npm run bench:learning -- --nodes 20              a small test run
-  npm run bench:learning -- --only table --data wine.data --fields '{label: first, classes: 3, split: {testRows: 36}}'
-  npm run bench:learning -- --only processes --runs digits/mlp/iid --updates 20 --nodes 2 --flower none`;
+  npm run bench -- learning --json figures.json
+  npm run bench -- learning --only processes --seed 77 --seeds 3
+  npm run bench -- learning --only mu_err_10,int8
+  npm run bench -- learning --nodes 20              a small test run
+  npm run bench -- learning --only table --data wine.data --fields '{label: first, classes: 3, split: {testRows: 36}}'
+  npm run bench -- learning --only processes --runs digits/mlp/iid --updates 20 --nodes 2 --flower none`;
 
 const { values } = commandLine(HELP, {
   options: {

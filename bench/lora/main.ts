@@ -17,7 +17,7 @@ import { loadTrainer, SETTINGS } from './trainer.ts';
 
 const HELP = `Measures the memory and the time of LoRA steps, and compares them with peft.
 
-    npm run bench:lora -- [options]
+    npm run bench -- lora [options]
 
   --model NAME     a folder, or random weights: ${Object.keys(SHAPES).join(', ')} (default: SmolLM2-135M-Instruct)
   --layers N       of random weights (default: all)

@@ -19,7 +19,7 @@ const RUNS = {
   download: DOWNLOAD_RUNS,
 } as const;
 
-const HELP = `Usage: npm run bench:models -- [flags]
+const HELP = `Usage: npm run bench -- models [flags]
 
 Measures pretrained models beside PyTorch, scikit-learn, Flower and libtorrent. See docs/benchmarks/models.md. Parts and their runs:
 ${listed(RUNS)}

@@ -27,7 +27,7 @@ const PARTS = {
 
 const HELP = `Measures speed, memory and CPU of the operator with a real kube-apiserver and etcd on this machine.
 
-    npm run bench:operator -- [--json FILE] [--only NAME[,NAME]] [--nodes N] [--rounds N]
+    npm run bench -- operator [--json FILE] [--only NAME[,NAME]] [--nodes N] [--rounds N]
 
   --json FILE   also write the figures to a file, as a JSON array
   --only NAMES  run only these comma-separated parts or figures
@@ -39,9 +39,9 @@ Parts and their figures:
 ${listed(PARTS)}
 
 Examples:
-  npm run bench:operator -- --json figures.json        everything, about 20 minutes
-  npm run bench:operator -- --only failover --rounds 5
-  npm run bench:operator -- --nodes 50 --rounds 1      a small test run`;
+  npm run bench -- operator --json figures.json        everything, about 20 minutes
+  npm run bench -- operator --only failover --rounds 5
+  npm run bench -- operator --nodes 50 --rounds 1      a small test run`;
 
 const { values } = commandLine(HELP, {
   options: {

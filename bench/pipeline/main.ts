@@ -19,7 +19,7 @@ const PARTS = {
   gradients: ['difference of gradients'],
 } as const;
 
-const HELP = `Usage: npm run bench:pipeline -- [flags]
+const HELP = `Usage: npm run bench -- pipeline [flags]
 
 Measures a model in three stages beside one validator with all of it. See docs/benchmarks/pipeline.md. Parts and their figures:
 ${listed(PARTS)}

@@ -15,7 +15,7 @@ import { commandLine, wholeNumber } from '../parts.ts';
 
 const HELP = `Trains LoRA with learning.privacy beside peft with Opacus, on sentences of Python's documentation.
 
-    npm run bench:privacy-lora -- [flags]
+    npm run bench -- privacy-lora [flags]
 
   --model FOLDER   a language model (default: SmolLM2-135M-Instruct, which is downloaded)
   --epsilon X      default 8

@@ -10,7 +10,7 @@ import { accuracyOf, attackAuc, engineOf, specOf, train } from './train.ts';
 
 const HELP = `Measures accuracy with learning.privacy beside Opacus, and membership inference with and without it, on spambase.
 
-    npm run bench:privacy -- [--runs N] [--python PATH] [--no-reference]
+    npm run bench -- privacy [--runs N] [--python PATH] [--no-reference]
 
   --runs N         number of runs, each with other rows and first weights (default 3)
   --python PATH    a Python that has Opacus. Default: it is installed into the cache folder, with PyTorch

@@ -11,7 +11,7 @@ import { installScikitLearn } from './reference.ts';
 const TABLES = { ...TUNING, ...UNSEEN };
 const HELP = `Measures murmur train on public tables, beside HistGradientBoosting and a linear model. It needs python3.
 
-    npm run bench:quality -- [TABLE...] [--seed N] [--runs N]
+    npm run bench -- quality [TABLE...] [--seed N] [--runs N]
 
   TABLE     any of ${Object.keys(TABLES).join(', ')}. Default: all
   --seed N  chooses the held-out fifth of the rows in the first run (default 101)

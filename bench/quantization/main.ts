@@ -7,7 +7,7 @@ import { download } from '../../test/models/download.ts';
 import { grid, round } from '../figures.ts';
 import { commandLine, wholeNumber } from '../parts.ts';
 
-const HELP = `Usage: npm run bench:quantization -- [flags]
+const HELP = `Usage: npm run bench -- quantization [flags]
 
 Measures the perplexity of a language model in float32, int8 and int4. See docs/benchmarks/quantization.md.
 

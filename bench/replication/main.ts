@@ -8,7 +8,7 @@ import { Stage, WITHIN } from './stage.ts';
 
 const HELP = `Measures how copies of model chunks are repaired after failures on a kind cluster, by reading the disks.
 
-    npm run bench:replication -- [--json FILE] [--only NAME[,NAME]] [--mib N] [--validators N]
+    npm run bench -- replication [--json FILE] [--only NAME[,NAME]] [--mib N] [--validators N]
 
   --json FILE     also write the figures to a file, as a JSON array
   --only NAMES    run only these comma-separated parts or figures
@@ -25,8 +25,8 @@ Parts and their figures:
 ${listed(PARTS)}
 
 Examples:
-  npm run bench:replication -- --json figures.json
-  KEEP=1 npm run bench:replication -- --only volume,shrink --mib 8`;
+  npm run bench -- replication --json figures.json
+  KEEP=1 npm run bench -- replication --only volume,shrink --mib 8`;
 
 const { values } = commandLine(HELP, {
   options: {

@@ -9,14 +9,14 @@ import { commandLine, wholeNumber } from '../parts.ts';
 
 const HELP = `Measures time and peak memory of murmur train on a made-up table, from no cluster to a trained model. Needs Linux.
 
-    npm run bench:rows -- [--rows N[,N]]
+    npm run bench -- rows [--rows N[,N]]
 
   --rows N   numbers of rows, each in a cluster of its own (default 1000000,10000000). A million need 0.3 GB of disk
   --help     show this help
 
 Examples:
-  npm run bench:rows
-  npm run bench:rows -- --rows 5000      a small test run`;
+  npm run bench -- rows
+  npm run bench -- rows --rows 5000      a small test run`;
 
 const PLANS = ['basic', 'plus', 'family'];
 const BLOCK_ROWS = 10_000;

@@ -7,7 +7,7 @@ import { type Measurement, sendLoad } from './load.ts';
 
 const HELP = `Measures the predictions of a validator that is training, compared with a plain fastify handler with the same model.
 
-    npm run bench:serving -- [--json FILE] [--seconds N] [--connections N] [--rows N] [--wait MS] [--receipts]
+    npm run bench -- serving [--json FILE] [--seconds N] [--connections N] [--rows N] [--wait MS] [--receipts]
 
   --json FILE       also write the figures to a file, as a JSON array
   --seconds N       duration of each measurement, after a warm-up of half that time (default 10)

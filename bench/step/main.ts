@@ -22,7 +22,7 @@ const PARTS = {
 const HELP = `Measures how fast a validator trains, and how much memory a large model takes. The part steps compares with NumPy, the part large
 with TensorFlow for Python, which it installs first (1.6 GB). The part exact measures the cost of exact arithmetic.
 
-    npm run bench:step -- [--json FILE] [--only NAME[,NAME]] [--rounds N] [--units N]
+    npm run bench -- step [--json FILE] [--only NAME[,NAME]] [--rounds N] [--units N]
 
   --json FILE   also write the figures to a file, as a JSON array
   --only NAMES  run only these comma-separated parts or figures
@@ -34,8 +34,8 @@ Parts and their figures:
 ${listed(PARTS)}
 
 Examples:
-  npm run bench:step -- --json figures.json
-  npm run bench:step -- --only memory --units 1000    a small test run`;
+  npm run bench -- step --json figures.json
+  npm run bench -- step --only memory --units 1000    a small test run`;
 
 const { values } = commandLine(HELP, {
   options: {

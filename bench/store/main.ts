@@ -12,7 +12,7 @@ const PARTS = {
 
 const HELP = `Measures the speed of the chunk store, compared with plain file operations on the same blocks.
 
-    npm run bench:store -- [--json FILE] [--only NAME[,NAME]] [--rounds N] [--blocks N] [--files N] [--dir FOLDER]
+    npm run bench -- store [--json FILE] [--only NAME[,NAME]] [--rounds N] [--blocks N] [--files N] [--dir FOLDER]
 
   --json FILE   also write the figures to a file, as a JSON array
   --only NAMES  run only these comma-separated parts or figures
@@ -26,9 +26,9 @@ Parts and their figures:
 ${listed(PARTS)}
 
 Examples:
-  npm run bench:store -- --json figures.json
-  npm run bench:store -- --only writing --blocks 4096      more than the limit for unsynced blocks
-  npm run bench:store -- --rounds 1 --blocks 64 --files 1000   a small test run`;
+  npm run bench -- store --json figures.json
+  npm run bench -- store --only writing --blocks 4096      more than the limit for unsynced blocks
+  npm run bench -- store --rounds 1 --blocks 64 --files 1000   a small test run`;
 
 const { values } = commandLine(HELP, {
   options: {

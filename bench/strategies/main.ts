@@ -10,7 +10,7 @@ import { STRATEGIES } from './strategies.ts';
 
 const HELP = `Simulates owners and buyers who try to profit from a market. docs/benchmarks/market.md explains the table.
 
-    npm run bench:strategies -- [--owners N,...] [--seed N] [--seeds N] [--only TEXT] [--released]
+    npm run bench -- strategies [--owners N,...] [--seed N] [--seeds N] [--only TEXT] [--released]
 
   --owners N,...  sizes of the network, at least 4 (default 4,7,20)
   --seed N        the first seed (default 1001)

@@ -27,7 +27,7 @@ const PARTS = {
 
 const HELP = `Measures how fast peers distribute a file, compared with the theoretical minimum and with libtorrent.
 
-    npm run bench:swarm -- [--json FILE] [--only NAME[,NAME]] [--rounds N] [--libtorrent SETTINGS]
+    npm run bench -- swarm [--json FILE] [--only NAME[,NAME]] [--rounds N] [--libtorrent SETTINGS]
                            [--peers N] [--mbit N] [--mib N] [--chunk-kib N] [--delay-ms N]
                            [--folder FOLDER]
 
@@ -50,11 +50,11 @@ Parts and their figures:
 ${listed(PARTS)}
 
 Examples:
-  npm run bench:swarm -- --json figures.json --rounds 1             everything once
-  npm run bench:swarm -- --only eff_median_16 --libtorrent none     ours alone
-  npm run bench:swarm -- --only crowd8,pair --rounds 5
-  npm run bench:swarm -- --only pair --mib 512 --chunk-kib 1024 --libtorrent tuned    a pretrained model between two peers
-  npm run bench:swarm -- --only crowd16 --peers 4 --mbit 50 --mib 16 --rounds 1    to see that it works`;
+  npm run bench -- swarm --json figures.json --rounds 1             everything once
+  npm run bench -- swarm --only eff_median_16 --libtorrent none     ours alone
+  npm run bench -- swarm --only crowd8,pair --rounds 5
+  npm run bench -- swarm --only pair --mib 512 --chunk-kib 1024 --libtorrent tuned    a pretrained model between two peers
+  npm run bench -- swarm --only crowd16 --peers 4 --mbit 50 --mib 16 --rounds 1    to see that it works`;
 
 const PAIR_MIB = 256;
 /** Uplink of the serving peer. Mbit/s */

@@ -7,7 +7,7 @@ import { wholeNumber } from '../parts.ts';
 
 const HELP = `Measures the memory of one validator, with its signer, while many small Models train, are certified and answer.
 
-    npm run bench:threads -- [--json FILE] [--models N] [--seconds N]
+    npm run bench -- threads [--json FILE] [--models N] [--seconds N]
 
   --json FILE   also write the figures to a file, as a JSON array
   --models N    number of Models (default 50)

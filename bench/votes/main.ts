@@ -6,7 +6,7 @@ import { livenessRows } from './liveness.ts';
 
 const HELP = `Measures how long it takes a simulated network to certify versions of a model, and what factors cost in liveness.
 
-    npm run bench:votes -- [--json FILE] [--validators N] [--versions N] [--heights N]
+    npm run bench -- votes [--json FILE] [--validators N] [--versions N] [--heights N]
 
   --json FILE      also write the figures to a file, as a JSON array
   --validators N   number of validators with equal weight (default 1000)

@@ -16,7 +16,7 @@ import { adam, adapter, digits, type Workload } from './workloads.ts';
 
 const HELP = `Trains with workers in one process. bench/workers/processes measures seconds with real ones.
 
-  npm run bench:workers -- [flags] PART...
+  npm run bench -- workers [flags] PART...
 
   speed       steps to a loss with LoRA, by the number of workers
   cheats      steps to a loss on the digits, if a quarter of the workers cheat

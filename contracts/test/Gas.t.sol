@@ -6,7 +6,7 @@ import {Evidence} from "../src/Votes.sol";
 import {Market} from "./support/Market.sol";
 import {vm} from "./support/Vm.sol";
 
-/// @notice The gas of whole transactions. `npm run bench:gas` prints the table.
+/// @notice The gas of whole transactions. `npm run bench -- gas` prints the table.
 /// forge-config: default.isolate = true
 contract GasTest is Market {
     string[] private rows;

@@ -6,7 +6,7 @@ import {Basis, Terms} from "../src/Budgets.sol";
 import {Market} from "./support/Market.sol";
 import {vm} from "./support/Vm.sol";
 
-/// @notice Prices and penalties, simulated on the contracts. `npm run bench:market` prints the tables.
+/// @notice Prices and penalties, simulated on the contracts. `npm run bench -- market` prints the tables.
 contract SimulationTest is Market {
     uint256 private constant WANTED = 1e6;
     uint256 private constant PHASE = 50;

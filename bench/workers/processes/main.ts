@@ -36,7 +36,7 @@ const SCENARIOS: Readonly<Record<string, Scenario & { readonly time: number }>> 
   hidden: { ...CHEATED, cheat: 'pushes backwards below the tolerance' },
 };
 
-const HELP = `Usage: npm run bench:workers-processes -- [flags]
+const HELP = `Usage: npm run bench -- workers-processes [flags]
 
 Measures how much sooner a validator with workers reaches the perplexity that it reaches alone. See docs/benchmarks/hosts.md.
 
