@@ -2,7 +2,6 @@ import { chmod, copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promi
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, test } from 'vitest';
-import { FULL } from '../full-form.ts';
 import { Cluster, command, condition, eventually } from './cluster.ts';
 
 const HONEST = ['flock-0', 'flock-1', 'flock-2'];
@@ -17,8 +16,8 @@ const ATTACKS = {
   copy: 'nothing',
   'free-rider': 'nothing',
 } as const;
-/** The full form tests one attack. MURMURATION_ATTACKS selects others: `all`, or a comma-separated list. */
-const wanted = process.env.MURMURATION_ATTACKS ?? (FULL ? 'sign-flip' : '');
+/** One attack is tested. MURMURATION_ATTACKS selects others: `all`, or a comma-separated list. */
+const wanted = process.env.MURMURATION_ATTACKS ?? 'sign-flip';
 const attacks = Object.entries(ATTACKS).filter(([name]) => wanted === 'all' || wanted.split(',').includes(name));
 
 /** Builds an image that adds the attacks in liar.mjs to the operator's image. */

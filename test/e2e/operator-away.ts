@@ -1,18 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, inject, test } from 'vitest';
-import { FULL } from '../full-form.ts';
 import { Cluster, condition, eventually, OPERATOR } from './cluster.ts';
 import { withoutLostRequests } from './requests.ts';
 
-const AWAY_SECONDS = FULL ? 120 : 60;
-
-export const operatorAway = (): void => {
+export const operatorAway = (seconds: number): void => {
   describe('without the operator', () => {
     const cluster = new Cluster(inject('kubeconfig'));
     const scale = (replicas: number) =>
       cluster.system.kubectl('scale', 'deployment', '-l', OPERATOR, `--replicas=${replicas}`);
 
-    test(`the fleet keeps learning, serving and voting for ${AWAY_SECONDS} s, and the operator continues to manage it afterwards`, async () => {
+    test(`the fleet keeps learning, serving and voting for ${seconds} s, and the operator continues to manage it afterwards`, async () => {
       const ages = async () =>
         Promise.all(
           ['flock-0', 'flock-1', 'flock-2', 'flock-3'].map(async (pod) => (await cluster.status(pod)).models[0]!.age),
@@ -31,7 +28,7 @@ export const operatorAway = (): void => {
         );
         let before = await ages();
         const ageWithoutOperator = Math.max(...before);
-        const end = performance.now() + AWAY_SECONDS * 1000;
+        const end = performance.now() + seconds * 1000;
         await withoutLostRequests(cluster, 3_000, async () => {
           while (performance.now() < end) {
             await sleep(30_000);

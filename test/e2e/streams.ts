@@ -1,6 +1,5 @@
 import { readFile } from 'node:fs/promises';
 import { expect, inject, onTestFinished, test } from 'vitest';
-import { FULL } from '../full-form.ts';
 import { download } from '../models/hub.ts';
 import { patient } from '../time-limits.ts';
 import { Cluster, condition, eventually } from './cluster.ts';
@@ -26,9 +25,7 @@ export const streams = (): void => {
       await cluster.kubectl('delete', 'pv', VOLUME, '--ignore-not-found', '--wait=false');
     });
     await cluster.ensureNamespace();
-    const folder = FULL
-      ? await download(HUB, AbortSignal.timeout(patient(300_000)))
-      : 'test/unit/ml/pretrained/models/llama';
+    const folder = await download(HUB, AbortSignal.timeout(patient(300_000)));
     await provideFiles(cluster, folder, VOLUME);
     const manifest = await readFile('manifests/serving.yaml', 'utf8');
     await cluster.apply(manifest.replace(`hub: ${HUB}`, `claim: {claimName: ${VOLUME}}`));

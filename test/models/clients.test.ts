@@ -7,10 +7,7 @@ import OpenAI from 'openai';
 import { zodFunction, zodResponseFormat, zodResponsesFunction, zodTextFormat } from 'openai/helpers/zod';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { z } from 'zod';
-import { FULL } from '../full-form.ts';
 import { patient } from '../time-limits.ts';
-import { scratchFolder } from '../unit/ml/graph/executors.ts';
-import { editedCheckpoint } from '../unit/ml/pretrained/edited-checkpoint.ts';
 import { MockHub } from '../unit/ml/pretrained/mock-hub.ts';
 import { tinyModel } from '../unit/ml/serving/pretrained-stand.ts';
 import { Flock } from '../unit/validator/flock.ts';
@@ -22,16 +19,11 @@ const Place = z.object({ city: z.enum(['Oslo', 'Paris']) });
 const A_PLACE = { city: expect.stringMatching(/^(Oslo|Paris)$/) };
 const WEATHER = { name: 'get_weather', description: 'The weather in a city' };
 
-const scratch = scratchFolder();
 const stack = new AsyncDisposableStack();
 let baseURL: string;
 
-/** By task, which is also the name of the Model. The short form has random weights, so only the grammar makes its answers valid. */
+/** By task, which is also the name of the Model. */
 async function checkpoints(): Promise<Record<string, string>> {
-  if (!FULL)
-    return {
-      generation: await editedCheckpoint(scratch, 'llama', { 'config.json': { max_position_embeddings: 2048 } }),
-    };
   const signal = AbortSignal.timeout(patient(300_000));
   return {
     generation: await download('HuggingFaceTB/SmolLM2-135M-Instruct', signal),
@@ -150,7 +142,7 @@ describe.each([{ useResponsesApi: false }, { useResponsesApi: true }])('LangChai
   });
 });
 
-test.runIf(FULL)('the usual requests of clients get the answers that they expect', async () => {
+test('the usual requests of clients get the answers that they expect', async () => {
   const words = [join(import.meta.dirname, 'client-requests.py'), baseURL, 'generation', 'embedding'];
   const printed = await new Promise<string>((resolve) =>
     execFile('python3', words, (error, out) => resolve(out || String(error))),

@@ -4,15 +4,11 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import OpenAI from 'openai';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { parse, stringify } from 'yaml';
 import { Pod } from '../../src/lib/kube/index.ts';
 import { Model, ValidatorFleet } from '../../src/operator/kinds.ts';
-import { FULL } from '../full-form.ts';
 import { condition, type End, eventually, Home } from '../scenario/cluster.ts';
 import { patient } from '../time-limits.ts';
-import { deepLlama } from '../unit/ml/pipeline/deep-model.ts';
-import { MockHub } from '../unit/ml/pretrained/mock-hub.ts';
-import { largestDifference, readEncoderRecord, tinyFolder } from '../unit/ml/pretrained/recorded-encoders.ts';
+import { largestDifference, readEncoderRecord } from '../unit/ml/pretrained/recorded-encoders.ts';
 import { hubIsReachable } from './hub.ts';
 
 const TITLE = 'the tutorials, and the examples with pretrained models';
@@ -42,8 +38,7 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
     const words = [...line.matchAll(/"([^"]*)"|\S+/g)].map(([word, quoted]) => quoted ?? word);
     return home.done(...words.slice(1), ...more);
   }
-  const up = (example: string, ...more: readonly string[]) =>
-    shown(`./murmur up --manifest manifests/${example}.yaml`, '--cluster', 'embedded', ...more);
+  const up = (example: string) => shown(`./murmur up --manifest manifests/${example}.yaml`, '--cluster', 'embedded');
 
   /** Stops a fleet, which leaves the processors to the next one. */
   const stop = (name: string) => home.client.scale(ValidatorFleet, { namespace: 'default', name }, 0);
@@ -135,27 +130,12 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
   });
 
   describe('pipeline.yaml', () => {
-    let tinyHub: MockHub | undefined;
-    afterAll(async () => {
-      await stop('runners');
-      await tinyHub?.[Symbol.asyncDispose]();
-    });
-
-    /** The example with a tiny model of six layers, which would fit into one stage. */
-    async function withTinyModel(): Promise<string> {
-      tinyHub = await MockHub.start({ 'test/deep': await deepLlama(home.folder) });
-      const manifest = (await readFile('manifests/pipeline.yaml', 'utf8'))
-        .replace(/^( +)hub: .*$/m, `$1hub: test/deep\n$1endpoint: "${tinyHub.url}"`)
-        .replace('stages: auto', 'stages: 3');
-      const file = join(home.folder, 'pipeline.yaml');
-      await writeFile(file, manifest);
-      return file;
-    }
+    afterAll(() => stop('runners'));
 
     test('answers through three stages, which `kubectl get ms` shows', async () => {
-      await up('pipeline', ...(FULL ? [] : ['--manifest', await withTinyModel()]));
+      await up('pipeline');
       const line = './murmur chat relay "What is the capital of Germany?" --temperature 0';
-      expect((await shown(line, '--max-tokens', '16')).out).toMatch(FULL ? /Berlin/ : /\S/);
+      expect((await shown(line, '--max-tokens', '16')).out).toMatch(/Berlin/);
       run.add('kubectl get ms');
       const shards = () => execFileSync(kubectl(), ['get', 'ms'], { env: kubectlEnv(), encoding: 'utf8' });
       const holders = () =>
@@ -166,8 +146,7 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
       expect(shards()).toMatch(/^NAME .* STAGE$/m);
     });
 
-    // With the tiny model, other validators have room for the stage.
-    test.runIf(FULL)('names a stage while it has no holder', async () => {
+    test('names a stage while it has no holder', async () => {
       await home.client.delete(Pod, { namespace: 'default', name: 'runners-1' });
       const serving = async () => condition(await home.find(Model, 'relay'), 'Serving');
       const message = expect.stringMatching(/^Stage \d \(layers \d+-\d+\) has no running holder/);
@@ -178,27 +157,10 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
 
   describe('the tutorial with chats', () => {
     const QUESTION = 'What is the capital of Germany?';
-    /** The tiny model of the short form learns how all answers begin, but not when to end. */
-    const ANSWER = FULL ? /^Arr, that be .*, matey!/ : /^Ar/;
-    let tinyHub: MockHub | undefined;
-    afterAll(() => tinyHub?.[Symbol.asyncDispose]());
-
-    /** Applies the dry run with a tiny model of the same family, whose perplexity starts at 1000. The real one trains for minutes. */
-    async function applyTinyModel(line: string): Promise<void> {
-      tinyHub = await MockHub.start({ 'test/llama': tinyFolder('llama') });
-      const model = parse((await shown(line, '--dry-run', '--base', 'test/llama', '--network', 'trainers')).out);
-      model.spec.architecture.pretrained.endpoint = tinyHub.url;
-      // At this rate, it begins its answers correctly after about 100 steps.
-      model.spec.learning.optimizer = { learningRate: '0.015' };
-      model.spec.learning.earlyStopping.patience = 100;
-      await home.apply(
-        stringify({ ...model, spec: { ...model.spec, versions: { everyAge: 100 }, shards: { replicas: 2 } } }),
-      );
-    }
+    const ANSWER = /^Arr, that be .*, matey!/;
 
     test('answers in the style of its chats', async () => {
       const line = './murmur train samples/lora/chats.jsonl --name pirate';
-      if (!FULL) await applyTinyModel(line);
       expect((await shown(line)).out).toMatch(/before training\n +perplexity +\d/);
       expect((await shown(`./murmur chat pirate "${QUESTION}" --temperature 0`)).out).toMatch(ANSWER);
     });
@@ -208,8 +170,7 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
       const messages = [{ role: 'user' as const, content: QUESTION }];
       const request = { model: 'pirate', messages, temperature: 0, max_tokens: 24 };
       const { choices, usage } = await completions.create(request);
-      const finish_reason = FULL ? 'stop' : expect.stringMatching(/^(stop|length)$/);
-      expect(choices).toMatchObject([{ message: { content: expect.stringMatching(ANSWER) }, finish_reason }]);
+      expect(choices).toMatchObject([{ message: { content: expect.stringMatching(ANSWER) }, finish_reason: 'stop' }]);
       expect(usage?.completion_tokens).toBeGreaterThan(5);
       const pieces: string[] = [];
       for await (const chunk of await completions.create({ ...request, stream: true }))

@@ -1,4 +1,4 @@
-/** The short form of `npm run bench -- large`. */
+/** A small run of `npm run bench -- large`. */
 import { expect, test } from 'vitest';
 import { startHub } from '../../bench/large/hub.ts';
 import { LimitedFleet } from '../../bench/large/limited-fleet.ts';

@@ -3,21 +3,12 @@ import { tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { loadOnnxRuntime } from '../../src/ml/graph/index.ts';
-import { FULL } from '../full-form.ts';
 import { compareDecoder, type DecoderRecord } from '../unit/ml/pretrained/compare-decoder.ts';
 import { differenceFromRecord, type EncoderRecord } from '../unit/ml/pretrained/recorded-encoders.ts';
 import { download, hubIsReachable } from './hub.ts';
 
 const TITLE = 'real models on onnxruntime';
 const TOLERANCE = 1e-4;
-
-/** Large models that only the full form runs. Tiny models of their families are in the unit tests. */
-const LARGE = [
-  'openai-community/gpt2',
-  'google/vit-base-patch16-224',
-  'sentence-transformers/all-mpnet-base-v2',
-  'answerdotai/ModernBERT-base',
-];
 
 const RECORDED = join(import.meta.dirname, 'recorded');
 const records: readonly (DecoderRecord | EncoderRecord)[] = await Promise.all(
@@ -31,7 +22,7 @@ async function loadOptions() {
 }
 
 describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
-  for (const record of records.filter(({ hub }) => FULL || !LARGE.includes(hub!))) {
+  for (const record of records) {
     if ('cases' in record) {
       test(`${record.hub} writes the same tokens as in transformers`, async ({ signal }) => {
         const folder = await download(record.hub!, signal);

@@ -1,7 +1,6 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { loadOnnxRuntime } from '../../src/ml/graph/index.ts';
 import { PretrainedJobs } from '../../src/ml/inference/pretrained/jobs.ts';
-import { FULL } from '../full-form.ts';
 import { scratchFolder } from '../unit/ml/graph/executors.ts';
 import { isValid, randomSchemas } from '../unit/ml/inference/grammar/random-schemas.ts';
 import { download, hubIsReachable } from './hub.ts';
@@ -10,7 +9,7 @@ const TITLE = 'a real model with random schemas';
 const SCHEMAS = 200;
 const CLIENTS = 8;
 
-describe.runIf(FULL && (await hubIsReachable(TITLE)))(TITLE, () => {
+describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
   const cache = scratchFolder();
 
   test('finishes only valid answers', async ({ signal, annotate }) => {

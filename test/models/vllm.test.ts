@@ -17,7 +17,6 @@ import {
 } from '../../src/ml/inference/index.ts';
 import { openCheckpoint, openDecoder } from '../../src/ml/pretrained/index.ts';
 import { Model } from '../../src/operator/kinds.ts';
-import { FULL } from '../full-form.ts';
 import { condition, eventually, Home } from '../scenario/cluster.ts';
 import { fakeIo } from '../unit/cli/fake-io.ts';
 import { MockHub } from '../unit/ml/pretrained/mock-hub.ts';
@@ -98,7 +97,7 @@ describe.runIf(VLLM_PYTHON)('the server of vLLM', () => {
   });
 });
 
-test.runIf(FULL)('a fleet serves each certified adapter from one vLLM process, and gets over its crash', async () => {
+test('a fleet serves each certified adapter from one vLLM process, and gets over its crash', async () => {
   const [home, hub] = [await Home.make(), await MockHub.start({ 'test/llama': folder })];
   onTestFinished(async () => void (await Promise.all([home.remove(), hub[Symbol.asyncDispose]()])));
   const fleet = parse(/```yaml\n(.*?)```/s.exec(readFileSync('docs/operations/vllm.md', 'utf8'))![1]!);

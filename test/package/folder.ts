@@ -61,6 +61,11 @@ export class Folder implements AsyncDisposable {
     throw new Error(`${[program, ...words].join(' ')} ended with code ${code}: ${err.slice(-4000)}`);
   }
 
+  /** Installs a package with npm. */
+  async install(source: string): Promise<void> {
+    await this.printed('npm', 'install', source, '--no-audit', '--no-fund', '--prefer-offline');
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     // Processes that have just ended may still write their compile cache.
     await rm(this.path, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 });

@@ -2,37 +2,22 @@ import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { FULL } from '../full-form.ts';
-import { Home } from '../scenario/cluster.ts';
-import { laterLife } from '../scenario/later-life.ts';
 import { patient } from '../time-limits.ts';
 import { digitsHost } from '../unit/ml/learning/rounds/hosts.ts';
 import { startLender } from '../unit/worker/lender.ts';
 import { scriptedHost } from '../unit/worker/scripted-host.ts';
 import { Folder, root } from './folder.ts';
 
-const quietly = ['--no-audit', '--no-fund', '--prefer-offline'];
 /** Folder of the installed package. */
 const installed = 'node_modules/murmuration';
 
 let folder: Folder;
-let home: Home;
 const read = (file: string): Promise<string> => readFile(join(folder.path, file), 'utf8');
 const murmur = (...words: readonly string[]): Promise<string> => folder.printed('npx', 'murmur', ...words);
 
-/** The package is installed from git. The full form then replaces it by the packed one. */
-let fromGit: { readonly files: readonly string[]; readonly version: string };
-
 beforeAll(async () => {
   folder = await Folder.make();
-  home = new Home(folder.path, join(folder.path, installed, 'bin', 'murmur.js'));
-  await folder.printed('npm', 'install', `git+file://${root}`, ...quietly);
-  fromGit = { files: await readdir(join(folder.path, installed)), version: await murmur('--version') };
-  if (!FULL) return;
-  await folder.printed(join(root, 'tools', 'build.sh'));
-  await folder.printed('npm', 'pack', root, '--ignore-scripts', '--pack-destination', folder.path);
-  const [packed = ''] = (await readdir(folder.path)).filter((name) => name.endsWith('.tgz'));
-  await folder.printed('npm', 'install', `./${packed}`, ...quietly);
+  await folder.install(`git+file://${root}`);
 }, patient(1_200_000));
 afterAll(async () => {
   await folder.run('npx', 'murmur', 'down');
@@ -40,12 +25,8 @@ afterAll(async () => {
 });
 
 describe('the package, installed into an empty folder', () => {
-  it('is compiled by npm when it comes from git', () => {
-    expect(fromGit.version).toMatch(/^\d+\.\d+\.\d+\n$/);
-  });
-
-  it.runIf(FULL)('is the same when it is packed', async () => {
-    expect(fromGit.files).toEqual(await readdir(join(folder.path, installed)));
+  it('is compiled by npm when it comes from git', async () => {
+    expect(await murmur('--version')).toMatch(/^\d+\.\d+\.\d+\n$/);
   });
 
   it('has all files that the program reads or its help refers to', async () => {
@@ -82,9 +63,9 @@ describe('the package, installed into an empty folder', () => {
     expect(await murmur('predict', 'digits', '--file', 'samples/seven.json')).toMatch(/^1 +7 /m);
   });
 
-  describe('and its fleet', () => {
-    beforeAll(() => home.done('up', '--cluster', 'embedded'));
-    laterLife(() => home);
+  it('trains on a table, and beats the baseline', async () => {
+    const trained = await murmur('train', `${installed}/samples/customers.csv`, '--label', 'churn');
+    expect(trained).toMatch(/always "no"\n +accuracy +0\.[89]\d+ +0\.700\n/);
   });
 
   it('includes a library with which the example in docs/guides/users.md works', async () => {
@@ -103,10 +84,11 @@ describe('the package, installed into an empty folder', () => {
 
   it('exports all types that are used in the signatures of the library', async () => {
     const types = (...path: readonly string[]) => read(join(installed, 'dist', ...path));
-    const files = [...(await types('user', 'index.d.ts')).matchAll(/^export \* from '\.\/(.*)\.[jt]s'/gm)];
+    const entry = await types('client', 'user', 'library.d.ts');
+    const files = [...entry.matchAll(/^export \* from '\.\/(.*)\.[jt]s'/gm)].map(([, name]) => name);
     const texts = await Promise.all([
-      ...files.map(([, name]) => types('user', `${name}.d.ts`)),
-      types('client', 'user', 'connect.d.ts'),
+      ...[...files, 'connect'].map((name) => types('client', 'user', `${name}.d.ts`)),
+      ...['errors', 'protocol', 'rows', 'seal'].map((name) => types('ml', 'user-protocol', `${name}.d.ts`)),
     ]);
     const names = texts
       .flatMap((text) => [...text.matchAll(/^import (?:type )?\{([^}]*)\} from '\.\.\//gm)])

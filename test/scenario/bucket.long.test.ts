@@ -6,7 +6,6 @@ import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { Pod } from '../../src/lib/kube/index.ts';
 import { Model } from '../../src/operator/kinds.ts';
-import { FULL } from '../full-form.ts';
 import { CAN_RUN_SEAWEEDFS, startSeaweedFs } from '../unit/ml/downloads/seaweedfs.ts';
 import { condition, eventually, Home } from './cluster.ts';
 
@@ -15,7 +14,7 @@ const PARTS = 'test/unit/ml/data/exports/parts.parquet';
 const guide = readFileSync('docs/guides/remote-data.md', 'utf8');
 const [fleet = '', model = ''] = [...guide.matchAll(/```yaml\n([^`]+)/g)].map(([, yaml]) => yaml);
 
-test.runIf(FULL && CAN_RUN_SEAWEEDFS)('a fleet learns from a bucket once it has the Secret', async () => {
+test.runIf(CAN_RUN_SEAWEEDFS)('a fleet learns from a bucket once it has the Secret', async () => {
   const s3 = await startSeaweedFs();
   onTestFinished(() => s3.stop());
   for (const name of readdirSync(PARTS)) await s3.put({ [`exports/churn/${name}`]: readFileSync(join(PARTS, name)) });

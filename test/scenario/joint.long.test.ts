@@ -8,7 +8,6 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { loadKubeConfig } from '../../src/client/cluster/find-kubeconfig.ts';
 import { Client, Pod } from '../../src/lib/kube/index.ts';
 import { Model, Network } from '../../src/operator/kinds.ts';
-import { FULL } from '../full-form.ts';
 import { condition, eventually, freePort, Home } from './cluster.ts';
 
 const run = promisify(execFile);
@@ -104,50 +103,42 @@ afterAll(async () => {
   expect(left).toEqual([]);
 });
 
-test.runIf(FULL)(
-  'three owners learn more together than alone, and change their agreement without restarts',
-  async () => {
-    const { stdout, stderr } = await make('joint');
-    for (const line of commandsOf('The first agreement')) expect(stderr).toContain(line);
-    const gains = [...stdout.matchAll(/accuracy ([\d.]+) \(alone ([\d.]+)\)/g)].map(
-      ([, a, b]) => Number(a) - Number(b),
-    );
-    expect(gains, stdout).toHaveLength(3);
-    expect(
-      gains.reduce((sum, gain) => sum + gain),
-      stdout,
-    ).toBeGreaterThan(0);
-    for (const owner of OWNERS) {
-      const config = await loadKubeConfig(
-        { kubeconfig: inCache(`kubeconfig-joint-${owner}`) },
-        { env: {}, folder: '/' },
-      );
-      clients.set(owner, Client.from(config));
-    }
-    const pods = await Promise.all(OWNERS.map(podsOf));
+test('three owners learn more together than alone, and change their agreement without restarts', async () => {
+  const { stdout, stderr } = await make('joint');
+  for (const line of commandsOf('The first agreement')) expect(stderr).toContain(line);
+  const gains = [...stdout.matchAll(/accuracy ([\d.]+) \(alone ([\d.]+)\)/g)].map(([, a, b]) => Number(a) - Number(b));
+  expect(gains, stdout).toHaveLength(3);
+  expect(
+    gains.reduce((sum, gain) => sum + gain),
+    stdout,
+  ).toBeGreaterThan(0);
+  for (const owner of OWNERS) {
+    const config = await loadKubeConfig({ kubeconfig: inCache(`kubeconfig-joint-${owner}`) }, { env: {}, folder: '/' });
+    clients.set(owner, Client.from(config));
+  }
+  const pods = await Promise.all(OWNERS.map(podsOf));
 
-    const manifest = await readFile('manifests/joint/digits.yaml', 'utf8');
-    await writeFile(inCache('joint/changed.yaml'), manifest.replace('everyAge: 500', 'everyAge: 130'));
-    await agree('Models');
+  const manifest = await readFile('manifests/joint/digits.yaml', 'utf8');
+  await writeFile(inCache('joint/changed.yaml'), manifest.replace('everyAge: 500', 'everyAge: 130'));
+  await agree('Models');
 
-    await agree('Addresses and keys');
-    await certifying(OWNERS);
-    expect((await make('joint')).stdout, 'a second run').toContain('agreement 3');
+  await agree('Addresses and keys');
+  await certifying(OWNERS);
+  expect((await make('joint')).stdout, 'a second run').toContain('agreement 3');
 
-    // A removal takes effect after 30 s, which the test uses.
-    await agree('Removing an owner', ['north', 'south'], blockAndUndo);
-    await certifying(['north', 'south']);
-    expect((await modelOf('south')).spec).toMatchObject({ versions: { everyAge: 130 }, learning: { baseline: true } });
+  // A removal takes effect after 30 s, which the test uses.
+  await agree('Removing an owner', ['north', 'south'], blockAndUndo);
+  await certifying(['north', 'south']);
+  expect((await modelOf('south')).spec).toMatchObject({ versions: { everyAge: 130 }, learning: { baseline: true } });
 
-    await eventually(
-      'west to have left',
-      90,
-      async () => condition({ status: await statusOf('west') }, 'Agreed').reason === 'NotInAgreement',
-    );
-    expect((await make('joint')).stderr, 'a run without west').toContain('west has left the network');
+  await eventually(
+    'west to have left',
+    90,
+    async () => condition({ status: await statusOf('west') }, 'Agreed').reason === 'NotInAgreement',
+  );
+  expect((await make('joint')).stderr, 'a run without west').toContain('west has left the network');
 
-    await agree('Adding an owner');
-    await certifying(OWNERS);
-    expect(await Promise.all(OWNERS.map(podsOf))).toEqual(pods);
-  },
-);
+  await agree('Adding an owner');
+  await certifying(OWNERS);
+  expect(await Promise.all(OWNERS.map(podsOf))).toEqual(pods);
+});

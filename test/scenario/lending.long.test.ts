@@ -4,7 +4,6 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { seeded } from '../../src/lib/base/index.ts';
 import { Pod } from '../../src/lib/kube/index.ts';
 import { Model } from '../../src/operator/kinds.ts';
-import { FULL } from '../full-form.ts';
 import { patient } from '../time-limits.ts';
 import { jsonLines, modelFolder, TEXTS } from '../unit/ml/learning/lora/engines.ts';
 import { MockHub } from '../unit/ml/pretrained/mock-hub.ts';
@@ -23,7 +22,7 @@ beforeAll(async () => {
   const data = { source: { builtin: 'digits' }, classes: 10, scale: '16', split: { validationRows: 100 } };
   const objects = [
     model('digits', { architecture: { preset: 'mlp' }, data }),
-    object('ValidatorFleet', 'flock', { replicas: FULL ? 2 : 1, template: { spec: {} } }),
+    object('ValidatorFleet', 'flock', { replicas: 2, template: { spec: {} } }),
   ];
   await writeFile(join(home.folder, 'fleet.yaml'), objects.join('\n---\n'));
   await home.done('up', '--cluster', 'embedded', '--manifest', join(home.folder, 'fleet.yaml'));
@@ -59,12 +58,12 @@ test('an invited computer trains until its invitation is revoked', async () => {
   await contributes('laptop');
   await home.done('worker', 'revoke', 'digits', 'laptop');
   await lender.says('The invitation was revoked', 60);
-  const { code, out } = await (FULL ? lender.ended : lender.stop());
+  const { code, out } = await lender.ended;
   expect(out).toMatch(/^Contributed [1-9]/);
-  if (FULL) expect(code).toBe(1);
+  expect(code).toBe(1);
 });
 
-test.runIf(FULL && canMakeNat())('a worker behind NAT contributes, and listens on no port', async () => {
+test.runIf(canMakeNat())('a worker behind NAT contributes, and listens on no port', async () => {
   await invite('unused');
   const nat = await natBefore((await workers())!.nodePort!, home.folder);
   await lend(await invite('hidden', 'digits', '--address', nat.address), nat.through);
@@ -73,7 +72,7 @@ test.runIf(FULL && canMakeNat())('a worker behind NAT contributes, and listens o
   expect(await nat.listening()).toBe('');
 });
 
-test.runIf(FULL)('a worker gets the base of an adapter from its host', async () => {
+test('a worker gets the base of an adapter from its host', async () => {
   await using hub = await MockHub.start({ 'birds/llama': modelFolder('llama') });
   const data = { 'rows.jsonl': `${jsonLines(TEXTS)}` };
   await home.apply(JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'rows' }, data }));
@@ -90,7 +89,7 @@ test.runIf(FULL)('a worker gets the base of an adapter from its host', async () 
   await contributes('tuner', 'notes');
 });
 
-test.runIf(FULL)('a worker goes on when the data get another column', async () => {
+test('a worker goes on when the data get another column', async () => {
   const store = (columns: readonly string[]): Promise<unknown> => {
     const random = seeded(columns.length);
     const rows = Array.from({ length: 2000 }, () => columns.map(() => Math.round(1000 * random())));
@@ -113,7 +112,7 @@ test.runIf(FULL)('a worker goes on when the data get another column', async () =
   expect(await workers('orders')).toMatchObject({ dropped: 0 });
 });
 
-test.runIf(FULL)('a worker outlasts a copy of its invitation, sleep, and the loss of its host', async () => {
+test('a worker outlasts a copy of its invitation, sleep, and the loss of its host', async () => {
   const file = await invite('desktop');
   const lender = await lend(file);
   await contributes('desktop');

@@ -4,13 +4,12 @@ import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { FULL } from '../full-form.ts';
 import { eventually, freePort, Home } from './cluster.ts';
 
 const run = promisify(execFile);
 const MAIN = resolve('src/cli/main.ts');
 
-describe.runIf(FULL)('make workers', () => {
+describe('make workers', () => {
   let home: Home;
   beforeAll(async () => {
     home = await Home.make();

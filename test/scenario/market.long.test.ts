@@ -1,4 +1,4 @@
-/** Runs `make market` and checks the outcome on the chain. The full form also follows the steps of docs/market/trying.md. */
+/** Runs `make market` and checks the outcome on the chain. It also follows the steps of docs/market/trying.md. */
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
@@ -12,7 +12,6 @@ import { jobsAbi } from '../../src/market/chain/compiled/jobs.ts';
 import { stakesAbi } from '../../src/market/chain/compiled/stakes.ts';
 import { type Address, connectChain, deploymentFileSchema } from '../../src/market/chain/index.ts';
 import { ValidatorNode } from '../../src/operator/kinds.ts';
-import { FULL } from '../full-form.ts';
 import { patient } from '../time-limits.ts';
 import { tensorFlow } from '../unit/cli/pull/tensorflow.ts';
 import { eventually, freePort, Home } from './cluster.ts';
@@ -106,50 +105,46 @@ test('a buyer pays four owners for a model, and the one that cheats is slashed',
   expect(sum(balances)).toBe(await client.readContract({ ...erc20, functionName: 'totalSupply' }));
 });
 
-test.runIf(FULL)(
-  'one owner votes by its deposits, and is paid for training and storage',
-  { timeout: TIMEOUT_MS },
-  async () => {
-    const guide = readFileSync('docs/market/trying.md', 'utf8').split(/^## /m);
-    const lines = guide.find((text) => text.startsWith('One owner'))!.match(/^murmur .*$/gm)!;
-    const replaced: Record<string, string> = {
-      'flock-0=127.0.0.1:30421': `flock-0=127.0.0.1:${await freePort(30_500)}`,
-    };
-    await writeFile(join(home.folder, 'password.txt'), 'for a test\n');
-    const connect = () =>
-      connectChain({
-        rpc: env.MURMURATION_RPC!,
-        deployment: deploymentFileSchema.parse(json(join(home.folder, 'market.json'))),
-      });
+test('one owner votes by its deposits, and is paid for training and storage', { timeout: TIMEOUT_MS }, async () => {
+  const guide = readFileSync('docs/market/trying.md', 'utf8').split(/^## /m);
+  const lines = guide.find((text) => text.startsWith('One owner'))!.match(/^murmur .*$/gm)!;
+  const replaced: Record<string, string> = {
+    'flock-0=127.0.0.1:30421': `flock-0=127.0.0.1:${await freePort(30_500)}`,
+  };
+  await writeFile(join(home.folder, 'password.txt'), 'for a test\n');
+  const connect = () =>
+    connectChain({
+      rpc: env.MURMURATION_RPC!,
+      deployment: deploymentFileSchema.parse(json(join(home.folder, 'market.json'))),
+    });
 
-    async function follow(line: string): Promise<void> {
-      const words = line
-        .split(' ')
-        .slice(1)
-        .map((word) => replaced[word] ?? (word.startsWith('manifests/') ? resolve(word) : word));
-      if (words[0] === 'up') return void (await home.done(...words));
-      const { stdout } = await run(process.execPath, [resolve('src/cli/main.ts'), ...words], { cwd: home.folder, env });
-      const name = { 'chain start': 'TOKEN', 'chain wallet': 'OWNER', 'chain connect': 'GAS' }[
-        words.slice(0, 2).join(' ')
-      ];
-      if (name !== undefined) replaced[name] ??= /0x[0-9a-f]{40}/.exec(stdout)![0];
-      env.MURMURATION_RPC ??= /MURMURATION_RPC=(\S+)/.exec(stdout)?.[1];
-    }
+  async function follow(line: string): Promise<void> {
+    const words = line
+      .split(' ')
+      .slice(1)
+      .map((word) => replaced[word] ?? (word.startsWith('manifests/') ? resolve(word) : word));
+    if (words[0] === 'up') return void (await home.done(...words));
+    const { stdout } = await run(process.execPath, [resolve('src/cli/main.ts'), ...words], { cwd: home.folder, env });
+    const name = { 'chain start': 'TOKEN', 'chain wallet': 'OWNER', 'chain connect': 'GAS' }[
+      words.slice(0, 2).join(' ')
+    ];
+    if (name !== undefined) replaced[name] ??= /0x[0-9a-f]{40}/.exec(stdout)![0];
+    env.MURMURATION_RPC ??= /MURMURATION_RPC=(\S+)/.exec(stdout)?.[1];
+  }
 
-    const [challenge, down] = lines.slice(-2);
-    for (const line of lines.slice(0, -2)) await follow(line);
-    const nodes = await Promise.all([0, 1, 2].map((index) => home.find(ValidatorNode, `flock-${index}`)));
-    expect(nodes.map((node) => node?.status?.stake?.votingWeight)).toEqual(['150', '100', '100']);
-    expect(await accuracyOf(join(home.folder, 'job-1'))).toBeGreaterThan(0.9);
+  const [challenge, down] = lines.slice(-2);
+  for (const line of lines.slice(0, -2)) await follow(line);
+  const nodes = await Promise.all([0, 1, 2].map((index) => home.find(ValidatorNode, `flock-${index}`)));
+  expect(nodes.map((node) => node?.status?.stake?.votingWeight)).toEqual(['150', '100', '100']);
+  expect(await accuracyOf(join(home.folder, 'job-1'))).toBeGreaterThan(0.9);
 
-    const chain = await connect();
-    await eventually('a holder of the result', 90, async () => (await chain.job(1))?.storage?.holdings.length === 1);
-    await follow(challenge!);
-    const { storage, assigned } = (await chain.job(1, { at: 'latest' }))!;
-    expect(storage).toMatchObject({ holdings: [{ state: 'Open', openChallenges: 0 }], challenges: [] });
-    expect(assigned).toBeGreaterThan(0n);
-    const paid = parseEther('650') + assigned;
-    await eventually('the pay', 90, async () => (await chain.balances(replaced.OWNER as Address)).token >= paid);
-    await follow(down!);
-  },
-);
+  const chain = await connect();
+  await eventually('a holder of the result', 90, async () => (await chain.job(1))?.storage?.holdings.length === 1);
+  await follow(challenge!);
+  const { storage, assigned } = (await chain.job(1, { at: 'latest' }))!;
+  expect(storage).toMatchObject({ holdings: [{ state: 'Open', openChallenges: 0 }], challenges: [] });
+  expect(assigned).toBeGreaterThan(0n);
+  const paid = parseEther('650') + assigned;
+  await eventually('the pay', 90, async () => (await chain.balances(replaced.OWNER as Address)).token >= paid);
+  await follow(down!);
+});

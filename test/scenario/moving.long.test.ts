@@ -10,7 +10,6 @@ import { Pod } from '../../src/lib/kube/index.ts';
 import { type Address, type Chain, connectChain } from '../../src/market/chain/index.ts';
 import { Model, Network } from '../../src/operator/kinds.ts';
 import { stakeKeyOf } from '../../src/operator/node/children/pod.ts';
-import { FULL } from '../full-form.ts';
 import { modelText, PASSWORD, writeWallet } from '../unit/cli/chain/stage.ts';
 import { fakeIo } from '../unit/cli/fake-io.ts';
 import { deployForTest, startAnvil, TOKEN } from '../unit/market/chain/anvil.ts';
@@ -191,7 +190,7 @@ async function upgradeAndMove(world: World, gasAccounts: readonly Address[]): Pr
   expect(balances.reduce((sum, { token }) => sum + token, 0n)).toBe(BigInt(accounts.length) * FUNDS);
 }
 
-test.runIf(FULL && hasHistory())('one owner moves with its Model and all tokens', async () => {
+test.runIf(hasHistory())('one owner moves with its Model and all tokens', async () => {
   const world = await startWorld(['owner'], 'default');
   await world.murmur('owner', 'chain deploy --token $TOKEN --wallet owner.json --out market.json');
   const gasAccounts = await connectAndDeposit(
@@ -202,7 +201,7 @@ test.runIf(FULL && hasHistory())('one owner moves with its Model and all tokens'
   await upgradeAndMove(world, gasAccounts);
 });
 
-test.runIf(FULL && hasHistory())('a joint network moves with its Model and all tokens', async () => {
+test.runIf(hasHistory())('a joint network moves with its Model and all tokens', async () => {
   const world = await startWorld(['north', 'south'], 'post');
   const { murmur } = world;
   await murmur(

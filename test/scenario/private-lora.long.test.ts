@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { Model } from '../../src/operator/kinds.ts';
-import { FULL } from '../full-form.ts';
 import { jsonLines, modelFolder, TEXTS } from '../unit/ml/learning/lora/engines.ts';
 import { MockHub } from '../unit/ml/pretrained/mock-hub.ts';
 import { condition, eventually, Home } from './cluster.ts';
@@ -18,7 +17,7 @@ const configMap = (name: string, rows: readonly object[]): string =>
     data: { 'data.csv': `${jsonLines(rows)}` },
   });
 
-test.runIf(FULL)('the private adapter of the guide is trained until its budget is spent, and is served', async () => {
+test('the private adapter of the guide is trained until its budget is spent, and is served', async () => {
   const { spec } = parse(/## LoRA\s+```yaml([^`]+)/.exec(await readFile('docs/guides/privacy.md', 'utf8'))![1]!);
   await using hub = await MockHub.start({ [spec.architecture.pretrained.hub]: modelFolder('llama') });
   spec.architecture.pretrained.endpoint = hub.url;

@@ -5,7 +5,6 @@ import { copyFile, readFile, symlink } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
-import { FULL } from '../full-form.ts';
 import { eventually, freePort, Home } from './cluster.ts';
 
 const tutorial = readFileSync('docs/tutorials/two-owners.md', 'utf8');
@@ -68,7 +67,6 @@ test('two owners get from a file each to predictions of a joint model, with thre
   const { stdout } = await south.run(`network verify ${AGREEMENT} pulled -o json`);
   expect(JSON.parse(stdout).signedBy).toHaveLength(2);
 
-  if (!FULL) return;
   const updatesOf = ({ stderr }: typeof second) =>
     Number(/improves after (.+) updates/.exec(stderr)?.[1]?.replaceAll(/\D/g, ''));
   const again = await south.run(`network train ${AGREEMENT} samples/own-data/ward-c.csv`);

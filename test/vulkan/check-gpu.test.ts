@@ -1,14 +1,12 @@
 import { expect, it } from 'vitest';
 import type { Finding } from '../../src/cli/doctor/finding.ts';
 import { run } from '../../src/cli/run.ts';
-import { FULL } from '../full-form.ts';
 import { fakeIo } from '../unit/cli/fake-io.ts';
 import { vulkanEnv } from '../unit/ml/graph/vulkan.ts';
-import { tinyFolder } from '../unit/ml/pretrained/recorded-encoders.ts';
 
 it('murmur check-gpu measures a software device, and does not take it for a GPU', async () => {
   const io = fakeIo({ env: { ...process.env, ...(await vulkanEnv()) } });
-  expect(await run(['check-gpu', '-o', 'json', ...(FULL ? [] : ['--model', tinyFolder('llama')])], io)).toBe(1);
+  expect(await run(['check-gpu', '-o', 'json'], io)).toBe(1);
   const findings: readonly Finding[] = JSON.parse(io.written.out()).findings;
   expect(findings, io.written.out()).toMatchObject([
     { level: 'error', message: expect.stringMatching(/llvmpipe.*is no GPU/) },

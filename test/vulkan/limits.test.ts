@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { type Graph, GraphBuilder, loadWebGpu } from '../../src/ml/graph/index.ts';
 import { findVulkanDevice } from '../../src/ml/graph/webgpu/vulkan.ts';
-import { FULL } from '../full-form.ts';
 import { onWebGpu, scratchFolder } from '../unit/ml/graph/executors.ts';
 import { faultyDriver } from './faulty-driver.ts';
 
@@ -42,7 +41,7 @@ it('has a matrix once for all sessions, and refuses those that exceed the memory
   (await load(2)).dispose();
 });
 
-it.runIf(FULL)('multiplies by a matrix of more than the 128 MiB that a shader can bind here', async () => {
+it('multiplies by a matrix of more than the 128 MiB that a shader can bind here', async () => {
   const session = await (await onWebGpu()).load(product(130), { cache });
   onTestFinished(session.dispose);
   expect([...session.run({ x }).y!.data.subarray(-2)]).toEqual([0, WIDTH]);

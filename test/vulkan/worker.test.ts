@@ -1,9 +1,8 @@
 import { expect, it } from 'vitest';
-import { FULL } from '../full-form.ts';
 import { startLender } from '../unit/worker/lender.ts';
 import { adapterHost } from '../unit/worker/scripted-host.ts';
 
-it.runIf(FULL)('a worker trains through WebGPU', async () => {
+it('a worker trains through WebGPU', async () => {
   const { file, env, verdict } = await adapterHost();
   const lender = startLender([file, '--gpu'], { env });
   await lender.says('on webgpu-software.', 60);
@@ -12,7 +11,7 @@ it.runIf(FULL)('a worker trains through WebGPU', async () => {
   expect(await verdict()).toBe('passed');
 });
 
-it.runIf(FULL)('a worker with --gpu says that it has found none, and trains on the CPU', async () => {
+it('a worker with --gpu says that it has found none, and trains on the CPU', async () => {
   const { file, env } = await adapterHost();
   const lender = startLender([file, '--gpu'], { env: { ...env, MURMURATION_WEBGPU: undefined } });
   await lender.says('WebGPU is not available');

@@ -1,14 +1,13 @@
 import { KubeConfig } from '@kubernetes/client-node';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { Client } from '../../../src/lib/kube/index.ts';
-import { FULL } from '../../full-form.ts';
 import { History } from './history.ts';
 import { Milestones } from './milestones.ts';
 import { type Replay, replay } from './replay.ts';
 import { SCENARIO } from './scenario.ts';
 
 /** The writes after which the operator is killed here. `npm run test:crash` tests all of them. */
-const SAMPLE = FULL ? [7, 31, 73, 127, 181] : [7, 73, 181];
+const SAMPLE = [7, 31, 73, 127, 181];
 
 let client: Client;
 let history: History;

@@ -1,4 +1,4 @@
-/** The jobs of docs/market/pretrained.md. The short form has one, on a tiny base. The full form has the real bases, on a mirror. */
+/** The jobs of docs/market/pretrained.md, with the real bases on a mirror. */
 
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -9,12 +9,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { ValidatorNode } from '../../../src/operator/kinds.ts';
-import { FULL } from '../../full-form.ts';
 import { eventually } from '../../scenario/cluster.ts';
 import { patient } from '../../time-limits.ts';
-import { tickets } from '../../unit/ml/learning/head/tickets.ts';
 import { MockHub } from '../../unit/ml/pretrained/mock-hub.ts';
-import { tinyFolder } from '../../unit/ml/pretrained/recorded-encoders.ts';
 import { download, hubIsReachable } from '../hub.ts';
 import { startNetwork } from './network.ts';
 import { answer, classify, readJson } from './results.ts';
@@ -29,28 +26,24 @@ const filesOf = async (example: string): Promise<Record<string, string>> =>
     .at(-1)!
     .toJS().data;
 const files = { ...(await filesOf('text-classifier')), ...(await filesOf('lora')) };
-// The tiny base cannot tell real tickets apart.
-if (!FULL)
-  files['tickets.csv'] = ['category,text', ...tickets(90).map(([text, topic]) => `${topic},${text}`)].join('\n');
 
-describe.runIf(!FULL || (await hubIsReachable(TITLE)))(TITLE, () => {
+describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
   const opened = new AsyncDisposableStack();
-  const bases = { [ENCODER]: tinyFolder('bert'), [DECODER]: tinyFolder('llama') };
+  const bases = { [ENCODER]: '', [DECODER]: '' };
   let hub: MockHub;
   let dataHost: string;
   let network: Awaited<ReturnType<typeof startNetwork>>;
 
   beforeAll(async () => {
-    if (FULL)
-      for (const name of [ENCODER, DECODER] as const)
-        bases[name] = await download(name, AbortSignal.timeout(patient(240_000)));
+    for (const name of [ENCODER, DECODER] as const)
+      bases[name] = await download(name, AbortSignal.timeout(patient(240_000)));
     const repositories = Object.entries(bases).map(([name, folder]) => [name, { folder, isFixed: true }]);
     hub = opened.use(await MockHub.start(Object.fromEntries(repositories)));
     const server = opened.use(createServer(({ url }, response) => response.end(files[url!.slice(1)])));
     await once(server.listen(0, '127.0.0.1'), 'listening');
     dataHost = `127.0.0.1:${(server.address() as AddressInfo).port}`;
     const hosts = ['huggingface.co', ...hub.hosts, dataHost];
-    network = await startNetwork({ mirror: hub.url, hosts, periodSeconds: FULL ? 20 : 10 }, opened);
+    network = await startNetwork({ mirror: hub.url, hosts, periodSeconds: 20 }, opened);
   });
   afterAll(() => opened.disposeAsync());
 
@@ -71,7 +64,7 @@ describe.runIf(!FULL || (await hubIsReachable(TITLE)))(TITLE, () => {
     const send = (line: string) => murmur(`${line} --wallet buyer.json`);
     await writeFile(join(home.folder, `${name}.yaml`), manifestOf(base));
     const { job } = await send(`job submit ${name}.yaml --budget 1000 --periods 200 --price 5000`);
-    await eventually(`pay for both validators, and a version of ${steps} steps`, FULL ? 600 : 240, async () => {
+    await eventually(`pay for both validators, and a version of ${steps} steps`, 600, async () => {
       const { pays, result } = (await chain.job(job))!;
       return pays.length === 2 && (result?.height ?? 0) >= steps;
     });
@@ -107,7 +100,7 @@ describe.runIf(!FULL || (await hubIsReachable(TITLE)))(TITLE, () => {
     expect(accuracy).toBeGreaterThan(0.85);
   });
 
-  test.runIf(FULL)('gives its buyer a LoRA adapter that answers in the style of the chats', async () => {
+  test('gives its buyer a LoRA adapter that answers in the style of the chats', async () => {
     const folder = await buy('pirate', DECODER, 20);
     const config = { base_model_name_or_path: DECODER, revision: hub.commit(DECODER) };
     expect(await readJson(folder, 'adapter_config.json')).toMatchObject(config);

@@ -7,7 +7,6 @@ import { type Code, CURRENT, releasedCode } from '../../../bench/strategies/code
 import { Market } from '../../../bench/strategies/market.ts';
 import { outcomesIn } from '../../../bench/strategies/outcome.ts';
 import { STRATEGIES } from '../../../bench/strategies/strategies.ts';
-import { FULL } from '../../full-form.ts';
 import { ACCEPTS, bonded, job, viewOf } from '../operator/jobs/fixtures.ts';
 import { hasHistory } from '../releases/sources.ts';
 
@@ -29,7 +28,7 @@ const KNOWN: Partial<Record<Name, { readonly advantage: number; readonly loss?: 
   'squat with 12 unloadable jobs': { advantage: 1.9, loss: 0.65 },
 };
 
-describe.each(FULL ? [4, 7, 20] : [4, 7])('among %i owners', (count) => {
+describe.each([4, 7, 20])('among %i owners', (count) => {
   const outcomeOf = outcomesIn(owners(count), SEEDS);
 
   it.each(Object.keys(STRATEGIES) as Name[])('"%s" stays within its limits, and costs others no bond', (name) => {

@@ -1,6 +1,5 @@
 import type { Worker } from 'node:worker_threads';
 import { expect, it, onTestFinished } from 'vitest';
-import { FULL } from '../../full-form.ts';
 import { eventually, Flock } from './flock.ts';
 import { answering, smallModels } from './small-models.ts';
 
@@ -23,7 +22,6 @@ it('trains nine small models in one thread, and goes on without a problem when t
     });
   await olderThan(0);
   expect(training).toHaveLength(1);
-  if (!FULL) return;
 
   await answering(running.url, models);
   await training[0]!.terminate();

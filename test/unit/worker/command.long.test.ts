@@ -5,7 +5,6 @@ import { run } from '../../../src/cli/run.ts';
 import { systemClock } from '../../../src/lib/base/index.ts';
 import { workerInvitationText } from '../../../src/network/membership/index.ts';
 import { startTaskProcess } from '../../../src/worker/task-process.ts';
-import { FULL } from '../../full-form.ts';
 import { eventually } from '../../scenario/cluster.ts';
 import { family, left } from '../../scenario/processes.ts';
 import { digitsHost } from '../ml/learning/rounds/hosts.ts';
@@ -49,7 +48,7 @@ describe('murmur worker run', () => {
     await eventually('the child to end with its parent', 10, async () => (await left(processes)).length === 0);
   });
 
-  it.runIf(FULL)('replaces a child that was killed', async () => {
+  it('replaces a child that was killed', async () => {
     const { file, env, verdict } = await scriptedHost(await digitsHost());
     const lender = startLender([file], { env });
     await lender.says('Contributed');
@@ -66,12 +65,12 @@ describe('murmur worker run', () => {
     expect(await failure(file)).toMatch(/^1 murmur: Refused what the host has sent: it is too large.*\nFix: /);
   });
 
-  it.runIf(FULL)('refuses a base with wrong bytes', async () => {
+  it('refuses a base with wrong bytes', async () => {
     const { file } = await adapterHost({ chunk: async () => Uint8Array.of(1) });
     expect(await failure(file)).toMatch(/^1 murmur: Refused .* does not match its CID/);
   });
 
-  it.runIf(FULL)('refuses a model that cannot fit into --memory', async () => {
+  it('refuses a model that cannot fit into --memory', async () => {
     const engine = await digitsHost();
     const setup = engine.taskSetup();
     const json = JSON.parse(Buffer.from(setup.bytes).toString());
@@ -115,7 +114,7 @@ describe('the child of a worker', () => {
     await expect(start(2 ** 20)).rejects.toMatchObject({ name: 'TaskError', fix: 'Raise --memory.' });
   });
 
-  it.runIf(FULL)('is given up when a task takes too long', async () => {
+  it('is given up when a task takes too long', async () => {
     const { child, task } = await start(2 ** 40);
     await expect(child.compute(task, 1)).rejects.toThrow('not done within');
   });

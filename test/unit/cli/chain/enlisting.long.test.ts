@@ -7,7 +7,6 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import type { Io } from '../../../../src/cli/io.ts';
 import { type Address, modelDigest, parseAmount } from '../../../../src/market/chain/index.ts';
 import { parseWorkerInvitation } from '../../../../src/network/membership/index.ts';
-import { FULL } from '../../../full-form.ts';
 import { eventually } from '../../../scenario/cluster.ts';
 import { patient } from '../../../time-limits.ts';
 import { type TestAccount, TOKEN } from '../../market/chain/anvil.ts';
@@ -121,7 +120,7 @@ describe('murmur worker run', () => {
     expect((await runUntil('in a final block')).json).toMatchObject({ model: 'digits', pay: { earned: '0' } });
   });
 
-  it.runIf(FULL)('works at the present address, and stops while its pay is overdue', async () => {
+  it('works at the present address, and stops while its pay is overdue', async () => {
     const host = await scriptedHost(await digitsHost());
     const { addresses, hosts } = parseWorkerInvitation(await readFile(host.file, 'utf8'));
     await market.send(market.offer({ addresses, hosts }));

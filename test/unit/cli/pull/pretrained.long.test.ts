@@ -8,7 +8,6 @@ import { encodeAccusation, RECEIPT_HEADER, receiptInHeader } from '../../../../s
 import '../../../../src/cli/commands/pull.ts';
 import '../../../../src/client/pull/pull-base.ts';
 import type { CharterModel } from '../../../../src/network/membership/index.ts';
-import { FULL } from '../../../full-form.ts';
 import { jsonLines, modelFolder, TEXTS } from '../../ml/learning/lora/engines.ts';
 import { eventually, Flock } from '../../validator/flock.ts';
 import { FakeCluster } from './fake-cluster.ts';
@@ -25,7 +24,7 @@ const SPECS = {
     task: 'generation',
     architecture: from('llama', { rank: 2 }),
     data: { source: source('rows.jsonl'), split },
-    ...(FULL && { serving: { version: 'best' } }),
+    serving: { version: 'best' },
     ...quick,
   },
   tickets: {
@@ -158,7 +157,7 @@ it('pulls a head that turns embeddings into the predictions of the fleet', async
   expect(1 / (1 + Math.exp(logit(1) - logit(0)))).toBeCloseTo(predictions[0][0], 3);
 });
 
-it.runIf(FULL)('computes the signed answer of a head again, also from pulled folders', async () => {
+it('computes the signed answer of a head again, also from pulled folders', async () => {
   const { version } = await murmurJson('pull', 'tickets', '--version', 'latest', '--out', 'head');
   const asked = ['predict', 'tickets', '--text', 'the card', '--version', version.cid];
   const { verified } = await murmurJson(...asked, '--save-receipts', 'receipts');
@@ -169,7 +168,7 @@ it.runIf(FULL)('computes the signed answer of a head again, also from pulled fol
   expect((await verify('head')).err).toContain('murmur pull MODEL --format transformers');
 });
 
-it.runIf(FULL).each([
+it.each([
   ['completions', { model: 'helper', prompt: 'the', seed: 3, max_tokens: 6 }],
   ['embeddings', { model: 'bert', input: ['the card', 'a loan'] }],
 ])('computes signed %s again', async (route, request) => {

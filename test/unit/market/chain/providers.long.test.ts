@@ -6,7 +6,6 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vites
 import { fullId } from '../../../../src/cli/chain/proposals.ts';
 import { type ChainJob, connectChain, deployContracts } from '../../../../src/market/chain/index.ts';
 import { topicOf } from '../../../../src/market/chain/rpc/blocks.ts';
-import { FULL } from '../../../full-form.ts';
 import { modelText, murmurIn, writeWallet } from '../../cli/chain/stage.ts';
 import { hasHistory } from '../../releases/sources.ts';
 import { TOKEN } from './anvil.ts';
@@ -28,7 +27,7 @@ import {
 const PIECES = 1_000_000;
 const OLD_PIECE = PIECES - 1;
 /** The age of the first challenge and proposal is more than 200 of these ranges. */
-const NARROW = FULL ? 10 : 1;
+const NARROW = 10;
 
 let market: KeptResult;
 let proxy: FaultyEndpoint;
@@ -91,7 +90,7 @@ describe.skipIf(!hasHistory())('an old deployment of 0.3.0', () => {
     expect(indexes((await chain.view()).jobs[0])).toEqual([OLD_PIECE]);
   });
 
-  it.runIf(FULL)('lets a challenger see that its old challenge is open', async () => {
+  it('lets a challenger see that its old challenge is open', async () => {
     const { out } = await succeeds('job challenge 1 --wallet owner.json');
     expect(out).toContain(`must send piece ${OLD_PIECE}`);
   });
@@ -150,7 +149,7 @@ describe.skipIf(!hasHistory())('an old deployment of 0.3.0', () => {
     expect(logRequests()).toBeLessThan(6);
   });
 
-  it.runIf(FULL)('says that a list of proposals is not complete, and takes votes by the whole id', async () => {
+  it('says that a list of proposals is not complete, and takes votes by the whole id', async () => {
     for (const index of [OLD_PIECE, 2500]) {
       await market.skipPeriods(1);
       await market.owner.sender.sendAndWait({ do: 'forfeit', job: 1, key: market.key, index });
@@ -237,12 +236,9 @@ describe('an old deployment', () => {
     expect((await succeeds('stake withdraw --wallet owner.json')).out).toContain('Paid 100 TEST');
   });
 
-  it.runIf(FULL)(
-    'shows a holding after a restart, although its job earned nothing and spam fills the view',
-    async () => {
-      await submitMany(market, 130, 200n * TOKEN);
-      await market.finalize();
-      expect(indexes((await (await connect()).view()).jobs[0])).toEqual([OLD_PIECE]);
-    },
-  );
+  it('shows a holding after a restart, although its job earned nothing and spam fills the view', async () => {
+    await submitMany(market, 130, 200n * TOKEN);
+    await market.finalize();
+    expect(indexes((await (await connect()).view()).jobs[0])).toEqual([OLD_PIECE]);
+  });
 });

@@ -1,12 +1,11 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { addressOfKey, connectChain } from '../../../../src/market/chain/index.ts';
 import { chunksOf, range } from '../../../../src/market/chain/rpc/batches.ts';
-import { FULL } from '../../../full-form.ts';
 import { deployForTest, TOKEN } from './anvil.ts';
 import { depositMany, newKey, submitMany } from './calls.ts';
 import { startProxy } from './proxy.ts';
 
-const [KEYS, JOBS] = FULL ? [100, 50] : [4, 50];
+const [KEYS, JOBS] = [100, 50];
 
 it(`follows ${KEYS} keys with pay in ${JOBS} jobs with at most 25 requests for a new block`, async ({ annotate }) => {
   const keys = Array.from({ length: KEYS }, newKey);

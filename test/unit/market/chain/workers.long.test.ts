@@ -8,7 +8,6 @@ import {
   type Sender,
   workerKey,
 } from '../../../../src/market/chain/index.ts';
-import { FULL } from '../../../full-form.ts';
 import { patient } from '../../../time-limits.ts';
 import { hasHistory } from '../../releases/sources.ts';
 import { type TestAccount, TOKEN } from './anvil.ts';
@@ -94,7 +93,7 @@ describe('the client of Workers, beside the contracts of 0.3.0,', () => {
   it('reads offers whose text is long and malformed', async () => {
     const { anvil, chain, contract, owner } = market;
     const { key } = (await chain.workers(contract)).offers[0]!;
-    const count = FULL ? 63 : 1;
+    const count = 63;
     await anvil.request('anvil_impersonateAccount', owner.address);
     for (let at = 0; at < count; at++) {
       const data = encodeCall('workers', 'offer', [modelDigest(`${at}`), key, 1n, 1n, `0x${'ff'.repeat(4096)}`]);
@@ -104,7 +103,7 @@ describe('the client of Workers, beside the contracts of 0.3.0,', () => {
     expect(offers.filter(({ place }) => place === undefined)).toHaveLength(count);
   });
 
-  it.runIf(FULL)('reads a full list, with identities that are no keys', async () => {
+  it('reads a full list, with identities that are no keys', async () => {
     const { anvil, chain, contract, owner, model } = market;
     await market.send({ do: 'approve', contract, amount: 25_600n * TOKEN });
     const read = async () => (await chain.workers(contract, { at: 'latest', models: [model] })).deposits;

@@ -1,7 +1,5 @@
 /** Small files that a careless reader needs minutes or years for, and what must come of them. */
 import { gzipSync } from 'node:zlib';
-import { DEFAULT_DATA_LIMITS } from '../../../../src/ml/data/files/limits.ts';
-import { FULL } from '../../../full-form.ts';
 import { framed } from '../../../fuzz/readers/mutations.ts';
 import type { Input } from '../../../fuzz/readers/timed-reader.ts';
 import { png, tar, tarGz, zip } from './data-files.ts';
@@ -130,30 +128,16 @@ export const QUICK: readonly CostlyFile[] = [
   ['a PNG with a second header', () => ({ file: zip({ 'a/1.png': pngWithSecondHeader() }) }), /second header/],
 ];
 
-/** The short form divides the limits that take longest to reach by this number. */
-const SHRINK = FULL ? 1 : 8;
-const limits = {
-  rows: DEFAULT_DATA_LIMITS.rows / SHRINK,
-  freelyUnpackedBytes: DEFAULT_DATA_LIMITS.freelyUnpackedBytes / SHRINK,
-};
-const TOO_MANY_LINES = new RegExp(`more than ${20_971_520 / SHRINK} lines`);
+const TOO_MANY_LINES = /more than 20971520 lines/;
 
 /** These are read line by line until a limit is reached. */
 const ENDLESS: readonly CostlyFile[] = [
-  ['blank lines', () => ({ file: packed(NUMBERS, '\n'), limits }), TOO_MANY_LINES],
-  ['nothing but blank lines', () => ({ file: packed('', '\r\n'), limits }), TOO_MANY_LINES],
-  ['lines of spaces', () => ({ file: packed(NUMBERS, '   \n'), limits }), TOO_MANY_LINES],
-  ['lines of separators', () => ({ file: packed(TEXTS, ',,\n'), limits }), TOO_MANY_LINES],
-  [
-    'long lines of separators',
-    () => ({ file: packed(TEXTS, `${','.repeat(9999)}\n`, 400 / SHRINK), limits }),
-    new RegExp(`more than ${256 / SHRINK} MiB`),
-  ],
-  [
-    'rows that are dropped',
-    () => ({ file: packed(NUMBERS, '1,,0\n'), spec: { missing: 'drop' }, limits }),
-    TOO_MANY_LINES,
-  ],
+  ['blank lines', () => ({ file: packed(NUMBERS, '\n') }), TOO_MANY_LINES],
+  ['nothing but blank lines', () => ({ file: packed('', '\r\n') }), TOO_MANY_LINES],
+  ['lines of spaces', () => ({ file: packed(NUMBERS, '   \n') }), TOO_MANY_LINES],
+  ['lines of separators', () => ({ file: packed(TEXTS, ',,\n') }), TOO_MANY_LINES],
+  ['long lines of separators', () => ({ file: packed(TEXTS, `${','.repeat(9999)}\n`, 400) }), /more than 256 MiB/],
+  ['rows that are dropped', () => ({ file: packed(NUMBERS, '1,,0\n'), spec: { missing: 'drop' } }), TOO_MANY_LINES],
 ];
 
 /** These reach limits, which takes seconds. */

@@ -2,7 +2,7 @@ import { afterAll, expect, it } from 'vitest';
 import { FORMATS, randomFile } from '../../../fuzz/readers/random-files.ts';
 import { TimedReader } from '../../../fuzz/readers/timed-reader.ts';
 
-/** The short form of `npm run fuzz:readers`. */
+/** A short, seeded run of `npm run fuzz:readers`. */
 const SEEDS = 60;
 const reader = new TimedReader();
 afterAll(() => reader.close());

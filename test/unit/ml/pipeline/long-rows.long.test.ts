@@ -5,7 +5,6 @@ import { driverBytes, stageBytes } from '../../../../src/ml/pipeline/index.ts';
 import { StageHost } from '../../../../src/validator/pipeline/stage-host.ts';
 import { planStages, type StageWorld } from '../../../../src/validator/pipeline/stage-plan.ts';
 import { answerStageCalls, callStage } from '../../../../src/validator/pipeline/stage-protocol.ts';
-import { FULL } from '../../../full-form.ts';
 import { Fleet } from '../../network/overlay/fleet.ts';
 import { silent } from '../../validator/fixtures.ts';
 
@@ -35,7 +34,7 @@ it('a stage has room for the inputs of its layers until the backward pass', () =
   expect(plan.sessionBytes).toBeGreaterThan(9 * 4 * NUMBERS);
 });
 
-it.runIf(FULL)('the activations reach the thread of a holder, and come back', async () => {
+it('the activations reach the thread of a holder, and come back', async () => {
   const fleet = await Fleet.create();
   onTestFinished(() => fleet.stop());
   const run = async ({ call }: { call?: { input: Float32Array } }) => ({

@@ -20,7 +20,6 @@ import {
   pipelineSession,
 } from '../../../../src/ml/pretrained/index.ts';
 import { planActivations, trainingMemory } from '../../../../src/ml/pretrained/lora/memory.ts';
-import { FULL } from '../../../full-form.ts';
 import { EXECUTORS, scratchFolder } from '../graph/executors.ts';
 import { Staged } from '../pipeline/holders.ts';
 import { editedCheckpoint } from './edited-checkpoint.ts';
@@ -130,7 +129,7 @@ describe('a pipeline', () => {
     const lora = { ...LORA, maxLength: 4096, quantizedBase: true };
     const model = await openDecoder(await openCheckpoint(folder));
     const network = decoderNetwork(model, lora);
-    const tokens = Int32Array.from({ length: FULL ? 4096 : 2050 }, (_, at) => 5 + ((at * at) % 90));
+    const tokens = Int32Array.from({ length: 4096 }, (_, at) => 5 + ((at * at) % 90));
     const predicted = Int32Array.of(5, 2000, tokens.length - 1);
     const use = { base: { cid: folder, folder, cache }, output: 'text', lora, quantize: 'int8' } as const;
     const staged = await Staged.load({ use, cuts: [0, 1, 2], executor: async () => loadOnnxRuntime(1) });

@@ -10,7 +10,6 @@ import { bodyDigest, receiptInHeader, signReceipt, verifyReceipt } from '../../.
 import { generateIdentity, parseIdentity } from '../../../../src/network/membership/index.ts';
 import { forgeryCheck } from '../../../../src/validator/receipts/check-forgery.ts';
 import { testRequest } from '../../../../src/validator/receipts/test-request.ts';
-import { FULL } from '../../../full-form.ts';
 import { scratchFolder } from '../graph/executors.ts';
 import { tinyFolder } from '../pretrained/recorded-encoders.ts';
 import { cidOf } from './fixtures.ts';
@@ -32,7 +31,7 @@ function standOf(name: string, spec: object = {}, folder = tinyFolder(name)) {
   return { stand, base };
 }
 
-/** Signs an answer twice. In the full form it is also computed as the command line does, which starts a thread. */
+/** Signs an answer twice, and computes it once more as the command line does. */
 async function signed({ stand, base }: ReturnType<typeof standOf>, given?: Pick<Call, 'verb' | 'body'>) {
   const { body: metadata } = await stand.ask({ verb: 'metadata', body: '', needsReceipt: false });
   const call = given ?? testRequest({ name: stand.model.name, metadata, features: undefined, random: Math.random });
@@ -40,11 +39,9 @@ async function signed({ stand, base }: ReturnType<typeof standOf>, given?: Pick<
   expect(answer).toMatchObject({ status: 200, served: stand.versions[0]?.cid ?? base.cid });
   expect(verifyReceipt(answer.receipt!, { input: call.body, output: answer.body })).toBe(true);
   expect(await stand.ask(call)).toEqual(answer);
-  if (FULL) {
-    await using repeater = new Repeater(answer.receipt!.receipt, common);
-    await repeater.load({ base, trained: stand.versions[0] });
-    expect(await repeater.answer(call.body, NEVER)).toBe(answer.body);
-  }
+  await using repeater = new Repeater(answer.receipt!.receipt, common);
+  await repeater.load({ base, trained: stand.versions[0] });
+  expect(await repeater.answer(call.body, NEVER)).toBe(answer.body);
   return answer;
 }
 
@@ -89,11 +86,9 @@ it('a stream ends with a receipt, whose bytes no release may change, and which c
     forgeryCheck(stand.server)({ v: 1, reason: 'ForgedAnswer', receipt, input: Buffer.from(body) }, NEVER),
   );
   expect(await Promise.all(findings)).toEqual(['refuted', 'proven']);
-  if (FULL) {
-    await using repeater = new Repeater(honest.receipt, common);
-    await repeater.load({ base });
-    expect(await repeater.answer(body, NEVER)).toBe(output);
-  }
+  await using repeater = new Repeater(honest.receipt, common);
+  await repeater.load({ base });
+  expect(await repeater.answer(body, NEVER)).toBe(output);
   expect(bodyDigest(output)).toBe('8d7b023cc3eae3008cbd332d20971e969a55606d06d5b89a3941861b129f20ed');
 });
 

@@ -1,8 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { seeded } from '../../../../src/lib/base/index.ts';
 import { creditOf, drawClaims, NO_TALLY, type Tally } from '../../../../src/network/audit/index.ts';
-import { FULL } from '../../../full-form.ts';
-import { type Batch, type Fleet, payOf, talliesOf } from './simulation.ts';
 
 const equally = (...tallies: Tally[]) => creditOf(tallies.map((tally) => ({ ...tally, weight: 1 })));
 const clean = { claimed: 1_000_000, audited: 3000, failed: 0, stride: 3000 };
@@ -42,29 +40,4 @@ it.each([1, 3, 12])('%i auditors together draw 1 %% of the claims of a known val
   for (let draw = 0; draw < 2000 * auditors; draw++)
     drawn += drawClaims({ count: 30, seen: 1000, auditors, isFirst: false, random }).indices.length;
   expect(drawn / (2000 * 30)).toBeCloseTo(0.01, 2.7);
-});
-
-const FLEETS: Fleet[] = [{ auditors: 1 }, { auditors: 3 }, { auditors: 3, friends: 1 }, { auditors: 12, friends: 3 }];
-const SHARES = FULL ? Array.from({ length: 19 }, (_, at) => (at + 1) / 20) : [0.05, 0.3, 0.5, 0.7, 0.9];
-/** Ways to compute only a share of the claimed updates. */
-const CHEATS: Record<string, (honest: number) => Batch[]> = {
-  'in its first commitment': (honest) => [{ count: 10, honest }],
-  'all the time': (honest) => [10, 100, 1000].map((count) => ({ count, honest })),
-  'by one large claim after honest work': (honest) => [
-    { count: 10, honest: 1 },
-    { count: 90, honest: 1 },
-    { count: Math.round(100 / honest - 100), honest: 0 },
-  ],
-};
-
-describe.each(FLEETS)('with %j', (fleet) => {
-  it('an honest validator gets full credit from its first commitment on', () => {
-    expect(creditOf(talliesOf([{ count: 3, honest: 1 }], fleet, seeded(1))).credited).toBe(3);
-  });
-
-  it.each(Object.entries(CHEATS))('skipping any share of updates %s does not pay', (_, cheat) => {
-    const random = seeded(1);
-    const pays = SHARES.map((honest) => payOf(cheat(honest), fleet, FULL ? 10_000 : 150, random));
-    expect(Math.max(...pays)).toBeLessThan(1);
-  });
 });

@@ -8,26 +8,25 @@ import { Network } from '../../../../src/operator/kinds.ts';
 import { startEmbeddedPlane } from '../../../apiserver/embedded-plane.ts';
 import { connect, installKinds } from '../../../apiserver/harness.ts';
 import { fleet, setStage } from '../../../apiserver/operator/stage.ts';
-import { FULL } from '../../../full-form.ts';
 import { deployWithHolder } from '../../market/chain/kept-result.ts';
 import { provider, startProxy } from '../../market/chain/proxy.ts';
 import { hasHistory } from '../../releases/sources.ts';
 
 const OLD = hasHistory() ? (['0.3.0'] as const) : [];
 
-it.each([...OLD, ...(FULL || OLD.length === 0 ? [undefined] : [])])(
+it.each([...OLD, undefined])(
   'answers an old challenge, and reports a bond that is at risk or was lost in its absence (contracts of %s)',
   async (release) => {
     const market = await deployWithHolder({ release, periodSeconds: 10 });
     onTestFinished(market.stop);
     const proxy = await startProxy(market.rpc);
     onTestFinished(proxy.stop);
-    proxy.reset(provider(market.anvil, { logRange: FULL ? 10 : 1 }));
+    proxy.reset(provider(market.anvil, { logRange: 10 }));
     const gas = await market.account(0n);
     // The chain's clock stays ahead of the operator's.
     await market.skipPeriods(100);
     await market.challenge(3);
-    await market.mine(FULL ? 2100 : 210);
+    await market.mine(2100);
 
     const plane = await startEmbeddedPlane();
     onTestFinished(plane.stop);

@@ -17,7 +17,6 @@ import { startEmbeddedPlane } from '../../../apiserver/embedded-plane.ts';
 import { connect, installKinds } from '../../../apiserver/harness.ts';
 import type { Said } from '../../../apiserver/operator/overlay.ts';
 import { fleet, model, setStage } from '../../../apiserver/operator/stage.ts';
-import { FULL } from '../../../full-form.ts';
 import { deployForTest, type TestMarket, TOKEN } from '../../market/chain/anvil.ts';
 import { versionCid, vote } from '../../network/trust/fixtures.ts';
 import { signedBy, testOwner } from '../joint/other-owners.ts';
@@ -158,7 +157,7 @@ it('turns deposits into weights, sends each transaction once, and changes nothin
 });
 
 // In two networks, since keys cannot serve a second deployment.
-it.runIf(FULL).each([
+it.each([
   ['uses the deployment of an agreement that has no model, and no other', true],
   ['refuses an agreed deployment with another name', false],
 ])('%s', async (_, hasItsName) => {

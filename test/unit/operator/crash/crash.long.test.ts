@@ -1,9 +1,8 @@
 import { expect, it } from 'vitest';
-import { FULL } from '../../../full-form.ts';
 import { Replay } from './replay.ts';
 
 /** The operator is killed after every so many writes. */
-const STRIDE = FULL ? 1 : 3;
+const STRIDE = 1;
 
 it('after an operator was killed at any write, the next one reaches the same state', async () => {
   /** The scenario as it stood after each write. */

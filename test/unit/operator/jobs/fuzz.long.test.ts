@@ -1,12 +1,11 @@
 import { expect, it } from 'vitest';
 import { graphOf } from '../../../../src/ml/learning/index.ts';
-import { FULL } from '../../../full-form.ts';
 import { fuzzLive } from '../../../fuzz/jobs/live.ts';
 import { fuzzPlanned } from '../../../fuzz/jobs/planned.ts';
 
 it('random jobs prevent no charter and no status', async () => {
   let chartered = 0;
-  for (let seed = 1; seed <= (FULL ? 100 : 10); seed++) {
+  for (let seed = 1; seed <= 100; seed++) {
     const counts = await fuzzPlanned(seed).catch((cause: unknown) => {
       throw new Error(`npm run fuzz:jobs -- --seed ${seed} --minutes 0`, { cause });
     });
@@ -24,5 +23,5 @@ it.each([
 });
 
 it('a validator goes on certifying beside random jobs from the chain', async () => {
-  expect((await fuzzLive(1, FULL ? 24 : 8)).chartered).toBeGreaterThan(0);
+  expect((await fuzzLive(1, 24)).chartered).toBeGreaterThan(0);
 });

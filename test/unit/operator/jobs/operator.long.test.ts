@@ -10,12 +10,11 @@ import { Model, Network } from '../../../../src/operator/kinds.ts';
 import { startEmbeddedPlane } from '../../../apiserver/embedded-plane.ts';
 import { connect, installKinds } from '../../../apiserver/harness.ts';
 import { fleet, setStage } from '../../../apiserver/operator/stage.ts';
-import { FULL } from '../../../full-form.ts';
 import { deployForTest, TOKEN } from '../../market/chain/anvil.ts';
 
 const NODES = ['flock-0', 'flock-1'];
 
-it.runIf(FULL)('takes a job from its submission to the deletion of its Model', async () => {
+it('takes a job from its submission to the deletion of its Model', async () => {
   const plane = await startEmbeddedPlane();
   onTestFinished(plane.stop);
   await installKinds(plane);

@@ -1,9 +1,8 @@
 import { expect, it } from 'vitest';
-import { FULL } from '../../../full-form.ts';
 import { runSchedule } from './voting-schedule.ts';
 
 /** Number of schedules. 10 000 take a minute and a half. */
-const SCHEDULES = Number(process.env.SCHEDULES ?? (FULL ? 2_000 : 500));
+const SCHEDULES = Number(process.env.SCHEDULES ?? 2_000);
 
 it('never lets two versions of one height be certified, in many random schedules', () => {
   for (let seed = 1; seed <= SCHEDULES; seed++) expect(runSchedule(seed, 40).conflict, `seed ${seed}`).toBeUndefined();

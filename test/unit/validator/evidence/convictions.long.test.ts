@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { encodeAccusation, type FalseClaim } from '../../../../src/network/audit/index.ts';
 import { parseIdentity } from '../../../../src/network/membership/index.ts';
-import { FULL } from '../../../full-form.ts';
 import { patient } from '../../../time-limits.ts';
 import { FakeCluster } from '../../cli/pull/fake-cluster.ts';
 import { digits, eventually, Flock } from '../flock.ts';
@@ -75,7 +74,7 @@ async function exchanges(flock: Flock, name: string): Promise<void> {
   });
 }
 
-it.runIf(FULL)('a conviction reaches all validators, and outlasts a restart and a new spec', options, async () => {
+it('a conviction reaches all validators, and outlasts a restart and a new spec', options, async () => {
   await using flock = await Flock.make();
   const birds = await Promise.all(['flock-0', 'flock-1', 'flock-2'].map((name) => flock.hatch(name)));
   const [first, , guilty] = birds as [Egg, Egg, Egg];

@@ -8,7 +8,6 @@ import { run } from '../../../../src/cli/run.ts';
 import { type Accusation, bodyDigest, encodeAccusation, type FalseClaim } from '../../../../src/network/audit/index.ts';
 import { audited } from '../../../../src/validator/audit/audited-task.ts';
 import { checkFalseClaim } from '../../../../src/validator/audit/examine.ts';
-import { FULL } from '../../../full-form.ts';
 import { fakeIo } from '../../cli/fake-io.ts';
 import { folder } from '../fixtures.ts';
 import { ANNA, accuse, DATA_FILE, falsified, forgedAnswer, judgeOf, MODEL, never, trainOnce } from './fixtures.ts';
@@ -72,7 +71,7 @@ describe('murmur evidence verify', () => {
     expect(await verify(accusation, flags)).toMatchObject({ code: 2, out: '', err: expect.stringContaining(why) });
   });
 
-  it.runIf(FULL)('ends with 2 for a true claim with another spec', async () => {
+  it('ends with 2 for a true claim with another spec', async () => {
     expect(await verify(otherSpec)).toMatchObject({ code: 2, err: expect.stringContaining('another spec') });
   });
 

@@ -1,7 +1,6 @@
 import OpenAI from 'openai';
 import { expect, test } from 'vitest';
 import type { startValidator } from '../../../../src/validator/index.ts';
-import { FULL } from '../../../full-form.ts';
 import { MockHub } from '../../ml/pretrained/mock-hub.ts';
 import { tinyFolder } from '../../ml/pretrained/recorded-encoders.ts';
 import { tinyModel } from '../../ml/serving/pretrained-stand.ts';
@@ -62,28 +61,24 @@ test('the next turn of a conversation finds its prefix through another validator
   });
 }, 600_000);
 
-test.runIf(FULL)(
-  'a validator signs a forwarded stream, and finishes one when it is stopped',
-  async () => {
-    await using flock = await Flock.make();
-    const [, client] = await startTwo(flock, [{}, { hasRoom: false }]);
-    const signing = client.withOptions({ defaultHeaders: { 'murmuration-receipt': 'required' } });
-    const signed = await Array.fromAsync(await streamOf(signing, { seed: 1 }));
-    expect(signed.at(-1)).toMatchObject({ receipt: { validator: flock.birds.get('flock-0')!.member.peerId } });
+test('a validator signs a forwarded stream, and finishes one when it is stopped', async () => {
+  await using flock = await Flock.make();
+  const [, client] = await startTwo(flock, [{}, { hasRoom: false }]);
+  const signing = client.withOptions({ defaultHeaders: { 'murmuration-receipt': 'required' } });
+  const signed = await Array.fromAsync(await streamOf(signing, { seed: 1 }));
+  expect(signed.at(-1)).toMatchObject({ receipt: { validator: flock.birds.get('flock-0')!.member.peerId } });
 
-    const stream = await streamOf(client, {
-      n: 16,
-      max_tokens: 240,
-      logit_bias: { 2: -100 },
-      stream_options: { include_usage: true },
-    });
-    await flock.stop('flock-0');
-    expect((await Array.fromAsync(stream)).at(-1)?.usage?.completion_tokens).toBe(16 * 240);
-  },
-  600_000,
-);
+  const stream = await streamOf(client, {
+    n: 16,
+    max_tokens: 240,
+    logit_bias: { 2: -100 },
+    stream_options: { include_usage: true },
+  });
+  await flock.stop('flock-0');
+  expect((await Array.fromAsync(stream)).at(-1)?.usage?.completion_tokens).toBe(16 * 240);
+}, 600_000);
 
-test.runIf(FULL && hasHistory()).each(['answers', 'forwards'])(
+test.runIf(hasHistory()).each(['answers', 'forwards'])(
   'a validator of 0.3.0 %s a stream',
   async (role) => {
     const old = { release: await validatorOf('0.3.0', await folder()) };

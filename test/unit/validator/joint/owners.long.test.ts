@@ -12,7 +12,6 @@ import {
   voteDigest,
   voteMessage,
 } from '../../../../src/network/trust/index.ts';
-import { FULL } from '../../../full-form.ts';
 import { patients, WARD_DATA } from '../../ml/learning/wards.ts';
 import { versionCid } from '../../network/trust/fixtures.ts';
 import { report } from '../fixtures.ts';
@@ -136,7 +135,7 @@ describe('a joint network, in which b and c only dial', () => {
     await goOn([a, b, c]);
   });
 
-  it.runIf(FULL)('goes on when an owner sends and proposes poisoned models', async () => {
+  it('goes on when an owner sends and proposes poisoned models', async () => {
     const { folder } = d.birds[0];
     const flipped = FILES[4]!.replace(/,(ill|well),/g, (_, label) => (label === 'ill' ? ',well,' : ',ill,'));
     await writeFile(path.join(folder, 'own.csv'), flipped);

@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { TrainingSpec } from '../../../../src/api/index.ts';
 import { agreedSpecOf, modelProblems, withLocalFields } from '../../../../src/network/joint/index.ts';
 import { verifyCertificate } from '../../../../src/network/trust/index.ts';
-import { FULL } from '../../../full-form.ts';
 import { tickets, ticketsCsv } from '../../ml/learning/head/tickets.ts';
 import { jsonLines, modelFolder, TEXTS } from '../../ml/learning/lora/engines.ts';
 import { MockHub } from '../../ml/pretrained/mock-hub.ts';
@@ -77,7 +76,7 @@ const ask = (owner: Owner, route: string, body: object) =>
   });
 
 describe('two owners with a pretrained base and no shared file', () => {
-  it.runIf(FULL)('train a head, which both serve', async () => {
+  it('train a head, which both serve', async () => {
     await using opened = new AsyncDisposableStack();
     const data = { text: ['text'], label: 'topic', schema: { classes: ['colour', 'animal', 'bank'] } };
     const unseen = tickets(6, 200);

@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { FULL } from '../../../full-form.ts';
 import { anAddress } from '../../market/chain/views.ts';
 import { noTraining } from '../audit/cheats.ts';
 import { digits, eventually } from '../flock.ts';
@@ -82,13 +81,13 @@ it('they rest after their share of a job, and certify the last weights when it i
   });
 });
 
-it.runIf(FULL)('one owner finds the forged answer of another, and the third convicts it too', async () => {
+it('one owner finds the forged answer of another, and the third convicts it too', async () => {
   checks.resolve();
   await Promise.all([convicts(a, b, 'ForgedAnswer'), convicts(c, b, 'ForgedAnswer')]);
   expect(reportOf(a)?.convictions).toHaveLength(1);
 });
 
-it.runIf(FULL)('a closed job is still served after a restart, without a learner', async () => {
+it('a closed job is still served after a restart, without a learner', async () => {
   await asJob({ work: WORK, isPaused: true, isClosed: true });
   const { name } = c.birds[0];
   await c.flock.stop(name);
@@ -100,7 +99,7 @@ it.runIf(FULL)('a closed job is still served after a restart, without a learner'
   expect(status).toMatchObject({ age: 0, certified: { age: expect.any(Number) } });
 });
 
-it.runIf(FULL)('an owner that claims steps without training is convicted', async () => {
+it('an owner that claims steps without training is convicted', async () => {
   await asJob({ work: WORK, isPaused: false });
   await c.flock.stop(c.birds[0].name);
   await consortium.start(c, { createLearner: noTraining });

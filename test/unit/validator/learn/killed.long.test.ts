@@ -8,11 +8,10 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { seeded } from '../../../../src/lib/base/random.ts';
-import { FULL } from '../../../full-form.ts';
 import { folder } from '../fixtures.ts';
 
 /** How often the process is killed: KILLS=100 for more. */
-const KILLS = Number(process.env.KILLS ?? (FULL ? 15 : 5));
+const KILLS = Number(process.env.KILLS ?? 15);
 /** Updates between two checkpoints. */
 const INTERVAL = 3;
 const PROGRAM = fileURLToPath(new URL('./learning-process.ts', import.meta.url));

@@ -8,7 +8,6 @@ import { loadOnnxRuntime, readFloats } from '../../../../src/ml/graph/index.ts';
 import { loadOptionsOf } from '../../../../src/ml/learning/runtime/executor.ts';
 import { loadDecoder, loadStage, openCheckpoint, openDecoder } from '../../../../src/ml/pretrained/index.ts';
 import { HeldBase } from '../../../../src/validator/pretrained/held-base.ts';
-import { FULL } from '../../../full-form.ts';
 import { onExact } from '../../ml/graph/executors.ts';
 import { folder } from '../fixtures.ts';
 import { bytesUnder, flipByte, heldBase, modelFolder, WEIGHTS } from './held.ts';
@@ -99,8 +98,8 @@ describe('a base with all layers', () => {
 });
 
 describe('a base with some layers', () => {
-  const encoders = ['mpnet', 'dinov2', ...(FULL ? ['bert', 'distilbert', 'roberta', 'modernbert', 'vit'] : [])];
-  it.each([...encoders, 'llama', 'gpt2', ...(FULL ? ['qwen3', 'gemma3_text', 'phi3'] : [])])(
+  const encoders = ['mpnet', 'dinov2', 'bert', 'distilbert', 'roberta', 'modernbert', 'vit'];
+  it.each([...encoders, 'llama', 'gpt2', 'qwen3', 'gemma3_text', 'phi3'])(
     'loads each stage of %s from its chunks',
     async (family) => {
       for (const layers of [FIRST, SECOND]) {

@@ -4,7 +4,6 @@ import { expect, test } from 'vitest';
 import { ModelSpec } from '../../../../src/api/index.ts';
 import { layoutOfFiles, wantedChunks } from '../../../../src/ml/downloads/index.ts';
 import { cidOf, decodeManifest } from '../../../../src/network/chunks/index.ts';
-import { FULL } from '../../../full-form.ts';
 import { patient } from '../../../time-limits.ts';
 import { scratchFolder } from '../../ml/graph/executors.ts';
 import { deepLlama } from '../../ml/pipeline/deep-model.ts';
@@ -60,7 +59,6 @@ test('validators keep only their stages, also when these move and when a volume 
   const elsewhere = decodeManifest(await block(base.cid)).chunks[base.layerStarts[0]!];
   expect(String(cidOf(await block(elsewhere)))).toBe(String(elsewhere));
 
-  if (!FULL) return;
   await flock.stop('flock-0');
   await rm(path.join(birds[0]!.folder, 'state'), { recursive: true });
   await flock.start(birds[0]!);

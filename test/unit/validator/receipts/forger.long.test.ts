@@ -13,7 +13,6 @@ import {
   signReceipt,
 } from '../../../../src/network/audit/index.ts';
 import { generateIdentity, parseIdentity } from '../../../../src/network/membership/index.ts';
-import { FULL } from '../../../full-form.ts';
 import { FakeCluster } from '../../cli/pull/fake-cluster.ts';
 import { digits, eventually, Flock } from '../flock.ts';
 import { eagerCheckerWorld, forgerWorld } from '../forger.ts';
@@ -118,7 +117,7 @@ describe('murmur predict --verify', () => {
     expect(await predict('--verify')).toMatchObject({ code: 1, err: expect.stringContaining('not in the charter') });
   });
 
-  it('writes evidence of a forged answer, which the full form checks against a pulled folder', async () => {
+  it('writes evidence of a forged answer, which is checked against a pulled folder', async () => {
     isForging = true;
     const end = await predict('--verify');
     expect(end).toMatchObject({
@@ -129,7 +128,6 @@ describe('murmur predict --verify', () => {
     const [, file = ''] = /murmur evidence verify (\S+)/.exec(end.err) ?? [];
     const written = decodeAccusation(await readFile(join(cluster.folder, file))) as ForgedAnswer;
     expect(written.receipt.receipt.validator).toBe(flock.birds.get('flock-0')!.member.peerId);
-    if (!FULL) return;
     expect((await cluster.murmur('pull', 'digits', '--version', version)).code).toBe(0);
     const verdict = await cluster.murmur('evidence', 'verify', file, '--pulled', 'digits');
     expect(verdict).toMatchObject({ code: 0, out: expect.stringContaining('forged answer') });

@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import { FULL } from '../../../full-form.ts';
 import { hasHistory, validatorOf } from '../../releases/sources.ts';
 import { folder } from '../fixtures.ts';
 import { digits, eventually } from '../flock.ts';
@@ -12,7 +11,7 @@ const model = digits({
   versions: { everyAge: 50 },
 });
 
-it.runIf(FULL && hasHistory())(
+it.runIf(hasHistory())(
   'a job is paid in every period while its owners upgrade from 0.3.0, and one rolls back',
   async () => {
     const released = await validatorOf('0.3.0', await folder());

@@ -2,7 +2,6 @@ import { expect, test, vi } from 'vitest';
 import { cidOf } from '../../../../src/network/membership/index.ts';
 import { startValidator } from '../../../../src/validator/index.ts';
 import { realWorld } from '../../../../src/validator/world.ts';
-import { FULL } from '../../../full-form.ts';
 import { digits, eventually, Flock } from '../flock.ts';
 
 const model = digits({ versions: { everyAge: 50, minimumVoters: 1, keep: 100 } });
@@ -58,7 +57,6 @@ test('the selected validator trains and certifies alone, and a server answers fo
   await Promise.all([flock.stop('trainer'), flock.stop('idle')]);
   expect(await predict('server')).toHaveLength(10);
   expect(createLearner).not.toHaveBeenCalled();
-  if (!FULL) return;
 
   // The validators have taken their newest version with them.
   const late = await flock.hatch('late');

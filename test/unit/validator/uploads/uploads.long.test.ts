@@ -11,7 +11,6 @@ import {
 } from '../../../../src/network/chunks/index.ts';
 import { decodeSignedCharter, memoryCharterStore } from '../../../../src/network/membership/index.ts';
 import { createOverlay } from '../../../../src/network/overlay/index.ts';
-import { FULL } from '../../../full-form.ts';
 import { hasHistory, validatorOf } from '../../releases/sources.ts';
 import { silent } from '../fixtures.ts';
 import { type Bird, digits, eventually, Flock, NETWORK } from '../flock.ts';
@@ -74,7 +73,7 @@ test('data that one validator was sent reach a later one, but neither a user nor
   }
 });
 
-test.runIf(FULL)('a Model answers while its next export has not arrived', async () => {
+test('a Model answers while its next export has not arrived', async () => {
   await using flock = await Flock.make();
   const bird = await flock.hatch('a');
   await flock.charter([bird.member], [modelOf(upload)]);
@@ -95,7 +94,7 @@ test.runIf(FULL)('a Model answers while its next export has not arrived', async 
   expect(await reply.json()).toHaveProperty('predictions');
 });
 
-test.runIf(FULL && hasHistory())('release 0.3.0 neither serves nor deletes the data on its volume', async () => {
+test.runIf(hasHistory())('release 0.3.0 neither serves nor deletes the data on its volume', async () => {
   await using flock = await Flock.make();
   const [bird, { member }] = [await flock.hatch('a'), await flock.hatch('operator')];
   const operator = { ...member, role: 'observer', weight: 0, addresses: [], knowsUploads: true } as const;

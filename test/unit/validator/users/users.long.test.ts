@@ -12,7 +12,6 @@ import {
 } from '../../../../src/network/membership/index.ts';
 import { createOverlay, type Overlay } from '../../../../src/network/overlay/index.ts';
 import type { World } from '../../../../src/validator/world.ts';
-import { FULL } from '../../../full-form.ts';
 import { type digits, eventually, Flock } from '../flock.ts';
 import {
   ask,
@@ -167,7 +166,7 @@ describe('a user with rows of a class that no validator has', () => {
   });
 });
 
-describe.runIf(FULL)('validators that learn by another strategy than gossip', () => {
+describe('validators that learn by another strategy than gossip', () => {
   it('learn from the rows that one of them received, and pause when all have reached the target', async () => {
     const ann = await generateIdentity();
     // Beyond what those who know no nine can come to, and well below what all come to.

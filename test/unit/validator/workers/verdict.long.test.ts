@@ -16,7 +16,6 @@ import type { HeldStatement } from '../../../../src/operator/chain/calls.ts';
 import { Forgers } from '../../../../src/operator/chain/forgers.ts';
 import { evidenceOf } from '../../../../src/validator/workers/forgery/evidence.ts';
 import { workersAddress } from '../../../../src/validator/workers/port.ts';
-import { FULL } from '../../../full-form.ts';
 import { patient } from '../../../time-limits.ts';
 import { hasHistory, validatorOf } from '../../releases/sources.ts';
 import { scratch } from '../../worker/fixtures.ts';
@@ -44,7 +43,7 @@ async function taskFrom({ member }: Egg, identity: Uint8Array) {
   }
 }
 
-it.runIf(FULL && hasHistory())(
+it.runIf(hasHistory())(
   'beside a validator and contracts of 0.3.0, a forger loses its deposit after a crash of its host, and a framed worker does not',
   { timeout: patient(300_000) },
   async () => {

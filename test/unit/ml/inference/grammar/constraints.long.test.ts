@@ -8,7 +8,6 @@ import { completionOf } from '../../../../../src/ml/inference/runners/completion
 import type { CompletionPiece, CompletionRequest, Tools } from '../../../../../src/ml/inference/types.ts';
 import { HERMES, startOfCall, TOOL_FORMATS } from '../../../../../src/ml/pretrained/decoder/tools/formats.ts';
 import type { DecoderModel, ToolFormat } from '../../../../../src/ml/pretrained/index.ts';
-import { FULL } from '../../../../full-form.ts';
 import { ManualClock } from '../../../network/chunks/manual-clock.ts';
 import { chatModel } from '../../pretrained/chat-models.ts';
 import { isValid, randomSchemas } from './random-schemas.ts';
@@ -58,8 +57,8 @@ function answer(fields: Partial<CompletionRequest>, logits: Logits, constraints 
 
 describe('a schema', () => {
   it.each([
-    ['random schemas', randomSchemas(FULL ? 2000 : 200)],
-    ['formats', [...FORMATS.keys()].flatMap((format) => Array(FULL ? 50 : 2).fill({ type: 'string', format }))],
+    ['random schemas', randomSchemas(2000)],
+    ['formats', [...FORMATS.keys()].flatMap((format) => Array(50).fill({ type: 'string', format }))],
   ])('makes all finished answers of a random model valid: %s', async (_, schemas) => {
     let finished = 0;
     for (const schema of schemas) {

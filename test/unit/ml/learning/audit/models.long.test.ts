@@ -5,7 +5,6 @@ import type { Opening } from '../../../../../src/network/audit/index.ts';
 import { runCampaign } from '../../../../fault/audits/campaign.ts';
 import { auditedSpec, type MachineOptions, machine, tableOf } from '../../../../fault/audits/machine.ts';
 import { SPECS } from '../../../../fault/audits/specs.ts';
-import { FULL } from '../../../../full-form.ts';
 import { scratch } from '../../data/read-data.ts';
 import { DIGITS, digitsSpec, gossip, leastAccuracy } from '../fleet.ts';
 import { ticketsCsv, tinyModel } from '../head/tickets.ts';
@@ -66,7 +65,7 @@ describe('audits between engines', () => {
   });
 
   it('find no evidence against honest validators in a campaign of faults', async () => {
-    const { violations, counts } = await runCampaign(1, FULL ? 10_000 : 300);
+    const { violations, counts } = await runCampaign(1, 10_000);
     expect(violations).toEqual([]);
     for (const what of [
       'right',

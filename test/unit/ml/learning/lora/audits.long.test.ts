@@ -12,7 +12,6 @@ import { LoraModel } from '../../../../../src/ml/learning/thread/lora/lora-model
 import { filesInFolder } from '../../../../../src/ml/pretrained/index.ts';
 import { type AuditTerms, commitTo, type Opening } from '../../../../../src/network/audit/index.ts';
 import { generateIdentity, parseIdentity } from '../../../../../src/network/membership/index.ts';
-import { FULL } from '../../../../full-form.ts';
 import { scratchFolder } from '../../graph/executors.ts';
 import { wasm } from '../fleet.ts';
 import { ticketsCsv } from '../head/tickets.ts';
@@ -79,12 +78,11 @@ async function offline({ model, data, base }: ReturnType<typeof filesOf>, openin
 }
 
 describe.each([
-  { name: 'a head', files: filesOf('bert', {}), trained: CompiledModel, isOffline: true },
+  { name: 'a head', files: filesOf('bert', {}), trained: CompiledModel },
   {
     name: 'an adapter of an encoder',
     files: filesOf('bert', { lora: { rank: 2 } }),
     trained: LoraModel,
-    isOffline: FULL,
   },
   {
     name: 'an adapter of a decoder',
@@ -101,9 +99,8 @@ describe.each([
       },
     ),
     trained: LoraModel,
-    isOffline: FULL,
   },
-])('an update of $name', ({ files: { base, ...rest }, trained, isOffline }) => {
+])('an update of $name', ({ files: { base, ...rest }, trained }) => {
   it('is right for a validator that knows another fleet, and wrong without one of its steps', async () => {
     const cid = await cidOfFiles(base.folder, await filesInFolder(base.folder, 'base'), signal);
     const files = { ...rest, base: { ...base, cid } };
@@ -120,7 +117,7 @@ describe.each([
     honest.update();
     const opening = openLast(honest);
     expect(repeat(auditor, opening)).toMatchObject({ verdict: 'right', isChanged: true });
-    if (isOffline) expect(await offline(files, opening)).toBe('refuted');
+    expect(await offline(files, opening)).toBe('refuted');
 
     const step = vi.spyOn(trained.prototype, 'step');
     onTestFinished(() => step.mockRestore());
@@ -129,7 +126,7 @@ describe.each([
     honest.update();
     const skipped = openLast(honest, skip);
     expect(repeat(auditor, skipped)).toEqual({ verdict: 'wrong', what: 'the update gives other weights' });
-    if (FULL) expect(await offline(files, skipped)).toBe('proven');
+    expect(await offline(files, skipped)).toBe('proven');
   });
 });
 

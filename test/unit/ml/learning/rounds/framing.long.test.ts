@@ -14,7 +14,6 @@ import {
 import type { TaskRunner } from '../../../../../src/ml/learning/runner/task-runner.ts';
 import { simdRuntime } from '../../../../../src/ml/learning/runtime/simd-runtime.ts';
 import type { Engine } from '../../../../../src/ml/learning/thread/engine.ts';
-import { FULL } from '../../../../full-form.ts';
 import { loraEngine, modelFolder } from '../lora/engines.ts';
 import { digitsHost, runnerOf, taskOf } from './hosts.ts';
 
@@ -112,7 +111,7 @@ const MODELS = Object.entries({
   },
 });
 
-it.each(MODELS.slice(0, FULL ? undefined : 1))('only forgers are convicted with %s', async (_name, changes) => {
+it.each(MODELS)('only forgers are convicted with %s', async (_name, changes) => {
   const host = await digitsHost(changes);
   const simd = await runnerOf(host);
   // As with native TensorFlow.
@@ -120,14 +119,14 @@ it.each(MODELS.slice(0, FULL ? undefined : 1))('only forgers are convicted with 
   expectFairness(host, simd, await runnerOf(host));
 });
 
-it.runIf(FULL)('only forgers are convicted with LoRA', async () => {
+it('only forgers are convicted with LoRA', async () => {
   const host = await loraEngine('llama', cache, {});
   onTestFinished(() => host.dispose());
   const base = { cid: 'llama', folder: modelFolder('llama'), cache };
   expectFairness(host, await runnerOf(host, { base }), await runnerOf(host, { base, backend: 'wasm' }));
 });
 
-it.runIf(FULL)('steps that one runtime rounds away convict nobody', async () => {
+it('steps that one runtime rounds away convict nobody', async () => {
   const optimizer = { momentum: '0', decaySteps: 1 };
   const host = await digitsHost({ architecture: { preset: 'logistic' }, learning: { localSteps: 100, optimizer } });
   const simd = await runnerOf(host);

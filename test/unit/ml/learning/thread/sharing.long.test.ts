@@ -9,7 +9,6 @@ import {
   TrainingThreads,
 } from '../../../../../src/ml/learning/index.ts';
 import { loadMeter } from '../../../../../src/ml/learning/thread/sharing.ts';
-import { FULL } from '../../../../full-form.ts';
 import { ManualClock } from '../../../network/chunks/manual-clock.ts';
 import { DIGITS, digitsSpec } from '../fleet.ts';
 
@@ -79,16 +78,13 @@ it('trains models in turns as it would alone, and frees their memory', async () 
   expect(running.size).toBe(0);
 });
 
-it.each(FULL ? ['small', 'large'] : ['small'])(
-  'keeps a large model apart, if the %s one starts first',
-  async (first) => {
-    const { start, running } = setUp();
-    const inits = [initOf('small'), initOf('large', dense(4000, 'relu'))];
-    const learners = await Promise.all((first === 'small' ? inits : inits.reverse()).map(start));
-    expect(running.size).toBe(2);
-    for (const learner of learners) await expect(learner.update()).resolves.toMatchObject({ age: 10 });
-  },
-);
+it.each(['small', 'large'])('keeps a large model apart, if the %s one starts first', async (first) => {
+  const { start, running } = setUp();
+  const inits = [initOf('small'), initOf('large', dense(4000, 'relu'))];
+  const learners = await Promise.all((first === 'small' ? inits : inits.reverse()).map(start));
+  expect(running.size).toBe(2);
+  for (const learner of learners) await expect(learner.update()).resolves.toMatchObject({ age: 10 });
+});
 
 it('moves a model that has become busy, and lets it save its weights', async () => {
   const { start, threads } = setUp();
@@ -101,22 +97,19 @@ it('moves a model that has become busy, and lets it save its weights', async () 
   expect(['quiet', 'busy'].map((name) => threads.mayShare(initOf(name)))).toEqual([true, false]);
 });
 
-it.each(FULL ? ['hangs', 'fills the heap', 'traps'] : ['hangs', 'fills the heap'])(
-  'names and isolates a model that %s',
-  async (fault) => {
-    const { start, threads, clock } = setUp();
-    const [a, bad, b] = [await start(initOf('a')), await start(initOf('bad')), await start(initOf('b'))];
-    const before = a.update();
-    const outcomes = Promise.allSettled([bad.predict([[fault]]), b.update()]);
-    await before;
-    if (fault === 'hangs') await clock.pass(20_000);
-    expect(await outcomes).toEqual(Array(2).fill({ status: 'rejected', reason: expect.any(LearnerMovedError) }));
-    await expect(a.update()).rejects.toThrow('It was running model bad,');
-    expect(['a', 'bad', 'b'].map((name) => threads.mayShare(initOf(name)))).toEqual([true, false, true]);
-    expect(threads.mayShare(initOf('bad', dense(4, 'relu')))).toBe(true);
-    if (FULL) await expect((await start(initOf('a'))).update()).resolves.toMatchObject({ age: 10 });
-  },
-);
+it.each(['hangs', 'fills the heap', 'traps'])('names and isolates a model that %s', async (fault) => {
+  const { start, threads, clock } = setUp();
+  const [a, bad, b] = [await start(initOf('a')), await start(initOf('bad')), await start(initOf('b'))];
+  const before = a.update();
+  const outcomes = Promise.allSettled([bad.predict([[fault]]), b.update()]);
+  await before;
+  if (fault === 'hangs') await clock.pass(20_000);
+  expect(await outcomes).toEqual(Array(2).fill({ status: 'rejected', reason: expect.any(LearnerMovedError) }));
+  await expect(a.update()).rejects.toThrow('It was running model bad,');
+  expect(['a', 'bad', 'b'].map((name) => threads.mayShare(initOf(name)))).toEqual([true, false, true]);
+  expect(threads.mayShare(initOf('bad', dense(4, 'relu')))).toBe(true);
+  await expect((await start(initOf('a'))).update()).resolves.toMatchObject({ age: 10 });
+});
 
 it('shares no thread with audits, privacy, jobs or large files', () => {
   const spec = digitsSpec();

@@ -6,7 +6,6 @@ import { outsideWasm } from '../../../../../src/ml/learning/runtime/tensorflow/b
 import { TensorFlowAdam } from '../../../../../src/ml/learning/runtime/tensorflow/tensorflow-adam.ts';
 import { COLUMNS, SAMPLES, type Sample } from '../../../../exact/architectures.ts';
 import { compile, descriptionOf, featuresOf, tensorsOf, train, weightsOf } from '../../../../exact/layers.ts';
-import { FULL } from '../../../../full-form.ts';
 import { wasm } from '../fleet.ts';
 
 const sampleOf = (name: string): Sample => SAMPLES[name]!;
@@ -21,7 +20,7 @@ const bitsOf = (model: CompiledModel): string =>
   Buffer.concat([new Uint8Array(weightsOf(model).buffer), model.state()]).toString('hex');
 
 describe('an exact step', () => {
-  const names = FULL ? Object.keys(SAMPLES) : ['simd logistic', 'simd mlp', 'simd cnn', 'regularizers', 'text'];
+  const names = Object.keys(SAMPLES);
 
   it.each(names)('of %s depends only on weights, state and seed', async (name) => {
     const [model, other, sample] = [await modelOf(name), await modelOf(name), sampleOf(name)];

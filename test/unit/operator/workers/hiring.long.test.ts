@@ -20,7 +20,6 @@ import { Employer, type HiringRound } from '../../../../src/operator/workers/hir
 import { hiringProblem } from '../../../../src/operator/workers/hiring/status.ts';
 import type { WorkersWorld } from '../../../../src/operator/workers/world.ts';
 import { Payroll } from '../../../../src/validator/workers/payroll.ts';
-import { FULL } from '../../../full-form.ts';
 
 const at = (index: number): Address => `0x${String(index).padStart(40, '0')}`;
 const [CONTRACT, GAS, ANN] = [at(9001), at(9002), at(0)];
@@ -184,7 +183,7 @@ describe('the pay of enlisted workers', () => {
       expect(market.paid).toBeLessThanOrEqual(earned);
       if (isExact) expect(market.paid).toBe(earned);
     });
-    return fc.assert(property, { numRuns: FULL ? 500 : 15, seed: 1 });
+    return fc.assert(property, { numRuns: 500, seed: 1 });
   });
 
   it('is promised by two hosts together only as far as the gas account has tokens', async () => {
