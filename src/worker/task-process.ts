@@ -40,7 +40,10 @@ export async function startTaskProcess(options: TaskProcessOptions): Promise<Tas
   const child = forkChild(options.env, threads);
   const thread = new Thread<ChildCommand, ChildNotice>(child, {
     clock,
-    errorOf: (error) => errorOf(error, limits.memory),
+    errors: {
+      classes: { TrainingDivergedError: DivergedError },
+      translate: (error) => errorForLender(error, limits.memory),
+    },
     stoppedError: (what) =>
       new TaskError(`The process that computes tasks ${what}.`, 'Check that this computer has enough free memory.'),
     onNotice(notice) {
@@ -77,8 +80,7 @@ export async function startTaskProcess(options: TaskProcessOptions): Promise<Tas
 const tooLarge = (memory: number): string => `The model needs more memory than the limit of ${mebibytes(memory)}.`;
 
 /** The fixes in messages about memory and volumes are meant for validators. */
-function errorOf({ name, reason, message }: WireError, memory: number): Error {
-  if (name === 'TrainingDivergedError') return new DivergedError();
+function errorForLender({ reason, message }: WireError, memory: number): Error {
   if (reason === 'InsufficientMemory' || message.endsWith('Raise --memory.')) {
     const needed = Number(/at least (\d{1,9})Mi/.exec(message)?.[1]) * 2 ** 20 + PARENT_BYTES;
     return new WorkerError(tooLarge(memory), needed ? `Set --memory ${mebibytes(needed)} or more.` : 'Raise --memory.');

@@ -1,6 +1,7 @@
 /** The worker's end of a Thread. */
 import { parentPort, type Transferable } from 'node:worker_threads';
-import { type ToWorker, toWire } from './messages.ts';
+import { toWire } from './errors.ts';
+import type { ToWorker } from './messages.ts';
 
 let isServing = false;
 

@@ -1,6 +1,7 @@
 import type { Transferable } from 'node:worker_threads';
 import { type Clock, errorMessage } from '../base/index.ts';
-import type { FromWorker, ToWorker, WireError } from './messages.ts';
+import { type ExpectedErrors, fromWire } from './errors.ts';
+import type { FromWorker, ToWorker } from './messages.ts';
 import type { WorkerHandle } from './start-worker.ts';
 
 /** The time that a worker has to end by itself. */
@@ -8,8 +9,8 @@ const CLOSE_MS = 5_000;
 
 interface ThreadOptions<Request, Notice> {
   readonly clock: Pick<Clock, 'after'>;
-  /** Restores the class of a call's error. Default: Error. */
-  readonly errorOf?: (error: WireError) => Error;
+  /** What calls may throw. Default: every error becomes a plain Error. */
+  readonly errors?: ExpectedErrors;
   /** The error of all open and later calls. @param what such as "was closed" */
   readonly stoppedError: (what: string, options?: ErrorOptions) => Error;
   readonly onNotice?: (notice: Notice) => void;
@@ -81,12 +82,12 @@ export class Thread<Request, Notice = never> {
   }
 
   #onMessage(message: FromWorker<Notice>): void {
-    const { onNotice, errorOf = ({ message }) => new Error(message) } = this.#options;
+    const { onNotice, errors } = this.#options;
     if ('notice' in message) onNotice?.(message.notice);
     else if ('id' in message) {
       const call = this.#calls.get(message.id);
       this.#calls.delete(message.id);
-      if ('error' in message) call?.reject(errorOf(message.error));
+      if ('error' in message) call?.reject(fromWire(message.error, errors));
       else call?.resolve(message.result);
     }
     this.#watch();

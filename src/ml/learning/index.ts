@@ -40,9 +40,10 @@ export { checkData } from './thread/check-data.ts';
 export { CheckpointStore } from './thread/checkpoint.ts';
 export { freeSnapshot } from './thread/free-memory.ts';
 export { createLearner } from './thread/learner.ts';
-export { fromWire, memoryOf } from './thread/protocol.ts';
+export { memoryOf } from './thread/protocol.ts';
 export { repeatOffline } from './thread/repeat-offline.ts';
 export { TrainingThreads } from './thread/sharing.ts';
+export { LEARNING_ERRORS } from './thread-errors.ts';
 export type {
   BackendName,
   BaseModel,

@@ -24,12 +24,14 @@ export class GrammarThread extends Thread<Command> {
     super(worker, {
       clock,
       stoppedError: tooCostly,
-      errorOf: ({ name, message }) => {
-        if (name === 'SchemaError') return new BadInputError(message);
-        if (name === 'TypeError') return new TypeError(message);
-        // WebAssembly cannot be trusted after it has aborted.
-        void this.close();
-        return tooCostly(`failed (${message.slice(0, 100)})`);
+      errors: {
+        classes: { TypeError },
+        translate: ({ name, message }) => {
+          if (name === 'SchemaError') return new BadInputError(message);
+          // WebAssembly cannot be trusted after it has aborted.
+          void this.close();
+          return tooCostly(`failed (${message.slice(0, 100)})`);
+        },
       },
     });
   }

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../lib/base/index.ts';
-import { batched, startWorker, Thread, type WorkerHandle } from '../../../lib/threads/index.ts';
-import { fromWire, memoryOf } from '../../learning/index.ts';
+import { batched, fromWire, startWorker, Thread, type WorkerHandle } from '../../../lib/threads/index.ts';
+import { LEARNING_ERRORS, memoryOf } from '../../learning/index.ts';
 import { InferenceUnavailableError } from '../errors.ts';
 import type { InferenceRequest, InferenceResult, InferenceWorkerOptions } from './protocol.ts';
 
@@ -28,7 +28,7 @@ export class InferenceThread {
   /** @throws InferenceUnavailableError if the worker stops; the error of the request */
   async call(request: InferenceRequest): Promise<InferenceResult> {
     const result = await this.#send(request);
-    if (result.error !== undefined) throw fromWire(result.error);
+    if (result.error !== undefined) throw fromWire(result.error, LEARNING_ERRORS);
     return result;
   }
 

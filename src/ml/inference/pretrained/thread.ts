@@ -1,5 +1,5 @@
 import type { Clock, Log } from '../../../lib/base/index.ts';
-import { startWorker, Thread, type WireError, type WorkerHandle } from '../../../lib/threads/index.ts';
+import { type ExpectedErrors, fromWire, startWorker, Thread, type WorkerHandle } from '../../../lib/threads/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import { BaseUnusableError, InferenceUnavailableError, OverloadedError } from '../errors.ts';
 import type { Pass, PassResult, QueueState, Work } from '../types.ts';
@@ -7,6 +7,12 @@ import type { Command, Notice, PretrainedWorkerOptions, Result } from './protoco
 
 /** Loading a large model takes minutes. Each converted tensor starts this time anew. */
 const SILENCE_MS = 600_000;
+
+/** Any other error with a reason, such as a PretrainedError, says what is wrong with the base. */
+const JOB_ERRORS: ExpectedErrors = {
+  classes: { BadInputError, OverloadedError },
+  translate: ({ reason, message }) => (reason === '' ? undefined : new BaseUnusableError(reason, message)),
+};
 
 /** Its heap has the tokenizers. */
 export const startPretrainedWorker = (workerData: PretrainedWorkerOptions): WorkerHandle =>
@@ -86,7 +92,7 @@ export class PretrainedThread extends Thread<Command, Notice> {
     else {
       const job = this.#jobs.get(notice.job);
       if (notice.kind === 'failed' || notice.isLast) this.#jobs.delete(notice.job);
-      if (notice.kind === 'failed') job?.reject(errorOf(notice.error));
+      if (notice.kind === 'failed') job?.reject(fromWire(notice.error, JOB_ERRORS));
       else if (notice.isLast) job?.resolve(notice.result);
       else job?.onPiece?.(notice.result);
     }
@@ -102,10 +108,4 @@ export class PretrainedThread extends Thread<Command, Notice> {
       this.send({ kind: 'cancel', job: id });
     }
   }
-}
-
-function errorOf({ name, reason, message, code }: WireError): Error {
-  if (name === 'BadInputError') return new BadInputError(message, { code: code as BadInputError['code'] });
-  if (name === 'OverloadedError') return new OverloadedError(message);
-  return reason === '' ? new Error(message) : new BaseUnusableError(reason, message);
 }

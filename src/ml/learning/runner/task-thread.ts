@@ -2,8 +2,8 @@ import { systemClock, untilAborted } from '../../../lib/base/index.ts';
 import { startWorker, Thread } from '../../../lib/threads/index.ts';
 import { LearnerStoppedError } from '../errors.ts';
 import type { Replay, WorkerTask } from '../rounds/types.ts';
-import { fromWire } from '../thread/protocol.ts';
 import { HEAP_MB } from '../thread/sharing.ts';
+import { LEARNING_ERRORS } from '../thread-errors.ts';
 import type { BackendName, BaseModel, LearnerLog, TrainingBackend } from '../types.ts';
 
 /** The thread gives a sign of life between batches. Loading a large base, or one long row, can take this long on a busy core. */
@@ -63,7 +63,7 @@ export async function startTaskThread(
   const worker = startWorker(new URL('./task-worker.ts', import.meta.url), { name: 'tasks', heapMb: HEAP_MB });
   const thread = new Thread<TaskCommand, TaskNotice>(worker, {
     clock: systemClock,
-    errorOf: fromWire,
+    errors: LEARNING_ERRORS,
     stoppedError: (what, cause) => new LearnerStoppedError(`The thread that computes tasks ${what}.`, cause),
     onNotice: (notice) => notice.log && log(...notice.log),
   });

@@ -1,8 +1,8 @@
 import { errorMessage, systemClock, untilAborted } from '../../../lib/base/index.ts';
 import { startWorker, Thread } from '../../../lib/threads/index.ts';
 import { DataError } from '../../data/index.ts';
+import { LEARNING_ERRORS } from '../thread-errors.ts';
 import type { LearnerInit } from '../types.ts';
-import { fromWire } from './protocol.ts';
 import { HEAP_MB } from './sharing.ts';
 
 export type CheckDataOptions = Pick<
@@ -17,7 +17,7 @@ export type CheckDataOptions = Pick<
 export async function checkData(options: CheckDataOptions, signal: AbortSignal): Promise<void> {
   const worker = startWorker(new URL('./check-data-worker.ts', import.meta.url), { name: 'check', heapMb: HEAP_MB });
   const stoppedError = (what: string) => new Error(`the worker ${what}`);
-  const thread = new Thread(worker, { clock: systemClock, errorOf: fromWire, stoppedError });
+  const thread = new Thread(worker, { clock: systemClock, errors: LEARNING_ERRORS, stoppedError });
   try {
     await untilAborted(thread.call(options), signal);
   } catch (error) {

@@ -1,12 +1,12 @@
 import { toError, untilAborted } from '../../../lib/base/index.ts';
-import { batched } from '../../../lib/threads/index.ts';
+import { batched, fromWire } from '../../../lib/threads/index.ts';
 import { ModelError } from '../../data/index.ts';
 import { LearnerMovedError, LearnerStoppedError } from '../errors.ts';
+import { LEARNING_ERRORS } from '../thread-errors.ts';
 import type { Learner, LearnerInit, TrainingBackend } from '../types.ts';
 import { servePipeline } from './lora/remote-pipeline.ts';
 import {
   type Answer,
-  fromWire,
   memoryOf,
   type Notice,
   OPERATIONS,
@@ -118,7 +118,7 @@ class WorkerClient implements Omit<Learner, Operation>, Tenant {
     const answer = await this.#send(request);
     this.#init.spent?.(request.operation, answer.cpuSeconds);
     if (this.#thread?.isOpen === true && this.#isBusyAfter(answer.cpuSeconds)) this.#outgrow(this.#thread.size === 1);
-    if ('error' in answer) throw fromWire(answer.error);
+    if ('error' in answer) throw fromWire(answer.error, LEARNING_ERRORS);
     return answer.result;
   }
 

@@ -1,10 +1,6 @@
 import type { MessagePort } from 'node:worker_threads';
-import type { PretrainedReason } from '../../../api/index.ts';
 import type { WireError } from '../../../lib/threads/index.ts';
 import type { DataProgress } from '../../data/index.ts';
-import { BadInputError, DataError, type DataReason, ModelError } from '../../data/index.ts';
-import { PretrainedError } from '../../pretrained/index.ts';
-import { BackendUnavailableError, LearnerStoppedError, TrainingDivergedError } from '../errors.ts';
 import type { Evaluation, Learner, LearnerInit, LearnerLog, Snapshot } from '../types.ts';
 import type { PipelinePort } from './lora/remote-pipeline.ts';
 
@@ -89,29 +85,4 @@ export function memoryOf(value: unknown): ArrayBuffer[] {
   }
   const { tensors = [] } = (value ?? {}) as Partial<Snapshot>;
   return [...new Set(tensors.map(({ data }) => data.buffer as ArrayBuffer))];
-}
-
-export function fromWire({ name, reason, message, code }: WireError): Error {
-  switch (name) {
-    case 'DataError':
-      return new DataError(reason as DataReason, message);
-    case 'PretrainedError':
-      return new PretrainedError(reason as PretrainedReason, message);
-    case 'DamagedChunkError':
-      return new PretrainedError('PretrainedLoadFailed', message);
-    case 'ModelError':
-      return new ModelError(message);
-    case 'TrainingDivergedError':
-      return new TrainingDivergedError(message);
-    case 'BadInputError':
-      return new BadInputError(message, { code: code as BadInputError['code'] });
-    case 'BackendUnavailableError':
-      return new BackendUnavailableError(message);
-    case 'LearnerStoppedError':
-      return new LearnerStoppedError(message);
-    case 'RangeError':
-      return new RangeError(message);
-    default:
-      return new Error(message);
-  }
 }

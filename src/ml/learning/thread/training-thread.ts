@@ -1,6 +1,7 @@
 import type { Clock } from '../../../lib/base/index.ts';
 import { type CallOptions, Thread, type WorkerHandle } from '../../../lib/threads/index.ts';
-import { type Command, fromWire, type Notice } from './protocol.ts';
+import { LEARNING_ERRORS } from '../thread-errors.ts';
+import type { Command, Notice } from './protocol.ts';
 
 /** The longest that one model may block others. */
 const SHARED_SILENCE_MS = 20_000;
@@ -24,7 +25,7 @@ export class TrainingThread {
   constructor(worker: WorkerHandle, clock: Clock) {
     this.#thread = new Thread<Command, Notice>(worker, {
       clock,
-      errorOf: fromWire,
+      errors: LEARNING_ERRORS,
       stoppedError: (what, options) => new Error(what, options),
       onNotice: (notice) => this.#tenants.get(notice.learner)?.onNotice(notice),
       onFailure: (error, oldest) => {

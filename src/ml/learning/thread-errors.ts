@@ -1,0 +1,20 @@
+import type { ExpectedErrors } from '../../lib/threads/index.ts';
+import { BadInputError, DataError, ModelError } from '../data/index.ts';
+import { PretrainedError } from '../pretrained/index.ts';
+import { BackendUnavailableError, LearnerStoppedError, TrainingDivergedError } from './errors.ts';
+
+/** What a thread throws that reads data, trains a model or predicts with it. */
+export const LEARNING_ERRORS: ExpectedErrors = {
+  classes: {
+    BackendUnavailableError,
+    BadInputError,
+    DataError,
+    LearnerStoppedError,
+    ModelError,
+    PretrainedError,
+    RangeError,
+    TrainingDivergedError,
+  },
+  translate: ({ name, message }) =>
+    name === 'DamagedChunkError' ? new PretrainedError('PretrainedLoadFailed', message) : undefined,
+};
