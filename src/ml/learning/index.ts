@@ -38,10 +38,10 @@ export { reportedBackend, webGpuModeOf } from './runtime/gpu-state.ts';
 export { maxLossOf } from './spec.ts';
 export { checkData } from './thread/check-data.ts';
 export { CheckpointStore } from './thread/checkpoint.ts';
+export { repeatOffline } from './thread/features/audits/repeat-offline.ts';
 export { freeSnapshot } from './thread/free-memory.ts';
 export { createLearner } from './thread/learner.ts';
 export { memoryOf } from './thread/protocol.ts';
-export { repeatOffline } from './thread/repeat-offline.ts';
 export { TrainingThreads } from './thread/sharing.ts';
 export { LEARNING_ERRORS } from './thread-errors.ts';
 export type {

@@ -3,7 +3,7 @@ import type { Sample } from '../../data/index.ts';
 import type { Slot } from '../model/weight-layout.ts';
 import { Tally } from '../task/tally.ts';
 import { fitScale, type ScoredRow } from '../task/temperature.ts';
-import type { Calibrate } from './best-weights.ts';
+import type { Calibrate } from './core/best-weights.ts';
 import { Evaluator } from './evaluator.ts';
 import type { Prepared } from './prepared.ts';
 

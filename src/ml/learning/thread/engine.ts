@@ -27,22 +27,22 @@ import type {
   Updated,
   ValidatedSnapshot,
 } from '../types.ts';
-import { auditedSteps } from './audited-steps.ts';
-import { Baseline } from './baseline.ts';
-import { BestWeights } from './best-weights.ts';
 import { calibrationOf } from './calibrate.ts';
+import { BestWeights } from './core/best-weights.ts';
 import { type EngineRows, engineRowsOf } from './engine-rows.ts';
-import { untilLastEpoch } from './epoch-steps.ts';
-import { analysisOf } from './error-analysis.ts';
 import { Evaluator } from './evaluator.ts';
+import { analysisOf } from './features/analysis/error-analysis.ts';
+import { auditedSteps } from './features/audits/audited-steps.ts';
+import type { AuditsFactory } from './features/audits/prepare-audits.ts';
+import { Baseline } from './features/baseline.ts';
+import { untilLastEpoch } from './features/epochs.ts';
+import { predictionsOf } from './features/predictions/predictions.ts';
+import { privateSteps } from './features/privacy.ts';
+import { prepareRounds } from './features/workers/prepare-rounds.ts';
 import { fullOversight } from './oversight.ts';
 import { ownMisfitsOf } from './own-misfits.ts';
-import { predictionsOf } from './predictions.ts';
 import { prepare } from './prepare.ts';
-import type { AuditsFactory } from './prepare-audits.ts';
-import { prepareRounds } from './prepare-rounds.ts';
 import { closeTables, type EngineOptions, type Prepared } from './prepared.ts';
-import { privateSteps } from './private-steps.ts';
 import { pinsPulled, pulledOf } from './restore.ts';
 import { plainSteps, type StepPolicy } from './step-policy.ts';
 import type { TrainingRows } from './training-rows.ts';
@@ -160,7 +160,7 @@ export class Engine {
     try {
       if (given.maxWeights !== undefined) checkJobWeights(prepared.compiled.layout.size, given.maxWeights);
       // It imports keys and libp2p, which other Models should not pay for in time and memory.
-      const auditing = given.model.spec.learning.audit && (await import('./prepare-audits.ts'));
+      const auditing = given.model.spec.learning.audit && (await import('./features/audits/prepare-audits.ts'));
       return new Engine(prepared, await auditing?.prepareAudits(given, prepared));
     } catch (error) {
       prepared.compiled.dispose();

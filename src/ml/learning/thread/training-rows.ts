@@ -2,7 +2,7 @@ import type { Random } from '../../../lib/base/index.ts';
 import type { Dataset, PartitionSlot } from '../../data/index.ts';
 import { Batches, concatTables, type Examples, partitionRows, type Rows, type Scaling } from '../../data/index.ts';
 import type { LentRows, ModelInit, TargetScaling } from '../types.ts';
-import { UserRowsChecker } from './user-rows.ts';
+import { UserRowsChecker } from './features/users/user-rows.ts';
 
 export interface TrainingRowsOptions {
   readonly model: ModelInit;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { BestWeights } from '../../../../../src/ml/learning/thread/best-weights.ts';
+import { BestWeights } from '../../../../../src/ml/learning/thread/core/best-weights.ts';
 
 it('keeps a copy of the weights with the lowest loss', () => {
   const tracker = new BestWeights({ lossOf: ([loss]) => loss!, rows: 1, batchSize: 32 });

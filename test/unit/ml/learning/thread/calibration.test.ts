@@ -4,7 +4,7 @@ import { seeded } from '../../../../../src/lib/base/index.ts';
 import { describeModel, type Snapshot } from '../../../../../src/ml/learning/index.ts';
 import { InferenceModel } from '../../../../../src/ml/learning/runtime/inference-model.ts';
 import { fitScale } from '../../../../../src/ml/learning/task/temperature.ts';
-import { BestWeights } from '../../../../../src/ml/learning/thread/best-weights.ts';
+import { BestWeights } from '../../../../../src/ml/learning/thread/core/best-weights.ts';
 import { engine, wasm } from '../fleet.ts';
 
 const sigmoid = (x: number): number => 1 / (1 + Math.exp(-x));

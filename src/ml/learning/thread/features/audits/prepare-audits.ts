@@ -1,13 +1,13 @@
-import { type Unaudited, unauditedBySpec } from '../../../api/index.ts';
-import { fileNameOf, type Rows, type Scaling, sha256OfData } from '../../data/index.ts';
-import { AuditedRows } from '../audit/audited-rows.ts';
-import { Audits } from '../audit/audits.ts';
-import { Repeater } from '../audit/repeater.ts';
-import { Stepper } from '../audit/stepper.ts';
-import { termsOf } from '../audit/terms.ts';
-import { cpuSeconds } from './cpu-time.ts';
-import { type EngineOptions, type Prepared, withProgress } from './prepared.ts';
-import { stateBudget } from './state-budget.ts';
+import { type Unaudited, unauditedBySpec } from '../../../../../api/index.ts';
+import { fileNameOf, type Rows, type Scaling, sha256OfData } from '../../../../data/index.ts';
+import { AuditedRows } from '../../../audit/audited-rows.ts';
+import { Audits } from '../../../audit/audits.ts';
+import { Repeater } from '../../../audit/repeater.ts';
+import { Stepper } from '../../../audit/stepper.ts';
+import { termsOf } from '../../../audit/terms.ts';
+import { cpuSeconds } from '../../cpu-time.ts';
+import { type EngineOptions, type Prepared, withProgress } from '../../prepared.ts';
+import { stateBudget } from '../../state-budget.ts';
 
 const MAX_MESSAGE_LENGTH = 512;
 

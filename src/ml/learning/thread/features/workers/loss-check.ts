@@ -1,10 +1,10 @@
 /** The check of an outer step on validation rows. */
 
-import { type Random, shuffle } from '../../../lib/base/index.ts';
-import type { Sample } from '../../data/index.ts';
-import type { LossCheck } from '../rounds/rounds.ts';
-import type { Compiled } from '../runtime/compiled-model.ts';
-import { Evaluator } from './evaluator.ts';
+import { type Random, shuffle } from '../../../../../lib/base/index.ts';
+import type { Sample } from '../../../../data/index.ts';
+import type { LossCheck } from '../../../rounds/rounds.ts';
+import type { Compiled } from '../../../runtime/compiled-model.ts';
+import { Evaluator } from '../../evaluator.ts';
 
 /** Two models are evaluated on this share of the rows that the host has trained on, which takes about that share of its time. */
 const CHECKED_SHARE = 1 / 16;

@@ -1,9 +1,9 @@
-import { DEFAULT_PATIENCE, type Metrics } from '../../../api/index.ts';
-import type { PartitionSlot, Sample } from '../../data/index.ts';
-import type { Compiled } from '../runtime/compiled-model.ts';
-import { BestWeights, type Calibrate } from './best-weights.ts';
-import { Evaluator } from './evaluator.ts';
-import type { TrainingRows } from './training-rows.ts';
+import { DEFAULT_PATIENCE, type Metrics } from '../../../../api/index.ts';
+import type { PartitionSlot, Sample } from '../../../data/index.ts';
+import type { Compiled } from '../../runtime/compiled-model.ts';
+import { BestWeights, type Calibrate } from '../core/best-weights.ts';
+import { Evaluator } from '../evaluator.ts';
+import type { TrainingRows } from '../training-rows.ts';
 
 /** The copy is trained for at most this many steps. */
 export const MAX_BASELINE_STEPS = 20_000;

@@ -1,8 +1,8 @@
-import type { Opening } from '../../../network/audit/index.ts';
-import { DataError } from '../../data/index.ts';
-import type { Repeated } from '../audit/types.ts';
-import type { LearnerInit } from '../types.ts';
-import { createLearner } from './learner.ts';
+import type { Opening } from '../../../../../network/audit/index.ts';
+import { DataError } from '../../../../data/index.ts';
+import type { Repeated } from '../../../audit/types.ts';
+import type { LearnerInit } from '../../../types.ts';
+import { createLearner } from '../../learner.ts';
 
 /** The model and its files, as a validator has them. */
 export type OfflineModel = Pick<LearnerInit, 'model' | 'data' | 'base' | 'start' | 'split' | 'scratch' | 'onProgress'>;

@@ -1,14 +1,14 @@
-import { seeded, seedOf } from '../../../lib/base/index.ts';
-import { Batches, ModelError } from '../../data/index.ts';
-import type { Participant } from '../exchange/participant.ts';
-import { Rounds } from '../rounds/rounds.ts';
-import { writeTaskSetup } from '../rounds/setup.ts';
-import { resultBytesOf } from '../rounds/task-format.ts';
-import type { EngineRows } from './engine-rows.ts';
-import { LoraModel } from './lora/lora-model.ts';
-import { NO_PAST } from './lora/schedule.ts';
+import { seeded, seedOf } from '../../../../../lib/base/index.ts';
+import { Batches, ModelError } from '../../../../data/index.ts';
+import type { Participant } from '../../../exchange/participant.ts';
+import { Rounds } from '../../../rounds/rounds.ts';
+import { writeTaskSetup } from '../../../rounds/setup.ts';
+import { resultBytesOf } from '../../../rounds/task-format.ts';
+import type { EngineRows } from '../../engine-rows.ts';
+import { LoraModel } from '../../lora/lora-model.ts';
+import { NO_PAST } from '../../lora/schedule.ts';
+import type { Prepared } from '../../prepared.ts';
 import { lossCheckOf } from './loss-check.ts';
-import type { Prepared } from './prepared.ts';
 
 /** Returns what creates the Rounds of an Engine. A Model without workers never calls it. That throws ModelError. */
 export function prepareRounds(

@@ -1,13 +1,13 @@
-import type { Metrics, TaskName } from '../../../api/index.ts';
-import { type Dataset, type Labels, labelsAt } from '../../data/index.ts';
-import { confusionOf } from '../task/confusion.ts';
-import { argMax } from '../task/logits.ts';
-import { residualsOf } from '../task/residuals.ts';
-import { Tally } from '../task/tally.ts';
-import type { Outcome, Task } from '../task/task.ts';
-import type { ErrorAnalysis } from '../types.ts';
-import type { EngineRows } from './engine-rows.ts';
-import type { Evaluator } from './evaluator.ts';
+import type { Metrics, TaskName } from '../../../../../api/index.ts';
+import { type Dataset, type Labels, labelsAt } from '../../../../data/index.ts';
+import { confusionOf } from '../../../task/confusion.ts';
+import { argMax } from '../../../task/logits.ts';
+import { residualsOf } from '../../../task/residuals.ts';
+import { Tally } from '../../../task/tally.ts';
+import type { Outcome, Task } from '../../../task/task.ts';
+import type { ErrorAnalysis } from '../../../types.ts';
+import type { EngineRows } from '../../engine-rows.ts';
+import type { Evaluator } from '../../evaluator.ts';
 
 export interface AnalysisOptions {
   readonly name: TaskName | undefined;

@@ -1,6 +1,6 @@
-import type { Dataset, Labels } from '../../data/index.ts';
-import { applyScaling, BadInputError, isToken, memoryTable, type Scaling } from '../../data/index.ts';
-import type { LentRows, TargetScaling } from '../types.ts';
+import type { Dataset, Labels } from '../../../../data/index.ts';
+import { applyScaling, BadInputError, isToken, memoryTable, type Scaling } from '../../../../data/index.ts';
+import type { LentRows, TargetScaling } from '../../../types.ts';
 
 /** Scaled features and quantities of users may be at most this multiple of the largest one in the model's data. */
 const RANGE = 2;

@@ -1,4 +1,4 @@
-import { allFinite } from '../../../lib/codec/index.ts';
+import { allFinite } from '../../../../../lib/codec/index.ts';
 import {
   applyScaling,
   BadInputError,
@@ -6,12 +6,12 @@ import {
   featuresOf,
   type Instance,
   overflowMessage,
-} from '../../data/index.ts';
-import { TrainingDivergedError } from '../errors.ts';
-import type { ModelInit } from '../types.ts';
-import { divergedMessage } from './diverged-message.ts';
-import type { EngineRows } from './engine-rows.ts';
-import type { Evaluator } from './evaluator.ts';
+} from '../../../../data/index.ts';
+import { TrainingDivergedError } from '../../../errors.ts';
+import type { ModelInit } from '../../../types.ts';
+import { divergedMessage } from '../../diverged-message.ts';
+import type { EngineRows } from '../../engine-rows.ts';
+import type { Evaluator } from '../../evaluator.ts';
 
 /** The model in training that answers. */
 export interface PredictionContext {

@@ -1,4 +1,4 @@
-import type { StepPolicy } from './step-policy.ts';
+import type { StepPolicy } from '../step-policy.ts';
 
 /** Updates without a step, in which validators merge each other's last steps and the running average follows. */
 const SETTLING_UPDATES = 20;

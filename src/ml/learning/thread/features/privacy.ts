@@ -1,7 +1,7 @@
-import { DataError, type Scaling, type Tables } from '../../data/index.ts';
-import { DpSgd } from '../privacy/dp-sgd.ts';
-import { wholeRows } from '../privacy/whole-rows.ts';
-import { type StepContext, type StepPolicy, takeSteps } from './step-policy.ts';
+import { DataError, type Scaling, type Tables } from '../../../data/index.ts';
+import { DpSgd } from '../../privacy/dp-sgd.ts';
+import { wholeRows } from '../../privacy/whole-rows.ts';
+import { type StepContext, type StepPolicy, takeSteps } from '../step-policy.ts';
 
 /**
  * DP-SGD on the validator's own rows, for as many steps as are leased; undefined without `learning.privacy`.
