@@ -36,7 +36,8 @@ import {
   signCharter,
 } from '../../src/network/membership/index.ts';
 import { createOverlay, encodeReport, type Report } from '../../src/network/overlay/index.ts';
-import { Reporter, reportChunks } from '../../src/validator/report/reporter.ts';
+import { reportChunks } from '../../src/validator/replicas/report-chunks.ts';
+import { Reporter } from '../../src/validator/report/reporter.ts';
 import type { BlockStats, FileConfig, PeerConfig } from './messages.ts';
 
 const NETWORK = 'bench/swarm';

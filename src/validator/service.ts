@@ -1,9 +1,8 @@
 import type { FastifyInstance } from 'fastify';
 import type { CharterModel } from '../network/membership/index.ts';
 import type { ModelReport, Report } from '../network/overlay/index.ts';
-import type { LearnerHooks } from './learn/task-options.ts';
+import type { LearnerHooks, WeightsCheck } from './hooks.ts';
 import type { TrainingGate } from './training-gate.ts';
-import type { WeightsCheck } from './versions/judge-version.ts';
 import type { Wakeup } from './wakeup.ts';
 
 /** Work that goes on while the validator runs. `until` is aborted when it stops. */

@@ -49,6 +49,36 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'runner',
   ],
   inference: ['layers', 'scheduler', 'grammar', 'runners', 'pretrained', 'vllm', 'engines', 'stages'],
+  validator: [
+    // The core.
+    'volume',
+    'context',
+    'pretrained',
+    'adapters',
+    'replicas',
+    'uploads',
+    'learn',
+    'versions',
+    'serving',
+    'evaluation',
+    'report',
+    'http',
+    // The features.
+    'backup',
+    'estimate',
+    'pipeline',
+    'privacy',
+    'users',
+    'evidence',
+    'receipts',
+    'joint',
+    'workers',
+    'settlement',
+    'audit',
+    'jobs',
+    // The assembly.
+    'start',
+  ],
 };
 /** Modules that may import fewer modules than their layer allows, besides `base`. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {
@@ -123,6 +153,12 @@ describe('the architecture', () => {
     ];
     const ofLibrary = between.filter(({ from, to }) => from.startsWith('src/client/user/') && to !== reputation);
     expect(ofLibrary.filter(({ to }) => !allowed.includes(moduleOf(to))).map(text)).toEqual([]);
+  });
+
+  it('lets the files beside the folders of the validator import no folder, but for index.ts', () => {
+    const isBeside = (file: string): boolean => /^src\/validator\/(?!index\.ts$)[^/]+$/.test(file);
+    const isInFolder = (file: string): boolean => /^src\/validator\/[^/]+\//.test(file);
+    expect(imports.filter(({ from, to }) => isBeside(from) && isInFolder(to)).map(text)).toEqual([]);
   });
 
   it('has no import cycle, not even of types', () => {

@@ -1,6 +1,6 @@
 import type { NamedTensor } from '../../lib/codec/index.ts';
 import type { Snapshot } from '../../ml/learning/index.ts';
-import type { WeightsCheck } from '../versions/judge-version.ts';
+import type { WeightsCheck } from '../hooks.ts';
 import type { AuditedTask } from './audited-task.ts';
 
 const second = 1000;

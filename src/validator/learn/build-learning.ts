@@ -9,7 +9,7 @@ import type { BaseSource } from '../pretrained/types.ts';
 import { slotOf } from '../roster.ts';
 import type { Service } from '../service.ts';
 import { allGates } from '../training-gate.ts';
-import type { Versions } from '../versions/versions.ts';
+import type { CertifiedVersions } from './certified-versions.ts';
 import { earlyStopping } from './early-stopping.ts';
 import { buildEmbeddings } from './embeddings/build-embeddings.ts';
 import { epochsGate, withTrainedAge } from './epochs.ts';
@@ -38,7 +38,7 @@ export interface Learning extends Service {
 }
 
 export interface LearningLinks {
-  readonly versions: Pick<Versions, 'catchUp' | 'advance' | 'latest' | 'stored' | 'reports'>;
+  readonly versions: CertifiedVersions;
   readonly bases: BaseSource;
   readonly uploads: OpenUpload;
   readonly services: () => readonly Service[];

@@ -1,7 +1,8 @@
 import type { OnDataProgress } from '../../ml/data/index.ts';
-import type { CheckpointStore, Learner, LearnerInit, Snapshot } from '../../ml/learning/index.ts';
+import type { CheckpointStore, Snapshot } from '../../ml/learning/index.ts';
 import type { Manifest } from '../../network/chunks/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
+import type { LearnerHooks } from '../hooks.ts';
 import type { Problems } from '../problems.ts';
 import type { DataWatch } from './data-watch.ts';
 import type { NeighbourOptions } from './exchange-model.ts';
@@ -9,16 +10,6 @@ import type { OwnFiles } from './own/own-files.ts';
 import type { SplitKeeper } from './split/split-keeper.ts';
 import type { LoadedData, StartLearnerOptions } from './start-learner.ts';
 import type { ModelProgress } from './task-progress.ts';
-
-/** How a feature takes part in the life of each learner. */
-export interface LearnerHooks {
-  /** Calls `next` with what the feature adds. @param stopped aborted when the task stops */
-  create?(init: LearnerInit, next: (init: LearnerInit) => Learner, stopped: AbortSignal): Learner;
-  /** Called before the first update. An error is reported, and training begins all the same. */
-  loaded?(model: TrainingModel, learner: Learner): Promise<void>;
-  /** Training has ended with an error. Called before the next learner is created. */
-  failed?(model: TrainingModel, error: unknown): Promise<void>;
-}
 
 /** What a model task needs; shared by all tasks of a validator. */
 export interface ModelTaskOptions

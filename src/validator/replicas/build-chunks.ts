@@ -4,14 +4,14 @@ import type { ValidatorContext } from '../context/context.ts';
 import { keptModels } from '../duties.ts';
 import { basePeers } from '../pretrained/base-peers.ts';
 import type { Bases } from '../pretrained/bases.ts';
-import { reportChunks } from '../report/reporter.ts';
 import type { Service } from '../service.ts';
 import { sourcesOf } from '../topology.ts';
-import type { Versions } from '../versions/versions.ts';
 import { BaseReplicas } from './base-replicas.ts';
 import { DhtAnnouncer, type DhtAnnouncerOptions } from './dht-announcer.ts';
 import { Replicas } from './replicas.ts';
+import { reportChunks } from './report-chunks.ts';
 import { challengeRandomPeer } from './storage-challenges.ts';
+import type { StoredVersions } from './stored-versions.ts';
 import { sweepPace } from './sweep-pace.ts';
 
 const second = 1000;
@@ -32,7 +32,7 @@ export interface Chunks extends Service {
 }
 
 export interface ChunksLinks {
-  readonly versions: () => Pick<Versions, 'stored'>;
+  readonly versions: () => { readonly stored: StoredVersions };
   readonly bases: () => Bases;
   readonly services: () => readonly Service[];
   /** This validator holds more than it last reported. */

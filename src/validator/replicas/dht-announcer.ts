@@ -1,11 +1,11 @@
 import type { BaseVersion } from '../../api/index.ts';
 import { type ChunkStore, type Holding, type Holdings, shardRange } from '../../network/chunks/index.ts';
-import { hasData, type Member, type Placement } from '../../network/membership/index.ts';
+import { type CharterModel, hasData, type Member, type Placement } from '../../network/membership/index.ts';
 import { MAX_PROVIDED_KEYS, type Overlay, providerKey } from '../../network/overlay/index.ts';
-import type { ModelTask } from '../learn/model-task.ts';
+import type { Certificate } from '../../network/trust/index.ts';
 import type { BaseSource } from '../pretrained/types.ts';
-import type { Versions } from '../versions/versions.ts';
 import { pinnedVersions } from './placement.ts';
+import type { StoredVersions } from './stored-versions.ts';
 
 /** What a validator can announce now. */
 export interface Offer {
@@ -68,10 +68,13 @@ export interface DhtAnnouncerOptions {
   readonly overlay: Pick<Overlay, 'peerId' | 'charter' | 'provide' | 'withhold'>;
   /** Validators of the active charter. */
   readonly validators: () => readonly Member[];
-  readonly tasks: () => readonly Pick<ModelTask, 'model'>[];
+  readonly tasks: () => readonly { readonly model: Pick<CharterModel, 'uid'> }[];
   /** uids of the models that users may send to here. */
   readonly wanted: () => readonly string[];
-  readonly versions: Pick<Versions, 'latest'> & { readonly stored: Pick<Versions['stored'], 'kept'> };
+  readonly versions: {
+    latest(uid: string): Pick<Certificate, 'version'> | undefined;
+    readonly stored: Pick<StoredVersions, 'kept'>;
+  };
   /** Shared data sets of which embeddings are here. */
   readonly embeddings?: () => readonly string[];
   readonly bases?: Pick<BaseSource, 'state'>;

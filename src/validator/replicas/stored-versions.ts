@@ -13,8 +13,8 @@ import {
   parseBlockCid,
 } from '../../network/chunks/index.ts';
 import type { Charter, CharterModel } from '../../network/membership/index.ts';
-import type { CertifiedVersion } from '../replicas/replicas.ts';
 import type { CertificateStore } from '../volume/certificates.ts';
+import type { CertifiedVersion } from './replicas.ts';
 
 export interface StoredVersionsOptions {
   readonly charter: () => Charter | undefined;

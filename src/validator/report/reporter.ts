@@ -1,5 +1,3 @@
-import type { CID } from 'multiformats/cid';
-import type { HoldingsEvents, Swarm } from '../../network/chunks/index.ts';
 import type { World } from '../world.ts';
 
 /** Interval between two reports, per connected peer: in a larger fleet each validator reports less often. */
@@ -45,15 +43,4 @@ export class Reporter {
       await publish().catch(onError);
     }
   }
-}
-
-/** Reports new chunks at once, but while a version is being fetched only when it is complete or the next report is due. */
-export function reportChunks(
-  swarm: Pick<Swarm, 'isFetching'>,
-  reportNow: () => void,
-): Pick<HoldingsEvents, 'onFollow' | 'onChunk'> {
-  const report = (version: CID): void => {
-    if (!swarm.isFetching(version)) reportNow();
-  };
-  return { onFollow: ({ cid }) => report(cid), onChunk: report };
 }

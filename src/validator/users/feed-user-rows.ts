@@ -2,7 +2,7 @@ import type { Logger } from 'pino';
 import { BadInputError } from '../../ml/data/index.ts';
 import { type Learner, LearnerStoppedError, TrainingDivergedError } from '../../ml/learning/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
-import type { LearnerHooks } from '../learn/task-options.ts';
+import type { LearnerHooks } from '../hooks.ts';
 import type { UserRows } from './user-rows.ts';
 
 export interface FeedOptions {

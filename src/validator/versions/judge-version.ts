@@ -3,10 +3,11 @@ import { hasOwnProbe } from '../../api/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
 import { ModelError } from '../../ml/data/index.ts';
-import { type Learner, maxLossOf, type Snapshot } from '../../ml/learning/index.ts';
+import { maxLossOf, type Snapshot } from '../../ml/learning/index.ts';
 import { type BestVersion, FetchStalledError, type Manifest, WrongBytesError } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { Proposal, Verdict } from '../../network/trust/index.ts';
+import type { Judged, WeightsCheck } from '../hooks.ts';
 import { hasSameBase, heldOutOf } from '../learn/training-run.ts';
 import { canDescribe, type VersionContext } from './propose-version.ts';
 
@@ -28,11 +29,6 @@ export interface VoterContext extends VersionContext {
   /** Whether the newest certified version has format 2. */
   readonly hasFormat2: boolean;
 }
-
-type Judged = Pick<Learner, 'score' | 'validate' | 'snapshot'>;
-
-/** A further condition for proposed weights. @returns why they are rejected, if they are */
-export type WeightsCheck = (spec: CharterModel['spec'], proposed: Snapshot, own: Judged) => Promise<string | undefined>;
 
 export interface JudgeOptions {
   readonly checks?: readonly WeightsCheck[];

@@ -3,6 +3,7 @@ import type { ChunkFetcher, ChunkStore, Holdings } from '../../network/chunks/in
 import type { Overlay } from '../../network/overlay/index.ts';
 import type { Certificate, EvidenceStore, ReputationBook, Vote, VotingRule } from '../../network/trust/index.ts';
 import type { ValidatorMetrics } from '../context/metrics.ts';
+import type { WeightsCheck } from '../hooks.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Problems } from '../problems.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
@@ -12,7 +13,6 @@ import type { CertifiedTimes } from '../volume/certified-times.ts';
 import type { EmbeddingStore } from '../volume/embedding-store.ts';
 import type { World } from '../world.ts';
 import type { CatchUpOptions } from './catch-up.ts';
-import type { WeightsCheck } from './judge-version.ts';
 import type { OwnBestOptions } from './own-best.ts';
 
 /** The stake key of this validator. */

@@ -1,17 +1,33 @@
 import path from 'node:path';
+import type { Logger } from 'pino';
 import { REASONS } from '../../api/index.ts';
-import type { ValidatorContext } from '../context/context.ts';
+import type { ChunkStore } from '../../network/chunks/index.ts';
+import type { Overlay } from '../../network/overlay/index.ts';
+import type { Problems } from '../problems.ts';
+import type { Roster } from '../roster.ts';
 import type { Service } from '../service.ts';
+import type { World } from '../world.ts';
 import { overflowOf, refusalOf } from './budget.ts';
 import { Leftovers } from './leftovers.ts';
+import type { Volume } from './volume.ts';
 
 /** Measuring a volume with many files takes at most this share of the time, unless the pauses would get too long. */
 const MAX_MEASURING_SHARE = 0.05;
 const MAX_PAUSE_MS = 15_000;
 
+export interface VolumeComponents {
+  readonly options: { readonly stateDir: string };
+  readonly state: { readonly volume: Volume; readonly chunks: Pick<ChunkStore, 'freeBytes'> };
+  readonly overlay: Pick<Overlay, 'peerId' | 'charter'>;
+  readonly roster: Roster;
+  readonly problems: Problems;
+  readonly world: World;
+  readonly log: Logger;
+}
+
 /** Measures the volume, reports when it is full, and catches up when it has room again. */
-export function watchVolume(context: ValidatorContext): Service {
-  const { options, state, overlay, roster, problems, world, log } = context;
+export function watchVolume(components: VolumeComponents): Service {
+  const { options, state, overlay, roster, problems, world, log } = components;
   const { volume, chunks } = state;
   const leftovers = new Leftovers(path.join(options.stateDir, 'models'), world, log);
   let dueAt = Number.NEGATIVE_INFINITY;

@@ -2,7 +2,7 @@ import { everyAgeOf, hasAdaptivePace } from '../../../api/index.ts';
 import type { TrainingModel } from '../../../network/membership/index.ts';
 import type { ValidatorContext } from '../../context/context.ts';
 import type { TrainingGate } from '../../training-gate.ts';
-import type { Versions } from '../../versions/versions.ts';
+import type { CertifiedVersions } from '../certified-versions.ts';
 import type { ModelTask } from '../model-task.ts';
 import type { Tasks } from '../model-tasks.ts';
 import type { ModelTaskOptions } from '../task-options.ts';
@@ -11,7 +11,7 @@ import { isFullSpeed } from './full-speed.ts';
 
 export interface PaceLinks {
   readonly tasks: Tasks;
-  readonly versions: Pick<Versions, 'advance' | 'latest' | 'reports'>;
+  readonly versions: Pick<CertifiedVersions, 'advance' | 'latest' | 'reports'>;
   readonly gate: TrainingGate;
   /** The validators whose training counts, this one included. */
   readonly trainers: (uid: string) => readonly string[];
