@@ -1,5 +1,6 @@
 /** Checks tokens with the API server, and limits how often wrong ones are tried. */
 import { createHash } from 'node:crypto';
+import { type RateLimit, RateLimiter } from '../lib/base/index.ts';
 
 export interface TokenCheckOptions {
   /** Whether the API server accepts a token. */
@@ -31,8 +32,8 @@ const MAX_PER_CLIENT = 20;
 /** Bounds what a peer gains by forging client addresses. */
 const MAX_PER_PEER = 300;
 const MAX_TOTAL = 1000;
-/** Beyond these limits one token is checked in this time, so that they slow down a shared address and do not lock it. ms */
-const THROTTLE_MS = 1000;
+/** Beyond these limits one token is checked in a second, so that they slow down a shared address and do not lock it. */
+const BEYOND_LIMITS: RateLimit = { tokens: 1, periodMs: 1000, refill: 'window' };
 /**
  * Visible ASCII, and as long as the headers of a request can be. RFC 6750 allows less, but Kubernetes does not enforce that, and
  * the tokens of Rancher contain a colon.
@@ -51,11 +52,11 @@ export class TokenCheck {
   readonly #attempts = new Map<string, Attempt>();
   /** Tokens that wait until others were checked. */
   readonly #waiting: (() => void)[] = [];
-  /** When the next token may be checked beyond the limits. */
-  #throttledUntil = Number.NEGATIVE_INFINITY;
+  readonly #beyondLimits: RateLimiter;
 
   constructor(options: TokenCheckOptions) {
     this.#options = options;
+    this.#beyondLimits = new RateLimiter(BEYOND_LIMITS, options.now);
   }
 
   /** @param source undefined: the token was accepted before, so it is no guess */
@@ -70,8 +71,7 @@ export class TokenCheck {
       // Only wrong tokens count, and those that are being checked now may be right.
       const refused = [...this.#attempts.values()].filter(({ isRefused }) => isRefused);
       if (isFull(refused, source)) {
-        if (this.#options.now() < this.#throttledUntil) return 'busy';
-        this.#throttledUntil = this.#options.now() + THROTTLE_MS;
+        if (!this.#beyondLimits.take()) return 'busy';
         break;
       }
       await new Promise<void>((resolve) => this.#waiting.push(resolve));

@@ -1,25 +1,33 @@
+import { RateLimiter } from '../lib/base/index.ts';
+
 /** Unused time that may be saved up, so that a short peak causes no rest. */
 const MAX_CREDIT_MS = 1000;
 
-/** A token bucket for CPU time. A worker rests between tasks and not during them, so its limit makes no result late. Pure. */
+/** Limits CPU time. A worker rests between tasks and not during them, so its limit makes no result late. */
 export class CpuBudget {
-  readonly #cpus: number;
-  /** The time at which all that was spent is within the limit. */
-  #paidAt: number;
+  readonly #cpuMs: RateLimiter;
+  readonly #monotonic: () => number;
+  /** When the work that is being counted began. */
+  #since: number;
 
-  constructor(cpus: number, now: number) {
-    this.#cpus = cpus;
-    this.#paidAt = now;
+  constructor(cpus: number, monotonic: () => number) {
+    // A limiter has room while it holds one token, so that one is no credit.
+    const credit = cpus * MAX_CREDIT_MS;
+    this.#cpuMs = new RateLimiter({ tokens: cpus, periodMs: 1, refill: { burst: credit + 1 } }, monotonic);
+    this.#monotonic = monotonic;
+    this.#since = monotonic();
+    // A worker starts without credit.
+    this.spend(credit);
   }
 
   spend(cpuMs: number): void {
-    this.#paidAt += cpuMs / this.#cpus;
+    this.#cpuMs.spend(cpuMs, { since: this.#since });
   }
 
   /** How long to rest before more work. */
-  restMs(now: number): number {
-    this.#paidAt = Math.max(this.#paidAt, now - MAX_CREDIT_MS);
-    return Math.max(0, this.#paidAt - now);
+  restMs(): number {
+    this.#since = this.#monotonic();
+    return this.#cpuMs.waitMs();
   }
 }
 

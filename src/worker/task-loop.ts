@@ -37,7 +37,7 @@ export class TaskLoop implements AsyncDisposable {
   constructor(options: WorkerOptions, onResult: () => void) {
     this.#options = options;
     this.#onResult = onResult;
-    this.#budget = new CpuBudget(options.limits.cpus, options.clock.monotonic());
+    this.#budget = new CpuBudget(options.limits.cpus, () => options.clock.monotonic());
   }
 
   /** Resolves when training has finished. @throws what `Retries.after` takes, or the signal's reason */
@@ -83,7 +83,7 @@ export class TaskLoop implements AsyncDisposable {
     const own = cpuMs();
     this.#budget.spend(own - (this.#ownCpuMs ?? own));
     this.#ownCpuMs = own;
-    const ms = this.#budget.restMs(clock.monotonic());
+    const ms = this.#budget.restMs();
     if (ms > 0) await sleep(clock, ms, signal);
     signal.throwIfAborted();
   }

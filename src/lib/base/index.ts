@@ -1,5 +1,5 @@
-// What all modules need: clocks, random numbers, the logger's type, backoff, durations, quantities, error text, small collections,
-// exact elementary functions.
+// What all modules need: clocks, random numbers, the logger's type, backoff, rate limits, durations, quantities, error text,
+// small collections, exact elementary functions.
 // Every module may import this file. It imports no other module and no package.
 export * from './backoff.ts';
 export * from './clock.ts';
@@ -14,5 +14,6 @@ export * from './log.ts';
 export * from './one-at-a-time.ts';
 export * from './quantity.ts';
 export * from './random.ts';
+export * from './rate-limiter.ts';
 export * from './text.ts';
 export * from './tokenization.ts';

@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid';
-import type { Clock } from '../../lib/base/index.ts';
+import { type Clock, RateLimiter } from '../../lib/base/index.ts';
 import { startWorker, Thread } from '../../lib/threads/index.ts';
 import { isBlockCid, matches } from './cid.ts';
 import { MAX_BASE_CHUNK_BYTES, MAX_CHUNK_BYTES } from './manifest.ts';
@@ -24,7 +24,8 @@ interface Job {
  */
 export class Hasher {
   readonly #clock: Pick<Clock, 'monotonic' | 'after'>;
-  readonly #inlineBytesPerSecond: number;
+  /** Bytes that may be hashed on the event loop. */
+  readonly #inline: RateLimiter;
   readonly #waiting: Job[] = [];
   readonly #running = new Set<Job>();
   /** Shared memory, into which blocks are copied for the thread. */
@@ -32,13 +33,12 @@ export class Hasher {
   #thread: Thread<Uint8Array> | undefined;
   #mayStart = true;
   #cancelIdle: (() => void) | undefined;
-  /** Bytes that were hashed on the event loop since `#since`, which is at most a second ago. */
-  #inlineBytes = 0;
-  #since = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Pick<Clock, 'monotonic' | 'after'>, inlineBytesPerSecond: number) {
     this.#clock = clock;
-    this.#inlineBytesPerSecond = inlineBytesPerSecond;
+    this.#inline = new RateLimiter({ tokens: inlineBytesPerSecond, periodMs: 1000, refill: 'window' }, () =>
+      clock.monotonic(),
+    );
   }
 
   /** Whether bytes hash to the CID. They must not be changed until the answer is there. */
@@ -59,10 +59,8 @@ export class Hasher {
   }
 
   #startIfBusy(bytes: number): Thread<Uint8Array> | undefined {
-    const now = this.#clock.monotonic();
-    if (now - this.#since >= 1000) [this.#since, this.#inlineBytes] = [now, 0];
-    this.#inlineBytes += bytes;
-    if (!this.#mayStart || this.#inlineBytes <= this.#inlineBytesPerSecond) return undefined;
+    this.#inline.spend(bytes);
+    if (!this.#mayStart || this.#inline.balance() >= 0) return undefined;
     // If the system has no thread to give, hashing is slower but still works.
     try {
       const worker = startWorker(new URL('./hash-worker.ts', import.meta.url), { name: 'hash', heapMb: 64 });

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { type RateLimit, RateLimiter } from '../../lib/base/index.ts';
 import { decodeChecked, encode } from '../../lib/codec/index.ts';
 import { type ConvictionReport, type Overlay, Refusal, refusingMalformed } from '../../network/overlay/index.ts';
 
@@ -7,7 +8,10 @@ export const ACCUSATIONS_PROTOCOL = '/murmuration/accusations/1.0.0';
 
 const REQUEST = { what: 'a request for an accusation', maxBytes: 128 } as const;
 const requestSchema = z.object({ v: z.literal(1), id: z.string().max(32) });
-const BYTES_PER_MS = { slowest: 512, onePeer: 2048, all: 16_384 } as const;
+const BYTES_TO_ONE_PEER: RateLimit = { tokens: 2048, periodMs: 1, refill: { burst: 1 } };
+/** The bytes of one second may be sent at once, since all members ask for an accusation at about the same time. */
+const BYTES_TO_ALL: RateLimit = { tokens: 16_384, periodMs: 1, refill: { burst: 1000 * 16_384 } };
+const SLOWEST_BYTES_PER_MS = 512;
 const MIN_TIMEOUT_MS = 10_000;
 /** Enough for the largest accusation on the slowest link. */
 const MAX_TIMEOUT_MS = 150_000;
@@ -20,30 +24,25 @@ export const askAccusation = (
   signal: AbortSignal,
 ): Promise<Uint8Array> =>
   overlay.request(peer, ACCUSATIONS_PROTOCOL, encode({ v: 1, id }), {
-    timeoutMs: MIN_TIMEOUT_MS + Math.ceil(bytes / BYTES_PER_MS.slowest),
+    timeoutMs: MIN_TIMEOUT_MS + Math.ceil(bytes / SLOWEST_BYTES_PER_MS),
     maxReplyBytes: bytes,
     signal,
   });
 
 /** Limits the bytes per second that are sent to each peer, and to all. */
 export class SendingPace {
-  readonly #monotonic: () => number;
-  /** When a peer may get more. */
-  readonly #peers = new Map<string, number>();
-  #all = Number.NEGATIVE_INFINITY;
+  readonly #toPeer: RateLimiter;
+  readonly #toAll: RateLimiter;
 
   constructor(monotonic: () => number) {
-    this.#monotonic = monotonic;
+    this.#toPeer = new RateLimiter(BYTES_TO_ONE_PEER, monotonic);
+    this.#toAll = new RateLimiter(BYTES_TO_ALL, monotonic);
   }
 
   /** Whether so many bytes may be sent now. If so, they are counted. */
   take(peer: string, bytes: number): boolean {
-    const now = this.#monotonic();
-    for (const [other, at] of this.#peers) if (at <= now) this.#peers.delete(other);
-    // Small accusations may overlap, since all members ask at about the same time.
-    if (this.#peers.has(peer) || this.#all > now + 1000) return false;
-    this.#peers.set(peer, now + bytes / BYTES_PER_MS.onePeer);
-    this.#all = Math.max(this.#all, now) + bytes / BYTES_PER_MS.all;
+    if (!this.#toPeer.hasRoom(peer) || !this.#toAll.take({ amount: bytes })) return false;
+    this.#toPeer.spend(bytes, { key: peer });
     return true;
   }
 }

@@ -1,5 +1,6 @@
 import type { Logger } from 'pino';
 import type { ModelUsers } from '../../api/index.ts';
+import { type RateLimit, RateLimiter } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
 import type { Learner, ModelInput } from '../../ml/learning/index.ts';
 import {
@@ -16,16 +17,15 @@ import { type Overlay, Refusal } from '../../network/overlay/index.ts';
 import { finiteOrNull } from '../learn/measurements.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import { feedUserRows } from './feed-user-rows.ts';
-import { RateLimits } from './rate-limit.ts';
 import type { UserRows } from './user-rows.ts';
 
 const second = 1000;
 /** Maximum weight of a user's model in a merge, whatever its age: users have no stake to lose. */
 const USER_SHARE = 0.2;
-/** Rate limit of one user's requests: burst, and rate per second. */
-const REQUEST_RATE = [40, 2] as const;
+/** Rate limit of one user's requests. */
+const REQUEST_RATE: RateLimit = { tokens: 2, periodMs: 1000, refill: { burst: 40 } };
 /** Rate limit of the models that all users of a Model send. It is below the rate of exchanges between validators. */
-const MODEL_RATE = [4, 1] as const;
+const MODEL_RATE: RateLimit = { tokens: 1, periodMs: 1000, refill: { burst: 4 } };
 /** Maximum number of concurrent requests of all users. Each may take several MiB of memory. */
 const MAX_CONCURRENT = 8;
 
@@ -55,14 +55,14 @@ interface RequestContext {
 /** Answers the requests of users. Everything that a user sends is checked. */
 export class UserRequests {
   readonly #options: UserRequestsOptions;
-  readonly #requests: RateLimits;
-  readonly #models: RateLimits;
+  readonly #requests: RateLimiter;
+  readonly #models: RateLimiter;
   #inFlight = 0;
 
   constructor(options: UserRequestsOptions) {
     this.#options = options;
-    this.#requests = new RateLimits(...REQUEST_RATE, options.monotonic);
-    this.#models = new RateLimits(...MODEL_RATE, options.monotonic);
+    this.#requests = new RateLimiter(REQUEST_RATE, options.monotonic);
+    this.#models = new RateLimiter(MODEL_RATE, options.monotonic);
     const limits = { maxRequestBytes: MAX_USER_REQUEST_BYTES, timeoutMs: 30 * second, maxConcurrentPerPeer: 2 };
     options.overlay.handle(USER_PROTOCOL, limits, (request, from) => this.#answer(request, from));
   }
@@ -93,7 +93,7 @@ export class UserRequests {
     const member = overlay.charter?.members.find(({ peerId }) => peerId === from);
     if (member?.role !== 'user' || !isCurrent(member, this.#options.now() / second))
       throw new Refusal('not-allowed', 'only users that the charter names may send this');
-    if (!this.#requests.take(from))
+    if (!this.#requests.take({ key: from }))
       throw new Refusal('busy', 'too many requests from this user: try again in a second');
     if (this.#inFlight >= MAX_CONCURRENT)
       throw new Refusal('busy', 'too many requests from all users: try again in a second');
@@ -203,7 +203,7 @@ export class UserRequests {
   /** Merges a user's model at once, so that it does not replace a neighbour's in the queue. */
   async #merge(frame: Uint8Array, { member, model, learner }: RequestContext): Promise<Uint8Array> {
     const { log } = this.#options;
-    if (!this.#models.take(model.uid))
+    if (!this.#models.take({ key: model.uid }))
       throw new Refusal('busy', 'users send more models than this validator merges: try again later');
     if (frame.byteLength > learner.maxMessageBytes)
       throw new Refusal(

@@ -1,11 +1,11 @@
 import type { CID } from 'multiformats/cid';
-import { type Clock, sleep } from '../../lib/base/index.ts';
+import { type Clock, oneAtATime, type RateLimit, RateLimiter, sleep } from '../../lib/base/index.ts';
 import { encodeBase, type KnownBase } from '../../ml/downloads/index.ts';
 import { noteGarbage } from '../../ml/pretrained/index.ts';
 import type { ChunkStore } from '../../network/chunks/index.ts';
 
 /** What all workers together get of setups and bases. A smaller answer counts as {@link MIN_BYTES}, which limits the number of requests. */
-const BYTES_PER_MS = 32 * 1024;
+const SENT_BYTES: RateLimit = { tokens: 32 * 1024, periodMs: 1, refill: { burst: 1 } };
 const MIN_BYTES = 256 * 1024;
 
 /** Reads a download when it has its turn, one at a time. */
@@ -15,20 +15,17 @@ export type Throttle = (
 ) => Promise<Uint8Array | undefined>;
 
 export function downloadThrottle(clock: Clock): Throttle {
-  let freeAt = 0;
-  let last: Promise<unknown> = Promise.resolve();
-  return (read, signal) => {
-    // A request that is cancelled before its turn reads nothing, and delays nobody.
-    const turn = last.then(async () => {
-      await sleep(clock, Math.max(0, freeAt - clock.monotonic()), signal);
-      const startedAt = clock.monotonic();
+  const sent = new RateLimiter(SENT_BYTES, () => clock.monotonic());
+  const inTurn = oneAtATime();
+  // A request that is cancelled before its turn reads nothing, and delays nobody.
+  return (read, signal) =>
+    inTurn(async () => {
+      await sleep(clock, sent.waitMs(), signal);
+      const since = clock.monotonic();
       const bytes = await read();
-      freeAt = startedAt + Math.max(bytes?.byteLength ?? 0, MIN_BYTES) / BYTES_PER_MS;
+      sent.spend(Math.max(bytes?.byteLength ?? 0, MIN_BYTES), { since });
       return bytes;
     });
-    last = turn.catch(() => undefined);
-    return turn;
-  };
 }
 
 /** The manifest or a chunk of a base. The store also has versions and uploaded data, which no worker gets. */

@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream';
-import { toError } from '../../../lib/base/index.ts';
+import { RateLimiter, systemClock, toError } from '../../../lib/base/index.ts';
 import { FrameReader, FrameTooLargeError } from '../requests/frame-reader.ts';
 import type { ChannelEvents, ChannelOptions, Interaction } from '../types.ts';
 
@@ -8,7 +8,7 @@ const second = 1000;
 /** Reads the frames of one socket, with limits on their size, time and number. */
 export class Incoming {
   readonly #reader: FrameReader;
-  readonly #rate: FrameRateLimit;
+  readonly #rate: FrameThrottle;
   readonly #frameTimeoutMs: number;
   readonly #onFrame: (frame: Uint8Array) => boolean;
   readonly #fail: (error: Error, event: Interaction) => void;
@@ -23,7 +23,7 @@ export class Incoming {
     fail: (error: Error, event: Interaction) => void,
   ) {
     this.#reader = new FrameReader(options.maxFrameBytes, options.allocate);
-    this.#rate = new FrameRateLimit(socket, options.maxFramesPerSecond);
+    this.#rate = new FrameThrottle(socket, options.maxFramesPerSecond);
     this.#frameTimeoutMs = options.frameTimeoutMs;
     this.#onFrame = onFrame;
     this.#fail = fail;
@@ -70,28 +70,23 @@ function free({ buffer, byteLength }: Uint8Array): void {
 }
 
 /** Stops reading a socket for the rest of a second in which too many frames arrived. Small frames would cost more CPU than their size suggests. */
-class FrameRateLimit {
+class FrameThrottle {
   readonly #socket: Duplex;
-  readonly #maxFrames: number;
-  /** Frames since `#since`, which is at most a second ago. */
-  #count = 0;
-  #since = Number.NEGATIVE_INFINITY;
+  readonly #frames: RateLimiter;
   /** Runs while the socket is paused. */
   #timer: NodeJS.Timeout | undefined;
 
   constructor(socket: Duplex, maxFrames: number) {
     this.#socket = socket;
-    this.#maxFrames = maxFrames;
+    this.#frames = new RateLimiter({ tokens: maxFrames, periodMs: second, refill: 'window' }, systemClock.monotonic);
   }
 
   /** @returns whether the socket is paused now */
   record(frames: number): boolean {
-    const now = performance.now();
-    if (now - this.#since >= second) [this.#since, this.#count] = [now, 0];
-    this.#count += frames;
-    if (this.#count > this.#maxFrames && this.#timer === undefined) {
+    this.#frames.spend(frames);
+    if (this.#frames.balance() < 0 && this.#timer === undefined) {
       this.#socket.pause();
-      this.#timer = setTimeout(() => this.#resume(), this.#since + second - now);
+      this.#timer = setTimeout(() => this.#resume(), this.#frames.waitMs());
     }
     return this.#socket.isPaused();
   }
@@ -102,7 +97,6 @@ class FrameRateLimit {
 
   #resume(): void {
     this.#timer = undefined;
-    this.#since = Number.NEGATIVE_INFINITY;
     this.#socket.resume();
   }
 }

@@ -1,11 +1,10 @@
 import { type GossipSub, type Message, TopicValidatorResult } from '@libp2p/gossipsub';
 import type { PeerId } from '@libp2p/interface';
 import type { Logger } from 'pino';
-import { shortErrorMessage } from '../../../lib/base/index.ts';
+import { type RateLimiter, shortErrorMessage } from '../../../lib/base/index.ts';
 import { plain } from '../../../lib/codec/index.ts';
 import type { Member } from '../../membership/index.ts';
 import { MAX_GOSSIP_BYTES } from '../limits.ts';
-import type { RateLimit } from '../rate-limit.ts';
 import type { Interaction, Spoken, Topic } from '../types.ts';
 import { decodeReport, type Report } from './messages.ts';
 import { ReportOrder } from './report-order.ts';
@@ -23,7 +22,7 @@ export interface GossipOptions {
   /** The member with this peer id, if its membership has not ended. */
   readonly member: (peer: string) => Member | undefined;
   /** Limits the messages of each signer that one neighbour brings. Absent: no limit. */
-  readonly rate?: RateLimit;
+  readonly rate?: RateLimiter;
   readonly onInteraction: (peer: string, event: Interaction) => void;
   readonly log: Logger;
 }
@@ -95,7 +94,7 @@ export class Gossip {
     const signer = member(from);
     if (from === self || signer === undefined || signer.role === 'user') return TopicValidatorResult.Ignore;
     // For each neighbour, so that one cannot use up the rate of a signer by repeating its old messages.
-    if (rate?.take(`${relay} ${from}`) === false) return TopicValidatorResult.Ignore;
+    if (rate?.take({ key: `${relay} ${from}` }) === false) return TopicValidatorResult.Ignore;
     if (message.data.byteLength >= MAX_GOSSIP_BYTES) {
       onInteraction(relay.toString(), 'oversize');
       return TopicValidatorResult.Reject;

@@ -1,7 +1,6 @@
 import type { Connection, ConnectionGater, Libp2p, MultiaddrConnection, PeerId } from '@libp2p/interface';
 import type { Logger } from 'pino';
-import { sleep, systemClock } from '../../../lib/base/index.ts';
-import { RateLimit } from '../rate-limit.ts';
+import { type RateLimit, RateLimiter, sleep, systemClock } from '../../../lib/base/index.ts';
 import { Protocols } from '../requests/protocols.ts';
 import type { HandleOptions, RequestHandler } from '../types.ts';
 import { watchBytes } from './handshake-gate.ts';
@@ -11,10 +10,10 @@ const kib = 1024;
 
 export const BUYER_CONNECTIONS = { total: 16, each: 2 } as const;
 /** What all buyers together get in a second. A smaller answer counts as {@link MIN_ANSWER_BYTES}, which limits the number of requests. */
-const BYTES_PER_SECOND = 16 * kib * kib;
+const SENT_BYTES: RateLimit = { tokens: 16 * kib * kib, periodMs: second, refill: { burst: 1 } };
 const MIN_ANSWER_BYTES = 128 * kib;
 /** What one connection may send in a second. Requests at the highest rate take less than half of it. */
-const MAX_RECEIVED_PER_SECOND = 256 * kib;
+const RECEIVED_BYTES: RateLimit = { tokens: 256 * kib, periodMs: second, refill: 'window' };
 const IDLE_MS = 60 * second;
 
 export interface BuyersOptions {
@@ -38,11 +37,11 @@ export class Buyers {
   /** When each connection was last used, the earliest first. */
   readonly #used = new Map<Connection, number>();
   #named: ReadonlySet<string> = new Set();
-  /** When all earlier answers have had their share of the rate. */
-  #freeAt = 0;
+  readonly #sent: RateLimiter;
 
   constructor(options: BuyersOptions) {
     this.#options = options;
+    this.#sent = new RateLimiter(SENT_BYTES, options.now);
     const isMember = (peer: string): boolean => this.#named.has(peer);
     this.#protocols = new Protocols({ isMember, onInteraction: () => undefined, log: options.log });
   }
@@ -82,10 +81,11 @@ export class Buyers {
     this.#names.add(protocol);
     this.#protocols.add(protocol, options, async (request, connection, signal) => {
       if (this.#used.delete(connection)) this.#used.set(connection, this.#options.now());
-      const wait = this.#reserve(MIN_ANSWER_BYTES);
+      const wait = this.#sent.waitMs();
+      this.#sent.spend(MIN_ANSWER_BYTES);
       if (wait > 0) await sleep(systemClock, wait, signal);
       const answer = await handler(request, connection.remotePeer.toString(), signal);
-      this.#reserve(Math.max(0, answer.byteLength - MIN_ANSWER_BYTES));
+      this.#sent.spend(Math.max(0, answer.byteLength - MIN_ANSWER_BYTES));
       return answer;
     });
   }
@@ -124,18 +124,10 @@ export class Buyers {
     connection.abort(new Error(reason));
   }
 
-  /** Books the time that these bytes take, and returns the milliseconds until it begins. */
-  #reserve(bytes: number): number {
-    const now = this.#options.now();
-    const start = Math.max(now, this.#freeAt);
-    this.#freeAt = start + (bytes * second) / BYTES_PER_SECOND;
-    return start - now;
-  }
-
   #limitReceived(connection: MultiaddrConnection): void {
-    const rate = new RateLimit(MAX_RECEIVED_PER_SECOND, second, this.#options.now);
+    const rate = new RateLimiter(RECEIVED_BYTES, this.#options.now);
     watchBytes(connection, (bytes) => {
-      if (rate.take('', bytes)) return true;
+      if (rate.take({ amount: bytes })) return true;
       connection.abort(new Error('the buyer sends too much'));
       return false;
     });

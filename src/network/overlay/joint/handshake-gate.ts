@@ -1,8 +1,7 @@
 import type { ConnectionGater, MultiaddrConnection, PeerId } from '@libp2p/interface';
 import type { Logger } from 'pino';
-import { dropOldest } from '../../../lib/base/index.ts';
+import { dropOldest, RateLimiter } from '../../../lib/base/index.ts';
 import { hostOf } from '../peers/membership.ts';
-import { RateLimit } from '../rate-limit.ts';
 
 const second = 1000;
 
@@ -29,9 +28,9 @@ export class HandshakeGate {
   /** The source of each pending connection, the oldest first. */
   readonly #pending = new Map<MultiaddrConnection, string>();
   readonly #known = new Map<string, true>();
-  readonly #total: RateLimit;
-  readonly #bySource: RateLimit;
-  readonly #lines: RateLimit;
+  readonly #total: RateLimiter;
+  readonly #bySource: RateLimiter;
+  readonly #lines: RateLimiter;
   /** Connections that ended without a seat's handshake since the last log line. */
   #strangers = 0;
 
@@ -39,9 +38,9 @@ export class HandshakeGate {
   constructor(log: Logger, now: () => number, expected = 'a seat') {
     this.#expected = expected;
     this.#log = log;
-    this.#total = new RateLimit(HANDSHAKES_PER_SECOND.total, second, now);
-    this.#bySource = new RateLimit(HANDSHAKES_PER_SECOND.source, second, now);
-    this.#lines = new RateLimit(1, LOG_EVERY_MS, now);
+    this.#total = new RateLimiter({ tokens: HANDSHAKES_PER_SECOND.total, periodMs: second, refill: 'window' }, now);
+    this.#bySource = new RateLimiter({ tokens: HANDSHAKES_PER_SECOND.source, periodMs: second, refill: 'window' }, now);
+    this.#lines = new RateLimiter({ tokens: 1, periodMs: LOG_EVERY_MS, refill: 'window' }, now);
   }
 
   /** Adds these limits to the gater that knows who may connect. @param isBuyer the source of a buyer stays that of a stranger */
@@ -61,11 +60,11 @@ export class HandshakeGate {
 
   #admit(connection: MultiaddrConnection): boolean {
     const source = sourceOf(hostOf(connection.remoteAddr) ?? '');
-    if (!this.#bySource.hasRoom(source) || !(this.#known.has(source) || this.#total.take(''))) {
+    if (!this.#bySource.hasRoom(source) || !(this.#known.has(source) || this.#total.take())) {
       this.#count(source);
       return false;
     }
-    this.#bySource.take(source);
+    this.#bySource.take({ key: source });
     this.#pending.set(connection, source);
     connection.addEventListener('close', () => this.#drop(connection, 'the connection was closed'), { once: true });
     this.#limitBytes(connection);
@@ -102,7 +101,7 @@ export class HandshakeGate {
 
   #count(source: string): void {
     this.#strangers += 1;
-    if (!this.#lines.take('')) return;
+    if (!this.#lines.take()) return;
     this.#log.info(
       { connections: this.#strangers, last: source },
       `closed connections that did not come from ${this.#expected}`,

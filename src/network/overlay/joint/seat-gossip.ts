@@ -1,12 +1,12 @@
 import type { Logger } from 'pino';
+import { type RateLimit, RateLimiter, systemClock } from '../../../lib/base/index.ts';
 import { Gossip } from '../gossip/gossip.ts';
 import type { Report } from '../gossip/messages.ts';
-import { RateLimit } from '../rate-limit.ts';
 import type { Interaction } from '../types.ts';
 import type { Seats } from './seats.ts';
 
 /** Gossip messages of one signer that are accepted from one neighbour. A seat sends a few in a second. */
-const GOSSIP_RATE = { messages: 500, windowMs: 10_000 } as const;
+const GOSSIP_RATE: RateLimit = { tokens: 500, periodMs: 10_000, refill: 'window' };
 
 export interface SeatGossipOptions {
   readonly self: string;
@@ -25,7 +25,7 @@ export interface SeatGossipOptions {
 /** The gossip between seats. Messages of our own seats are only passed on: the internal node delivers them. */
 export function seatGossip(options: SeatGossipOptions): Gossip {
   const { self, id, seats, onVotes, onReport, onContact, onInteraction, log } = options;
-  const rate = new RateLimit(GOSSIP_RATE.messages, GOSSIP_RATE.windowMs);
+  const rate = new RateLimiter(GOSSIP_RATE, systemClock.monotonic);
   const gossip = new Gossip({ self, network: id, member: (peer) => seats()?.all.get(peer), rate, onInteraction, log });
   gossip.subscribe('votes', (bytes, from) => {
     onContact(from);

@@ -1,8 +1,8 @@
 import type { Libp2p } from '@libp2p/interface';
+import { type RateLimit, RateLimiter, systemClock } from '../../../lib/base/index.ts';
 import { ChannelSet } from '../direct-channels/channels.ts';
 import { DirectRequests } from '../direct-channels/requests.ts';
 import type { MessagingOptions } from '../messaging.ts';
-import { RateLimit } from '../rate-limit.ts';
 import { sendRequest, streamTransport } from '../requests/ask.ts';
 import { type Answer, Protocols } from '../requests/protocols.ts';
 import { Refusal } from '../requests/request-error.ts';
@@ -19,6 +19,7 @@ import { streamSocket } from './stream-socket.ts';
 
 /** Requests and new channels of one seat in a second, for each protocol. */
 export const MAX_REQUESTS_PER_SECOND = 100;
+const REQUEST_RATE: RateLimit = { tokens: MAX_REQUESTS_PER_SECOND, periodMs: 1000, refill: 'window' };
 
 /** Requests and channels between seats. All of them use libp2p streams, so one connection in either direction is enough. */
 export class StreamMessaging {
@@ -27,7 +28,7 @@ export class StreamMessaging {
   /** By protocol. */
   readonly #channels = new Map<string, ChannelSet>();
   readonly #directRequests = new Map<string, DirectRequests>();
-  readonly #rate = new RateLimit(MAX_REQUESTS_PER_SECOND, 1000);
+  readonly #rate = new RateLimiter(REQUEST_RATE, systemClock.monotonic);
 
   constructor(options: Omit<MessagingOptions, 'hostsOf'>) {
     this.#options = options;
@@ -103,6 +104,6 @@ export class StreamMessaging {
   }
 
   #admit(protocol: string, peer: string): boolean {
-    return this.#rate.take(`${protocol} ${peer}`);
+    return this.#rate.take({ key: `${protocol} ${peer}` });
   }
 }

@@ -1,14 +1,13 @@
 import type { Connection, MultiaddrConnection } from '@libp2p/interface';
-import type { Clock } from '../../../lib/base/index.ts';
+import { type Clock, type RateLimit, RateLimiter } from '../../../lib/base/index.ts';
 import { MAX_HANDSHAKE_BYTES, watchBytes } from '../joint/handshake-gate.ts';
-import { RateLimit } from '../rate-limit.ts';
 import { JOIN_TIMEOUT_MS, STREAM_WINDOW_BYTES } from './protocol.ts';
 import { closeWhenSilent } from './silence.ts';
 
 /** Connections that have not joined: of all strangers together, and of each invited worker. */
 export const MAX_UNJOINED = { strangers: 32, each: 2 } as const;
 /** What a worker may send besides results. It covers the start of a result that is too large, so that the refusal can arrive. */
-const SPARE = { bytes: 2 * STREAM_WINDOW_BYTES, everyMs: 60_000 } as const;
+const SPARE_BYTES: RateLimit = { tokens: 2 * STREAM_WINDOW_BYTES, periodMs: 60_000, refill: 'window' };
 /** Encryption and framing add less than this share. */
 const OVERHEAD = 1.05;
 
@@ -50,10 +49,10 @@ export class WorkerConnections<S extends { leave(): void }> {
     };
     socket.addEventListener('close', onClose, { once: true });
     closeWhenSilent(socket, this.#clock);
-    const spare = new RateLimit(SPARE.bytes, SPARE.everyMs, () => this.#clock.monotonic());
+    const spare = new RateLimiter(SPARE_BYTES, () => this.#clock.monotonic());
     watchBytes(socket, (bytes) => {
       link.credit -= bytes;
-      if (link.credit >= 0 || (link.session !== undefined && spare.take('', bytes))) return true;
+      if (link.credit >= 0 || (link.session !== undefined && spare.take({ amount: bytes }))) return true;
       close('the peer sends too much');
       return false;
     });
