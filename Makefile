@@ -1,5 +1,5 @@
 # All targets install what they need. See `make help`.
-.PHONY: help up joint market workers down build lint unit coverage contracts apiserver-test fault-test e2e test test-cluster test-full
+.PHONY: help up joint market workers down build lint unit coverage contracts apiserver-test fault-test test test-cluster test-full test-changed e2e
 .DEFAULT_GOAL := help
 SHELL := bash
 
@@ -14,7 +14,9 @@ help: ## Show this list
 	@echo '  CLUSTER=current   use the cluster of the current kubeconfig context (up, down)'
 	@echo '  IMAGE=name:tag    use an image that the cluster can pull (up)'
 	@echo '  PERIOD=20         length of a period in seconds (market)'
-	@echo '  KEEP=1            keep the cluster "murmuration-e2e" for the next run (test-cluster, e2e)'
+	@echo '  PART=name         run only this part; PART=list describes them (test-full)'
+	@echo '  BASE=rev          compare with this commit, and not with origin/main (test-changed)'
+	@echo '  KEEP=1            keep the cluster "murmuration-e2e" for the next run (test-cluster, test-full)'
 
 up: ## Create a cluster with four validators that learn handwritten digits
 	@tools/up.sh up
@@ -46,11 +48,14 @@ lint: ## Check style and types, and find unused code
 test: ## Check types and style, and run the quick tests, which need npm only
 	@tools/test.sh
 
-test-cluster: ## Run the other tests: long ones, real API server, fault injection, kind cluster
-	@tools/test-cluster.sh
+test-cluster: ## Run the other tests of CI: real API server, Helm on kind, upgrade, one run of each feature
+	@tools/test-part.sh cluster
 
-test-full: ## Run all tests, in their full form where CI runs a short one
-	@MURMURATION_FULL=1 tools/test-cluster.sh all
+test-full: ## Run the tests that CI leaves out, part by part
+	@tools/test-parts.sh full $(PART)
+
+test-changed: ## Run those parts of test-full that your changes touch
+	@tools/test-parts.sh changed $(BASE)
 
 unit: ## Run the unit tests
 	@tools/deps.sh
@@ -71,5 +76,5 @@ fault-test: ## Run the fault tests: unreliable networks, crashes, random specs
 	@tools/deps.sh
 	@KUBEBUILDER_ASSETS="$$(tools/get.sh envtest)" && export KUBEBUILDER_ASSETS && $(NODE) npx vitest run --project fault
 
-e2e: ## Run the end-to-end tests on a separate kind cluster
-	@tools/test-cluster.sh e2e
+e2e: ## Run the parts that need a kind cluster
+	@tools/test-parts.sh full operations workloads

@@ -1,7 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { FULL } from './test/full-form.ts';
 import { patient } from './test/time-limits.ts';
 
 /** Tests of test/apiserver that are skipped on the embedded API server, each with the reason: `{"kube/x.test.ts": "..."}`. */
@@ -31,15 +30,6 @@ const embedded = {
   sequence: { groupOrder: 1 },
 };
 
-/** Its four clusters keep two cores busy for as long as they run. Beside other tests, both take three times as long. */
-const MARKET = 'test/scenario/market.long.test.ts';
-
-/** Long unit tests that only compute. They have no deadlines in real time, so they can run beside clusters. */
-const COMPUTE = 'test/unit/ml/{data,inference,learning,pretrained}/**/*.long.test.ts';
-
-/** Unit tests that run on every executor. The full form of `vulkan` repeats them on WebGPU. */
-const ON_EXECUTORS = 'test/unit/ml/{graph/graph,pretrained/{decoders.long,encoder,lora},pipeline/same-results}.test.ts';
-
 const LONG =
   /\/test\/(scenario\/|models\/|package\/|apiserver\/operator\/|fault\/(\w+-faults|stale)\.test\.ts$|unit\/(releases|validator)\/.*\.long)/;
 
@@ -53,12 +43,8 @@ class LongFilesFirst extends BaseSequencer {
 }
 
 /**
- * The projects are ordered by cost. `make test` runs the quick ones that need only Node: `unit`, and `scenario` on the embedded cluster.
- * `make test-cluster` runs the others. `contract` runs the tests of `apiserver` on the embedded API server. `*-long` and `package` take
- * minutes, `browser` needs Chromium, and `image` Docker. `models` runs real models from huggingface.co, and is skipped if that is not reachable.
- * `apiserver` and `fault` (the short form of the fault bench) need a real kube-apiserver and etcd (KUBEBUILDER_ASSETS). `e2e` needs a real
- * cluster (KUBECONFIG) with the operator's image. `operator` is run only by hand: it runs the operator's tests of `apiserver` on the
- * embedded API server.
+ * A project is an environment for tests; CONTRIBUTING.md says what each needs. test/parts/table.ts says which command runs which file.
+ * `contract` runs tests of `apiserver` on the embedded API server. `operator` does the same with the operator's tests, and is run only by hand.
  */
 export default defineConfig({
   test: {
@@ -84,25 +70,22 @@ export default defineConfig({
           ...shared,
           name: 'unit-long',
           include: ['test/unit/**/*.long.test.ts'],
-          exclude: [COMPUTE],
           isolate: false,
         },
       },
-      { test: { ...shared, name: 'unit-compute', include: [COMPUTE], isolate: false } },
       { test: { ...embedded, name: 'contract', include: ['test/apiserver/{api,cli,embedded,kube}/**/*.test.ts'] } },
       { test: { ...embedded, name: 'operator', include: ['test/apiserver/operator/**/*.test.ts'] } },
       {
         test: { ...shared, name: 'scenario', include: ['test/scenario/**/*.test.ts'], exclude: ['**/*.long.test.ts'] },
       },
-      { test: { ...shared, name: 'scenario-long', include: ['test/scenario/**/*.long.test.ts'], exclude: [MARKET] } },
-      { test: { ...shared, name: 'market', include: [MARKET] } },
+      { test: { ...shared, name: 'scenario-long', include: ['test/scenario/**/*.long.test.ts'] } },
       { test: { ...shared, name: 'models', include: ['test/models/**/*.test.ts'] } },
       { test: { ...shared, name: 'image', include: ['test/image/**/*.test.ts'] } },
       {
         test: {
           ...shared,
           name: 'vulkan',
-          include: ['test/vulkan/**/*.test.ts', ...(FULL ? [ON_EXECUTORS] : [])],
+          include: ['test/vulkan/**/*.test.ts'],
           globalSetup: ['test/vulkan/setup.ts'],
         },
       },
@@ -130,18 +113,19 @@ export default defineConfig({
           ...shared,
           name: 'fault',
           include: ['test/fault/**/*.test.ts'],
+          exclude: ['**/*.long.test.ts'],
           globalSetup: ['test/apiserver/setup.ts'],
           // These tests mostly wait for time limits, and some wait for others that run in parallel.
           maxWorkers: 4,
           sequence: { groupOrder: 1 },
         },
       },
-      { test: { ...shared, name: 'fault-long', include: ['test/fault/**/*.long.ts'] } },
+      { test: { ...shared, name: 'fault-long', include: ['test/fault/**/*.long.test.ts'] } },
       {
         test: {
           ...shared,
           name: 'e2e',
-          include: ['test/e2e/all.test.ts'],
+          include: ['test/e2e/*.test.ts'],
           globalSetup: ['test/e2e/setup.ts'],
           fileParallelism: false,
           sequence: { concurrent: false },

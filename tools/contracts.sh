@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Checks the contracts: format, lint, generated files and tests. The last line is
-# `N passed, N failed, N skipped`. MURMURATION_FULL=1 fuzzes for longer.
+# `N passed, N failed, N skipped`. FOUNDRY_PROFILE=full fuzzes for longer.
 #   contracts.sh generate    formats them, and writes src/market/chain/compiled and the test vectors
 #   contracts.sh forge ...   runs Forge in contracts/
 #   contracts.sh anvil       prints the path of Anvil
@@ -49,7 +49,6 @@ forge_tests() {
 
 all_checks() {
   "$TOOLS/deps.sh"
-  if [[ ${MURMURATION_FULL:-} == 1 ]]; then export FOUNDRY_PROFILE=full; fi
   # beside the tests, which take about as long
   {
     check "format of the contracts" forge fmt --check
@@ -68,8 +67,7 @@ if (($# == 0)); then
   trap 'sum "$reports"' EXIT
   trap 'exit 130' INT TERM
 fi
-bin=$("$TOOLS/node.sh")
-export PATH=$bin:$PATH
+use_node
 in_step || once "contracts-deps-$(this_checkout)" install
 
 case ${1:-} in

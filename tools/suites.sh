@@ -1,16 +1,29 @@
 # shellcheck shell=bash
-# Functions for test.sh and test-cluster.sh: run checks and test suites, store their
+# Functions for the scripts that run tests: run checks and test suites, store their
 # results, and print a summary.
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 # reports_of RUN: prints the folder with the results of the last RUN in this checkout
 reports_of() { printf '%s\n' "$CACHE/test-reports/$(this_checkout)/$1"; }
 
+# use_node: puts Node 24 on the PATH, and its folder into $bin
+use_node() {
+  bin=$("$TOOLS/node.sh")
+  export PATH=$bin:$PATH
+}
+
+# parts COMMAND...: asks the table of parts, see test/parts/main.ts
+parts() { node "$REPO/test/parts/main.ts" "$@"; }
+
+# as_step NAME: passes on the output of a run, with NAME before its sum. So only the last
+# line of the whole output looks like a sum.
+as_step() { sed -u "s/^[0-9]* passed, .* skipped\$/-- $1: &/"; }
+
 # begin_run RUN: locks and empties the folder for results, $reports
 begin_run() {
   reports=$(reports_of "$1")
   exec 8> "$CACHE/lock/$1-$(this_checkout)"
-  lock 8 || die "\`make $1\` is already running in this checkout." "Wait until it has finished, or stop it." \
+  lock 8 || die "The run \"$1\" is already going on in this checkout." "Wait until it has finished, or stop it." \
     '0 passed, 1 failed, 0 skipped'
   rm -rf "$reports"
   mkdir -p "$reports"
@@ -38,17 +51,20 @@ check() {
   fi
 }
 
-# suite PROJECT...: runs vitest projects in parallel, which report their tests themselves
+# suite PROJECTS [FILE...]: runs vitest projects in parallel, or only these files of them.
+# PROJECTS are separated by spaces.
 suite() {
-  local begun report=$reports/$1.json
+  local begun name=$1 report=$reports/${1%% *}.json projects
+  read -ra projects <<< "$name"
+  shift
   begun=$(date +%s)
-  printf '\n-- %s tests\n' "$*"
+  printf '\n-- %s tests\n' "$name"
   # Tests start many threads and processes, each of which would compile the same sources.
-  if NODE_COMPILE_CACHE=$REPO/node_modules/.cache/compiled npx vitest run "${@/#/--project=}" --reporter=default --reporter=json --outputFile.json="$report"; then
-    printf -- '-- %s tests passed (%s)\n' "$*" "$(since "$begun")"
+  if NODE_COMPILE_CACHE=$REPO/node_modules/.cache/compiled npx vitest run "$@" "${projects[@]/#/--project=}" --reporter=default --reporter=json --outputFile.json="$report"; then
+    printf -- '-- %s tests passed (%s)\n' "$name" "$(since "$begun")"
   else
-    node "$TOOLS/test-report.cjs" has-failures "$report" || ended "$* tests" broken
-    printf -- '-- %s tests failed (%s)\n' "$*" "$(since "$begun")"
+    node "$TOOLS/test-report.cjs" has-failures "$report" || ended "$name tests" broken
+    printf -- '-- %s tests failed (%s)\n' "$name" "$(since "$begun")"
   fi
 }
 

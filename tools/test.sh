@@ -1,19 +1,18 @@
 #!/usr/bin/env bash
 # Runs the quick tests, which need npm only: types, style, unit tests, and tests on the
 # embedded cluster. The last line is `N passed, N failed, N skipped`. The other tests are in
-# test-cluster.sh.
+# the parts of test/parts/table.ts.
 source "$(dirname "${BASH_SOURCE[0]}")/suites.sh"
 
 begin_run test
 trap 'sum "$reports"' EXIT
 trap 'exit 130' INT TERM
-bin=$("$TOOLS/node.sh")
-export PATH=$bin:$PATH
+use_node
 "$TOOLS/deps.sh"
 
 check "type check" npx tsc -p tsconfig.json --noEmit
 check lint npx biome check .
 check "unused code" npx knip
 # a third worker uses the time in which fleets wait
-VITEST_MAX_WORKERS=3 suite unit scenario
+VITEST_MAX_WORKERS=3 suite 'unit scenario'
 end_run "$reports"

@@ -20,6 +20,11 @@ jobs:
       contents: read
     uses: ./.github/workflows/test.yml
 
+  parts:
+    permissions:
+      contents: read
+    uses: ./.github/workflows/parts.yml
+
   check:
     runs-on: ubuntu-24.04
     timeout-minutes: 5
@@ -34,7 +39,7 @@ jobs:
 
   # Each architecture is built on a machine of its own kind, since emulation is slow.
   build:
-    needs: [test, check]
+    needs: [test, parts, check]
     strategy:
       matrix:
         include:
@@ -81,7 +86,7 @@ jobs:
 
   # No job waits for these images, and each can be run again by itself. TensorFlow and CUDA are built for amd64 only.
   large-image:
-    needs: [test, check]
+    needs: [test, parts, check]
     strategy:
       fail-fast: false
       matrix:

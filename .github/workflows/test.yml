@@ -1,4 +1,4 @@
-# Style, types and all tests. The release workflow runs it too.
+# Style, types, and the tests of every change. parts.yml has the others. The release workflow runs both.
 name: test
 on:
   push:

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Pod } from '../../src/lib/kube/index.ts';
-import { ModelShard, ValidatorNode } from '../../src/operator/kinds.ts';
+import { ModelShard } from '../../src/operator/kinds.ts';
 import { condition, eventually, Home } from './cluster.ts';
 import { left } from './processes.ts';
 
@@ -16,12 +16,6 @@ describe('a fleet on the embedded cluster', () => {
     home = await Home.make();
   });
   afterAll(() => home.remove());
-
-  const ready = (name: string) =>
-    eventually(`${name} to be ready`, 60, async () => {
-      const node = await home.find(ValidatorNode, name);
-      return condition(node, 'Ready').status === 'True' && condition(node, 'ShardsHeld').status === 'True' && node;
-    });
 
   test('starts with one command, learns, and suggests the next commands', async () => {
     const { err } = await home.done(...upWords);
@@ -84,31 +78,6 @@ describe('a fleet on the embedded cluster', () => {
     const { out } = await home.done('pull', 'digits', '--out', folder, '-o', 'json');
     expect((JSON.parse(out) as { signedBy: string[] }).signedBy.length).toBeGreaterThanOrEqual(3);
     expect(JSON.parse(await readFile(join(folder, 'model.json'), 'utf8'))).toHaveProperty('weightsManifest');
-  });
-
-  test('restarts a deleted validator: same identity, and training continues from the saved age', async () => {
-    const before = await home.status('flock-1');
-    const pod = await home.find(Pod, 'flock-1');
-    await home.client.delete(Pod, { namespace: 'default', name: 'flock-1' }, { gracePeriodSeconds: 0 });
-    const after = await eventually('flock-1 to learn again', 60, async () => {
-      const now = await home.find(Pod, 'flock-1');
-      if (now === undefined || now.metadata.uid === pod?.metadata.uid) return undefined;
-      const status = await home.status('flock-1');
-      return status.models[0]?.startedFrom !== undefined && status.peers.length === 3 && status;
-    });
-    expect(after.peerId).toBe(before.peerId);
-    expect(after.models[0]?.startedFrom).not.toBe('scratch');
-    await ready('flock-1');
-  });
-
-  test('restarts a validator whose process was killed', async () => {
-    const validator = (await home.processes()).find(({ words }) => words.includes('validator --name flock-2 '));
-    process.kill(validator!.pid, 'SIGKILL');
-    await eventually('flock-2 to be started again', 60, async () => {
-      const pod = await home.find(Pod, 'flock-2');
-      return pod?.status?.containerStatuses?.some(({ restartCount, ready }) => restartCount === 1 && ready);
-    });
-    await ready('flock-2');
   });
 
   test('is removed completely by `down`, which can be repeated', async () => {

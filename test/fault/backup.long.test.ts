@@ -10,7 +10,7 @@ import { settled } from './scenario.ts';
 
 const LIMIT_MS = 60_000;
 
-/** Takes a minute and depends on timing, so only `make test-full` runs it. */
+/** Depends on timing, so it has a project of its own, which runs beside no other fault test. */
 describe('an operator whose API server', () => {
   let plane: ControlPlane;
   beforeAll(async () => {
