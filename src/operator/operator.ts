@@ -1,6 +1,6 @@
 import { errorMessage, systemClock } from '../lib/base/index.ts';
 import type { Caches, Health, Manager } from '../lib/kube/index.ts';
-import type { Dependencies } from './dependencies.ts';
+import type { Dependencies } from './context/dependencies.ts';
 import { serveHttp } from './http.ts';
 import { ValidatorNode } from './kinds.ts';
 import { assemble } from './start/assembly.ts';

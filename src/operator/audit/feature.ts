@@ -1,10 +1,10 @@
 import { modelUid } from '../../api/index.ts';
 import type { Clock } from '../../lib/base/index.ts';
-import type { Dependencies } from '../dependencies.ts';
-import type { Feature } from '../feature.ts';
+import type { Dependencies } from '../context/dependencies.ts';
+import type { Feature } from '../context/feature.ts';
 import type { Model, ValidatorNode } from '../kinds.ts';
-import { networkIdOf } from '../network/network-key.ts';
-import type { NetworkReports } from '../network/network-reports.ts';
+import { networkIdOf } from '../objects/network-key.ts';
+import type { NetworkReports } from '../reports/network-reports.ts';
 import { auditedCondition } from './condition.ts';
 import { workMetrics } from './metrics.ts';
 import { AuditTallies } from './tallies.ts';

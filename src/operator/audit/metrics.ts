@@ -1,5 +1,5 @@
 import type { Gauges } from '../metrics/gauges.ts';
-import { type NodeSeries, OF_NODE } from '../metrics/node-metrics.ts';
+import { type NodeSeries, OF_NODE } from '../node/metrics.ts';
 
 const STATES = ['claimed', 'audited', 'failed', 'credited'] as const;
 

@@ -1,7 +1,7 @@
 import { type Credit, creditOf, NO_TALLY, type Tally } from '../../network/audit/index.ts';
 import type { Charter } from '../../network/membership/index.ts';
 import { isRater, type Report } from '../../network/overlay/index.ts';
-import type { NetworkReports } from '../network/network-reports.ts';
+import type { NetworkReports } from '../reports/network-reports.ts';
 
 /** How long a tally counts after it was last reported. Tallies that do not fit into one report are sent in turn. */
 export const TALLY_KEPT_MS = 15 * 60_000;

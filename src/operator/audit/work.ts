@@ -2,8 +2,8 @@ import { type Model, modelUid, unauditedBySpec, type ValidatorNodeStatus, type W
 import type { EventNote } from '../../lib/kube/index.ts';
 import type { Credit } from '../../network/audit/index.ts';
 import { isCurrent } from '../model/world.ts';
-import { modelReport } from '../network/received-report.ts';
 import type { NodeWorld } from '../node/world.ts';
+import { modelReport } from '../reports/received-report.ts';
 
 /** Limit of `status.work`. */
 const MAX_MODELS = 64;

@@ -9,7 +9,7 @@ import {
   MAX_WORKER_CONTRACTS,
   type Member,
 } from '../../network/membership/index.ts';
-import type { Terms } from '../joint/terms.ts';
+import type { Terms } from '../agreements/terms.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import type { CharterPart } from '../network/part.ts';
 import { admittedKeys, keyAddress } from './keys.ts';

@@ -1,12 +1,12 @@
-import type { Feature } from '../feature.ts';
+import type { Feature } from '../context/feature.ts';
 import { jobModelPart, jobsPart } from '../jobs/parts.ts';
-import { readJobs } from '../jobs/read-jobs.ts';
-import { networkIdOf, networkKey } from '../network/network-key.ts';
+import { networkIdOf, networkKey } from '../objects/network-key.ts';
 import { keysOf, lookup } from '../watch/watched.ts';
 import { chainPart } from './charter.ts';
 import { depositEvents } from './events.ts';
 import type { ChainDependencies } from './followers.ts';
 import { depositMetrics } from './metrics.ts';
+import { readJobs } from './read-jobs.ts';
 import { readChainUse } from './read-use.ts';
 import { stakeOnChain } from './stake-status.ts';
 

@@ -3,7 +3,7 @@ import type { ChainSpec } from '../../api/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import { type Existing, keyOf, keyText, type ObjectKey, Wakeups } from '../../lib/kube/index.ts';
 import { type Call, deploymentOf } from '../../market/chain/index.ts';
-import type { Dependencies } from '../dependencies.ts';
+import type { Dependencies } from '../context/dependencies.ts';
 import type { Network } from '../kinds.ts';
 import { ChainFollower, type Duties, type Followed, type FollowerTools, type Round } from './follower.ts';
 

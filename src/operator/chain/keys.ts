@@ -1,7 +1,7 @@
 import type { NetworkSpec } from '../../api/index.ts';
 import { dropOldest } from '../../lib/base/index.ts';
 import { type Address, addressOfKey, type ChainView, lowerCase, wantedLimits } from '../../market/chain/index.ts';
-import type { Terms } from '../joint/terms.ts';
+import type { Terms } from '../agreements/terms.ts';
 import type { ValidatorNode } from '../kinds.ts';
 
 /** An address takes a square root on the curve, and each reconcile needs those of all validators. */

@@ -1,6 +1,6 @@
 import type { ChainStatus } from '../../api/index.ts';
 import type { Gauges, Show } from '../metrics/gauges.ts';
-import { type NodeSeries, OF_NODE } from '../metrics/node-metrics.ts';
+import { type NodeSeries, OF_NODE } from '../node/metrics.ts';
 
 const NETWORK = ['namespace', 'network'] as const;
 const JOB = [...NETWORK, 'job_id'] as const;

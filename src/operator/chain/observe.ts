@@ -1,5 +1,4 @@
 import { type Existing, keyText, type ReconcileContext } from '../../lib/kube/index.ts';
-import { readJobs } from '../jobs/read-jobs.ts';
 import { jobStatuses } from '../jobs/status.ts';
 import { Model, type Network } from '../kinds.ts';
 import type { Authority } from '../network/authority-keeper.ts';
@@ -8,6 +7,7 @@ import { dutiesOf } from './duties.ts';
 import type { ChainDependencies } from './followers.ts';
 import { ourKeys } from './keys.ts';
 import { reportedRules } from './pay-rules.ts';
+import { readJobs } from './read-jobs.ts';
 import { readChainUse } from './read-use.ts';
 import { reporting } from './reporting.ts';
 import type { ChainWorld } from './status.ts';

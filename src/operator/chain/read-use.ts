@@ -1,8 +1,8 @@
 import { modelUid } from '../../api/index.ts';
 import type { Stores } from '../../lib/kube/index.ts';
 import type { Charter } from '../../network/membership/index.ts';
-import { readLastCharter, readTerms } from '../joint/read-terms.ts';
-import type { Terms } from '../joint/terms.ts';
+import { readLastCharter, readTerms } from '../agreements/read-terms.ts';
+import type { Terms } from '../agreements/terms.ts';
 import type { Authority } from '../network/authority-keeper.ts';
 import { lookup } from '../watch/watched.ts';
 import type { ChainDependencies } from './followers.ts';

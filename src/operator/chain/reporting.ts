@@ -1,8 +1,8 @@
 import { keyText, type ObjectKey, Pod, type Stores } from '../../lib/kube/index.ts';
 import type { Address } from '../../market/chain/index.ts';
-import type { Dependencies } from '../dependencies.ts';
+import type { Dependencies } from '../context/dependencies.ts';
 import { dialable } from '../network/plan.ts';
-import { isFresh, type ReceivedReport } from '../network/received-report.ts';
+import { isFresh, type ReceivedReport } from '../reports/received-report.ts';
 import { lookup } from '../watch/watched.ts';
 import { keyAddress } from './keys.ts';
 

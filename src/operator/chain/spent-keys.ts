@@ -2,7 +2,7 @@ import { REASONS } from '../../api/index.ts';
 import type { ChainView, Deployment } from '../../market/chain/index.ts';
 import { NEW_SEATS_FIX, spentKeysText } from '../../network/joint/index.ts';
 import type { ChainCharter } from '../../network/membership/index.ts';
-import type { Terms } from '../joint/terms.ts';
+import type { Terms } from '../agreements/terms.ts';
 import { isAbout } from './deployment.ts';
 import { keyAddress } from './keys.ts';
 import type { Problem } from './problem.ts';

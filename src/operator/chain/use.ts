@@ -2,7 +2,7 @@ import { type Accepts, type NetworkSpec, REASONS } from '../../api/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import { type Address, type ChainView, type Deployment, deploymentOf, lowerCase } from '../../market/chain/index.ts';
 import { type ChainCharter, type Charter, digestText } from '../../network/membership/index.ts';
-import type { Terms } from '../joint/terms.ts';
+import type { Terms } from '../agreements/terms.ts';
 import { isAbout } from './deployment.ts';
 import type { Followed } from './follower.ts';
 import type { Problem } from './problem.ts';

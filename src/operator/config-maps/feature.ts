@@ -2,7 +2,7 @@ import { keyOf, keyText, type ObjectKey, Pod, type Stores } from '../../lib/kube
 import { answerBlock, DATA_PROTOCOL, MAX_BLOCK_REQUEST_BYTES } from '../../network/chunks/index.ts';
 import { localMembers } from '../../network/membership/index.ts';
 import { Refusal, refusingMalformed } from '../../network/overlay/index.ts';
-import type { Feature } from '../feature.ts';
+import type { Feature } from '../context/feature.ts';
 import type { Overlays } from '../network/overlays.ts';
 import { mountedConfigMaps } from '../node/children/data-volumes.ts';
 import { lookup } from '../watch/watched.ts';

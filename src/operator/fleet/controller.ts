@@ -15,9 +15,9 @@ import {
   type Stores,
   Wakeups,
 } from '../../lib/kube/index.ts';
-import type { Dependencies } from '../dependencies.ts';
+import type { Dependencies } from '../context/dependencies.ts';
+import { electorateOf, leavingBy, networkMemberOf } from '../disruption/electorate.ts';
 import { Model, ModelShard, Network, ValidatorFleet, ValidatorNode } from '../kinds.ts';
-import { oldReleaseOf } from '../network/received-report.ts';
 import { type PodSetting, plannedPodHash } from '../node/children/pod.ts';
 import { wantedPodHash } from '../node/kept-pod.ts';
 import { isPodReady } from '../node/pod-state.ts';
@@ -28,10 +28,10 @@ import type { Refusal } from '../reconcile/refusal.ts';
 import { requeueAfter } from '../reconcile/requeue.ts';
 import { StatusWriter } from '../reconcile/status-writer.ts';
 import { throttled } from '../reconcile/throttle.ts';
+import { oldReleaseOf } from '../reports/received-report.ts';
 import { candidatesOf } from '../shard/candidates.ts';
 import { keysOf, labelledFleet, lookup, relevant, watched } from '../watch/watched.ts';
 import { isRestored } from './adoption.ts';
-import { electorateOf, leavingBy, networkMemberOf } from './electorate.ts';
 import { eventOf } from './events.ts';
 import { planFleet } from './plan.ts';
 import { fleetStatus } from './status.ts';

@@ -1,6 +1,6 @@
 import type { EventNote } from '../../lib/kube/index.ts';
 import { ValidatorNode } from '../kinds.ts';
-import { mustStop } from '../node/stopped.ts';
+import { mustStop } from '../objects/stopped.ts';
 import type { Action } from '../reconcile/action.ts';
 import type { FleetWorld } from './world.ts';
 

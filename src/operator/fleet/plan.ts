@@ -1,16 +1,16 @@
 import { isTrue, LABELS, maxUnavailableOf, NODE_CONDITIONS, nodeName, ordinalOf } from '../../api/index.ts';
 import { type Existing, keyOf, mergePatchOf } from '../../lib/kube/index.ts';
+import { disruptionGuard } from '../disruption/disruption-guard.ts';
+import { servingBlocker } from '../disruption/serving-guard.ts';
 import { type ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { CORDONED_BY_FLEET, SCALED_TO_ZERO } from '../labels.ts';
-import { mustStop } from '../node/stopped.ts';
+import { mustStop } from '../objects/stopped.ts';
 import type { Action } from '../reconcile/action.ts';
 import { deletion } from '../reconcile/action.ts';
 import { planAdoption } from './adoption.ts';
 import { buildNode } from './children/node.ts';
 import { planBudget } from './disruption-budget.ts';
-import { disruptionGuard } from './disruption-guard.ts';
 import { annotated, type MemberState, wantedNode, withOwnSwitches } from './member-state.ts';
-import { servingBlocker } from './serving-guard.ts';
 import { isRecorded, isWanted, rolloutOf } from './upgrade/rollout.ts';
 import type { FleetMember, FleetWorld } from './world.ts';
 

@@ -10,8 +10,7 @@ import {
 } from '../../api/index.ts';
 import { parseQuantity } from '../../lib/base/index.ts';
 import type { ValidatorFleet, ValidatorNode } from '../kinds.ts';
-import { DELETION_WARNING } from '../node/deletion-warning.ts';
-import { isStopped } from '../node/stopped.ts';
+import { isStopped } from '../objects/stopped.ts';
 import {
   type DesiredCondition,
   falseCondition,
@@ -19,6 +18,7 @@ import {
   trueCondition,
   updateConditions,
 } from '../reconcile/conditions.ts';
+import { DELETION_WARNING } from '../reconcile/deletion-warning.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { templateHash } from './children/node.ts';
 import type { MemberState } from './member-state.ts';

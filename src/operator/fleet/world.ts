@@ -1,7 +1,7 @@
 import type { Existing, Pod, PodDisruptionBudget } from '../../lib/kube/index.ts';
+import type { Electorate } from '../disruption/votes.ts';
 import type { Model, ModelShard, ValidatorFleet, ValidatorNode } from '../kinds.ts';
-import type { ReceivedReport } from '../network/received-report.ts';
-import type { Electorate } from './votes.ts';
+import type { ReceivedReport } from '../reports/received-report.ts';
 
 /** One validator of the fleet, and its pod. */
 export interface FleetMember {

@@ -10,7 +10,7 @@ import {
   MAX_LEASES,
 } from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
-import { charterBytesOf, fittingModels, MAX_MODELS_BYTES } from '../network/model-room.ts';
+import { charterBytesOf, fittingModels, MAX_MODELS_BYTES } from '../model/charter-room.ts';
 import type { Match } from './match.ts';
 
 const KIB = 1024;

@@ -1,8 +1,8 @@
 import { agreedUidOf } from '../../api/index.ts';
 import type { CharterModel, Member } from '../../network/membership/index.ts';
+import { specOf, standsFor, type Terms } from '../agreements/terms.ts';
 import type { Model } from '../kinds.ts';
 import type { CharterPart } from '../network/part.ts';
-import { specOf, standsFor, type Terms } from './terms.ts';
 
 /**
  * What an agreement decides in a charter. Without terms, agreed Models are left out.

@@ -14,6 +14,7 @@ import {
 } from '../../lib/kube/index.ts';
 import { exchangeAgreements } from '../../network/joint/index.ts';
 import { isSeat } from '../../network/membership/index.ts';
+import { watchedAgreements } from '../agreements/record.ts';
 import type { ChainDependencies } from '../chain/followers.ts';
 import { observeChain } from '../chain/observe.ts';
 import { chainFindings } from '../chain/status.ts';
@@ -31,7 +32,6 @@ import { observe, observeSeats } from './observe.ts';
 import { oneOwnerStatus } from './one-owner.ts';
 import { ownersOf } from './owners.ts';
 import { labelled, planJoint, planSeats } from './plan.ts';
-import { watchedAgreements } from './record.ts';
 import { agreementOf } from './seats.ts';
 import { jointStatus } from './status.ts';
 import { updateRecord } from './update-record.ts';

@@ -1,16 +1,16 @@
 import { LABELS } from '../../api/index.ts';
 import { ConfigMap } from '../../lib/kube/index.ts';
+import { readTerms } from '../agreements/read-terms.ts';
+import { watchedAgreements } from '../agreements/record.ts';
+import { leftWarning, notAgreed } from '../agreements/terms.ts';
 import type { ChainDependencies } from '../chain/followers.ts';
-import type { Feature } from '../feature.ts';
+import type { Feature } from '../context/feature.ts';
 import { Network } from '../kinds.ts';
-import { labelledNetwork, networkKey } from '../network/network-key.ts';
+import { labelledNetwork, networkKey } from '../objects/network-key.ts';
 import { keysOf, lookup, watched } from '../watch/watched.ts';
 import { jointPart } from './charter.ts';
 import { jointController } from './controller.ts';
 import { withForeignPeers } from './peers.ts';
-import { readTerms } from './read-terms.ts';
-import { watchedAgreements } from './record.ts';
-import { leftWarning, notAgreed } from './terms.ts';
 
 /** Joint networks: reconciles Networks, and puts the seats and models of their agreements into the charters. */
 export const jointFeature = (deps: ChainDependencies): Feature => ({

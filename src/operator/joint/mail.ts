@@ -1,7 +1,7 @@
 import { errorMessage, type Log } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
 import { encodeAgreements, mergeRecord, type SignedAgreement } from '../../network/joint/index.ts';
-import { tryDecode } from './record.ts';
+import { tryDecode } from '../agreements/record.ts';
 
 /** Time between two attempts to exchange the same things with a seat. */
 const RETRY_MS = 3_000;

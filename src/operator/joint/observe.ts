@@ -1,10 +1,10 @@
 import { type JointNetwork, seatServiceName } from '../../api/index.ts';
 import { type Existing, Pod, type ReconcileContext, Service } from '../../lib/kube/index.ts';
-import type { Dependencies } from '../dependencies.ts';
+import { readAgreements, storedAgreements } from '../agreements/record.ts';
+import type { Dependencies } from '../context/dependencies.ts';
 import { Model, type Network, ValidatorNode } from '../kinds.ts';
 import type { Authority } from '../network/authority-keeper.ts';
 import { lookup } from '../watch/watched.ts';
-import { readAgreements, storedAgreements } from './record.ts';
 import type { JointWorld, SeatsWorld, SeatWorld } from './world.ts';
 
 /** Reads the world of a Network of several owners from the caches and the reports. */

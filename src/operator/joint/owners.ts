@@ -2,9 +2,9 @@ import { type Metrics, type NetworkStatus, REASONS } from '../../api/index.ts';
 import { type Agreement, type Owner, printable, quorumOf, seatsOf } from '../../network/joint/index.ts';
 import { isMajority, quorumWeight, weightOf } from '../../network/trust/index.ts';
 import { aloneMetrics, formatMetrics, worstMetrics } from '../model/measurements.ts';
-import { isFresh, modelReport, type ReceivedReport } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { timeText } from '../reconcile/time-text.ts';
+import { isFresh, modelReport, type ReceivedReport } from '../reports/received-report.ts';
 import { seatedOf } from './seats.ts';
 import type { JointWorld } from './world.ts';
 

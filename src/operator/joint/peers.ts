@@ -1,8 +1,8 @@
 import type { ValidatorNodeStatus } from '../../api/index.ts';
 import { MAX_SEATS } from '../../network/joint/index.ts';
-import { isFresh } from '../network/received-report.ts';
-import { mustStop } from '../node/stopped.ts';
 import type { NodeWorld } from '../node/world.ts';
+import { mustStop } from '../objects/stopped.ts';
+import { isFresh } from '../reports/received-report.ts';
 
 /** Adds the connected seats of other owners to the peers of a validator. Reports count them apart. */
 export function withForeignPeers(status: ValidatorNodeStatus, world: NodeWorld): ValidatorNodeStatus {

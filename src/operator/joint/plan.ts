@@ -1,12 +1,12 @@
 import { LABELS, REASONS, readSpec } from '../../api/index.ts';
 import { controllerOf, keyOf, mergePatchOf, Pod, Service } from '../../lib/kube/index.ts';
+import { modelsOf, specOf, standsFor, type TermsModel } from '../agreements/terms.ts';
 import { Model } from '../kinds.ts';
 import { type Action, adoption, deletion } from '../reconcile/action.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { buildModel } from './children/model.ts';
 import { buildSeatService, isOwnService } from './children/service.ts';
 import { agreementOf } from './seats.ts';
-import { modelsOf, specOf, standsFor, type TermsModel } from './terms.ts';
 import type { JointWorld, SeatsWorld } from './world.ts';
 
 /** Creates the Services of seats and the Models of the agreement. Models are never deleted, since their versions would go with them. */

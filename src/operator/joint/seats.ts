@@ -1,11 +1,11 @@
 import { PORTS, REASONS, seatServiceName } from '../../api/index.ts';
 import type { Agreement, Card, Seat } from '../../network/joint/index.ts';
 import { multiaddrOf, multiaddrsOf } from '../../network/membership/index.ts';
+import { ourAgreement } from '../agreements/terms.ts';
 import type { ValidatorNode } from '../kinds.ts';
-import { mustStop } from '../node/stopped.ts';
+import { mustStop } from '../objects/stopped.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { isOwnService } from './children/service.ts';
-import { ourAgreement } from './terms.ts';
 import type { JointWorld, SeatsWorld, SeatWorld } from './world.ts';
 
 /** Whether a validator has both keys of a seat. */

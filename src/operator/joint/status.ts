@@ -1,5 +1,6 @@
 import { findCondition, MAX_PENDING, type NetworkStatus, REASONS, readyText } from '../../api/index.ts';
 import { agreementDigest, modelsInTheWay, type PendingAgreement } from '../../network/joint/index.ts';
+import { HAND_OVER_MS } from '../agreements/hand-over.ts';
 import type { ChainFindings } from '../chain/status.ts';
 import {
   type DesiredCondition,
@@ -10,7 +11,6 @@ import {
 } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
-import { HAND_OVER_MS } from './hand-over.ts';
 import { type OwnerState, ownerConditions } from './owners.ts';
 import { modelsCondition } from './plan.ts';
 import { agreementOf, cardOf, seatsCondition } from './seats.ts';

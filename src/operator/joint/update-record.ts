@@ -1,13 +1,13 @@
 import { FIELD_MANAGER, REASONS } from '../../api/index.ts';
 import { AlreadyExists, ConfigMap, difference, keyOf, type ReconcileContext, selects } from '../../lib/kube/index.ts';
 import { encodeAgreements, mergeAgreements, signAgreement } from '../../network/joint/index.ts';
+import { nextHandOver } from '../agreements/hand-over.ts';
+import { type AgreementRecord, agreementsLabels, buildAgreements, recordOf } from '../agreements/record.ts';
 import type { Authority } from '../network/authority-keeper.ts';
 import { dialable } from '../network/plan.ts';
-import { isFresh } from '../network/received-report.ts';
 import { type Refusal, refusalOf } from '../reconcile/refusal.ts';
-import { nextHandOver } from './hand-over.ts';
+import { isFresh } from '../reports/received-report.ts';
 import type { Mail } from './mail.ts';
-import { type AgreementRecord, agreementsLabels, buildAgreements, recordOf } from './record.ts';
 import { agreementOf, seatedOf } from './seats.ts';
 import { type Approval, approvalsOf, isOurs, whyJoiningWaits } from './signing.ts';
 import type { JointWorld } from './world.ts';

@@ -1,8 +1,8 @@
 import type { JointNetwork, SeatSpec } from '../../api/index.ts';
 import type { ConfigMap, Existing, Pod, Service } from '../../lib/kube/index.ts';
+import type { AgreementRecord } from '../agreements/record.ts';
 import type { Model, Network, ValidatorNode } from '../kinds.ts';
-import type { ReceivedReport } from '../network/received-report.ts';
-import type { AgreementRecord } from './record.ts';
+import type { ReceivedReport } from '../reports/received-report.ts';
 
 /** One entry of `spec.seats`, and what the cluster has for it. */
 export interface SeatWorld {

@@ -1,7 +1,5 @@
 import { findCondition, isTraining, meets, metricOf, REASONS } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
-import { STUCK_MS } from '../network/received-report.ts';
-import { DELETION_WARNING } from '../node/deletion-warning.ts';
 import {
   type DesiredCondition,
   falseCondition,
@@ -9,8 +7,10 @@ import {
   trueCondition,
   unknownCondition,
 } from '../reconcile/conditions.ts';
+import { DELETION_WARNING } from '../reconcile/deletion-warning.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
+import { STUCK_MS } from '../reports/received-report.ts';
 import { backupCondition } from './backup-condition.ts';
 import { differingData } from './data-status.ts';
 import { shardCountOf } from './division.ts';

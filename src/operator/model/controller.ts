@@ -7,11 +7,12 @@ import {
   type ReconcileResult,
   Service,
 } from '../../lib/kube/index.ts';
-import type { Dependencies } from '../dependencies.ts';
-import type { Feature } from '../feature.ts';
+import type { Dependencies } from '../context/dependencies.ts';
+import type { Feature } from '../context/feature.ts';
 import { Model, ModelShard, ValidatorNode } from '../kinds.ts';
-import { networkKey } from '../network/network-key.ts';
-import { isStopped } from '../node/stopped.ts';
+import { effectiveSpec } from '../objects/effective-spec.ts';
+import { networkKey } from '../objects/network-key.ts';
+import { isStopped } from '../objects/stopped.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
 import { perform } from '../reconcile/perform.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
@@ -19,7 +20,6 @@ import { requeueAfter } from '../reconcile/requeue.ts';
 import { StatusWriter } from '../reconcile/status-writer.ts';
 import { throttled } from '../reconcile/throttle.ts';
 import { keysOf, lookup, watched } from '../watch/watched.ts';
-import { effectiveSpec } from './default-version.ts';
 import { stagesOf, tooFewLayers } from './division.ts';
 import { modelEvents } from './events.ts';
 import { isOnServersAlone, isOutOfService, learnersOf } from './learners.ts';

@@ -10,10 +10,10 @@ import {
   trains,
 } from '../../api/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
-import type { ReceivedReport } from '../network/received-report.ts';
 import { isConvicted } from '../network/weights.ts';
 import { factorOf } from '../node/stake-status.ts';
-import { isStopped } from '../node/stopped.ts';
+import { isStopped } from '../objects/stopped.ts';
+import type { ReceivedReport } from '../reports/received-report.ts';
 import type { Learner, ModelWorld } from './world.ts';
 
 export const isOutOfService = (node: ValidatorNode): boolean =>

@@ -1,6 +1,6 @@
 import type { ModelStatus } from '../../api/index.ts';
+import { effectiveSpec } from '../objects/effective-spec.ts';
 import { digestOf } from '../reconcile/digest.ts';
-import { effectiveSpec } from './default-version.ts';
 import { counts, currentReports, type RecentReport, type Reported } from './world.ts';
 
 type ObservedData = NonNullable<ModelStatus['observedData']>;

@@ -1,7 +1,7 @@
 import type { ModelStatus } from '../../api/index.ts';
-import type { RoomRule } from '../network/model-room.ts';
 import type { DesiredCondition } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
+import type { RoomRule } from './charter-room.ts';
 import type { Findings } from './findings.ts';
 
 type Judge = (found: Findings) => DesiredCondition | undefined;

@@ -5,10 +5,10 @@ import { controllerOf, type Existing, type KubeObject, ownerReference } from '..
 import { MAX_CHARTER_MODELS } from '../../network/membership/index.ts';
 import { type Model, ModelShard } from '../kinds.ts';
 import { isManaged, managed } from '../labels.ts';
-import { charterBytesOf, fittingModels, MAX_MODELS_BYTES, type RoomRule } from '../network/model-room.ts';
 import type { Action } from '../reconcile/action.ts';
 import { adoption, deletion } from '../reconcile/action.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
+import { charterBytesOf, fittingModels, MAX_MODELS_BYTES, type RoomRule } from './charter-room.ts';
 
 /** A Model and its shards at one moment. */
 export interface ModelShards {

@@ -1,7 +1,7 @@
 import { type PretrainedStatus, REASONS } from '../../api/index.ts';
-import { isFresh } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
 import { knownReason } from '../reconcile/reported-conditions.ts';
+import { isFresh } from '../reports/received-report.ts';
 import type { Findings } from './findings.ts';
 import { counts, currentReports, type RecentReport, recentReports } from './world.ts';
 

@@ -1,6 +1,6 @@
 import { agreedUidOf } from '../../api/index.ts';
 import { cappedWeights, isMajority, quorumWeight, ratedWeightOf, weightOf } from '../../network/trust/index.ts';
-import { isDistrusted, isFresh } from '../network/received-report.ts';
+import { isDistrusted, isFresh } from '../reports/received-report.ts';
 import type { Learner, RecentReport, Reported } from './world.ts';
 
 /** The votes on versions of a model. */

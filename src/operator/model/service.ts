@@ -2,10 +2,10 @@ import { LABELS, type ModelSpec, PORTS, type PretrainedStatus, REASONS, serviceN
 import { controllerOf, difference, type Existing, ownerReference, Service } from '../../lib/kube/index.ts';
 import type { Model } from '../kinds.ts';
 import { DEFAULT_VERSION, managed, validatorsOf } from '../labels.ts';
+import { type DefaultVersion, defaultVersionOf } from '../objects/effective-spec.ts';
 import { type Action, adoption } from '../reconcile/action.ts';
 import { digestOf } from '../reconcile/digest.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
-import { type DefaultVersion, defaultVersionOf } from './default-version.ts';
 import { isRestored } from './plan.ts';
 
 /** A Model and the Service with its name at one moment. */

@@ -1,8 +1,8 @@
 import { findCondition, PRETRAINED_REASONS, REASONS, type Reason, requiredAfter } from '../../api/index.ts';
-import { isFresh, oldReleaseOf } from '../network/received-report.ts';
+import { effectiveSpec } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
-import { effectiveSpec } from './default-version.ts';
+import { isFresh, oldReleaseOf } from '../reports/received-report.ts';
 import type { Findings } from './findings.ts';
 import { reportedProblem } from './pretrained-condition.ts';
 import { missingStage } from './stages-condition.ts';

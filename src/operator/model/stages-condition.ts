@@ -1,7 +1,7 @@
 import { findCondition, modelUid, REASONS } from '../../api/index.ts';
 import { layersText, sameLayers } from '../../ml/pipeline/index.ts';
-import { isFresh, modelReport } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
+import { isFresh, modelReport } from '../reports/received-report.ts';
 import { shardCountOf } from './division.ts';
 import type { Findings } from './findings.ts';
 

@@ -13,12 +13,12 @@ import {
 import { defined } from '../../lib/base/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import { faultTolerance } from '../../network/trust/index.ts';
+import { defaultVersionOf, effectiveSpec } from '../objects/effective-spec.ts';
 import { updateConditions } from '../reconcile/conditions.ts';
 import { formatMeasurement, mean } from '../reconcile/numbers.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { isReplicated, modelConditions } from './conditions.ts';
 import { dataStatus } from './data-status.ts';
-import { defaultVersionOf, effectiveSpec } from './default-version.ts';
 import { shardCountOf } from './division.ts';
 import { heldOutStatus } from './held-out-status.ts';
 import { improvingCondition } from './improving.ts';

@@ -1,8 +1,8 @@
 import { type BaseVersion, type ModelStatus, modelUid, shortCid } from '../../api/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
-import type { CertifiedVersion } from '../network/certified-versions.ts';
-import { isFresh, modelReport } from '../network/received-report.ts';
 import { timeText } from '../reconcile/time-text.ts';
+import type { CertifiedVersion } from '../reports/certified-versions.ts';
+import { isFresh, modelReport } from '../reports/received-report.ts';
 import { type Learner, type ModelWorld, recentReports } from './world.ts';
 
 /** The part of a Model's status that is about its versions. */

@@ -1,7 +1,7 @@
 import { findCondition, modelUid, REASONS } from '../../api/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
-import { isFresh, modelReport } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
+import { isFresh, modelReport } from '../reports/received-report.ts';
 import type { Findings } from './findings.ts';
 import { counts, currentReports, isCurrent } from './world.ts';
 

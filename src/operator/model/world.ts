@@ -2,11 +2,11 @@ import { modelUid } from '../../api/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { RatedVoter } from '../../network/trust/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
-import type { CertifiedVersion } from '../network/certified-versions.ts';
-import { isDistrusted, isFresh, modelReport, type ReceivedReport } from '../network/received-report.ts';
+import type { DefaultVersion } from '../objects/effective-spec.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
+import type { CertifiedVersion } from '../reports/certified-versions.ts';
+import { isDistrusted, isFresh, modelReport, type ReceivedReport } from '../reports/received-report.ts';
 import type { ApiKeyState } from './api-keys.ts';
-import type { DefaultVersion } from './default-version.ts';
 import type { Point } from './learning-curve.ts';
 
 /** One validator of the model's network. */

@@ -12,19 +12,19 @@ import {
   Secret,
 } from '../../lib/kube/index.ts';
 import { type Charter, localMembers, signCharter, untilRenewal } from '../../network/membership/index.ts';
-import type { Dependencies } from '../dependencies.ts';
-import type { Feature } from '../feature.ts';
+import type { Dependencies } from '../context/dependencies.ts';
+import type { Feature } from '../context/feature.ts';
 import { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { isOwnKey } from '../node/children/key-secret.ts';
 import { GRACE_SECONDS, isInLongGrace } from '../node/grace-period.ts';
-import { areAllStopped } from '../node/stopped.ts';
+import { labelledNetwork, networkKey, networkOfKey } from '../objects/network-key.ts';
+import { areAllStopped } from '../objects/stopped.ts';
 import { perform } from '../reconcile/perform.ts';
 import { throttled } from '../reconcile/throttle.ts';
 import { lookup, relevant, watched } from '../watch/watched.ts';
 import type { Authority } from './authority-keeper.ts';
 import { buildRecord, type CharterRecord, isCharterRecord, readRecord } from './charter-record.ts';
 import { untilFactors } from './factors.ts';
-import { labelledNetwork, networkKey, networkOfKey } from './network-key.ts';
 import { DIAL_MS, type PublishedCharter } from './overlays.ts';
 import { fixedVotingOf } from './part.ts';
 import { dialable, type NetworkWorld, planCharter } from './plan.ts';

@@ -4,7 +4,7 @@ import type { ConfigMap, Pod } from '../../lib/kube/index.ts';
 import type { Member } from '../../network/membership/index.ts';
 import type { Model, ValidatorNode } from '../kinds.ts';
 import { isInLongGrace } from '../node/grace-period.ts';
-import { withdrawn } from '../node/stopped.ts';
+import { withdrawn } from '../objects/stopped.ts';
 import type { CharterPart } from './part.ts';
 import { MAX_USERS, usersOf } from './users.ts';
 

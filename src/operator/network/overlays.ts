@@ -4,11 +4,11 @@ import { errorMessage } from '../../lib/base/index.ts';
 import { type Charter, memoryCharterStore, type SignedCharter } from '../../network/membership/index.ts';
 import { createOverlay as createRealOverlay, type Overlay, type OverlayOptions } from '../../network/overlay/index.ts';
 import { answerVotingSet, VOTING_SET_LIMITS, VOTING_SET_PROTOCOL, type VotingSet } from '../../network/trust/index.ts';
+import { networkKey } from '../objects/network-key.ts';
+import type { Stakes } from '../reports/network-reports.ts';
+import type { ValidatorReports } from '../reports/validator-reports.ts';
 import type { Authority } from './authority-keeper.ts';
-import { networkKey } from './network-key.ts';
-import type { Stakes } from './network-reports.ts';
 import { withNewerModels } from './newer-models.ts';
-import type { ValidatorReports } from './validator-reports.ts';
 
 /** Time between two attempts to connect to validators. */
 export const DIAL_MS = 3_000;

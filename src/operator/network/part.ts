@@ -1,8 +1,8 @@
 import type { Charter, CharterModel, Member } from '../../network/membership/index.ts';
 import type { VotingSet } from '../../network/trust/index.ts';
 import type { Model } from '../kinds.ts';
+import type { RoomRule } from '../model/charter-room.ts';
 import type { Action } from '../reconcile/action.ts';
-import type { RoomRule } from './model-room.ts';
 
 /** The content of a charter, without its number and date. */
 export type CharterContent = Pick<Charter, 'members' | 'models' | 'placements' | 'joint' | 'chain' | 'factorsAt'>;

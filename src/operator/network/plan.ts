@@ -11,15 +11,15 @@ import {
 import type { Model, ModelShard } from '../kinds.ts';
 import { isManaged } from '../labels.ts';
 import type { ApiKeyDigests } from '../model/api-keys.ts';
-import { effectiveSpec } from '../model/default-version.ts';
+import { fittingModels, labelsOf, pretrainedOf } from '../model/charter-room.ts';
 import { withoutService } from '../model/service.ts';
 import { isPodReady } from '../node/pod-state.ts';
-import { withdrawn } from '../node/stopped.ts';
+import { effectiveSpec } from '../objects/effective-spec.ts';
+import { withdrawn } from '../objects/stopped.ts';
 import { digestOf } from '../reconcile/digest.ts';
 import { FACTOR_SECONDS, type RecordedFactors, withFactors } from './factors.ts';
 import { certifiedOf, lossOf, startingAgain } from './lost-versions.ts';
 import { type MemberWorld, membersOf, type NetworkNode } from './members.ts';
-import { fittingModels, labelsOf, pretrainedOf } from './model-room.ts';
 import { type CharterContent, type FixedVoting, fixedVotingOf } from './part.ts';
 import { trainedRowsOf } from './trained-rows.ts';
 import { planVoting, type RecordedVoting, type VoterStates, type VotingPlan } from './voting-sets.ts';

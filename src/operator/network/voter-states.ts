@@ -3,8 +3,8 @@ import { Pod, type Stores } from '../../lib/kube/index.ts';
 import { StakeKeyReservation, type ValidatorNode } from '../kinds.ts';
 import { stakeKeyOf } from '../node/children/pod.ts';
 import { revokedAt } from '../node/children/reservation.ts';
+import type { ValidatorReports } from '../reports/validator-reports.ts';
 import type { StoppedSigners } from './stopped-signers.ts';
-import type { ValidatorReports } from './validator-reports.ts';
 import type { VoterStates } from './voting-sets.ts';
 import { isConvicted } from './weights.ts';
 

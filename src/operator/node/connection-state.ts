@@ -1,8 +1,8 @@
 import { findCondition, NODE_CONDITIONS, REASONS } from '../../api/index.ts';
-import { clockAhead, isFresh, type ReceivedReport } from '../network/received-report.ts';
+import { mustStop } from '../objects/stopped.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
-import { mustStop } from './stopped.ts';
+import { clockAhead, isFresh, type ReceivedReport } from '../reports/received-report.ts';
 import type { NodeWorld } from './world.ts';
 
 /** A validator that has just started has this long to connect to others. */

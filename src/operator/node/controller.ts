@@ -22,11 +22,11 @@ import {
   Service,
   type Stores,
 } from '../../lib/kube/index.ts';
-import type { Dependencies } from '../dependencies.ts';
-import type { Feature, NodeFeature } from '../feature.ts';
+import type { Dependencies } from '../context/dependencies.ts';
+import type { Feature, NodeFeature } from '../context/feature.ts';
 import { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { whyPaused } from '../model/improving.ts';
-import { sourcesOf } from '../model-sources.ts';
+import { mustStop } from '../objects/stopped.ts';
 import type { Action } from '../reconcile/action.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
 import { allBut, conditionEvents } from '../reconcile/condition-events.ts';
@@ -41,11 +41,11 @@ import { isUserProvidedKey } from './children/key-secret.ts';
 import { buildPod, peerIdOf, stakeKeyOf } from './children/pod.ts';
 import { isReservedFor } from './children/reservation.ts';
 import { FORCE_DELETED_POLL_MS } from './force-deleted-pod.ts';
+import { sourcesOf } from './model-sources.ts';
 import { observeNode } from './observe.ts';
 import { isControlledBy } from './ownership.ts';
 import { planNode, whyUpdateWaits } from './plan.ts';
 import { nodeStatus } from './status.ts';
-import { mustStop } from './stopped.ts';
 import type { NodeWorld } from './world.ts';
 
 /** More rounds than any validator needs to get its pod. */

@@ -1,7 +1,7 @@
 import { NODE_CONDITIONS, REASONS, shortCid, type ValidatorNodeStatus } from '../../api/index.ts';
-import type { Conviction } from '../network/confirmed-convictions.ts';
 import { isProof } from '../network/weights.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
+import type { Conviction } from '../reports/confirmed-convictions.ts';
 import type { NodeWorld } from './world.ts';
 
 /** Proof of a double vote, as the status records it. */

@@ -1,7 +1,7 @@
 import { REASONS, type ValidatorNodeStatus } from '../../api/index.ts';
 import type { GapCause } from '../../network/trust/index.ts';
-import { isFresh } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
+import { isFresh } from '../reports/received-report.ts';
 import type { NodeWorld } from './world.ts';
 
 type Gap = NonNullable<NonNullable<ValidatorNodeStatus['stake']>['gap']>;

@@ -1,6 +1,6 @@
 /** Keeps a pod when Models with ConfigMaps come and go. See ADR 61. Pure. */
 import type { Pod } from '../../lib/kube/index.ts';
-import { oldReleaseOf, type ReceivedReport } from '../network/received-report.ts';
+import { oldReleaseOf, type ReceivedReport } from '../reports/received-report.ts';
 import { mountedConfigMaps } from './children/data-volumes.ts';
 import { type PodSetting, podHashOf } from './children/pod.ts';
 

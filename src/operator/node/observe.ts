@@ -19,11 +19,12 @@ import {
 } from '../../lib/kube/index.ts';
 import { identityAnnouncedBy, parseIdentity } from '../../network/membership/index.ts';
 import { announcedBy, stakePublicKey } from '../../network/trust/index.ts';
-import type { Dependencies } from '../dependencies.ts';
-import { disruptionGuard } from '../fleet/disruption-guard.ts';
-import { electorateOf, networkMemberOf } from '../fleet/electorate.ts';
+import type { Dependencies } from '../context/dependencies.ts';
+import { disruptionGuard } from '../disruption/disruption-guard.ts';
+import { electorateOf, networkMemberOf } from '../disruption/electorate.ts';
 import { StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { names } from '../labels.ts';
+import { mustStop } from '../objects/stopped.ts';
 import type { KeyKind } from '../reconcile/action.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { candidatesOf } from '../shard/candidates.ts';
@@ -32,7 +33,6 @@ import { isUserProvidedKey } from './children/key-secret.ts';
 import { confirmedBy, forceDeletedPod } from './force-deleted-pod.ts';
 import { keyHolder } from './key-holder.ts';
 import type { KeySecret } from './keys.ts';
-import { mustStop } from './stopped.ts';
 import type { NodeWorld } from './world.ts';
 
 /** Reads everything that the plan and the status of a validator depend on; undefined if it does not exist. */

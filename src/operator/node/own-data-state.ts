@@ -1,7 +1,7 @@
 import { findCondition, NODE_CONDITIONS, REASONS } from '../../api/index.ts';
-import { isFresh } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { knownReason, unchangedCondition } from '../reconcile/reported-conditions.ts';
+import { isFresh } from '../reports/received-report.ts';
 import type { NodeWorld } from './world.ts';
 
 const TYPE = NODE_CONDITIONS.OwnDataFit;

@@ -13,6 +13,7 @@ import {
 import { StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { APP_NAME, convictedLabels, INSTANCE, REPLACE_POD } from '../labels.ts';
 import { isConvicted } from '../network/weights.ts';
+import { mustStop } from '../objects/stopped.ts';
 import type { Action, KeyKind } from '../reconcile/action.ts';
 import { deletion } from '../reconcile/action.ts';
 import { buildKeySecret, isUserProvidedKey } from './children/key-secret.ts';
@@ -27,7 +28,6 @@ import { wantedPodHash } from './kept-pod.ts';
 import { checkKey, type KeySecret } from './keys.ts';
 import { isControlledBy, isFromPredecessor, isLabelled } from './ownership.ts';
 import { isPodReady, isPodTerminal, validatorImage } from './pod-state.ts';
-import { mustStop } from './stopped.ts';
 import { isVolumeTaken } from './taken-names.ts';
 import { sizeOf } from './volume-state.ts';
 import type { NodeWorld } from './world.ts';

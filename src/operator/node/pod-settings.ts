@@ -1,9 +1,9 @@
 import { PersistentVolumeClaim, type Stores } from '../../lib/kube/index.ts';
 import { ValidatorNode } from '../kinds.ts';
-import { sourcesOf } from '../model-sources.ts';
 import { canonical } from '../reconcile/digest.ts';
 import { lookup } from '../watch/watched.ts';
 import type { PodSetting } from './children/pod.ts';
+import { sourcesOf } from './model-sources.ts';
 
 /** Maximum number of cached settings, more than a cluster has at a time. A full cache is cleared. */
 const MAX_ENTRIES = 1_000;

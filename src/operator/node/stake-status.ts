@@ -1,7 +1,7 @@
 import type { ValidatorNodeStatus } from '../../api/index.ts';
 import { FULL_FACTOR } from '../../lib/base/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
-import { mustStop } from './stopped.ts';
+import { mustStop } from '../objects/stopped.ts';
 import type { NodeWorld } from './world.ts';
 
 type Stake = NonNullable<ValidatorNodeStatus['stake']>;

@@ -9,7 +9,7 @@ import {
 } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import { BUDGET_SPENT, EARLY_STOPPED, EPOCHS_COMPLETED, JOB_PAUSED } from '../model/improving.ts';
-import { isFresh, type ReceivedReport, STUCK_MS } from '../network/received-report.ts';
+import { mustStop } from '../objects/stopped.ts';
 import {
   type DesiredCondition,
   falseCondition,
@@ -20,6 +20,7 @@ import {
 } from '../reconcile/conditions.ts';
 import { formatMeasurement } from '../reconcile/numbers.ts';
 import { knownReason, unchangedCondition } from '../reconcile/reported-conditions.ts';
+import { isFresh, type ReceivedReport, STUCK_MS } from '../reports/received-report.ts';
 import { countChunks } from './assigned-chunks.ts';
 import { backendCondition } from './backend-state.ts';
 import { isReservedFor } from './children/reservation.ts';
@@ -35,7 +36,6 @@ import { whyUpdateWaits } from './plan.ts';
 import { failedPodCondition } from './pod-failures.ts';
 import { podCondition, validatorImage } from './pod-state.ts';
 import { voteStatus } from './stake-status.ts';
-import { mustStop } from './stopped.ts';
 import { takenName } from './taken-names.ts';
 import { isAboutSize, sizeOf, volumeCondition } from './volume-state.ts';
 import type { NodeWorld } from './world.ts';

@@ -1,10 +1,10 @@
 import type { Existing, Node, PersistentVolumeClaim, Pod, Service } from '../../lib/kube/index.ts';
 import type { ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import type { CharteredVote } from '../network/chartered-peers.ts';
-import type { Conviction } from '../network/confirmed-convictions.ts';
-import type { DoubleVote } from '../network/proven-evidence.ts';
-import type { ReceivedReport } from '../network/received-report.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
+import type { Conviction } from '../reports/confirmed-convictions.ts';
+import type { DoubleVote } from '../reports/proven-evidence.ts';
+import type { ReceivedReport } from '../reports/received-report.ts';
 import type { PodSetting } from './children/pod.ts';
 import type { ForceDeletedPod } from './force-deleted-pod.ts';
 import type { KeyHolder } from './key-holder.ts';

@@ -1,9 +1,9 @@
 import { modelUid, selectable, trains } from '../../api/index.ts';
-import type { Dependencies } from '../dependencies.ts';
-import type { Feature } from '../feature.ts';
-import { networkIdOf, networkKey } from '../network/network-key.ts';
-import { isFresh, modelReport } from '../network/received-report.ts';
-import { isStopped } from '../node/stopped.ts';
+import type { Dependencies } from '../context/dependencies.ts';
+import type { Feature } from '../context/feature.ts';
+import { networkIdOf, networkKey } from '../objects/network-key.ts';
+import { isStopped } from '../objects/stopped.ts';
+import { isFresh, modelReport } from '../reports/received-report.ts';
 import { lookup } from '../watch/watched.ts';
 import { leasesPart, mayNeedLease } from './leases.ts';
 import { privacyMetrics } from './metrics.ts';

@@ -4,7 +4,7 @@ import { MAX_LEASES, type PrivacyLedger } from '../../network/membership/index.t
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
 import type { CharterPart } from '../network/part.ts';
-import type { NewReport } from '../network/validator-reports.ts';
+import type { NewReport } from '../reports/validator-reports.ts';
 
 /** A validator gets its share of the budget in this many leases. More lose fewer steps in a restart, but need more charters. */
 const LEASES_PER_VALIDATOR = 8;

@@ -9,7 +9,7 @@ import {
   type ReconcileContext,
   type ReconcileResult,
 } from '../../lib/kube/index.ts';
-import type { Dependencies } from '../dependencies.ts';
+import type { Dependencies } from '../context/dependencies.ts';
 import { StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { stakeKeyOf } from '../node/children/pod.ts';
 import { revokedAt } from '../node/children/reservation.ts';

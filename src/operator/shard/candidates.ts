@@ -1,9 +1,9 @@
 import { isTrue, NODE_CONDITIONS } from '../../api/index.ts';
 import type { Stores } from '../../lib/kube/index.ts';
 import { NEUTRAL } from '../../network/trust/index.ts';
-import type { Dependencies } from '../dependencies.ts';
+import type { Dependencies } from '../context/dependencies.ts';
 import type { ValidatorNode } from '../kinds.ts';
-import { isFresh, type ReceivedReport } from '../network/received-report.ts';
+import { isFresh, type ReceivedReport } from '../reports/received-report.ts';
 import { lookup } from '../watch/watched.ts';
 
 /** The copies of a validator that has been silent for this long count as lost, and are repaired. */

@@ -10,10 +10,10 @@ import {
   type ReconcileResult,
   type Stores,
 } from '../../lib/kube/index.ts';
-import type { Dependencies } from '../dependencies.ts';
+import type { Dependencies } from '../context/dependencies.ts';
 import { Model, ModelShard, ValidatorNode } from '../kinds.ts';
-import { labelledNetwork, networkKey, networkOfKey } from '../network/network-key.ts';
 import { isNodeUnreachable } from '../node/pod-state.ts';
+import { labelledNetwork, networkKey, networkOfKey } from '../objects/network-key.ts';
 import { StatusWriter } from '../reconcile/status-writer.ts';
 import { throttled } from '../reconcile/throttle.ts';
 import { lookup, relevant, watched } from '../watch/watched.ts';

@@ -2,9 +2,9 @@ import { findCondition, type ModelShardStatus, REASONS } from '../../api/index.t
 import { parseQuantity } from '../../lib/base/index.ts';
 import type { Report } from '../../network/overlay/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
-import { isFresh, type ReceivedReport } from '../network/received-report.ts';
 import { isConvicted } from '../network/weights.ts';
-import { areAllStopped } from '../node/stopped.ts';
+import { areAllStopped } from '../objects/stopped.ts';
+import { isFresh, type ReceivedReport } from '../reports/received-report.ts';
 import { type Eligibility, eligibilityOf, type Reception } from './candidates.ts';
 import { heldOf } from './held-chunks.ts';
 import { type Copy, isWanted, type Location } from './holders.ts';

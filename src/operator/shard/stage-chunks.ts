@@ -1,6 +1,6 @@
 /** What validators have of the stages of pipelines on their volumes. Pure. */
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
-import type { ReceivedReport } from '../network/received-report.ts';
+import type { ReceivedReport } from '../reports/received-report.ts';
 import { partOf, reportedChunks } from './parts.ts';
 import { baseOf, convertedBytesOf } from './sizes.ts';
 

@@ -17,10 +17,10 @@ import {
 } from '../../lib/kube/index.ts';
 import { Model, ModelShard, Network, type StakeKeyReservation, type ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { managed, STAKE_KEY } from '../labels.ts';
-import { defaultVersionOf } from '../model/default-version.ts';
 import { charterLabels } from '../network/charter-record.ts';
 import { isPodReady } from '../node/pod-state.ts';
-import { mustStop } from '../node/stopped.ts';
+import { defaultVersionOf } from '../objects/effective-spec.ts';
+import { mustStop } from '../objects/stopped.ts';
 import { isWanted } from '../shard/holders.ts';
 import {
   trimBudget,

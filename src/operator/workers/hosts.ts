@@ -1,11 +1,11 @@
 import { modelUid, selectable, trains } from '../../api/index.ts';
 import type { Stores } from '../../lib/kube/index.ts';
-import type { Dependencies } from '../dependencies.ts';
+import type { Dependencies } from '../context/dependencies.ts';
 import type { Model } from '../kinds.ts';
 import { isOutOfService } from '../model/learners.ts';
-import { networkIdOf } from '../network/network-key.ts';
-import { isDistrusted, isFresh, modelReport } from '../network/received-report.ts';
 import { isConvicted } from '../network/weights.ts';
+import { networkIdOf } from '../objects/network-key.ts';
+import { isDistrusted, isFresh, modelReport } from '../reports/received-report.ts';
 import { lookup } from '../watch/watched.ts';
 import type { Host } from './world.ts';
 

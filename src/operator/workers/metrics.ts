@@ -1,5 +1,5 @@
 import type { Gauges } from '../metrics/gauges.ts';
-import { type ModelSeries, OF_MODEL } from '../metrics/model-metrics.ts';
+import { type ModelSeries, OF_MODEL } from '../model/metrics.ts';
 
 export function workerMetrics(gauges: Gauges): ModelSeries {
   const workers = gauges.add({

@@ -15,7 +15,7 @@ import { compareNames, defined } from '../../lib/base/index.ts';
 import { formatAmount } from '../../market/chain/index.ts';
 import { multiaddrOf, multiaddrsOf } from '../../network/membership/index.ts';
 import { peerIdSuffix } from '../../network/overlay/index.ts';
-import { effectiveSpec } from '../model/default-version.ts';
+import { effectiveSpec } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { type Entry, isExpired } from './entries.ts';

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { systemClock } from '../../../src/lib/base/index.ts';
 import { Model, ValidatorNode } from '../../../src/operator/kinds.ts';
-import { LISTEN_MS } from '../../../src/operator/network/validator-reports.ts';
+import { LISTEN_MS } from '../../../src/operator/reports/validator-reports.ts';
 import { fleet, has, model, type Stage, setStage } from './stage.ts';
 
 let stage: Stage;

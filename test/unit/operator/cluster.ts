@@ -22,11 +22,11 @@ import {
   type Stores,
 } from '../../../src/lib/kube/index.ts';
 import type { Report } from '../../../src/network/overlay/index.ts';
+import type { Electorate } from '../../../src/operator/disruption/votes.ts';
 import { isRestored } from '../../../src/operator/fleet/adoption.ts';
 import { fleetStatus } from '../../../src/operator/fleet/status.ts';
 import { followingRelease } from '../../../src/operator/fleet/upgrade/recommended-release.ts';
 import { isWanted } from '../../../src/operator/fleet/upgrade/rollout.ts';
-import type { Electorate } from '../../../src/operator/fleet/votes.ts';
 import type { FleetWorld } from '../../../src/operator/fleet/world.ts';
 import type { StakeKeyReservation } from '../../../src/operator/kinds.ts';
 import { type PodSetting, plannedPodHash, podHashOf } from '../../../src/operator/node/children/pod.ts';
@@ -35,10 +35,10 @@ import { wantedPodHash } from '../../../src/operator/node/kept-pod.ts';
 import { keyHolder } from '../../../src/operator/node/key-holder.ts';
 import type { KeySecret } from '../../../src/operator/node/keys.ts';
 import { isPodReady } from '../../../src/operator/node/pod-state.ts';
+import { ReleasedKeys } from '../../../src/operator/node/released-keys.ts';
 import { nodeStatus } from '../../../src/operator/node/status.ts';
 import type { NodeWorld } from '../../../src/operator/node/world.ts';
 import type { Action } from '../../../src/operator/reconcile/action.ts';
-import { ReleasedKeys } from '../../../src/operator/reservation/released-keys.ts';
 import { watched } from '../../../src/operator/watch/watched.ts';
 
 export const NAMESPACE = 'garden';

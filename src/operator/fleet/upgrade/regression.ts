@@ -10,9 +10,9 @@ import {
 } from '../../../api/index.ts';
 import { defined } from '../../../lib/base/index.ts';
 import type { Model } from '../../kinds.ts';
-import { effectiveSpec } from '../../model/default-version.ts';
-import { isFresh, modelReport } from '../../network/received-report.ts';
+import { effectiveSpec } from '../../objects/effective-spec.ts';
 import { formatMeasurement, mean } from '../../reconcile/numbers.ts';
+import { isFresh, modelReport } from '../../reports/received-report.ts';
 import type { FleetMember, FleetWorld } from '../world.ts';
 
 type Upgrade = NonNullable<ValidatorFleetStatus['upgrade']>;

@@ -1,6 +1,6 @@
 import { ANNOTATIONS, API_VERSION } from '../../../api/index.ts';
+import { specOf, type TermsModel } from '../../agreements/terms.ts';
 import type { Model, Network } from '../../kinds.ts';
-import { specOf, type TermsModel } from '../terms.ts';
 
 /** The Model of an agreed model, with the defaults of all local fields. It has no owner, so that its versions outlast the Network. */
 export function buildModel({ metadata }: Network, agreed: TermsModel): Model {

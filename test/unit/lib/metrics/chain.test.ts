@@ -3,8 +3,8 @@ import type { ChainStatus, Network, ValidatorNode } from '../../../../src/api/in
 import { chainLines } from '../../../../src/cli/fleet/chain-line.ts';
 import { chainText } from '../../../../src/cli/render/chain-summary.ts';
 import { depositMetrics } from '../../../../src/operator/chain/metrics.ts';
+import { operatorMetrics } from '../../../../src/operator/context/metrics.ts';
 import { jointMetrics } from '../../../../src/operator/joint/metrics.ts';
-import { operatorMetrics } from '../../../../src/operator/metrics.ts';
 import { marketOf } from '../../../../src/ui/market-view.ts';
 
 const chain: ChainStatus = {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ValidatorNode } from '../../../../src/api/index.ts';
-import { operatorMetrics } from '../../../../src/operator/metrics.ts';
+import { operatorMetrics } from '../../../../src/operator/context/metrics.ts';
 
 it('the series of a conviction goes away with the stake key, and with the validator', async () => {
   const metrics = operatorMetrics();

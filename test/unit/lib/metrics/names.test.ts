@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { operatorMetrics } from '../../../../src/operator/metrics.ts';
+import { operatorMetrics } from '../../../../src/operator/context/metrics.ts';
 import { createValidatorMetrics } from '../../../../src/validator/context/metrics.ts';
 import { type Declared, declared, isDeprecated, ofOperator, ofValidator } from './registries.ts';
 

@@ -7,9 +7,9 @@ import { auditedCondition } from '../../../../src/operator/audit/condition.ts';
 import { workMetrics } from '../../../../src/operator/audit/metrics.ts';
 import { AuditTallies, TALLY_KEPT_MS } from '../../../../src/operator/audit/tallies.ts';
 import { workEvents, workStatus } from '../../../../src/operator/audit/work.ts';
-import { operatorMetrics } from '../../../../src/operator/metrics.ts';
+import { operatorMetrics } from '../../../../src/operator/context/metrics.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../../src/operator/model/status.ts';
-import { NetworkReports } from '../../../../src/operator/network/network-reports.ts';
+import { NetworkReports } from '../../../../src/operator/reports/network-reports.ts';
 import { NOW, nodeOf, receivedReport, reportOf } from '../cluster.ts';
 
 const UID = 'uid-1';

@@ -12,7 +12,7 @@ import { encodeStatements } from '../../../../src/market/settlement/fetch-statem
 import { type Agreement, agreementDigest, encodeAgreements, seatsOf } from '../../../../src/network/joint/index.ts';
 import { encodeEvidence, evidenceOf, parseStakeKey, StakeKey } from '../../../../src/network/trust/index.ts';
 import { Network, ValidatorNode } from '../../../../src/operator/kinds.ts';
-import { LISTEN_MS } from '../../../../src/operator/network/validator-reports.ts';
+import { LISTEN_MS } from '../../../../src/operator/reports/validator-reports.ts';
 import { startEmbeddedPlane } from '../../../apiserver/embedded-plane.ts';
 import { connect, installKinds } from '../../../apiserver/harness.ts';
 import type { Said } from '../../../apiserver/operator/overlay.ts';

@@ -1,9 +1,9 @@
 import { NetworkSpec } from '../../../../src/api/index.ts';
 import { addressOfKey, type ChainView } from '../../../../src/market/chain/index.ts';
 import { generateStakeKey, publicKeyOf } from '../../../../src/network/trust/index.ts';
+import type { Terms } from '../../../../src/operator/agreements/terms.ts';
 import { chainCharterOf } from '../../../../src/operator/chain/charter.ts';
 import { chainUseOf, type UseWorld } from '../../../../src/operator/chain/use.ts';
-import type { Terms } from '../../../../src/operator/joint/terms.ts';
 import type { ValidatorNode } from '../../../../src/operator/kinds.ts';
 import { aDeployment, aView } from '../../market/chain/views.ts';
 

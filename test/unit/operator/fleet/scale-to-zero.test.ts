@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { findCondition, type ValidatorFleet, type ValidatorNode } from '../../../../src/api/index.ts';
 import type { KubeObject, Pod, PodDisruptionBudget } from '../../../../src/lib/kube/index.ts';
-import { operatorMetrics } from '../../../../src/operator/metrics.ts';
+import { operatorMetrics } from '../../../../src/operator/context/metrics.ts';
 import { planNode } from '../../../../src/operator/node/plan.ts';
 import { Cluster, fleetOf, receivedReport } from '../cluster.ts';
 import { fleetPass, nodePass, nodes, settle, up } from './passes.ts';

@@ -9,22 +9,22 @@ import {
 } from '../../../../src/network/joint/index.ts';
 import type { Charter, Member } from '../../../../src/network/membership/index.ts';
 import { generateIdentity, signCharter } from '../../../../src/network/membership/index.ts';
+import { HAND_OVER_MS } from '../../../../src/operator/agreements/hand-over.ts';
+import { buildAgreements, readAgreements, recordOf } from '../../../../src/operator/agreements/record.ts';
+import { modelsOf, notAgreed, type TermsWorld, termsOf } from '../../../../src/operator/agreements/terms.ts';
 import { jointPart, jointValidators } from '../../../../src/operator/joint/charter.ts';
 import { buildModel } from '../../../../src/operator/joint/children/model.ts';
-import { HAND_OVER_MS } from '../../../../src/operator/joint/hand-over.ts';
 import { Mail } from '../../../../src/operator/joint/mail.ts';
 import { ownersOf } from '../../../../src/operator/joint/owners.ts';
 import { modelsCondition, planJoint } from '../../../../src/operator/joint/plan.ts';
-import { buildAgreements, readAgreements, recordOf } from '../../../../src/operator/joint/record.ts';
 import { cardOf, seatsCondition } from '../../../../src/operator/joint/seats.ts';
 import { approvalsOf, isOurs } from '../../../../src/operator/joint/signing.ts';
 import { jointStatus } from '../../../../src/operator/joint/status.ts';
-import { modelsOf, notAgreed, type TermsWorld, termsOf } from '../../../../src/operator/joint/terms.ts';
 import { updateRecord } from '../../../../src/operator/joint/update-record.ts';
 import type { JointWorld } from '../../../../src/operator/joint/world.ts';
 import { buildRecord, readRecord } from '../../../../src/operator/network/charter-record.ts';
-import { NetworkReports } from '../../../../src/operator/network/network-reports.ts';
 import { charterContent } from '../../../../src/operator/network/plan.ts';
+import { NetworkReports } from '../../../../src/operator/reports/network-reports.ts';
 import { agreementOf, DIGITS, signedBy, type TestOwner, testOwner } from './other-owners.ts';
 
 const NOW = Date.parse('2027-01-01T12:00:30Z');

@@ -2,7 +2,7 @@ import { Registry } from 'prom-client';
 import { describe, expect, it } from 'vitest';
 import { findCondition, Model, ModelShard, type ModelStatus, ValidatorNode } from '../../../../src/api/index.ts';
 import type { ModelReport } from '../../../../src/network/overlay/index.ts';
-import { operatorMetrics } from '../../../../src/operator/metrics.ts';
+import { operatorMetrics } from '../../../../src/operator/context/metrics.ts';
 import { modelEvents } from '../../../../src/operator/model/events.ts';
 import { isOnServersAlone, learnersOf } from '../../../../src/operator/model/learners.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../../src/operator/model/status.ts';

@@ -9,7 +9,7 @@ import {
   specWarnings,
 } from '../../../../src/api/index.ts';
 import type { ModelReport } from '../../../../src/network/overlay/index.ts';
-import { operatorMetrics } from '../../../../src/operator/metrics.ts';
+import { operatorMetrics } from '../../../../src/operator/context/metrics.ts';
 import { modelEvents } from '../../../../src/operator/model/events.ts';
 import { whyPaused } from '../../../../src/operator/model/improving.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../../src/operator/model/status.ts';

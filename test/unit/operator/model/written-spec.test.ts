@@ -16,8 +16,8 @@ import { headSettings } from '../../../../src/ml/learning/head/head-settings.ts'
 import { specSha256Of } from '../../../../src/ml/learning/index.ts';
 import { agreedSpecOf, withLocalFields } from '../../../../src/network/joint/index.ts';
 import { encodedModels, readableModels } from '../../../../src/network/membership/charter-schemas.ts';
-import { effectiveSpec } from '../../../../src/operator/model/default-version.ts';
 import { defaultedStatus, modelWarnings } from '../../../../src/operator/model/written-spec.ts';
+import { effectiveSpec } from '../../../../src/operator/objects/effective-spec.ts';
 
 const SCHEMA = customResourceDefinition('Model').spec.versions[0]?.schema.openAPIV3Schema as Schema;
 const data = { source: { configMap: { name: 'rows' } }, text: ['text'] };

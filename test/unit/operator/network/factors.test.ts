@@ -9,10 +9,10 @@ import {
 } from '../../../../src/network/membership/index.ts';
 import type { FullReport } from '../../../../src/network/overlay/index.ts';
 import { ReputationBook, votingSetOf } from '../../../../src/network/trust/index.ts';
-import { CertifiedVersions } from '../../../../src/operator/network/certified-versions.ts';
 import { CharteredPeers } from '../../../../src/operator/network/chartered-peers.ts';
 import { type FactorWorld, factorOfScore, withFactors } from '../../../../src/operator/network/factors.ts';
 import { voteStatus } from '../../../../src/operator/node/stake-status.ts';
+import { CertifiedVersions } from '../../../../src/operator/reports/certified-versions.ts';
 import { reportOf } from '../cluster.ts';
 import { keys, model } from './voting-fleet.ts';
 

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Overlay } from '../../../../src/network/overlay/index.ts';
 import type { Authority } from '../../../../src/operator/network/authority-keeper.ts';
 import { Overlays, type PublishedCharter } from '../../../../src/operator/network/overlays.ts';
-import { ValidatorReports } from '../../../../src/operator/network/validator-reports.ts';
+import { ValidatorReports } from '../../../../src/operator/reports/validator-reports.ts';
 import { StillClock } from '../../lib/kube/clock.ts';
 
 it('joins a network with a new peer if the first one could not start', async () => {

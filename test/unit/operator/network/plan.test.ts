@@ -4,7 +4,7 @@ import { type ModelShard, ModelSpec } from '../../../../src/api/index.ts';
 import type { Pod } from '../../../../src/lib/kube/index.ts';
 import { MAX_MODEL_LABELS } from '../../../../src/network/membership/index.ts';
 import { generateStakeKey, publicKeyOf } from '../../../../src/network/trust/index.ts';
-import { MAX_MODELS_BYTES } from '../../../../src/operator/network/model-room.ts';
+import { MAX_MODELS_BYTES } from '../../../../src/operator/model/charter-room.ts';
 import {
   charterContent,
   contentDigest,

@@ -1,5 +1,5 @@
 import { Model, ModelShard, ValidatorNode } from '../../../../src/api/index.ts';
-import type { ReceivedReport } from '../../../../src/operator/network/received-report.ts';
+import type { ReceivedReport } from '../../../../src/operator/reports/received-report.ts';
 import type { Reception } from '../../../../src/operator/shard/candidates.ts';
 import { isWanted } from '../../../../src/operator/shard/holders.ts';
 import { type NetworkShards, type Outcome, shardStatuses } from '../../../../src/operator/shard/observe.ts';

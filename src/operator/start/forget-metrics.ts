@@ -1,7 +1,7 @@
 import { aborted } from '../../lib/base/index.ts';
 import type { Caches, Existing, Kind, KubeObject } from '../../lib/kube/index.ts';
+import type { OperatorMetrics } from '../context/metrics.ts';
 import { Model, ModelShard, ValidatorFleet, ValidatorNode } from '../kinds.ts';
-import type { OperatorMetrics } from '../metrics.ts';
 
 /** While this process leads, removes the metrics of deleted objects. When it no longer leads, removes all of them. */
 export async function forgetMetrics(caches: Caches, metrics: OperatorMetrics, term: AbortSignal): Promise<void> {

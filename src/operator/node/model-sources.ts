@@ -1,4 +1,4 @@
-import type { DataSource, Model } from '../api/index.ts';
+import type { DataSource, Model } from '../../api/index.ts';
 
 /** The files that validators read for a model: its data, and the model that it starts from, if any. */
 export function sourcesOf({ spec }: Pick<Model, 'spec'>): readonly DataSource[] {

@@ -1,11 +1,11 @@
 import type { ObjectKey, Stores } from '../../lib/kube/index.ts';
 import { quorumOf } from '../../network/joint/index.ts';
+import type { Terms } from '../agreements/terms.ts';
 import { ourKeys } from '../chain/keys.ts';
 import type { UsedChain } from '../chain/read-use.ts';
-import type { Terms } from '../joint/terms.ts';
+import { type JobsPlan, planJobs } from '../jobs/plan.ts';
 import { Model } from '../kinds.ts';
 import { lookup } from '../watch/watched.ts';
-import { type JobsPlan, planJobs } from './plan.ts';
 
 /**
  * The plan for the jobs of a network, from the caches; undefined if it uses no chain.

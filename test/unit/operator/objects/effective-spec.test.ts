@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type Model, ModelSpec, type ModelStatus } from '../../../../src/api/index.ts';
-import { effectiveSpec } from '../../../../src/operator/model/default-version.ts';
 import { modelStatus } from '../../../../src/operator/model/status.ts';
+import { effectiveSpec } from '../../../../src/operator/objects/effective-spec.ts';
 
 const PINNED = `bafy${'a'.repeat(55)}`;
 const OF_0_2_0: ModelStatus = { observedGeneration: 1, ready: 'yes' };

@@ -1,10 +1,10 @@
 import { Registry } from 'prom-client';
-import { processMetrics } from '../lib/metrics/index.ts';
-import { fleetMetrics } from './metrics/fleet-metrics.ts';
-import { Gauges } from './metrics/gauges.ts';
-import { modelMetrics } from './metrics/model-metrics.ts';
-import { nodeMetrics } from './metrics/node-metrics.ts';
-import { shardMetrics } from './metrics/shard-metrics.ts';
+import { processMetrics } from '../../lib/metrics/index.ts';
+import { fleetMetrics } from '../fleet/metrics.ts';
+import { Gauges } from '../metrics/gauges.ts';
+import { modelMetrics } from '../model/metrics.ts';
+import { nodeMetrics } from '../node/metrics.ts';
+import { shardMetrics } from '../shard/metrics.ts';
 
 /** The metrics of the operator's core. Features add theirs to `gauges`. Names: `murmuration_<noun>[_<unit>]`. */
 export type OperatorMetrics = ReturnType<typeof operatorMetrics>;

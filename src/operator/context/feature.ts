@@ -1,4 +1,4 @@
-import type { ModelStatus, ValidatorNodeStatus } from '../api/index.ts';
+import type { ModelStatus, ValidatorNodeStatus } from '../../api/index.ts';
 import type {
   ConfigMap,
   Controller,
@@ -8,12 +8,12 @@ import type {
   ObjectKey,
   ReconcileContext,
   Stores,
-} from '../lib/kube/index.ts';
-import type { Model } from './kinds.ts';
-import type { ModelPart } from './model/part.ts';
-import type { Authority } from './network/authority-keeper.ts';
-import type { CharterPart } from './network/part.ts';
-import type { NodeWorld } from './node/world.ts';
+} from '../../lib/kube/index.ts';
+import type { Model } from '../kinds.ts';
+import type { ModelPart } from '../model/part.ts';
+import type { Authority } from '../network/authority-keeper.ts';
+import type { CharterPart } from '../network/part.ts';
+import type { NodeWorld } from '../node/world.ts';
 
 /** An optional feature, as the core sees it. It reads the caches here, and gives planners only data and pure functions. */
 export interface Feature {

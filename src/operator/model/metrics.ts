@@ -1,13 +1,13 @@
 import { findCondition, isTraining, isTrue, METRIC_NAMES, type ModelStatus, modelUid } from '../../api/index.ts';
 import type { Model } from '../kinds.ts';
+import { type Gauges, SeriesSets, type Show } from '../metrics/gauges.ts';
+import { UNMET_HELP, unmetConditions } from '../metrics/unmet-conditions.ts';
 import { isEarlyStopped, whyPaused } from '../model/improving.ts';
 import { worstMetrics } from '../model/measurements.ts';
 import { reportingVotes } from '../model/reporting-votes.ts';
 import { convergence } from '../model/status.ts';
 import { isCurrent, type ModelWorld, recentReports } from '../model/world.ts';
-import { isFresh, modelReport } from '../network/received-report.ts';
-import { type Gauges, SeriesSets, type Show } from './gauges.ts';
-import { UNMET_HELP, unmetConditions } from './unmet-conditions.ts';
+import { isFresh, modelReport } from '../reports/received-report.ts';
 
 export const OF_MODEL = ['namespace', 'network', 'model'] as const;
 

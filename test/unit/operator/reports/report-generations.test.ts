@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ModelReport } from '../../../../src/network/overlay/index.ts';
-import { ReportGenerations } from '../../../../src/operator/network/report-generations.ts';
+import { ReportGenerations } from '../../../../src/operator/reports/report-generations.ts';
 import { reportOf } from '../cluster.ts';
 
 /** Generation 2 has come with charter 5. */

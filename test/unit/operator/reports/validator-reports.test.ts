@@ -16,8 +16,8 @@ import {
   voteDigest,
   votingSetOf,
 } from '../../../../src/network/trust/index.ts';
-import { isFresh, STALE_MS } from '../../../../src/operator/network/received-report.ts';
-import { LISTEN_MS, ValidatorReports } from '../../../../src/operator/network/validator-reports.ts';
+import { isFresh, STALE_MS } from '../../../../src/operator/reports/received-report.ts';
+import { LISTEN_MS, ValidatorReports } from '../../../../src/operator/reports/validator-reports.ts';
 import { StillClock } from '../../lib/kube/clock.ts';
 import { NOW, reportOf } from '../cluster.ts';
 

@@ -1,9 +1,9 @@
 import { isJointNetwork } from '../../api/index.ts';
 import { ConfigMap, type Stores } from '../../lib/kube/index.ts';
-import type { Dependencies } from '../dependencies.ts';
+import type { Dependencies } from '../context/dependencies.ts';
 import type { Authority } from '../network/authority-keeper.ts';
 import { type CharterRecord, readRecord } from '../network/charter-record.ts';
-import { networkKey } from '../network/network-key.ts';
+import { networkKey } from '../objects/network-key.ts';
 import { lookup, watched } from '../watch/watched.ts';
 import { readAgreements, storedAgreements } from './record.ts';
 import { type Terms, termsOf } from './terms.ts';

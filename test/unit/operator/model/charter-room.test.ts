@@ -3,8 +3,8 @@ import { ModelSpec } from '../../../../src/api/index.ts';
 import { UNENCODABLE } from '../../../../src/lib/codec/index.ts';
 import { modelProblems } from '../../../../src/network/joint/index.ts';
 import type { Model } from '../../../../src/operator/kinds.ts';
+import { fittingModels } from '../../../../src/operator/model/charter-room.ts';
 import { tooLarge } from '../../../../src/operator/model/plan.ts';
-import { fittingModels } from '../../../../src/operator/network/model-room.ts';
 import { falseCondition, updateConditions } from '../../../../src/operator/reconcile/conditions.ts';
 
 const specWith = (note: unknown) => ({

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import type { KubeObject, Pod } from '../../../../src/lib/kube/index.ts';
 import type { ModelReport } from '../../../../src/network/overlay/index.ts';
-import { LOADING_MS } from '../../../../src/operator/fleet/serving-guard.ts';
+import { LOADING_MS } from '../../../../src/operator/disruption/serving-guard.ts';
 import { fleetStatus } from '../../../../src/operator/fleet/status.ts';
 import { Cluster, fleetOf, NAMESPACE, receivedReport } from '../cluster.ts';
-import { nodes, settle } from './passes.ts';
+import { nodes, settle } from '../fleet/passes.ts';
 
 /** A fleet in which these validators serve a Model. A new pod serves it only after `load`. */
 function serving(replicas: number, ...servers: readonly string[]) {

@@ -1,17 +1,17 @@
 import { findCondition, isTraining, LABELS, maxUnavailableOf, NODE_CONDITIONS } from '../../api/index.ts';
 import { type Existing, Pod, type Stores } from '../../lib/kube/index.ts';
 import { cappedWeights } from '../../network/trust/index.ts';
+import type { FleetWorld, NetworkMember } from '../fleet/world.ts';
 import { type Network, ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { REPLACE_POD } from '../labels.ts';
 import { isConvicted, minimumVotersOf, trustedVoters } from '../network/weights.ts';
 import { podHashOf } from '../node/children/pod.ts';
 import { isPodReady, isUnschedulable } from '../node/pod-state.ts';
 import { factorOf, stakeOf } from '../node/stake-status.ts';
-import { isStopped } from '../node/stopped.ts';
+import { isStopped } from '../objects/stopped.ts';
 import type { Action } from '../reconcile/action.ts';
 import { lookup } from '../watch/watched.ts';
 import type { Electorate, Voter } from './votes.ts';
-import type { FleetWorld, NetworkMember } from './world.ts';
 
 /**
  * `namespace/name` of validators that a fleet is just allowing to be replaced, or uids of pods that are just being replaced. Fleets and

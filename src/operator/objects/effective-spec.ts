@@ -1,6 +1,6 @@
 import { completeSpec, type ModelSpec } from '../../api/index.ts';
 import type { Model } from '../kinds.ts';
-import { originOf } from './written-spec.ts';
+import { originOf } from '../model/written-spec.ts';
 
 /** What `serving.version` can mean if it is not set. */
 export type DefaultVersion = 'best' | 'latest';

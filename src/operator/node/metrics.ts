@@ -1,9 +1,9 @@
 import { isServer, isTrue, type ValidatorNodeStatus } from '../../api/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
-import { isFresh, type ReceivedReport } from '../network/received-report.ts';
-import { isStopped } from '../node/stopped.ts';
-import { type Gauges, SeriesSets, type Show, set } from './gauges.ts';
-import { UNMET_HELP, unmetConditions } from './unmet-conditions.ts';
+import { type Gauges, SeriesSets, type Show, set } from '../metrics/gauges.ts';
+import { UNMET_HELP, unmetConditions } from '../metrics/unmet-conditions.ts';
+import { isStopped } from '../objects/stopped.ts';
+import { isFresh, type ReceivedReport } from '../reports/received-report.ts';
 
 export const OF_NODE = ['namespace', 'network', 'validator'] as const;
 

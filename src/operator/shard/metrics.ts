@@ -1,8 +1,8 @@
 import { Counter, Histogram, type Registry } from 'prom-client';
 import type { ModelShardStatus } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
+import { type Gauges, set } from '../metrics/gauges.ts';
 import { progressOf } from '../shard/holders.ts';
-import { type Gauges, set } from './gauges.ts';
 
 /** States of the replicas and chunks of a shard, as label values. */
 const REPLICAS = ['wanted', 'available'] as const;

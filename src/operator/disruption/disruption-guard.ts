@@ -1,10 +1,10 @@
 import { isTrue, SHARD_CONDITIONS, selectable, trains } from '../../api/index.ts';
 import { cappedWeights } from '../../network/trust/index.ts';
+import type { FleetWorld } from '../fleet/world.ts';
 import type { ModelShard } from '../kinds.ts';
 import { isCertified, isWanted } from '../shard/holders.ts';
 import { type ServingWorld, servingBlocker } from './serving-guard.ts';
 import { keepsQuorumWithout, type Voter } from './votes.ts';
-import type { FleetWorld } from './world.ts';
 
 /**
  * Decides which validators may be stopped for an update. It remembers those that it has allowed, so that all disruptions of one plan are counted together.

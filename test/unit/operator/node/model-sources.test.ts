@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { ModelSpec } from '../../../src/api/index.ts';
-import { sourcesOf } from '../../../src/operator/model-sources.ts';
+import { ModelSpec } from '../../../../src/api/index.ts';
+import { sourcesOf } from '../../../../src/operator/node/model-sources.ts';
 
 const data = { source: { claim: { claimName: 'rows', path: 'a.csv' } }, classes: 2 };
 const sha256 = 'a'.repeat(64);

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { KubeObject } from '../../../../src/lib/kube/index.ts';
-import { disruptionGuard } from '../../../../src/operator/fleet/disruption-guard.ts';
+import { disruptionGuard } from '../../../../src/operator/disruption/disruption-guard.ts';
 import { Cluster, fleetOf, NAMESPACE } from '../cluster.ts';
-import { settle } from './passes.ts';
+import { settle } from '../fleet/passes.ts';
 
 it('stops only one of three selected trainers, although the network could spare more', () => {
   const cluster = new Cluster();

@@ -1,13 +1,13 @@
 /** Keeps a rollout from stopping the last validator that serves a Model. Pure. See ADR 75. */
 import { findCondition, modelUid, NODE_CONDITIONS, REASONS, selectable, serves } from '../../api/index.ts';
+import type { FleetWorld, NetworkMember } from '../fleet/world.ts';
 import type { Model } from '../kinds.ts';
 import { CORDONED_BY_FLEET } from '../labels.ts';
-import { effectiveSpec } from '../model/default-version.ts';
-import { isFresh, modelReport } from '../network/received-report.ts';
 import { isConvicted } from '../network/weights.ts';
 import { isPodReady } from '../node/pod-state.ts';
+import { effectiveSpec } from '../objects/effective-spec.ts';
 import { timeText } from '../reconcile/time-text.ts';
-import type { FleetWorld, NetworkMember } from './world.ts';
+import { isFresh, modelReport } from '../reports/received-report.ts';
 
 /** A new pod gets this time to load a Model. A Model that it cannot load must not block a rollout for ever. */
 export const LOADING_MS = 15 * 60_000;

@@ -1,7 +1,7 @@
 import { REGRESSIONS, type ValidatorFleetStatus } from '../../api/index.ts';
 import type { ValidatorFleet } from '../kinds.ts';
-import { type Gauges, set } from './gauges.ts';
-import { UNMET_HELP, unmetConditions } from './unmet-conditions.ts';
+import { type Gauges, set } from '../metrics/gauges.ts';
+import { UNMET_HELP, unmetConditions } from '../metrics/unmet-conditions.ts';
 
 const STATES = ['wanted', 'present', 'ready', 'updated'] as const;
 
