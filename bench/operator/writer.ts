@@ -10,7 +10,7 @@ import { type Dispatcher, Pool } from 'undici';
 import { ANNOTATIONS, API_VERSION, CHARTER_FILE, FINALIZER, KEY_FILE, reservationName } from '../../src/api/index.ts';
 import { microTime } from '../../src/lib/kube/index.ts';
 import type { ValidatorNode } from '../../src/operator/kinds.ts';
-import { charterLabels } from '../../src/operator/network/charter-record.ts';
+import { charterLabels } from '../../src/operator/labels.ts';
 import { buildKeySecret } from '../../src/operator/node/children/key-secret.ts';
 import { buildPod, type PodSetting } from '../../src/operator/node/children/pod.ts';
 import { buildReservation } from '../../src/operator/node/children/reservation.ts';

@@ -81,3 +81,6 @@ export const names = {
   charter: charterName,
   agreements: agreementsName,
 } as const;
+
+/** Labels of the ConfigMaps with charters. */
+export const charterLabels = { ...managed, 'app.kubernetes.io/component': 'charter' } as const;

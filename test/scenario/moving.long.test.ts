@@ -9,7 +9,7 @@ import { run } from '../../src/cli/run.ts';
 import { Pod } from '../../src/lib/kube/index.ts';
 import { type Address, type Chain, connectChain } from '../../src/market/chain/index.ts';
 import { Model, Network } from '../../src/operator/kinds.ts';
-import { stakeKeyOf } from '../../src/operator/node/children/pod.ts';
+import { stakeKeyOf } from '../../src/operator/objects/pod.ts';
 import { modelText, PASSWORD, writeWallet } from '../unit/cli/chain/stage.ts';
 import { fakeIo } from '../unit/cli/fake-io.ts';
 import { deployForTest, startAnvil, TOKEN } from '../unit/market/chain/anvil.ts';

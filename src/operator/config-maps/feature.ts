@@ -4,7 +4,7 @@ import { localMembers } from '../../network/membership/index.ts';
 import { Refusal, refusingMalformed } from '../../network/overlay/index.ts';
 import type { Feature } from '../context/feature.ts';
 import type { Overlays } from '../network/overlays.ts';
-import { mountedConfigMaps } from '../node/children/data-volumes.ts';
+import { mountedConfigMaps } from '../objects/pod-volumes.ts';
 import { lookup } from '../watch/watched.ts';
 import { Copies, type CopiesOptions, type Files, filesOf } from './copies.ts';
 

@@ -13,7 +13,7 @@ import type { KeyGenerator } from '../reconcile/perform.ts';
 import type { ValidatorReports } from '../reports/validator-reports.ts';
 import type { OperatorMetrics } from './metrics.ts';
 
-/** What the controllers are given. There is one of each in an operator. */
+/** The parts that an operator has one of. Features get all of them; each controller of the core declares those that it needs. */
 export interface Dependencies {
   readonly authority: AuthorityKeeper;
   /** Gives namespace and name of each network after the authority key has changed. */

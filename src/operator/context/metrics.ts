@@ -3,6 +3,7 @@ import { processMetrics } from '../../lib/metrics/index.ts';
 import { fleetMetrics } from '../fleet/metrics.ts';
 import { Gauges } from '../metrics/gauges.ts';
 import { modelMetrics } from '../model/metrics.ts';
+import { networkMetrics } from '../network/metrics.ts';
 import { nodeMetrics } from '../node/metrics.ts';
 import { shardMetrics } from '../shard/metrics.ts';
 
@@ -20,5 +21,6 @@ export function operatorMetrics(registry: Registry = new Registry(), release?: s
     ...modelMetrics(gauges),
     ...shardMetrics(gauges, registry),
     ...fleetMetrics(gauges),
+    ...networkMetrics(gauges),
   };
 }

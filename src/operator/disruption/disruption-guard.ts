@@ -1,18 +1,16 @@
 import { isTrue, SHARD_CONDITIONS, selectable, trains } from '../../api/index.ts';
 import { cappedWeights } from '../../network/trust/index.ts';
-import type { FleetWorld } from '../fleet/world.ts';
 import type { ModelShard } from '../kinds.ts';
-import { isCertified, isWanted } from '../shard/holders.ts';
+import { isCertified, isWanted } from '../objects/shard.ts';
 import { type ServingWorld, servingBlocker } from './serving-guard.ts';
 import { keepsQuorumWithout, type Voter } from './votes.ts';
+import type { DisruptionWorld } from './world.ts';
 
 /**
  * Decides which validators may be stopped for an update. It remembers those that it has allowed, so that all disruptions of one plan are counted together.
  * @returns why a validator must not stop now; undefined if it may
  */
-export function disruptionGuard(
-  world: Pick<FleetWorld, 'electorate' | 'shards' | 'spares'> & ServingWorld,
-): (name: string) => string | undefined {
+export function disruptionGuard(world: DisruptionWorld): (name: string) => string | undefined {
   let voters: readonly Voter[] | undefined;
   const stopping = new Set<string>();
   return (name) => {
@@ -58,7 +56,7 @@ function isLastCopy(
   { spec, status }: ModelShard,
   name: string,
   online: ReadonlySet<string>,
-  spares: FleetWorld['spares'],
+  spares: DisruptionWorld['spares'],
 ): boolean {
   if (spec.replicas < 2) return false;
   const { chunks = 0, stage } = status ?? {};

@@ -1,34 +1,21 @@
 import { findCondition, isTraining, LABELS, maxUnavailableOf, NODE_CONDITIONS } from '../../api/index.ts';
 import { type Existing, Pod, type Stores } from '../../lib/kube/index.ts';
 import { cappedWeights } from '../../network/trust/index.ts';
-import type { FleetWorld, NetworkMember } from '../fleet/world.ts';
-import { type Network, ValidatorFleet, ValidatorNode } from '../kinds.ts';
+import { type Network, ValidatorFleet, type ValidatorNode } from '../kinds.ts';
 import { REPLACE_POD } from '../labels.ts';
-import { isConvicted, minimumVotersOf, trustedVoters } from '../network/weights.ts';
-import { podHashOf } from '../node/children/pod.ts';
-import { isPodReady, isUnschedulable } from '../node/pod-state.ts';
-import { factorOf, stakeOf } from '../node/stake-status.ts';
+import { minimumVotersOf, trustedVoters } from '../network/weights.ts';
+import { isPodReady, isUnschedulable, podHashOf } from '../objects/pod.ts';
+import { factorOf, isConvicted, stakeOf } from '../objects/stake.ts';
 import { isStopped } from '../objects/stopped.ts';
-import type { Action } from '../reconcile/action.ts';
 import { lookup } from '../watch/watched.ts';
 import type { Electorate, Voter } from './votes.ts';
+import type { NetworkMember } from './world.ts';
 
 /**
  * `namespace/name` of validators that a fleet is just allowing to be replaced, or uids of pods that are just being replaced. Fleets and
  * validators are reconciled at the same time.
  */
 export type Leaving = Set<string>;
-
-/** The validators whose pods these actions allow to be replaced. */
-export function leavingBy(actions: readonly Action[], { members }: FleetWorld): readonly string[] {
-  const pods = new Map(members.map(({ node, pod }) => [node.metadata.name, pod]));
-  return actions.flatMap((action) => {
-    if (action.do !== 'apply' || action.kind !== ValidatorNode) return [];
-    const { name, namespace = '', annotations } = action.object.metadata;
-    const pod = pods.get(name);
-    return pod === undefined || podHashOf(pod) === annotations?.[REPLACE_POD] ? [] : [`${namespace}/${name}`];
-  });
-}
 
 /** All voters of a network. */
 export function electorateOf(

@@ -1,18 +1,18 @@
 /** Keeps a rollout from stopping the last validator that serves a Model. Pure. See ADR 75. */
 import { findCondition, modelUid, NODE_CONDITIONS, REASONS, selectable, serves } from '../../api/index.ts';
-import type { FleetWorld, NetworkMember } from '../fleet/world.ts';
 import type { Model } from '../kinds.ts';
 import { CORDONED_BY_FLEET } from '../labels.ts';
-import { isConvicted } from '../network/weights.ts';
-import { isPodReady } from '../node/pod-state.ts';
 import { effectiveSpec } from '../objects/effective-spec.ts';
+import { isPodReady } from '../objects/pod.ts';
+import { isConvicted } from '../objects/stake.ts';
 import { timeText } from '../reconcile/time-text.ts';
 import { isFresh, modelReport } from '../reports/received-report.ts';
+import type { DisruptionWorld, NetworkMember } from './world.ts';
 
 /** A new pod gets this time to load a Model. A Model that it cannot load must not block a rollout for ever. */
 export const LOADING_MS = 15 * 60_000;
 
-export type ServingWorld = Pick<FleetWorld, 'models' | 'networkMembers' | 'received' | 'now'>;
+export type ServingWorld = Pick<DisruptionWorld, 'models' | 'networkMembers' | 'received' | 'now'>;
 
 /**
  * Why a validator must not stop now; undefined if it may.

@@ -15,12 +15,15 @@ import {
   type Stores,
   Wakeups,
 } from '../../lib/kube/index.ts';
-import type { Dependencies } from '../context/dependencies.ts';
-import { electorateOf, leavingBy, networkMemberOf } from '../disruption/electorate.ts';
+import type { Leaving } from '../disruption/electorate.ts';
+import { electorateOf, networkMemberOf } from '../disruption/electorate.ts';
 import { Model, ModelShard, Network, ValidatorFleet, ValidatorNode } from '../kinds.ts';
+import { REPLACE_POD } from '../labels.ts';
 import { type PodSetting, plannedPodHash } from '../node/children/pod.ts';
 import { wantedPodHash } from '../node/kept-pod.ts';
-import { isPodReady } from '../node/pod-state.ts';
+import type { PodSettings } from '../node/pod-settings.ts';
+import { isPodReady, podHashOf } from '../objects/pod.ts';
+import type { Action } from '../reconcile/action.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
 import { conditionEvents } from '../reconcile/condition-events.ts';
 import { perform } from '../reconcile/perform.ts';
@@ -29,10 +32,12 @@ import { requeueAfter } from '../reconcile/requeue.ts';
 import { StatusWriter } from '../reconcile/status-writer.ts';
 import { throttled } from '../reconcile/throttle.ts';
 import { oldReleaseOf } from '../reports/received-report.ts';
+import type { ValidatorReports } from '../reports/validator-reports.ts';
 import { candidatesOf } from '../shard/candidates.ts';
 import { keysOf, labelledFleet, lookup, relevant, watched } from '../watch/watched.ts';
 import { isRestored } from './adoption.ts';
 import { eventOf } from './events.ts';
+import type { FleetMetrics } from './metrics.ts';
 import { planFleet } from './plan.ts';
 import { fleetStatus } from './status.ts';
 import { followingRelease, releaseRefusals } from './upgrade/recommended-release.ts';
@@ -45,8 +50,18 @@ const RETRY_MS = 10_000;
 /** Requeue interval during a rollout. */
 const ROLLOUT_POLL_MS = 5_000;
 
+/** What the controller of ValidatorFleets needs. */
+export interface FleetDependencies {
+  readonly reports: ValidatorReports;
+  readonly settings: PodSettings;
+  readonly leaving: Leaving;
+  readonly metrics: FleetMetrics;
+  /** Unix ms. */
+  readonly now: () => number;
+}
+
 /** Reconciles ValidatorFleets: their ValidatorNodes and PodDisruptionBudget. No other controller writes their status. */
-export function fleetController(deps: Dependencies): Controller<ValidatorFleet> {
+export function fleetController(deps: FleetDependencies): Controller<ValidatorFleet> {
   const writer = new StatusWriter<ValidatorFleet, ValidatorFleetStatus>(
     ({ replicas, readyReplicas, updatedReplicas, currentVersion, targetVersion, revisions, upgrade }) => [
       replicas,
@@ -95,7 +110,7 @@ export function fleetController(deps: Dependencies): Controller<ValidatorFleet> 
 }
 
 /** Wakes a fleet when one of its validators turns out to run an older release, whose pod may need another mount. */
-function withOldRelease({ reports }: Dependencies): Wakeups {
+function withOldRelease({ reports }: FleetDependencies): Wakeups {
   const fleets = new Wakeups();
   reports.subscribe(({ network, from, report, before }, wakeups) => {
     if (oldReleaseOf(report) !== (before && oldReleaseOf(before)))
@@ -127,7 +142,7 @@ function otherFleets({ metadata }: Pod, stores: Stores): readonly ObjectKey[] {
 
 async function reconcileFleet(
   context: ReconcileContext,
-  deps: Dependencies,
+  deps: FleetDependencies,
   writer: StatusWriter<ValidatorFleet, ValidatorFleetStatus>,
 ): Promise<ReconcileResult> {
   const { leaving } = deps;
@@ -190,7 +205,7 @@ function cachedPodHash(node: ValidatorNode, { spec }: ValidatorFleet, setting: P
 }
 
 /** Reads everything that the plan and the status of a fleet depend on; undefined if it does not exist. */
-function observeFleet({ stores, key }: ReconcileContext, deps: Dependencies): FleetWorld | undefined {
+function observeFleet({ stores, key }: ReconcileContext, deps: FleetDependencies): FleetWorld | undefined {
   const stored = stores.of(ValidatorFleet).get(key);
   if (stored === undefined) return undefined;
   const fleet = followingRelease(stored, networkOf(stores, stored), deps.settings.image);
@@ -227,4 +242,15 @@ function observeFleet({ stores, key }: ReconcileContext, deps: Dependencies): Fl
       lookup.nodesWithServersOf(stores, namespace, network).map((node) => networkMemberOf(stores, node, deps.leaving)),
     electorate: () => electorateOf(stores, namespace, network, deps.leaving, deps.now()),
   };
+}
+
+/** The validators whose pods these actions allow to be replaced. */
+function leavingBy(actions: readonly Action[], { members }: FleetWorld): readonly string[] {
+  const pods = new Map(members.map(({ node, pod }) => [node.metadata.name, pod]));
+  return actions.flatMap((action) => {
+    if (action.do !== 'apply' || action.kind !== ValidatorNode) return [];
+    const { name, namespace = '', annotations } = action.object.metadata;
+    const pod = pods.get(name);
+    return pod === undefined || podHashOf(pod) === annotations?.[REPLACE_POD] ? [] : [`${namespace}/${name}`];
+  });
 }

@@ -2,11 +2,11 @@ import { findCondition, isTrue, maxUnavailableOf, REASONS, SHARD_CONDITIONS } fr
 import { controllerOf, difference, PodDisruptionBudget } from '../../lib/kube/index.ts';
 import { disruptionsAllowed } from '../disruption/votes.ts';
 import type { ModelShard } from '../kinds.ts';
-import { isUnschedulable } from '../node/pod-state.ts';
+import { isUnschedulable } from '../objects/pod.ts';
+import { isCertified, isWanted } from '../objects/shard.ts';
 import { mustStop } from '../objects/stopped.ts';
 import type { Action } from '../reconcile/action.ts';
 import { adoption } from '../reconcile/action.ts';
-import { isCertified, isWanted } from '../shard/holders.ts';
 import { isRestored } from './adoption.ts';
 import { buildDisruptionBudget } from './children/disruption-budget.ts';
 import type { FleetMember, FleetWorld } from './world.ts';

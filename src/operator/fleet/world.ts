@@ -1,7 +1,6 @@
 import type { Existing, Pod, PodDisruptionBudget } from '../../lib/kube/index.ts';
-import type { Electorate } from '../disruption/votes.ts';
-import type { Model, ModelShard, ValidatorFleet, ValidatorNode } from '../kinds.ts';
-import type { ReceivedReport } from '../reports/received-report.ts';
+import type { DisruptionWorld } from '../disruption/world.ts';
+import type { ValidatorFleet, ValidatorNode } from '../kinds.ts';
 
 /** One validator of the fleet, and its pod. */
 export interface FleetMember {
@@ -9,17 +8,9 @@ export interface FleetMember {
   readonly pod: Existing<Pod> | undefined;
 }
 
-/** A validator of any fleet of the network, or of none. */
-export interface NetworkMember extends FleetMember {
-  /** Its pod is about to be replaced. */
-  readonly isReplaced: boolean;
-}
-
 /** Everything known about one fleet at one moment. Its plan and its status depend on nothing else. */
-export interface FleetWorld {
+export interface FleetWorld extends DisruptionWorld {
   readonly fleet: Existing<ValidatorFleet>;
-  /** Unix ms. */
-  readonly now: number;
   readonly namespaceTerminating: boolean;
   /** The ValidatorNodes of the fleet. */
   readonly members: readonly FleetMember[];
@@ -36,18 +27,6 @@ export interface FleetWorld {
   readonly podHash: (node: ValidatorNode, from: ValidatorFleet) => string | undefined;
   /** The PodDisruptionBudget with the fleet's name. */
   readonly budget: Existing<PodDisruptionBudget> | undefined;
-  /** Shards of which validators of the fleet hold copies. */
-  readonly shards: readonly ModelShard[];
   /** Whether the pod of this validator runs on a cordoned node. */
   readonly isCordoned: (node: string) => boolean;
-  /** Validators of the network that can be given shards and are not on a cordoned node. Expensive: it checks all validators. */
-  readonly spares: () => ReadonlySet<string>;
-  /** Models of the network. */
-  readonly models: readonly Model[];
-  /** The last report of a validator. */
-  readonly received: (node: string) => ReceivedReport | undefined;
-  /** Expensive. */
-  readonly networkMembers: () => readonly NetworkMember[];
-  /** All voters of the network, including those of other fleets. Expensive. */
-  readonly electorate: () => Electorate;
 }

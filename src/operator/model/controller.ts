@@ -7,8 +7,6 @@ import {
   type ReconcileResult,
   Service,
 } from '../../lib/kube/index.ts';
-import type { Dependencies } from '../context/dependencies.ts';
-import type { Feature } from '../context/feature.ts';
 import { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import { effectiveSpec } from '../objects/effective-spec.ts';
 import { networkKey } from '../objects/network-key.ts';
@@ -19,11 +17,15 @@ import type { Refusal } from '../reconcile/refusal.ts';
 import { requeueAfter } from '../reconcile/requeue.ts';
 import { StatusWriter } from '../reconcile/status-writer.ts';
 import { throttled } from '../reconcile/throttle.ts';
+import type { ValidatorReports } from '../reports/validator-reports.ts';
 import { keysOf, lookup, watched } from '../watch/watched.ts';
+import type { ApiKeys } from './api-keys.ts';
 import { stagesOf, tooFewLayers } from './division.ts';
 import { modelEvents } from './events.ts';
 import { isOnServersAlone, isOutOfService, learnersOf } from './learners.ts';
 import { Curves } from './learning-curve.ts';
+import type { ModelMetrics } from './metrics.ts';
+import type { ModelFeature } from './part.ts';
 import { planModel, takenNames, tooLarge } from './plan.ts';
 import { planService, rememberedDefault, takenService } from './service.ts';
 import { type ModelWorld, modelStatus, worstValue } from './status.ts';
@@ -51,13 +53,22 @@ const importantFields = (status: ModelStatus): unknown => [
   { ...status.pretrained, download: status.pretrained?.download?.source },
 ];
 
+/** What the controller of Models needs. */
+export interface ModelDependencies {
+  readonly reports: ValidatorReports;
+  readonly apiKeys: ApiKeys;
+  readonly metrics: ModelMetrics;
+  /** Unix ms. */
+  readonly now: () => number;
+}
+
 /** Reconciles Models: their ModelShards, Services and API keys. No other controller writes their status. */
-export function modelController(deps: Dependencies, features: readonly Feature[]): Controller<Model> {
+export function modelController(deps: ModelDependencies, features: readonly ModelFeature[]): Controller<Model> {
   const writer = new StatusWriter<Model, ModelStatus>(
-    (status) => [importantFields(status), features.map(({ model }) => model?.importantFields?.(status))],
+    (status) => [importantFields(status), features.map((feature) => feature.importantFields?.(status))],
     (_, before, next) => [
       ...modelEvents(before, next),
-      ...features.flatMap(({ model }) => model?.events?.(before, next) ?? []),
+      ...features.flatMap((feature) => feature.events?.(before, next) ?? []),
     ],
   );
   const curves = new Curves();
@@ -96,8 +107,8 @@ export function modelController(deps: Dependencies, features: readonly Feature[]
 
 async function reconcileModel(
   context: ReconcileContext,
-  deps: Dependencies,
-  features: readonly Feature[],
+  deps: ModelDependencies,
+  features: readonly ModelFeature[],
   writer: StatusWriter<Model, ModelStatus>,
   curves: Curves,
 ): Promise<ReconcileResult> {
@@ -115,7 +126,7 @@ async function reconcileModel(
   const seen = { model, shards: shards(), namespaceTerminating, stages, hasNoShards };
   const actions = planModel(seen);
   if (actions.length > 0) await checkUnchanged(context, Model, model);
-  const parts = await Promise.all(features.flatMap((feature) => feature.model?.part(stores, model, context) ?? []));
+  const parts = await Promise.all(features.map((feature) => feature.part(stores, model, context)));
   const refused = [
     ...parts.flatMap((part) => part.refusals ?? []),
     ...(await perform(context, actions)),

@@ -10,8 +10,7 @@ import {
   trains,
 } from '../../api/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
-import { isConvicted } from '../network/weights.ts';
-import { factorOf } from '../node/stake-status.ts';
+import { factorOf, isConvicted } from '../objects/stake.ts';
 import { isStopped } from '../objects/stopped.ts';
 import type { ReceivedReport } from '../reports/received-report.ts';
 import type { Learner, ModelWorld } from './world.ts';

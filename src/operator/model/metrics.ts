@@ -153,3 +153,5 @@ export function modelMetrics(gauges: Gauges) {
     addModelSeries: (more: ModelSeries): void => void ofFeatures.push(more),
   };
 }
+
+export type ModelMetrics = ReturnType<typeof modelMetrics>;

@@ -1,4 +1,6 @@
 import type { ModelStatus } from '../../api/index.ts';
+import type { EventNote, Existing, ReconcileContext, Stores } from '../../lib/kube/index.ts';
+import type { Model } from '../kinds.ts';
 import type { DesiredCondition } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import type { RoomRule } from './charter-room.ts';
@@ -18,4 +20,13 @@ export interface ModelPart extends RoomRule {
   readonly whyEnded?: Judge;
   /** Condition Learning, if nobody trains and the feature is the cause. */
   readonly whyIdle?: Judge;
+}
+
+/** What a feature does for each Model. */
+export interface ModelFeature {
+  /** @param context to write children of its own */
+  part(stores: Stores, model: Existing<Model>, context: ReconcileContext): ModelPart | Promise<ModelPart>;
+  /** Its fields whose changes are written at once. */
+  importantFields?(status: ModelStatus): unknown;
+  events?(before: ModelStatus | undefined, next: ModelStatus): readonly EventNote[];
 }

@@ -1,24 +1,17 @@
 /** Which values of a Model's spec were chosen, and what its status says about them. Pure. See ADR 42. */
+
 import {
-  ANNOTATIONS,
-  agreedUidOf,
   defaultedFields,
   fieldAt,
   hasOwnDefaults,
   type ModelStatus,
-  type SpecOrigin,
   specWarnings,
   unknownFields,
 } from '../../api/index.ts';
 import type { Model } from '../kinds.ts';
+import { originOf } from '../objects/effective-spec.ts';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
-
-/** The spec of an agreement or a job means the same to all owners, whatever it was before. */
-export function originOf(model: Model): SpecOrigin {
-  const isSigned = agreedUidOf(model) !== undefined || model.metadata.annotations?.[ANNOTATIONS.job] !== undefined;
-  return isSigned ? {} : { defaulted: model.status?.defaulted };
-}
 
 /** Also an empty record is kept: it says that later values are choices. */
 export const defaultedStatus = (model: Model): Pick<ModelStatus, 'defaulted'> =>

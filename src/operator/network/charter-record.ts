@@ -9,7 +9,7 @@ import {
   type SignedCharter,
 } from '../../network/membership/index.ts';
 import { encodeVotingSet, type VotingSet, votingSetWith } from '../../network/trust/index.ts';
-import { managed, names } from '../labels.ts';
+import { charterLabels, names } from '../labels.ts';
 import { withNewerModels } from './newer-models.ts';
 import type { PublishedCharter } from './overlays.ts';
 import { contentDigest } from './plan.ts';
@@ -18,8 +18,6 @@ import { contentDigest } from './plan.ts';
 export const CHARTER_SEQ = 'murmuration.dev/charter-seq';
 /** Annotation with a digest of the charter's content, without number and date. */
 export const CHARTER_CONTENT = 'murmuration.dev/charter-content';
-/** Labels of the ConfigMaps with charters. */
-export const charterLabels = { ...managed, 'app.kubernetes.io/component': 'charter' } as const;
 
 /** Whether a ConfigMap was made by an operator for a charter. */
 export const isCharterRecord = ({ metadata }: ConfigMap): boolean =>

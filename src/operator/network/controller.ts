@@ -12,22 +12,27 @@ import {
   Secret,
 } from '../../lib/kube/index.ts';
 import { type Charter, localMembers, signCharter, untilRenewal } from '../../network/membership/index.ts';
-import type { Dependencies } from '../context/dependencies.ts';
-import type { Feature } from '../context/feature.ts';
 import { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
-import { isOwnKey } from '../node/children/key-secret.ts';
-import { GRACE_SECONDS, isInLongGrace } from '../node/grace-period.ts';
+import type { ApiKeys } from '../model/api-keys.ts';
+import { isOwnKey } from '../objects/key-secret.ts';
 import { labelledNetwork, networkKey, networkOfKey } from '../objects/network-key.ts';
+import { GRACE_SECONDS, isInLongGrace } from '../objects/pod.ts';
 import { areAllStopped } from '../objects/stopped.ts';
 import { perform } from '../reconcile/perform.ts';
 import { throttled } from '../reconcile/throttle.ts';
+import type { ValidatorReports } from '../reports/validator-reports.ts';
 import { lookup, relevant, watched } from '../watch/watched.ts';
-import type { Authority } from './authority-keeper.ts';
+import type { Authority, AuthorityKeeper } from './authority-keeper.ts';
 import { buildRecord, type CharterRecord, isCharterRecord, readRecord } from './charter-record.ts';
+import type { CharteredPeers } from './chartered-peers.ts';
 import { untilFactors } from './factors.ts';
+import type { NetworkMetrics } from './metrics.ts';
+import type { Overlays } from './overlays.ts';
 import { DIAL_MS, type PublishedCharter } from './overlays.ts';
+import type { CharterFeature } from './part.ts';
 import { fixedVotingOf } from './part.ts';
 import { dialable, type NetworkWorld, planCharter } from './plan.ts';
+import type { StoppedSigners } from './stopped-signers.ts';
 import { HOUR_MS, untilNextEnd } from './users.ts';
 import { voterStates } from './voter-states.ts';
 
@@ -37,8 +42,24 @@ const NAME_TAKEN_MS = 10_000;
 /** A network is reconciled at most this often, so that changes which come together become one charter. */
 const THROTTLE_MS = 250;
 
+/** What the controller of networks needs. */
+export interface NetworkDependencies {
+  readonly authority: AuthorityKeeper;
+  readonly reports: ValidatorReports;
+  readonly overlays: Overlays;
+  readonly chartered: CharteredPeers;
+  readonly apiKeys: ApiKeys;
+  readonly stoppedSigners: StoppedSigners;
+  readonly metrics: NetworkMetrics;
+  /** Unix ms. */
+  readonly now: () => number;
+}
+
 /** Reconciles networks: writes and publishes their charters, and connects the operator to their validators. */
-export function networkController(deps: Dependencies, features: readonly Feature[]): Controller<ConfigMap> {
+export function networkController(
+  deps: NetworkDependencies,
+  features: readonly CharterFeature[],
+): Controller<ConfigMap> {
   return new Controller(ConfigMap, { ...watched.charters, name: 'network', on: 'any' })
     .watches(ValidatorNode, networkOfSpec, { ...watched.nodes, on: relevant.member })
     .watches(Model, networkOfSpec, { ...watched.models, on: relevant.charter })
@@ -64,8 +85,8 @@ const networkOfSpec = ({ metadata, spec }: ValidatorNode | Model): readonly Obje
 
 async function reconcileNetwork(
   context: ReconcileContext,
-  deps: Dependencies,
-  features: readonly Feature[],
+  deps: NetworkDependencies,
+  features: readonly CharterFeature[],
 ): Promise<ReconcileResult> {
   const { stores, key, client } = context;
   const { namespace } = key;
@@ -161,7 +182,7 @@ function lastCharter({ charter, sets }: CharterRecord, peerCharter: Charter | un
 
 /** Validators that are new in the recorded charter can get their pods now, and those with another vote show it. */
 function wakeNewMembers(
-  deps: Dependencies,
+  deps: NetworkDependencies,
   namespace: string,
   { network, parts = [] }: NetworkWorld,
   { charter, sets }: PublishedCharter,
@@ -180,7 +201,7 @@ function wakeNewMembers(
  */
 async function recordCharter(
   context: ReconcileContext,
-  deps: Dependencies,
+  deps: NetworkDependencies,
   authority: Authority,
   world: NetworkWorld,
   record: CharterRecord,

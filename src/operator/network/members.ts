@@ -3,7 +3,7 @@ import { parseQuantity } from '../../lib/base/index.ts';
 import type { ConfigMap, Pod } from '../../lib/kube/index.ts';
 import type { Member } from '../../network/membership/index.ts';
 import type { Model, ValidatorNode } from '../kinds.ts';
-import { isInLongGrace } from '../node/grace-period.ts';
+import { isInLongGrace } from '../objects/pod.ts';
 import { withdrawn } from '../objects/stopped.ts';
 import type { CharterPart } from './part.ts';
 import { MAX_USERS, usersOf } from './users.ts';

@@ -1,8 +1,10 @@
+import type { ObjectKey, Stores } from '../../lib/kube/index.ts';
 import type { Charter, CharterModel, Member } from '../../network/membership/index.ts';
 import type { VotingSet } from '../../network/trust/index.ts';
 import type { Model } from '../kinds.ts';
 import type { RoomRule } from '../model/charter-room.ts';
 import type { Action } from '../reconcile/action.ts';
+import type { Authority } from './authority-keeper.ts';
 
 /** The content of a charter, without its number and date. */
 export type CharterContent = Pick<Charter, 'members' | 'models' | 'placements' | 'joint' | 'chain' | 'factorsAt'>;
@@ -37,6 +39,12 @@ export interface CharterPart extends RoomRule {
   readonly requeueAfterMs?: number;
   /** Performed once the charter is recorded. */
   readonly actions?: readonly Action[];
+}
+
+/** What a feature does for each charter. */
+export interface CharterFeature {
+  /** Its parts of the next charter. With `wait`, none is written until the feature wakes the network. */
+  charter?(stores: Stores, network: ObjectKey, authority: Authority): Promise<readonly CharterPart[] | 'wait'>;
 }
 
 export const fixedVotingOf = (parts: readonly CharterPart[] = []): FixedVoting | undefined =>

@@ -1,8 +1,7 @@
 import { dropOldest } from '../../lib/base/index.ts';
 import type { Change, Pod } from '../../lib/kube/index.ts';
 import { readLastVotes } from '../../network/trust/index.ts';
-import { stakeKeyOf } from '../node/children/pod.ts';
-import { isPodTerminal } from '../node/pod-state.ts';
+import { isPodTerminal, stakeKeyOf } from '../objects/pod.ts';
 
 /** Maximum number of signers that are remembered: those of a large network that is replaced. */
 const MAX_ENTRIES = 5_000;

@@ -1,12 +1,12 @@
 import { reservationName } from '../../api/index.ts';
 import { Pod, type Stores } from '../../lib/kube/index.ts';
 import { StakeKeyReservation, type ValidatorNode } from '../kinds.ts';
-import { stakeKeyOf } from '../node/children/pod.ts';
-import { revokedAt } from '../node/children/reservation.ts';
+import { stakeKeyOf } from '../objects/pod.ts';
+import { revokedAt } from '../objects/reservation.ts';
+import { isConvicted } from '../objects/stake.ts';
 import type { ValidatorReports } from '../reports/validator-reports.ts';
 import type { StoppedSigners } from './stopped-signers.ts';
 import type { VoterStates } from './voting-sets.ts';
-import { isConvicted } from './weights.ts';
 
 /**
  * What is known of the stake keys that vote in a network: the reports of their validators, whether a signer can still use them, and

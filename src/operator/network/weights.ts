@@ -1,6 +1,4 @@
-import type { ValidatorNodeStatus } from '../../api/index.ts';
-import { areTwoVersions, type VotingMember, weightOf } from '../../network/trust/index.ts';
-import type { ValidatorNode } from '../kinds.ts';
+import { type VotingMember, weightOf } from '../../network/trust/index.ts';
 
 /** Voters and the sum of their weights. */
 export interface Weighted {
@@ -16,18 +14,6 @@ export function weighted(members: readonly VotingMember[]): Weighted {
 
 /** Whether a weight is at least two thirds of all. */
 export const isTwoThirds = (weight: bigint, { total }: Weighted): boolean => weight * 3n >= total * 2n;
-
-/** Whether there is proof against the stake key that a validator has now. */
-export const isConvicted = ({ status }: Pick<ValidatorNode, 'status'>): boolean =>
-  isProof(status?.evidence, status?.stake?.publicKey) ||
-  (status?.conviction !== undefined && status.conviction.publicKey === status.stake?.publicKey);
-
-/** Whether evidence in a status counts against a stake key. Release 0.2.0 also recorded two spellings of one version, which prove nothing. */
-export function isProof(evidence: ValidatorNodeStatus['evidence'], publicKey: string | undefined): boolean {
-  if (evidence === undefined || evidence.publicKey !== publicKey) return false;
-  const [one = '', other = ''] = evidence.versions;
-  return areTwoVersions(one, other);
-}
 
 /**
  * The validators whose votes count. Those with proof against their stake key are left out: their reputation is 0, so stake times reputation is 0 too.

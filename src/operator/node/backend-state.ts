@@ -1,7 +1,7 @@
 import { findCondition, isGpuBackend, LOST_GPU_BACKEND, NODE_CONDITIONS, REASONS } from '../../api/index.ts';
+import { validatorImage } from '../objects/pod.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { gpuRequestedBy } from './gpu.ts';
-import { validatorImage } from './pod-state.ts';
 import type { NodeWorld } from './world.ts';
 
 const TYPE = NODE_CONDITIONS.BackendReady;

@@ -22,10 +22,11 @@ import {
   Service,
   type Stores,
 } from '../../lib/kube/index.ts';
-import type { Dependencies } from '../context/dependencies.ts';
-import type { Feature, NodeFeature } from '../context/feature.ts';
 import { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { whyPaused } from '../model/improving.ts';
+import { isUserProvidedKey } from '../objects/key-secret.ts';
+import { peerIdOf, stakeKeyOf } from '../objects/pod.ts';
+import { isReservedFor } from '../objects/reservation.ts';
 import { mustStop } from '../objects/stopped.ts';
 import type { Action } from '../reconcile/action.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
@@ -37,13 +38,13 @@ import { requeueAfter } from '../reconcile/requeue.ts';
 import { StatusWriter } from '../reconcile/status-writer.ts';
 import { keysOf, labelledNode, lookup, watched } from '../watch/watched.ts';
 import { changedField } from './changed-field.ts';
-import { isUserProvidedKey } from './children/key-secret.ts';
-import { buildPod, peerIdOf, stakeKeyOf } from './children/pod.ts';
-import { isReservedFor } from './children/reservation.ts';
+import { buildPod } from './children/pod.ts';
 import { FORCE_DELETED_POLL_MS } from './force-deleted-pod.ts';
 import { sourcesOf } from './model-sources.ts';
+import type { NodeDependencies } from './observe.ts';
 import { observeNode } from './observe.ts';
 import { isControlledBy } from './ownership.ts';
+import type { NodeFeature } from './part.ts';
 import { planNode, whyUpdateWaits } from './plan.ts';
 import { nodeStatus } from './status.ts';
 import type { NodeWorld } from './world.ts';
@@ -59,14 +60,13 @@ const USER_SECRET_RESYNC_MS = 60_000;
 /** Conditions whose changes are recorded as events. */
 const WITH_EVENTS = allBut(NODE_CONDITIONS, 'PodReady', 'Connected', 'ShardsHeld', 'Learning', 'VolumeSized');
 
-interface NodeDependencies extends Dependencies {
+interface ReconcileDependencies extends NodeDependencies {
   readonly features: readonly NodeFeature[];
   readonly writer: StatusWriter<ValidatorNode, ValidatorNodeStatus>;
 }
 
 /** Reconciles ValidatorNodes: keys, reservation, volume, Service and pod. No other controller writes their status. */
-export function nodeController(deps: Dependencies, allFeatures: readonly Feature[]): Controller<ValidatorNode> {
-  const features = allFeatures.flatMap(({ node }) => node ?? []);
+export function nodeController(deps: NodeDependencies, features: readonly NodeFeature[]): Controller<ValidatorNode> {
   const writer = new StatusWriter<ValidatorNode, ValidatorNodeStatus>(
     (status) => [importantFields(status), features.map((feature) => feature.importantFields?.(status))],
     (_, before, next) => [
@@ -137,7 +137,7 @@ const importantFields = (status: ValidatorNodeStatus): unknown => [
   status.conviction?.id,
 ];
 
-async function reconcileNode(context: ReconcileContext, deps: NodeDependencies): Promise<ReconcileResult> {
+async function reconcileNode(context: ReconcileContext, deps: ReconcileDependencies): Promise<ReconcileResult> {
   let refused: readonly Refusal[] = [];
   let last = '';
   for (let round = 0; round < MAX_ROUNDS; round++) {
@@ -246,7 +246,7 @@ function recordEvent({ events }: ReconcileContext, { node }: NodeWorld, action: 
 async function finish(
   context: ReconcileContext,
   world: NodeWorld,
-  deps: NodeDependencies,
+  deps: ReconcileDependencies,
   again: boolean,
 ): Promise<ReconcileResult> {
   const status = statusOf(context, world, deps);
@@ -275,7 +275,11 @@ const pollDelayMs = (world: NodeWorld): number | undefined => {
   return node.metadata.deletionTimestamp !== undefined || whyUpdateWaits(world) !== undefined ? 5_000 : undefined;
 };
 
-function statusOf({ stores, key }: ReconcileContext, world: NodeWorld, deps: NodeDependencies): ValidatorNodeStatus {
+function statusOf(
+  { stores, key }: ReconcileContext,
+  world: NodeWorld,
+  deps: ReconcileDependencies,
+): ValidatorNodeStatus {
   const models = lookup.modelsOf(stores, key.namespace, world.node.spec.network);
   const isTrained = ({ spec }: Model): boolean => isTraining(spec) && trains(selectable(world.node), spec);
   const status = nodeStatus(

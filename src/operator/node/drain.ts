@@ -1,9 +1,9 @@
 import { ANNOTATIONS, findCondition, REASONS } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
+import { isCertified, isWanted } from '../objects/shard.ts';
 import { mustStop } from '../objects/stopped.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { DELETION_WARNING } from '../reconcile/deletion-warning.ts';
-import { isCertified, isWanted } from '../shard/holders.ts';
 import type { NodeWorld } from './world.ts';
 
 /** Whether other validators hold everything that a validator holds. */

@@ -1,5 +1,5 @@
 import { NODE_CONDITIONS, REASONS, shortCid, type ValidatorNodeStatus } from '../../api/index.ts';
-import { isProof } from '../network/weights.ts';
+import { isProof } from '../objects/stake.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import type { Conviction } from '../reports/confirmed-convictions.ts';
 import type { NodeWorld } from './world.ts';

@@ -2,9 +2,8 @@ import { ANNOTATIONS, REASONS } from '../../api/index.ts';
 import { dropOldest } from '../../lib/base/index.ts';
 import type { Change, Existing, Node, Pod } from '../../lib/kube/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
+import { extraGraceSeconds, isPodTerminal } from '../objects/pod.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
-import { extraGraceSeconds } from './grace-period.ts';
-import { isPodTerminal } from './pod-state.ts';
 
 /**
  * A pod that the API server no longer has, although it is not certain that its signer has stopped. `kubectl delete pod --force`

@@ -1,8 +1,9 @@
 /** Keeps a pod when Models with ConfigMaps come and go. See ADR 61. Pure. */
 import type { Pod } from '../../lib/kube/index.ts';
+import { podHashOf } from '../objects/pod.ts';
+import { mountedConfigMaps } from '../objects/pod-volumes.ts';
 import { oldReleaseOf, type ReceivedReport } from '../reports/received-report.ts';
-import { mountedConfigMaps } from './children/data-volumes.ts';
-import { type PodSetting, podHashOf } from './children/pod.ts';
+import type { PodSetting } from './children/pod.ts';
 
 interface Running {
   readonly pod: Pod | undefined;

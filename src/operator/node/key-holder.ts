@@ -2,7 +2,7 @@ import { reservationName } from '../../api/index.ts';
 import { controllerOf, type Existing, Pod, type Stores } from '../../lib/kube/index.ts';
 import { ValidatorNode } from '../kinds.ts';
 import { STAKE_KEY } from '../labels.ts';
-import { isUserProvidedKey } from './children/key-secret.ts';
+import { isUserProvidedKey } from '../objects/key-secret.ts';
 import type { ReleasedKeys } from './released-keys.ts';
 
 /** Why a stake key without a reservation is not free. */

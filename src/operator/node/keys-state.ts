@@ -1,8 +1,8 @@
 import { findCondition, isServer, REASONS } from '../../api/index.ts';
+import { isReservedFor, revokedAt } from '../objects/reservation.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { DELETION_WARNING } from '../reconcile/deletion-warning.ts';
 import { isFresh } from '../reports/received-report.ts';
-import { isReservedFor, revokedAt } from './children/reservation.ts';
 import { gapCondition } from './history-gap.ts';
 import { checkKey } from './keys.ts';
 import type { NodeWorld } from './world.ts';

@@ -1,8 +1,8 @@
 import { isServer, KEY_FILE, keySecretName } from '../../api/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
+import { isUserProvidedKey } from '../objects/key-secret.ts';
 import type { KeyKind } from '../reconcile/action.ts';
 import { DELETION_WARNING } from '../reconcile/deletion-warning.ts';
-import { isUserProvidedKey } from './children/key-secret.ts';
 
 /** What is known about the Secret of a key. It never contains the key itself. */
 export type KeySecret =

@@ -135,3 +135,5 @@ export function nodeMetrics(gauges: Gauges) {
     addNodeSeries: (more: NodeSeries): void => void ofFeatures.push(more),
   };
 }
+
+export type NodeMetrics = ReturnType<typeof nodeMetrics>;

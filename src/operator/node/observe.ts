@@ -19,26 +19,51 @@ import {
 } from '../../lib/kube/index.ts';
 import { identityAnnouncedBy, parseIdentity } from '../../network/membership/index.ts';
 import { announcedBy, stakePublicKey } from '../../network/trust/index.ts';
-import type { Dependencies } from '../context/dependencies.ts';
 import { disruptionGuard } from '../disruption/disruption-guard.ts';
+import type { Leaving } from '../disruption/electorate.ts';
 import { electorateOf, networkMemberOf } from '../disruption/electorate.ts';
 import { StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { names } from '../labels.ts';
+import type { AuthorityKeeper } from '../network/authority-keeper.ts';
+import type { CharteredPeers } from '../network/chartered-peers.ts';
+import { isUserProvidedKey } from '../objects/key-secret.ts';
 import { mustStop } from '../objects/stopped.ts';
 import type { KeyKind } from '../reconcile/action.ts';
+import type { KeyGenerator } from '../reconcile/perform.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
+import type { ValidatorReports } from '../reports/validator-reports.ts';
 import { candidatesOf } from '../shard/candidates.ts';
 import { lookup } from '../watch/watched.ts';
-import { isUserProvidedKey } from './children/key-secret.ts';
+import type { TerminatedPods } from './force-deleted-pod.ts';
 import { confirmedBy, forceDeletedPod } from './force-deleted-pod.ts';
 import { keyHolder } from './key-holder.ts';
 import type { KeySecret } from './keys.ts';
+import type { NodeMetrics } from './metrics.ts';
+import type { PodFailures } from './pod-failures.ts';
+import type { PodSettings } from './pod-settings.ts';
+import type { ReleasedKeys } from './released-keys.ts';
 import type { NodeWorld } from './world.ts';
+
+/** What the controller of ValidatorNodes needs. */
+export interface NodeDependencies {
+  readonly authority: AuthorityKeeper;
+  readonly reports: ValidatorReports;
+  readonly chartered: CharteredPeers;
+  readonly settings: PodSettings;
+  readonly keys: KeyGenerator;
+  readonly terminatedPods: TerminatedPods;
+  readonly podFailures: PodFailures;
+  readonly releasedKeys: ReleasedKeys;
+  readonly leaving: Leaving;
+  readonly metrics: NodeMetrics;
+  /** Unix ms. */
+  readonly now: () => number;
+}
 
 /** Reads everything that the plan and the status of a validator depend on; undefined if it does not exist. */
 export async function observeNode(
   context: ReconcileContext,
-  deps: Dependencies,
+  deps: NodeDependencies,
   refused: readonly Refusal[],
 ): Promise<NodeWorld | undefined> {
   const { stores, key } = context;

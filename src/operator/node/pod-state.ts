@@ -1,5 +1,6 @@
 import { REASONS } from '../../api/index.ts';
 import type { Node, Pod } from '../../lib/kube/index.ts';
+import { isNodeUnreachable, isPodReady } from '../objects/pod.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { lacksGpu } from './gpu.ts';
 
@@ -44,26 +45,6 @@ export function podCondition(pod: Pod | undefined, kubeNode: Node | undefined): 
   if (isPodReady(pod)) return trueCondition('PodReady', REASONS.Reconciled, `The pod is running on node ${node}.`);
   return waitingCondition(pod, node);
 }
-
-/** Whether all containers of the pod are ready. */
-export const isPodReady = (pod: Pod | undefined): boolean =>
-  pod?.metadata.deletionTimestamp === undefined &&
-  (pod?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false);
-
-/** Whether the scheduler has found no node for the pod. */
-export const isUnschedulable = (pod: Pod | undefined): boolean =>
-  pod?.status?.conditions?.some(({ type, status }) => type === 'PodScheduled' && status === 'False') ?? false;
-
-/** Image of the pod's validator container. */
-export const validatorImage = (pod: Pod | undefined): string | undefined =>
-  pod?.spec?.containers.find(({ name }) => name === 'validator')?.image;
-
-/** Whether all containers of a pod have terminated. The kubelet removes the object only after it has reported this. */
-export const isPodTerminal = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
-
-/** Whether the kubelet of a node has stopped reporting. */
-export const isNodeUnreachable = (kubeNode: Node | undefined): boolean =>
-  kubeNode?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'Unknown') ?? false;
 
 const containersOf = ({ status }: Pod): readonly ContainerStatus[] => [
   ...(status?.initContainerStatuses ?? []),

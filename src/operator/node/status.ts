@@ -9,6 +9,8 @@ import {
 } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import { BUDGET_SPENT, EARLY_STOPPED, EPOCHS_COMPLETED, JOB_PAUSED } from '../model/improving.ts';
+import { validatorImage } from '../objects/pod.ts';
+import { isReservedFor } from '../objects/reservation.ts';
 import { mustStop } from '../objects/stopped.ts';
 import {
   type DesiredCondition,
@@ -23,7 +25,6 @@ import { knownReason, unchangedCondition } from '../reconcile/reported-condition
 import { isFresh, type ReceivedReport, STUCK_MS } from '../reports/received-report.ts';
 import { countChunks } from './assigned-chunks.ts';
 import { backendCondition } from './backend-state.ts';
-import { isReservedFor } from './children/reservation.ts';
 import { connectedCondition, isReporterGone } from './connection-state.ts';
 import { drainOf } from './drain.ts';
 import { convictionOf, evidenceOf, trustedCondition } from './evidence.ts';
@@ -34,7 +35,7 @@ import { keysCondition } from './keys-state.ts';
 import { ownDataConditions } from './own-data-state.ts';
 import { whyUpdateWaits } from './plan.ts';
 import { failedPodCondition } from './pod-failures.ts';
-import { podCondition, validatorImage } from './pod-state.ts';
+import { podCondition } from './pod-state.ts';
 import { voteStatus } from './stake-status.ts';
 import { takenName } from './taken-names.ts';
 import { isAboutSize, sizeOf, volumeCondition } from './volume-state.ts';

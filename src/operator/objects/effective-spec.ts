@@ -1,6 +1,5 @@
-import { completeSpec, type ModelSpec } from '../../api/index.ts';
+import { ANNOTATIONS, agreedUidOf, completeSpec, type ModelSpec, type SpecOrigin } from '../../api/index.ts';
 import type { Model } from '../kinds.ts';
-import { originOf } from '../model/written-spec.ts';
 
 /** What `serving.version` can mean if it is not set. */
 export type DefaultVersion = 'best' | 'latest';
@@ -23,4 +22,10 @@ export function effectiveSpec(model: Model, defaultVersion: DefaultVersion = def
   const spec = completeSpec(model.spec, originOf(model));
   if (spec.serving?.version !== undefined || defaultVersion === 'latest') return spec;
   return { ...spec, serving: { ...spec.serving, version: 'best' } };
+}
+
+/** The spec of an agreement or a job means the same to all owners, whatever it was before. */
+export function originOf(model: Model): SpecOrigin {
+  const isSigned = agreedUidOf(model) !== undefined || model.metadata.annotations?.[ANNOTATIONS.job] !== undefined;
+  return isSigned ? {} : { defaulted: model.status?.defaulted };
 }

@@ -9,10 +9,8 @@ import {
   type ReconcileContext,
   type ReconcileResult,
 } from '../../lib/kube/index.ts';
-import type { Dependencies } from '../context/dependencies.ts';
 import { StakeKeyReservation, ValidatorNode } from '../kinds.ts';
-import { stakeKeyOf } from '../node/children/pod.ts';
-import { revokedAt } from '../node/children/reservation.ts';
+import type { TerminatedPods } from '../node/force-deleted-pod.ts';
 import {
   confirmedBy,
   FORCE_DELETED_POLL_MS,
@@ -20,6 +18,8 @@ import {
   forceDeletedCondition,
   forceDeletedPod,
 } from '../node/force-deleted-pod.ts';
+import { stakeKeyOf } from '../objects/pod.ts';
+import { revokedAt } from '../objects/reservation.ts';
 import { falseCondition, kstatusOf, trueCondition, updateConditions } from '../reconcile/conditions.ts';
 import { perform } from '../reconcile/perform.ts';
 import { keysOf, lookup, relevant, watched } from '../watch/watched.ts';
@@ -28,12 +28,19 @@ import { type LiveHolder, planReservation } from './plan.ts';
 /** Minimum age of a reservation before it is released, so that the caches have caught up with its creation. */
 const SETTLE_MS = 10_000;
 
+/** What the controller of StakeKeyReservations needs. */
+export interface ReservationDependencies {
+  readonly terminatedPods: TerminatedPods;
+  /** Unix ms. */
+  readonly now: () => number;
+}
+
 /**
  * Reconciles StakeKeyReservations: releases those whose ValidatorNode no longer exists. No other controller writes their status.
  * @param served whether this operator manages the namespace
  */
 export function reservationController(
-  deps: Dependencies,
+  deps: ReservationDependencies,
   served: (namespace: string) => boolean,
 ): Controller<StakeKeyReservation> {
   return new Controller(StakeKeyReservation, watched.reservations)
@@ -51,7 +58,7 @@ export function reservationController(
 
 async function reconcileReservation(
   context: ReconcileContext,
-  deps: Dependencies,
+  deps: ReservationDependencies,
   served: (namespace: string) => boolean,
 ): Promise<ReconcileResult> {
   const { stores, key } = context;
@@ -85,7 +92,7 @@ async function reconcileReservation(
 /** Asks the API server who holds the lock: before it is released, the cache may be out of date. */
 async function readLiveHolder(
   { client, stores }: ReconcileContext,
-  deps: Dependencies,
+  deps: ReservationDependencies,
   { metadata, spec, status }: Existing<StakeKeyReservation>,
 ): Promise<LiveHolder> {
   const { namespace, name, uid } = spec.nodeRef;
@@ -124,7 +131,7 @@ function signsWith(node: ValidatorNode, pod: Pod | undefined): NonNullable<LiveH
 /** @param node the holder, if it still exists */
 async function writeStatus(
   context: ReconcileContext,
-  deps: Dependencies,
+  deps: ReservationDependencies,
   reservation: Existing<StakeKeyReservation>,
   node: ValidatorNode | undefined,
   forceDeleted?: ForceDeletedPod,

@@ -1,8 +1,8 @@
 import type { Existing, ObjectKey } from '../../lib/kube/index.ts';
 import { StakeKeyReservation } from '../kinds.ts';
 import { STAKE_SECRET } from '../labels.ts';
-import { revokedAt } from '../node/children/reservation.ts';
 import type { ForceDeletedPod } from '../node/force-deleted-pod.ts';
+import { revokedAt } from '../objects/reservation.ts';
 import type { Action } from '../reconcile/action.ts';
 
 /** What the API server has under the name of the holder. */

@@ -1,9 +1,9 @@
 import { isTrue, NODE_CONDITIONS } from '../../api/index.ts';
 import type { Stores } from '../../lib/kube/index.ts';
 import { NEUTRAL } from '../../network/trust/index.ts';
-import type { Dependencies } from '../context/dependencies.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { isFresh, type ReceivedReport } from '../reports/received-report.ts';
+import type { ValidatorReports } from '../reports/validator-reports.ts';
 import { lookup } from '../watch/watched.ts';
 
 /** The copies of a validator that has been silent for this long count as lost, and are repaired. */
@@ -78,8 +78,15 @@ function lossOf(
   return Math.max(since + LOST_MS, Number.isNaN(created) ? 0 : created + NEW_MS);
 }
 
+/** What is needed besides the caches to know which validators are silent. */
+export interface CandidateDependencies {
+  readonly reports: ValidatorReports;
+  /** Unix ms. */
+  readonly now: () => number;
+}
+
 /** Whether the operator receives reports from the network of these validators. */
-export function receptionOf(deps: Dependencies, overlay: string, nodes: readonly ValidatorNode[]): Reception {
+export function receptionOf(deps: CandidateDependencies, overlay: string, nodes: readonly ValidatorNode[]): Reception {
   const since = deps.reports.isListening(overlay) ? deps.reports.listeningSince(overlay) : undefined;
   const now = deps.now();
   const isAllSilent = !nodes.some(({ metadata }) => isFresh(deps.reports.received(overlay, metadata.name), now));
@@ -89,7 +96,7 @@ export function receptionOf(deps: Dependencies, overlay: string, nodes: readonly
 /** Names of the validators of a network that can hold shards. */
 export function candidatesOf(
   stores: Stores,
-  deps: Dependencies,
+  deps: CandidateDependencies,
   namespace: string,
   network: string,
 ): readonly string[] {

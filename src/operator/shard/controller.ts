@@ -10,16 +10,17 @@ import {
   type ReconcileResult,
   type Stores,
 } from '../../lib/kube/index.ts';
-import type { Dependencies } from '../context/dependencies.ts';
 import { Model, ModelShard, ValidatorNode } from '../kinds.ts';
-import { isNodeUnreachable } from '../node/pod-state.ts';
 import { labelledNetwork, networkKey, networkOfKey } from '../objects/network-key.ts';
+import { isNodeUnreachable } from '../objects/pod.ts';
+import { isWanted } from '../objects/shard.ts';
 import { StatusWriter } from '../reconcile/status-writer.ts';
 import { throttled } from '../reconcile/throttle.ts';
+import type { ValidatorReports } from '../reports/validator-reports.ts';
 import { lookup, relevant, watched } from '../watch/watched.ts';
 import { receptionOf } from './candidates.ts';
 import { shardEvents } from './events.ts';
-import { isWanted } from './holders.ts';
+import type { ShardMetrics } from './metrics.ts';
 import { type KubeNodeInfo, type Outcome, shardStatuses } from './observe.ts';
 import { planShards } from './plan.ts';
 import { retainedCids } from './retained.ts';
@@ -29,11 +30,19 @@ const THROTTLE_MS = 250;
 /** Number of statuses that are written at the same time. */
 const MAX_CONCURRENT_WRITES = 16;
 
+/** What the controller of ModelShards needs. */
+export interface ShardDependencies {
+  readonly reports: ValidatorReports;
+  readonly metrics: ShardMetrics;
+  /** Unix ms. */
+  readonly now: () => number;
+}
+
 /**
  * Reconciles ModelShards: which validators hold them. No other controller writes their status. All shards of a network are
  * reconciled together, since they share the space on its volumes.
  */
-export function shardController(deps: Dependencies): Controller<ConfigMap> {
+export function shardController(deps: ShardDependencies): Controller<ConfigMap> {
   const writer = new StatusWriter<ModelShard, ModelShardStatus>(
     // The charter names the holders, so they are written at once. Numbers of chunks change with every version.
     ({ versionCid, base, holders, repair, retainedChunks, stage }) => [
@@ -110,7 +119,7 @@ function cachedPlan(): typeof planShards {
 
 async function reconcileShards(
   context: ReconcileContext,
-  deps: Dependencies,
+  deps: ShardDependencies,
   writer: StatusWriter<ModelShard, ModelShardStatus>,
   plan: typeof planShards,
 ): Promise<ReconcileResult> {
@@ -137,7 +146,7 @@ async function reconcileShards(
 /** Reads everything about the shards of one network, and computes their new statuses. */
 function observe(
   stores: Stores,
-  deps: Dependencies,
+  deps: ShardDependencies,
   key: ObjectKey,
   plan: typeof planShards,
 ): Outcome<Existing<ModelShard>> {

@@ -1,7 +1,5 @@
-import type { HolderState, ModelShardStatus } from '../../api/index.ts';
-import type { ModelShard } from '../kinds.ts';
-
-export type Holder = NonNullable<ModelShardStatus['holders']>[number];
+import type { HolderState } from '../../api/index.ts';
+import { type Holder, isWanted } from '../objects/shard.ts';
 
 /** What is known about a validator's copy of a shard. */
 export interface Copy {
@@ -86,15 +84,6 @@ export function progressOf(
   const held = holders.filter(isWanted).reduce((sum, holder) => sum + holder.chunks, 0);
   return { held: Math.min(held, wanted), wanted };
 }
-
-/** Whether the shard has chunks, which it gets with the first certified version. */
-export const isCertified = ({ status }: ModelShard): boolean =>
-  status?.versionCid !== undefined && (status.chunks ?? 0) + (status.retainedChunks ?? 0) > 0;
-
-const WAITING: ReadonlySet<HolderState> = new Set(['Draining', 'Lost', 'Corrupt']);
-
-/** Whether the validator should keep its copy. */
-export const isWanted = ({ state }: Pick<Holder, 'state'>): boolean => !WAITING.has(state);
 
 function isWhole({ node, chunks }: Holder, input: HoldersInput): boolean {
   const copy = input.copies.get(node);

@@ -81,3 +81,5 @@ export function shardMetrics(gauges: Gauges, registry: Registry) {
     },
   };
 }
+
+export type ShardMetrics = ReturnType<typeof shardMetrics>;

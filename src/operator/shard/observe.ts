@@ -2,12 +2,13 @@ import { findCondition, type ModelShardStatus, REASONS } from '../../api/index.t
 import { parseQuantity } from '../../lib/base/index.ts';
 import type { Report } from '../../network/overlay/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
-import { isConvicted } from '../network/weights.ts';
+import { isWanted } from '../objects/shard.ts';
+import { isConvicted } from '../objects/stake.ts';
 import { areAllStopped } from '../objects/stopped.ts';
 import { isFresh, type ReceivedReport } from '../reports/received-report.ts';
 import { type Eligibility, eligibilityOf, type Reception } from './candidates.ts';
 import { heldOf } from './held-chunks.ts';
-import { type Copy, isWanted, type Location } from './holders.ts';
+import type { Copy, Location } from './holders.ts';
 import { reportedChunks, type ShardVersion, sizeOf } from './parts.ts';
 import type { Demand, Place, planShards, ShardAssignment } from './plan.ts';
 import { type Retained, retainedOf } from './retained.ts';

@@ -1,5 +1,5 @@
 import type { ModelShardStatus } from '../../api/index.ts';
-import { type Holder, isWanted } from './holders.ts';
+import { type Holder, isWanted } from '../objects/shard.ts';
 
 export type Repair = NonNullable<ModelShardStatus['repair']>;
 

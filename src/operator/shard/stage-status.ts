@@ -3,7 +3,8 @@ import { type ModelShardStatus, modelUid } from '../../api/index.ts';
 import { layersText, sameLayers } from '../../ml/pipeline/index.ts';
 import type { Report, StageReport } from '../../network/overlay/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
-import type { Copy, Holder } from './holders.ts';
+import type { Holder } from '../objects/shard.ts';
+import type { Copy } from './holders.ts';
 
 const MAX_NAMED = 4;
 

@@ -90,11 +90,14 @@ export function assemble(options: OperatorOptions): { client: Client; manager: M
   };
   const served = (one: string): boolean => options.watchNamespaces?.includes(one) ?? true;
   const features = operatorFeatures(deps, { client: manager.client, events: manager.events, clock, log });
-  const [model, network] = [modelController(deps, features), networkController(deps, features)];
+  const modelFeatures = features.flatMap((feature) => feature.model ?? []);
+  const nodeFeatures = features.flatMap((feature) => feature.node ?? []);
+  const model = modelController(deps, modelFeatures);
+  const network = networkController(deps, features);
   for (const feature of features) feature.register?.(manager, { model, network });
   manager
     .add(fleetController(deps))
-    .add(nodeController(deps, features))
+    .add(nodeController(deps, nodeFeatures))
     .add(model)
     .add(shardController(deps))
     .add(network)

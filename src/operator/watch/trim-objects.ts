@@ -12,8 +12,8 @@ import type {
 } from '../../lib/kube/index.ts';
 import type { StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { APP_NAME, INSTANCE } from '../labels.ts';
-import { isModelVolume } from '../node/children/data-volumes.ts';
-import { extraGraceSeconds } from '../node/grace-period.ts';
+import { extraGraceSeconds } from '../objects/pod.ts';
+import { isModelVolume } from '../objects/pod-volumes.ts';
 
 /**
  * Reduces objects to what the controllers read before they are cached, and stores equal parts only once. With ten thousand

@@ -16,12 +16,11 @@ import {
   type WatchDeclaration,
 } from '../../lib/kube/index.ts';
 import { Model, ModelShard, Network, type StakeKeyReservation, type ValidatorFleet, ValidatorNode } from '../kinds.ts';
-import { managed, STAKE_KEY } from '../labels.ts';
-import { charterLabels } from '../network/charter-record.ts';
-import { isPodReady } from '../node/pod-state.ts';
+import { charterLabels, managed, STAKE_KEY } from '../labels.ts';
 import { defaultVersionOf } from '../objects/effective-spec.ts';
+import { isPodReady } from '../objects/pod.ts';
+import { isWanted } from '../objects/shard.ts';
 import { mustStop } from '../objects/stopped.ts';
-import { isWanted } from '../shard/holders.ts';
 import {
   trimBudget,
   trimFleet,

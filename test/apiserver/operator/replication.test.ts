@@ -3,7 +3,7 @@ import { findCondition, MODEL_CONDITIONS } from '../../../src/api/index.ts';
 import { type Clock, systemClock } from '../../../src/lib/base/index.ts';
 import { Event, Node, Pod, PodDisruptionBudget } from '../../../src/lib/kube/index.ts';
 import { Model, ModelShard, ValidatorNode } from '../../../src/operator/kinds.ts';
-import { isPodReady } from '../../../src/operator/node/pod-state.ts';
+import { isPodReady } from '../../../src/operator/objects/pod.ts';
 import { STALE_MS } from '../../../src/operator/reports/received-report.ts';
 import { LISTEN_MS } from '../../../src/operator/reports/validator-reports.ts';
 import { LOST_MS } from '../../../src/operator/shard/candidates.ts';

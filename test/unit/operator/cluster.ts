@@ -29,15 +29,15 @@ import { followingRelease } from '../../../src/operator/fleet/upgrade/recommende
 import { isWanted } from '../../../src/operator/fleet/upgrade/rollout.ts';
 import type { FleetWorld } from '../../../src/operator/fleet/world.ts';
 import type { StakeKeyReservation } from '../../../src/operator/kinds.ts';
-import { type PodSetting, plannedPodHash, podHashOf } from '../../../src/operator/node/children/pod.ts';
+import { type PodSetting, plannedPodHash } from '../../../src/operator/node/children/pod.ts';
 import { confirmedBy, forceDeletedPod, TerminatedPods } from '../../../src/operator/node/force-deleted-pod.ts';
 import { wantedPodHash } from '../../../src/operator/node/kept-pod.ts';
 import { keyHolder } from '../../../src/operator/node/key-holder.ts';
 import type { KeySecret } from '../../../src/operator/node/keys.ts';
-import { isPodReady } from '../../../src/operator/node/pod-state.ts';
 import { ReleasedKeys } from '../../../src/operator/node/released-keys.ts';
 import { nodeStatus } from '../../../src/operator/node/status.ts';
 import type { NodeWorld } from '../../../src/operator/node/world.ts';
+import { isPodReady, podHashOf } from '../../../src/operator/objects/pod.ts';
 import type { Action } from '../../../src/operator/reconcile/action.ts';
 import { watched } from '../../../src/operator/watch/watched.ts';
 

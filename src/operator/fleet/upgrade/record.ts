@@ -1,7 +1,7 @@
 import { LABELS, type ValidatorFleetStatus } from '../../../api/index.ts';
 import type { ValidatorNode } from '../../kinds.ts';
 import { REVISION } from '../../labels.ts';
-import { validatorImage } from '../../node/pod-state.ts';
+import { validatorImage } from '../../objects/pod.ts';
 import { timeText } from '../../reconcile/time-text.ts';
 import { templateHash } from '../children/node.ts';
 import type { FleetMember, FleetWorld } from '../world.ts';

@@ -1,7 +1,7 @@
 import { ordinalOf } from '../../../api/index.ts';
 import type { ValidatorFleet, ValidatorNode } from '../../kinds.ts';
 import { REVISION } from '../../labels.ts';
-import { isPodReady } from '../../node/pod-state.ts';
+import { isPodReady } from '../../objects/pod.ts';
 import { type Goal, type MemberState, stateOf } from '../member-state.ts';
 import type { FleetMember, FleetWorld } from '../world.ts';
 import { nextPhase } from './phase.ts';

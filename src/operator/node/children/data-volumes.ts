@@ -1,7 +1,7 @@
 import { type DataSource, MOUNTS } from '../../../api/index.ts';
 import type { Pod } from '../../../lib/kube/index.ts';
 import type { ValidatorNode } from '../../kinds.ts';
-import { digestOf } from '../../reconcile/digest.ts';
+import { modelMountPath, volumeName } from '../../objects/pod-volumes.ts';
 
 type PodSpec = NonNullable<Pod['spec']>;
 type Volume = NonNullable<PodSpec['volumes']>[number];
@@ -39,14 +39,7 @@ export function dataVolumes(own: ValidatorNode['spec']['data'], setting: ModelFi
   ];
 }
 
-/** The ConfigMaps that a pod mounts for Models. */
-export const mountedConfigMaps = (pod: Pod): readonly string[] =>
-  (pod.spec?.volumes ?? []).filter(isModelVolume).flatMap(({ configMap }) => configMap?.name ?? []);
-
-export const isModelVolume = ({ name, configMap }: Volume): boolean =>
-  configMap?.name !== undefined && name === modelVolume(configMap.name).volume.name;
-
-const modelVolume = (name: string): DataVolume => configMapVolume(name, `${MOUNTS.data}/configmap/${name}`);
+const modelVolume = (name: string): DataVolume => configMapVolume(name, modelMountPath(name));
 
 /** Optional, so that a missing ConfigMap stops only the model that needs it, and not the whole validator. */
 function configMapVolume(name: string, mountPath: string): DataVolume {
@@ -75,7 +68,3 @@ function claimVolume(claimName: string, mountPath: string): DataVolume {
     mount: { name: volume, mountPath, readOnly: true },
   };
 }
-
-/** Volume names are shorter than object names and have no dots, so the object's name is included as a digest. */
-const volumeName = (kind: string, name: string, mountPath: string): string =>
-  `${kind}-${digestOf({ name, mountPath })}`;

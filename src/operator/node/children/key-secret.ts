@@ -3,11 +3,6 @@ import type { ValidatorNode } from '../../kinds.ts';
 import { MADE_FOR, names, retainedLabels } from '../../labels.ts';
 import type { KeyKind } from '../../reconcile/action.ts';
 
-/** Whether the user provides the key. Then the operator neither creates nor deletes the Secret. */
-export function isUserProvidedKey(node: ValidatorNode, which: KeyKind): boolean {
-  return (which === 'identity' ? node.spec.identity.secretRef : node.spec.stake.keySecretRef) !== undefined;
-}
-
 /**
  * The Secret for a new key, still without the key. It has no owner reference, so the garbage collector never deletes it: only
  * the finalizer does.
@@ -25,13 +20,4 @@ export function buildKeySecret(node: ValidatorNode, which: KeyKind): Secret {
     },
     type: 'Opaque',
   };
-}
-
-/**
- * Whether the operator created this key for this ValidatorNode (by uid), so that no other has used it. It did not if the key was provided by a
- * user, kept from an earlier ValidatorNode of that name, or restored from a backup.
- */
-export function isOwnKey(node: ValidatorNode, which: KeyKind, secret: Secret | undefined): boolean {
-  const { uid } = node.metadata;
-  return uid !== undefined && !isUserProvidedKey(node, which) && secret?.metadata.annotations?.[MADE_FOR] === uid;
 }

@@ -12,9 +12,9 @@ import {
 import { ownerReference, type Pod } from '../../../lib/kube/index.ts';
 import type { ValidatorNode } from '../../kinds.ts';
 import { convictedLabels, names, PEER_ID, STAKE_KEY, validatorLabels } from '../../labels.ts';
-import { isConvicted } from '../../network/weights.ts';
+import { GRACE_SECONDS } from '../../objects/pod.ts';
+import { isConvicted } from '../../objects/stake.ts';
 import { canonical, digestOf } from '../../reconcile/digest.ts';
-import { GRACE_SECONDS } from '../grace-period.ts';
 import { containerResources, hardened } from './container.ts';
 import { type DataVolume, dataVolumes, type ModelFiles } from './data-volumes.ts';
 import { withPullSecrets } from './pull-secrets.ts';
@@ -142,15 +142,6 @@ function withStakeKey(spec: PodSpec, value: string): PodSpec {
     env: [...(signer.env ?? []), { name: STAKE_KEY_VARIABLE, value }],
   }));
 }
-
-/** The public key that the pod's signer was started for; undefined for a pod of release 0.1.0. */
-export const stakeKeyOf = (pod: Pod): string | undefined => pod.metadata.annotations?.[STAKE_KEY];
-
-/** The peer id that the pod was started with; undefined for a pod of release 0.1.0. */
-export const peerIdOf = (pod: Pod): string | undefined => pod.metadata.annotations?.[PEER_ID];
-
-/** Hash of the plan that a pod was created from; undefined if the operator did not create it. */
-export const podHashOf = (pod: Pod): string | undefined => pod.metadata.annotations?.[ANNOTATIONS.podHash];
 
 function podSpec(source: PodSource, setting: PodSetting): PodSpec {
   const { name, spec } = source;

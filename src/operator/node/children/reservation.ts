@@ -1,4 +1,4 @@
-import { ANNOTATIONS, API_VERSION, keySecretName, reservationName } from '../../../api/index.ts';
+import { API_VERSION, keySecretName, reservationName } from '../../../api/index.ts';
 import type { StakeKeyReservation, ValidatorNode } from '../../kinds.ts';
 import { managed, STAKE_SECRET } from '../../labels.ts';
 
@@ -16,12 +16,3 @@ export function buildReservation(node: ValidatorNode, publicKey: string): StakeK
     spec: { publicKey, nodeRef: { namespace, name, uid } },
   };
 }
-
-/** Whether this ValidatorNode may use the key: the reservation is not for an earlier one of the same name, nor revoked. */
-export function isReservedFor(reservation: StakeKeyReservation, node: ValidatorNode): boolean {
-  return reservation.spec.nodeRef.uid === node.metadata.uid && revokedAt(reservation) === undefined;
-}
-
-/** When the key was revoked. Its reservation then stays for ever, so that the key cannot be reserved again. */
-export const revokedAt = ({ metadata }: StakeKeyReservation): string | undefined =>
-  metadata.annotations?.[ANNOTATIONS.revoked];

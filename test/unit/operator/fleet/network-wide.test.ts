@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { ValidatorNode } from '../../../../src/api/index.ts';
 import type { KubeObject, Pod } from '../../../../src/lib/kube/index.ts';
 import { disruptionsAllowed, keepsQuorumWithout, type Voter } from '../../../../src/operator/disruption/votes.ts';
-import { isPodReady } from '../../../../src/operator/node/pod-state.ts';
+import { isPodReady } from '../../../../src/operator/objects/pod.ts';
 import { Cluster, fleetOf, NAMESPACE } from '../cluster.ts';
 import { fleetPass, nodePass, nodes } from './passes.ts';
 

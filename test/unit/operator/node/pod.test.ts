@@ -3,8 +3,9 @@ import type { ValidatorFleet, ValidatorNode } from '../../../../src/api/index.ts
 import type { Pod } from '../../../../src/lib/kube/index.ts';
 import { buildNode } from '../../../../src/operator/fleet/children/node.ts';
 import { changedField } from '../../../../src/operator/node/changed-field.ts';
-import { buildPod, plannedPodHash, podHashOf } from '../../../../src/operator/node/children/pod.ts';
+import { buildPod, plannedPodHash } from '../../../../src/operator/node/children/pod.ts';
 import { strategicMerge } from '../../../../src/operator/node/children/strategic-merge.ts';
+import { podHashOf } from '../../../../src/operator/objects/pod.ts';
 import { Cluster, fleetOf, nodeOf, SETTING } from '../cluster.ts';
 
 function node(spec: object = {}): ValidatorNode {

@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
 import type { ValidatorNode } from '../../../../src/api/index.ts';
 import type { Pod } from '../../../../src/lib/kube/index.ts';
-import { buildPod, podHashOf } from '../../../../src/operator/node/children/pod.ts';
+import { buildPod } from '../../../../src/operator/node/children/pod.ts';
 import { lacksPullSecret } from '../../../../src/operator/node/children/pull-secrets.ts';
 import { planNode } from '../../../../src/operator/node/plan.ts';
+import { podHashOf } from '../../../../src/operator/objects/pod.ts';
 import { Cluster, nodeOf, SETTING } from '../cluster.ts';
 
 const node = (spec: object = {}): ValidatorNode => new Cluster().put(nodeOf('solo', spec)) as unknown as ValidatorNode;

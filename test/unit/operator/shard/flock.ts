@@ -1,7 +1,7 @@
 import { Model, ModelShard, ValidatorNode } from '../../../../src/api/index.ts';
+import { isWanted } from '../../../../src/operator/objects/shard.ts';
 import type { ReceivedReport } from '../../../../src/operator/reports/received-report.ts';
 import type { Reception } from '../../../../src/operator/shard/candidates.ts';
-import { isWanted } from '../../../../src/operator/shard/holders.ts';
 import { type NetworkShards, type Outcome, shardStatuses } from '../../../../src/operator/shard/observe.ts';
 import { planShards } from '../../../../src/operator/shard/plan.ts';
 import { reportOf } from '../cluster.ts';

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import type { Holder } from '../../../../src/operator/objects/shard.ts';
 import {
   availableReplicas,
   type Copy,
-  type Holder,
   type HoldersInput,
   nextHolders,
   progressOf,

@@ -14,11 +14,12 @@ import {
 import { buildDisruptionBudget } from '../../../../src/operator/fleet/children/disruption-budget.ts';
 import type { ValidatorNode } from '../../../../src/operator/kinds.ts';
 import { dialable } from '../../../../src/operator/network/plan.ts';
-import { buildKeySecret, isOwnKey } from '../../../../src/operator/node/children/key-secret.ts';
-import { podHashOf } from '../../../../src/operator/node/children/pod.ts';
+import { buildKeySecret } from '../../../../src/operator/node/children/key-secret.ts';
 import { buildService } from '../../../../src/operator/node/children/service.ts';
 import { isControlledBy, isLabelled } from '../../../../src/operator/node/ownership.ts';
-import { isNodeUnreachable, isPodReady, podCondition } from '../../../../src/operator/node/pod-state.ts';
+import { podCondition } from '../../../../src/operator/node/pod-state.ts';
+import { isOwnKey } from '../../../../src/operator/objects/key-secret.ts';
+import { isNodeUnreachable, isPodReady, podHashOf } from '../../../../src/operator/objects/pod.ts';
 import {
   trimBudget,
   trimKubeNode,
