@@ -2,8 +2,12 @@ import { homedir } from 'node:os';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { files, imports, importsOf, moduleFolderOf, moduleOf, read, root, sources, text } from './imports.ts';
+import { files, GROUPS, imports, importsOf, moduleFolderOf, moduleOf, read, root, sources, text } from './imports.ts';
 
+/** The folders of src that are programs. They may import all groups. */
+const programs = ['cli', 'client', 'embedded', 'operator', 'ui', 'validator', 'worker'];
+/** The other folders of src, lowest first. A group imports only groups before it. */
+const groups = ['lib', 'api', 'network', 'ml', 'market'];
 /** The layers of src, lowest first. A module imports only modules of lower layers. */
 const layers = [
   ['base'],
@@ -20,6 +24,34 @@ const layers = [
 /** Folders of modules that have some: each may import those before it, and files beside them. */
 const folders: Readonly<Record<string, readonly string[]>> = {
   kube: ['objects', 'client', 'cache', 'manager'],
+  operator: [
+    // What the controllers share.
+    'reconcile',
+    'metrics',
+    'objects',
+    'watch',
+    'reports',
+    // The controllers of the core, and the rules for stopping validators that two of them apply.
+    'shard',
+    'model',
+    'network',
+    'disruption',
+    'node',
+    'reservation',
+    'fleet',
+    // The core as features see it, and the features.
+    'context',
+    'audit',
+    'config-maps',
+    'privacy',
+    'jobs',
+    'agreements',
+    'chain',
+    'joint',
+    'workers',
+    // The assembly.
+    'start',
+  ],
   client: [
     'pod',
     'cluster',
@@ -106,6 +138,27 @@ const layerOf = (module: string): number =>
 
 const between = imports.filter(({ from, to }) => to.startsWith('src/') && moduleOf(from) !== moduleOf(to));
 
+describe('the groups of src', () => {
+  const topFolderOf = (file: string): string => file.split('/')[1] ?? '';
+  const rankOf = (file: string): number =>
+    programs.includes(topFolderOf(file)) ? groups.length : groups.indexOf(topFolderOf(file));
+
+  it('have only the known programs beside them', () => {
+    const found = new Set(files.filter((file) => file.startsWith('src/')).map(topFolderOf));
+    expect([...found].sort()).toEqual([...programs, ...groups].sort());
+  });
+
+  it('import only groups below them, and no program', () => {
+    expect(between.filter(({ from, to }) => rankOf(to) > rankOf(from)).map(text)).toEqual([]);
+  });
+
+  it.each(GROUPS)('have a README.md in %s that names each of its modules', (group) => {
+    const readme = read(`src/${group}/README.md`);
+    const modules = new Set(sources.filter((file) => topFolderOf(file) === group).map(moduleOf));
+    expect([...modules].filter((module) => !readme.includes(`\`${module}\``))).toEqual([]);
+  });
+});
+
 describe('the architecture', () => {
   it('has no module that this test does not know', () => {
     expect([...new Set(sources.map(moduleOf))].filter((module) => layerOf(module) < 0)).toEqual([]);
@@ -129,6 +182,12 @@ describe('the architecture', () => {
     );
     const backwards = inside.filter(({ from, to }) => place(from) >= 0 && place(to) > place(from));
     expect(backwards.filter(({ from, to }) => folderOf(from) !== folderOf(to)).map(text)).toEqual([]);
+  });
+
+  it('lets the files beside the folders of the operator import no folder, but for its entry points', () => {
+    const isBeside = (file: string): boolean => /^src\/operator\/(?!(index|operator)\.ts$)[^/]+$/.test(file);
+    const isInFolder = (file: string): boolean => /^src\/operator\/[^/]+\//.test(file);
+    expect(imports.filter(({ from, to }) => isBeside(from) && isInFolder(to)).map(text)).toEqual([]);
   });
 
   it.each(Object.entries(allowedImports))('lets %s import only base and %j', (module, allowed) => {

@@ -15,8 +15,7 @@ import {
   type Stores,
   Wakeups,
 } from '../../lib/kube/index.ts';
-import type { Leaving } from '../disruption/electorate.ts';
-import { electorateOf, networkMemberOf } from '../disruption/electorate.ts';
+import { electorateOf, type Leaving, networkMemberOf } from '../disruption/electorate.ts';
 import { Model, ModelShard, Network, ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { REPLACE_POD } from '../labels.ts';
 import { type PodSetting, plannedPodHash } from '../node/children/pod.ts';

@@ -27,10 +27,8 @@ import { buildRecord, type CharterRecord, isCharterRecord, readRecord } from './
 import type { CharteredPeers } from './chartered-peers.ts';
 import { untilFactors } from './factors.ts';
 import type { NetworkMetrics } from './metrics.ts';
-import type { Overlays } from './overlays.ts';
-import { DIAL_MS, type PublishedCharter } from './overlays.ts';
-import type { CharterFeature } from './part.ts';
-import { fixedVotingOf } from './part.ts';
+import { DIAL_MS, type Overlays, type PublishedCharter } from './overlays.ts';
+import { type CharterFeature, fixedVotingOf } from './part.ts';
 import { dialable, type NetworkWorld, planCharter } from './plan.ts';
 import type { StoppedSigners } from './stopped-signers.ts';
 import { HOUR_MS, untilNextEnd } from './users.ts';
