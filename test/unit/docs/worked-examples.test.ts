@@ -2,14 +2,23 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import type { Accepts } from '../../../src/api/index.ts';
+import { type Accepts, TrainingSpec } from '../../../src/api/index.ts';
 import type { ChainJob } from '../../../src/market/chain/index.ts';
 import { draftOf, quote, type Sheet } from '../../../src/market/settlement/index.ts';
 import { fairParts, levelledParts } from '../../../src/market/settlement/shares.ts';
-import { keysOf, readTable, type SplitBasis, stableSplit } from '../../../src/ml/data/index.ts';
+import { keysOf, readTable, type SplitBasis, stableSplit, tableSpecOf } from '../../../src/ml/data/index.ts';
 import { rankOf } from '../../../src/ml/data/row-keys.ts';
+import { mergeShare } from '../../../src/ml/learning/exchange/merge.ts';
+import { heldOutRows } from '../../../src/ml/learning/thread/held-out-rows.ts';
+import { scheduleOf } from '../../../src/ml/learning/thread/lora/schedule.ts';
+import { drawClaims } from '../../../src/network/audit/draw.ts';
+import { balanceOf } from '../../../src/network/audit/index.ts';
+import { isMajority, ratedWeightOf } from '../../../src/network/trust/index.ts';
+import { isQuorum } from '../../../src/network/trust/votes/quorum.ts';
 import { matchJobs } from '../../../src/operator/jobs/match.ts';
 import { offerOf } from '../../../src/operator/jobs/policy.ts';
+import { factorOfScore } from '../../../src/operator/network/factors.ts';
+import { planLeases } from '../../../src/operator/privacy/leases.ts';
 import { TOKEN } from '../market/chain/views.ts';
 import {
   address,
@@ -21,7 +30,11 @@ import {
   rowOf,
   sheetOf,
 } from '../market/settlement/fixtures.ts';
+import { patients, WARD_DATA } from '../ml/learning/wards.ts';
 import { job, viewOf } from '../operator/jobs/fixtures.ts';
+
+/** A page without its line breaks. */
+const textOf = (path: string): string => readFileSync(path, 'utf8').replace(/\s+/g, ' ');
 
 const written = (value: number): string => value.toLocaleString('en-US');
 const inTokens = (amount: bigint): number => Number((amount * 1000n) / TOKEN) / 1000;
@@ -31,7 +44,7 @@ const cells = (...values: readonly (string | number)[]): string =>
   `| ${values.map((value) => (typeof value === 'number' ? written(value) : value)).join(' | ')} |`;
 
 describe('docs/market/pay.md', () => {
-  const page = readFileSync('docs/market/pay.md', 'utf8');
+  const page = textOf('docs/market/pay.md');
   const names = ['A', 'B', 'C', 'D'];
   const weights = [30, 30, 20, 20];
   const terms = {
@@ -128,7 +141,7 @@ describe('docs/market/matching.md', () => {
 });
 
 describe('docs/guides/held-out-rows.md', () => {
-  const page = readFileSync('docs/guides/held-out-rows.md', 'utf8');
+  const page = textOf('docs/guides/held-out-rows.md');
   const sizes = { seed: 42, testRows: 2, validationRows: 2 };
 
   const tableOf = (inputs: readonly number[]) => {
@@ -160,4 +173,67 @@ describe('docs/guides/held-out-rows.md', () => {
       basis = summary.record;
     }
   });
+});
+
+describe('docs/guides/audits.md', () => {
+  const page = textOf('docs/guides/audits.md');
+
+  it.each([9000, 5000])('has the credit for %i computed steps of 10,000', (computed) => {
+    const skipped = 10_000 - computed;
+    const credit = balanceOf({ claimed: 10_000, audited: 100, failed: skipped / 100 });
+    expect(page).toContain(cells(computed, skipped, credit));
+  });
+
+  it('has the share of the updates of a new validator that is drawn', () => {
+    const percentAfter = (updates: number): number =>
+      100 / drawClaims({ count: 1, seen: updates - 1, auditors: 1, isFirst: false, random: () => 0 }).stride;
+    expect(page).toContain(`${percentAfter(36)} % after 36 updates, and reaches ${percentAfter(396)} % after 396`);
+  });
+});
+
+it.each([
+  ['the four with bad ratings', 4, 0],
+  ['three of them and a good one', 3, 1],
+  ['the two good ones', 0, 2],
+])('docs/guides/evidence.md says whether %s can certify a version', (title, bad, good) => {
+  const rated = (count: number, score: number) =>
+    Array.from({ length: count }, () => ({ weight: 1, factor: factorOfScore(score) }));
+  const all = [...rated(4, 0.1), ...rated(2, 1)];
+  const voters = [...rated(bad, 0.1), ...rated(good, 1)];
+  const votes = { weight: BigInt(voters.length), voters: voters.length };
+  const isCertified = isQuorum(votes, 6n, { quorum: '2/3', minimumVoters: 1 }) && isMajority(voters, all);
+  const row = cells(title, voters.length, Number(ratedWeightOf(voters)) / 100, isCertified ? 'yes' : 'no');
+  expect(textOf('docs/guides/evidence.md')).toContain(row);
+});
+
+it('docs/guides/learning.md has the share of a received model', () => {
+  const percent = 100 * mergeShare({ kind: 'ageWeighted' }, 100, 300);
+  expect(textOf('docs/guides/learning.md')).toContain(`one of age 300, the received one counts ${percent} %`);
+});
+
+it.each([200, 1000, 10_000])('docs/guides/own-data.md has the split of a file of %i rows', async (rows) => {
+  const spec = TrainingSpec.parse({ data: WARD_DATA, serving: { version: 'best' } });
+  const table = await readTable(Buffer.from(patients(1, rows)), 'rows', tableSpecOf(spec.data, undefined));
+  const model = { uid: 'uid-1', name: 'wards', spec, probeSeed: 7 };
+  const { test, validation, train } = heldOutRows(table, { model, split: 'position' });
+  expect(textOf('docs/guides/own-data.md')).toContain(cells(rows, test.length, validation.length, train.length));
+});
+
+it('docs/guides/privacy.md has the size of a lease', () => {
+  const { learning } = TrainingSpec.parse({
+    data: { source: { builtin: 'spambase' }, partition: 'own' },
+    learning: { privacy: { epsilon: '3' } },
+  });
+  const privacy = learning.privacy!;
+  const reports = [...'abcde'].map((holder) => ({ privacy: { holder, left: 0, seen: 0 } }));
+  const [lease] = planLeases({ privacy, recorded: undefined, spentInStatus: 0, reports }).leases;
+  expect(textOf('docs/guides/privacy.md')).toContain(
+    `With ${privacy.steps} steps and five validators, a lease has ${lease!.to - lease!.from} steps`,
+  );
+});
+
+it('docs/pretrained/lora.md has the steps of three epochs', () => {
+  const { learning } = TrainingSpec.parse({ data: { source: { builtin: 'digits' } } });
+  const steps = scheduleOf({ ...learning, epochs: 3 }, { batchSize: 4, localSteps: 2 }, 1000).lastAge(4);
+  expect(textOf('docs/pretrained/lora.md')).toContain(`and so ${steps} steps`);
 });
