@@ -1,12 +1,12 @@
-/** Data that come when the pods run already. bad-input.long.test.ts has the short form. */
+/** Data that come when the pods run already. */
 import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { releaseVersion } from '../../src/client/folders.ts';
 import { Pod } from '../../src/lib/kube/index.ts';
 import { Model, ValidatorNode } from '../../src/operator/kinds.ts';
-import { FULL } from '../full-form.ts';
-import { hasHistory, PREVIOUS, unpack } from '../unit/releases/sources.ts';
+import { hasHistory, PREVIOUS, type Release, unpack } from '../unit/releases/sources.ts';
 import { condition, eventually, Home } from './cluster.ts';
 
 const FLEET = `
@@ -24,7 +24,7 @@ metadata: {name: ${name}}
 spec: {data: {${data}, label: outcome, split: {testRows: 30}}, learning: {waitMilliseconds: 1000}, shards: {replicas: 2}}`;
 const ward = (letter: string): string => `samples/own-data/ward-${letter}.csv`;
 
-describe.runIf(FULL)('a running fleet', () => {
+describe('a running fleet', () => {
   let home: Home;
   let manifest: string;
   let first: readonly string[];
@@ -44,6 +44,17 @@ describe.runIf(FULL)('a running fleet', () => {
       const read = (await home.find(Model, 'shared'))?.status?.observedData?.contentDigest;
       return read !== undefined && digest.startsWith(read);
     });
+  };
+  const runRelease = async (program: Home, release: string): Promise<void> => {
+    await program.done('up', '--cluster', 'embedded', '--manifest', manifest);
+    await eventually(`pods of ${release}`, 180, async () =>
+      (await pods()).every(({ spec }) => spec?.containers[0]?.image?.includes(`:${release}-`)),
+    );
+  };
+  const rollBackTo = async (release: Release): Promise<void> => {
+    const program = new Home(home.folder, join(await unpack(release, join(home.folder, release)), 'cli/main.ts'));
+    await runRelease(program, release);
+    onTestFinished(() => program.client.close());
   };
 
   beforeAll(async () => {
@@ -98,14 +109,16 @@ describe.runIf(FULL)('a running fleet', () => {
     for (const pod of PODS) for (const name of ['shared', 'own']) await trains(pod, name);
   });
 
-  test.runIf(hasHistory())(`goes on with the ConfigMap after a rollback to ${PREVIOUS}`, async () => {
+  test.runIf(hasHistory())(`has both after a rollback to ${PREVIOUS}, and after the next upgrade`, async () => {
+    await rollBackTo(PREVIOUS);
+    for (const pod of PODS) for (const name of ['shared', 'own']) await trains(pod, name);
+    await runRelease(home, releaseVersion());
+    for (const pod of PODS) for (const name of ['shared', 'own']) await trains(pod, name);
+  });
+
+  test.runIf(hasHistory())('goes on with the ConfigMap after a rollback to 0.3.0', async () => {
     await home.client.delete(Model, { namespace: 'default', name: 'own' });
-    const previous = new Home(home.folder, join(await unpack(PREVIOUS, join(home.folder, 'release')), 'cli/main.ts'));
-    await previous.done('up', '--cluster', 'embedded', '--manifest', manifest);
-    onTestFinished(() => previous.client.close());
-    await eventually('pods of that release', 180, async () =>
-      (await pods()).every(({ spec }) => spec?.containers[0]?.image?.includes(`:${PREVIOUS}-`)),
-    );
+    await rollBackTo('0.3.0');
     for (const pod of PODS) await trains(pod, 'shared');
   });
 });

@@ -19,6 +19,7 @@ test.runIf(hasHistory()).each([
   ['0.1.0', 'overlay/charter-shapes.ts', 'modelsShape'],
   ['0.2.0', 'overlay/charter/charter-shapes.ts', 'modelsShape'],
   ['0.3.0', 'membership/charter-schemas.ts', 'modelsSchema'],
+  ['0.4.0', 'membership/charter-schemas.ts', 'modelsSchema'],
 ] as const)(
   'release %s reads from a charter the specs that the table of fields says',
   async (release, file, schema) => {
@@ -42,23 +43,27 @@ test.runIf(hasHistory()).each([
         expect(misdated, title).toEqual([]);
       }
       const isAnotherModel = spec.task === 'regression' || spec.architecture.keras !== undefined;
-      if (isAnotherModel && release !== '0.3.0') expect(models, title).toEqual([]);
+      if (isAnotherModel && isAfter('0.3.0', release)) expect(models, title).toEqual([]);
     }
   },
 );
 
-test.runIf(hasHistory())('release 0.3.0 takes a server for a user', async () => {
+const member = {
+  peerId: `12D3KooW${'a'.repeat(44)}`,
+  name: 'web-0',
+  stakeKey: '',
+  weight: 0,
+  notAfter: 0,
+  addresses: [],
+};
+const server = { ...member, role: 'server', labels: { pool: 'web' } } as const;
+
+test.runIf(hasHistory()).each([
+  { release: '0.3.0', read: { ...member, role: 'user' } },
+  { release: '0.4.0', read: server },
+] as const)('release $release takes a server for a $read.role', async ({ release, read }) => {
   const old = createRequire(import.meta.url)(
-    join(await unpack('0.3.0', await folder()), 'membership/charter-schemas.ts'),
+    join(await unpack(release, await folder()), 'membership/charter-schemas.ts'),
   );
-  const member = {
-    peerId: `12D3KooW${'a'.repeat(44)}`,
-    name: 'web-0',
-    stakeKey: '',
-    weight: 0,
-    notAfter: 0,
-    addresses: [],
-  };
-  const sent = current.encodedMembers([{ ...member, role: 'server', labels: { pool: 'web' } }]);
-  expect(old.membersSchema.parse(sent)).toEqual([{ ...member, role: 'user' }]);
+  expect(old.membersSchema.parse(current.encodedMembers([server]))).toEqual([read]);
 });

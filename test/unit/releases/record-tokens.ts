@@ -1,4 +1,7 @@
-/** Prints recorded/0.3.0/tokens.json. Copy it and observe-tokens.ts, as of the commit of that file, into a checkout of that release, and run it there. */
+/**
+ * Prints recorded/VERSION/tokens.json for the release that this checkout is: node test/unit/releases/record-tokens.ts
+ * Run it once for each release. The file never changes afterwards.
+ */
 import { tmpdir } from 'node:os';
 import { silent, systemClock } from '../../../src/lib/base/index.ts';
 import { PretrainedCache } from '../../../src/ml/inference/index.ts';

@@ -7,7 +7,8 @@ import type { startValidator } from '../../../src/validator/index.ts';
 
 const COMMITS = { '0.1.0': '0c13d63', '0.2.0': '81f9569', '0.3.0': '8a40d344', '0.4.0': '5d98ab3b' } as const;
 export type Release = keyof typeof COMMITS;
-export const PREVIOUS: Release = '0.3.0';
+/** The last release. A test about the behaviour of one particular release names that release instead. */
+export const PREVIOUS: Release = '0.4.0';
 
 const ROOT = join(import.meta.dirname, '../../..');
 

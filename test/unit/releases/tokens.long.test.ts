@@ -11,12 +11,20 @@ import { scratchFolder } from '../ml/graph/executors.ts';
 import { jsonLines } from '../ml/learning/lora/engines.ts';
 import { NEVER } from '../ml/serving/receipt-stand.ts';
 import { observeTraining, REQUESTS, signerOf, TRAININGS, type Training } from './observe-tokens.ts';
+import type { Release } from './sources.ts';
 
-const recorded = JSON.parse(readFileSync(new URL('recorded/0.3.0/tokens.json', import.meta.url), 'utf8'));
+const recordedBy = (release: Release) =>
+  JSON.parse(readFileSync(new URL(`recorded/${release}/tokens.json`, import.meta.url), 'utf8'));
 const scratch = scratchFolder();
 
 describe.each(Object.keys(TRAININGS) as Training[])('%s', (name) => {
-  const old = recorded.trainings[name];
+  const old = recordedBy('0.3.0').trainings[name];
+
+  it('has the terms, update, validation loss and embeddings of 0.4.0', async () => {
+    const recorded = recordedBy('0.4.0').trainings[name];
+    const { compared } = await observeTraining(name, scratch);
+    expect(compared).toEqual({ ...recorded, loss: expect.closeTo(recorded.loss, 5) });
+  });
 
   it('has the terms, update, validation loss and embeddings of 0.3.0 while it has its split, and says so', async () => {
     const first = await observeTraining(name, scratch, { split: 'position' });
@@ -54,10 +62,10 @@ describe('a receipt', async () => {
   const forged = ({ receipt }: SignedReceipt) =>
     signReceipt({ ...receipt, validator: forger.peerId, output: bodyDigest('{}') }, forger);
 
-  async function receiptsFor(name: keyof typeof REQUESTS) {
+  async function receiptsFor(name: keyof typeof REQUESTS, release: Release) {
     const { family, ...call } = REQUESTS[name];
     const signer = signers[family];
-    const [old, current] = [receiptInHeader(recorded.receipts[name])!, (await signer.ask(call)).receipt!];
+    const [old, current] = [receiptInHeader(recordedBy(release).receipts[name])!, (await signer.ask(call)).receipt!];
     const all = [old, current, forged(old), forged(current)].map((receipt) => ({
       receipt,
       input: Buffer.from(call.body),
@@ -65,33 +73,39 @@ describe('a receipt', async () => {
     return { signer, old: old.receipt, current: current.receipt, all };
   }
 
+  const names = Object.keys(REQUESTS) as (keyof typeof REQUESTS)[];
+
+  it.each(names)('for %s is that of 0.4.0', async (name) => {
+    const { old, current } = await receiptsFor(name, '0.4.0');
+    expect(current).toEqual({ ...old, validator: current.validator });
+  });
+
   it.each(['a harmless chat', 'an ordinary text'] as const)('for %s is that of 0.3.0', async (name) => {
-    const { old, current } = await receiptsFor(name);
+    const { old, current } = await receiptsFor(name, '0.3.0');
     expect(current).toEqual({ ...old, validator: current.validator });
   });
 
   it.each(['a forged turn', 'a rare character'] as const)(
     'for %s names an arithmetic that 0.3.0 does not judge',
     async (name) => {
-      const { old, current } = await receiptsFor(name);
+      const { old, current } = await receiptsFor(name, '0.3.0');
       expect(current.output).not.toBe(old.output);
       expect([old.arithmetic, current.arithmetic]).toEqual([1, 2]);
     },
   );
 
-  it.each(Object.keys(REQUESTS) as (keyof typeof REQUESTS)[])(
-    'for %s convicts only forgers, of either release',
-    async (name) => {
-      const { signer, all } = await receiptsFor(name);
+  describe.each(['0.3.0', '0.4.0'] as const)('of %s or of this checkout', (release) => {
+    it.each(names)('for %s convicts only forgers', async (name) => {
+      const { signer, all } = await receiptsFor(name, release);
       const findings = [];
       for (const one of all)
         findings.push(await forgeryCheck(signer.server)({ v: 1, reason: 'ForgedAnswer', ...one }, NEVER));
       expect(findings).toEqual(['refuted', 'refuted', 'proven', 'proven']);
-    },
-  );
+    });
 
-  it('of either release is repeated by the command line', async () => {
-    const { signer, all } = await receiptsFor('a forged turn');
-    expect(await firstForged(all, { base: signer.base }, NEVER)).toBe(all[2]);
+    it('is repeated by the command line', async () => {
+      const { signer, all } = await receiptsFor('a forged turn', release);
+      expect(await firstForged(all, { base: signer.base }, NEVER)).toBe(all[2]);
+    });
   });
 });

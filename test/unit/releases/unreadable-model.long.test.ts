@@ -2,7 +2,6 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { DoppelgangerProtection } from '../../../src/validator/versions/doppelganger.ts';
-import { FULL } from '../../full-form.ts';
 import { folder } from '../validator/fixtures.ts';
 import { digits, eventually, Flock } from '../validator/flock.ts';
 import { hasHistory, PREVIOUS, validatorOf } from './sources.ts';
@@ -44,9 +43,12 @@ test('a validator stops training a Model that it cannot read, and keeps its vers
   const before = await certificates();
   releaseVote();
   status = await certifiesOnly(other.name, status.models[0].certified.age + 50);
-  for (const release of FULL && hasHistory() ? [await validatorOf(PREVIOUS, await folder()), undefined] : [undefined]) {
+  // It restarts with each earlier release, and with this checkout after each of them.
+  const restarts = hasHistory() ? ([PREVIOUS, undefined, '0.3.0', undefined] as const) : [undefined];
+  for (const release of restarts) {
+    const program = release && (await validatorOf(release, await folder()));
     await flock.stop(bird.name);
-    await flock.start(bird, {}, release);
+    await flock.start(bird, {}, program);
     status = await certifiesOnly(other.name, status.models[0].certified.age + 150);
     // Only the unreadable Model is placed here, and no other validator could send its chunks.
     await eventually('its chunks', 20, async () => (await flock.status(bird.name)).chunks.held > 0 || undefined);

@@ -1,0 +1,44 @@
+/** A cluster that release 0.3.0 has created, with its CRDs, operator, objects and volumes. */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { releaseVersion } from '../../src/client/folders.ts';
+import { hasHistory, unpack } from '../unit/releases/sources.ts';
+import { eventually, Home } from './cluster.ts';
+import { checkStatus } from './life/checks.ts';
+import { Life } from './life/life.ts';
+
+test.runIf(hasHistory())(
+  'a cluster of 0.3.0 keeps its keys, weights and settings in an upgrade and a rollback',
+  async () => {
+    const home = await Home.make();
+    onTestFinished(() => home.remove());
+    const previous = new Home(home.folder, join(await unpack('0.3.0', join(home.folder, 'release')), 'cli/main.ts'));
+    const life = new Life(previous, 1);
+    const manifest = join(home.folder, 'life.yaml');
+    await writeFile(manifest, life.manifest);
+
+    const run = async (program: Home, release: string) => {
+      await program.done('up', '--cluster', 'embedded', '--manifest', manifest);
+      const validators = await eventually(`all validators to train with ${release}`, 180, async () => {
+        const pods = (await life.endpoints()).filter(({ spec }) =>
+          spec?.containers[0]?.image?.includes(`:${release}-`),
+        );
+        const all = await Promise.all(pods.map(({ metadata }) => previous.status(metadata.name)));
+        return all.filter(({ models }) => models[0]?.startedFrom).length === life.written.replicas && all;
+      });
+      await checkStatus(life);
+      const { metadata, spec } = await life.model();
+      return {
+        lasting: { uid: metadata.uid, spec, peerIds: validators.map(({ peerId }) => peerId) },
+        starts: validators.map(({ models }) => models[0]?.startedFrom),
+      };
+    };
+
+    const { lasting } = await run(previous, '0.3.0');
+    onTestFinished(() => previous.client.close());
+    const continued = { lasting, starts: ['checkpoint', 'checkpoint'] };
+    expect(await run(home, releaseVersion())).toEqual(continued);
+    expect(await run(previous, '0.3.0')).toEqual(continued);
+  },
+);
