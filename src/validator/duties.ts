@@ -1,11 +1,10 @@
 /** What the active charter asks of this process besides training, by its role and the selectors of the models. */
 import { serves } from '../api/index.ts';
-import type { CharterModel, Member } from '../network/membership/index.ts';
-import type { Overlay } from '../network/overlay/index.ts';
+import type { Charter, CharterModel, Member } from '../network/membership/index.ts';
 import type { Roster } from './roster.ts';
 
 interface Membership {
-  readonly overlay: Pick<Overlay, 'charter'>;
+  readonly charter: () => Charter | undefined;
   readonly roster: Roster;
 }
 
@@ -13,9 +12,9 @@ interface Membership {
 const keeps = (member: Member, { spec }: CharterModel): boolean => member.role === 'validator' || serves(member, spec);
 
 /** The models whose files are kept here. */
-export function keptModels({ overlay, roster }: Membership): readonly CharterModel[] {
+export function keptModels({ charter, roster }: Membership): readonly CharterModel[] {
   const self = roster.withServers.self();
-  return (overlay.charter?.models ?? []).filter((model) => self !== undefined && keeps(self, model));
+  return (charter()?.models ?? []).filter((model) => self !== undefined && keeps(self, model));
 }
 
 /** The peer ids of those that keep the files of one of these models. */

@@ -64,9 +64,15 @@ interface Listing {
 /** Chooses the members of a roster, given the current validators of a charter. */
 type Choice = (validators: readonly Member[], charter: Charter) => readonly Member[];
 
+/** What a roster is read from. */
+export interface RosterSource {
+  readonly overlay: Pick<Overlay, 'peerId' | 'peers'>;
+  readonly charter: () => Charter | undefined;
+}
+
 /** The validators of the own owner in the active charter. Topology knows those of others. */
 export class Roster {
-  readonly #overlay: Pick<Overlay, 'peerId' | 'charter' | 'peers'>;
+  readonly #source: RosterSource;
   readonly #now: () => number;
   readonly #choose: Choice;
   #chosen = { from: NOBODY, members: NOBODY };
@@ -77,19 +83,15 @@ export class Roster {
   #local: { readonly charter: Charter | undefined; readonly ids: ReadonlySet<string> } | undefined;
 
   /** @param now unix milliseconds */
-  constructor(
-    overlay: Pick<Overlay, 'peerId' | 'charter' | 'peers'>,
-    now: () => number,
-    choose: Choice = (all) => all,
-  ) {
-    this.#overlay = overlay;
+  constructor(source: RosterSource, now: () => number, choose: Choice = (all) => all) {
+    this.#source = source;
     this.#now = now;
     this.#choose = choose;
   }
 
   /** The roster in which servers count as validators: all that take requests and pass on chunks. */
   get withServers(): Roster {
-    this.#withServers ??= new Roster(this.#overlay, this.#now, (all, { members }) => [
+    this.#withServers ??= new Roster(this.#source, this.#now, (all, { members }) => [
       ...all,
       ...members.filter(({ role }) => role === 'server'),
     ]);
@@ -100,7 +102,7 @@ export class Roster {
   trainersOf(uid: string): Roster {
     const roster =
       this.#trainers.get(uid) ??
-      new Roster(this.#overlay, this.#now, (all, { models }) => {
+      new Roster(this.#source, this.#now, (all, { models }) => {
         const model = models.find((one) => one.uid === uid);
         return model === undefined ? all : trainersOf(all, model);
       });
@@ -113,7 +115,7 @@ export class Roster {
 
   /** All, this one included while it is a member. */
   readonly validators = (): readonly Member[] => {
-    const { charter } = this.#overlay;
+    const charter = this.#source.charter();
     const from = validatorsOf(charter, this.#now() / 1000);
     if (from !== this.#chosen.from) this.#chosen = { from, members: charter ? this.#choose(from, charter) : NOBODY };
     return this.#chosen.members;
@@ -130,12 +132,12 @@ export class Roster {
   /** The other validators that are connected. */
   readonly peers = (): readonly string[] => {
     const { otherIds } = this.#listing();
-    return this.#overlay.peers().filter((peer) => otherIds.has(peer));
+    return this.#source.overlay.peers().filter((peer) => otherIds.has(peer));
   };
 
   /** Whether a peer is no member of the own owner. This also holds for one that has just left the charter, so it decides what a peer may get. */
   readonly isOutsider = (peer: string): boolean => {
-    const { charter } = this.#overlay;
+    const charter = this.#source.charter();
     if (this.#local === undefined || this.#local.charter !== charter)
       this.#local = { charter, ids: new Set(charter && localMembers(charter).map(({ peerId }) => peerId)) };
     return !this.#local.ids.has(peer);
@@ -145,9 +147,9 @@ export class Roster {
     const [validators, before] = [this.validators(), this.#cached];
     if (validators === before.validators) return before;
     const ids = validators.map(({ peerId }) => peerId);
-    const others = validators.filter(({ peerId }) => peerId !== this.#overlay.peerId);
+    const others = validators.filter(({ peerId }) => peerId !== this.#source.overlay.peerId);
     const otherIds = new Set(others.map(({ peerId }) => peerId));
-    const self = validators[ids.indexOf(this.#overlay.peerId)];
+    const self = validators[ids.indexOf(this.#source.overlay.peerId)];
     this.#cached = { validators, self, ids: deepEqual(ids, before.ids) ? before.ids : ids, others, otherIds };
     return this.#cached;
   }

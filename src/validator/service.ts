@@ -1,5 +1,5 @@
 import type { FastifyInstance } from 'fastify';
-import type { CharterModel } from '../network/membership/index.ts';
+import type { Charter, CharterModel } from '../network/membership/index.ts';
 import type { ModelReport, Report } from '../network/overlay/index.ts';
 import type { LearnerHooks, WeightsCheck } from './hooks.ts';
 import type { TrainingGate } from './training-gate.ts';
@@ -18,11 +18,19 @@ export interface Loop {
 
 /**
  * A component of a validator, as the rest of the process sees it. start/services.ts builds all of them before any starts. So the function
- * that builds one can register protocols and listeners with the overlay, and metrics with the registry, and misses nothing.
+ * that builds one can register protocols and topics with the overlay, and metrics with the registry, and misses nothing.
  */
 export interface Service {
   /** Called in the order of the list. @throws StartError */
   start?(): Promise<unknown>;
+  /**
+   * Called with each charter, in the order of the list, from when all services have started until `stop` of this one is called. After a
+   * restart, the first call brings the stored charter, before any loop begins.
+   *
+   * No peer is answered until all services have been called, so do at once what decides about peers. A returned promise is not awaited:
+   * the next charter, or `stop`, can come before it has settled. An error is logged, and the other services still get the charter.
+   */
+  onCharter?(charter: Charter): void | Promise<void>;
   /** They begin when all services have started. */
   readonly loops?: readonly Loop[];
   /** Lets clients move to other validators, while all loops still run. */

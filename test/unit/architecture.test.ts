@@ -220,6 +220,12 @@ describe('the architecture', () => {
     expect(imports.filter(({ from, to }) => isBeside(from) && isInFolder(to)).map(text)).toEqual([]);
   });
 
+  it('lets one file of the validator take the charter from the overlay', () => {
+    const takesCharter = /\.onCharter\(|\b#?overlay\??\.charter\b|\bcharter\b[^{}=;]*\} = [\w.#]*overlay;/;
+    const takers = sources.filter((file) => moduleOf(file) === 'validator' && takesCharter.test(read(file)));
+    expect(takers).toEqual(['src/validator/context/charter-feed.ts']);
+  });
+
   it('has no import cycle, not even of types', () => {
     // Removes imports at the ends of chains, until only cycles are left.
     let left = imports;

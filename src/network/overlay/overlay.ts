@@ -167,7 +167,7 @@ class Peer implements Overlay {
     this.#node = node;
     try {
       this.#connections.attach(node);
-      await this.#charters.load();
+      if (this.#options.defersStoredCharter !== true) await this.loadStoredCharter();
       this.#gossip.attach(node.services.pubsub);
       await this.#messaging.attach(node);
       await node.start();
@@ -203,6 +203,10 @@ class Peer implements Overlay {
 
   async adopt(signed: SignedCharter): Promise<'adopted' | 'known' | 'older'> {
     return this.#charters.adopt(signed);
+  }
+
+  async loadStoredCharter(): Promise<void> {
+    await this.#charters.load();
   }
 
   onCharter(f: (charter: Charter) => void): () => void {

@@ -29,6 +29,8 @@ export interface OverlayOptions {
   /** Multiaddr on which the joint node listens while this peer is a seat, or serves buyers. Absent: it does neither. */
   readonly jointListen?: string | undefined;
   readonly charters: CharterStore;
+  /** If true, `start()` does not apply the stored charter, and so the overlay admits nobody until `loadStoredCharter()`. */
+  readonly defersStoredCharter?: boolean;
   readonly log: Logger;
   /** Unix milliseconds. Default: Date.now. */
   readonly clock?: () => number;
@@ -142,6 +144,8 @@ export interface Overlay {
    * @throws InvalidCharterError
    */
   adopt(signed: SignedCharter): Promise<'adopted' | 'known' | 'older'>;
+  /** Apply the stored charter, if there is a valid one. See {@link OverlayOptions.defersStoredCharter}. */
+  loadStoredCharter(): Promise<void>;
   /** Called after each new charter. Returns a function that unsubscribes. */
   onCharter(f: (charter: Charter) => void): () => void;
   /** Peer ids of members that are connected and have said hello. */

@@ -34,7 +34,7 @@ export function buildAdapters(
   const folders = path.resolve(options.stateDir, 'adapters');
   const stored = new Map<string, StoredAdapter>();
   const pretrainedOf = (uid: string) =>
-    overlay.charter?.models.find((one) => one.uid === uid)?.spec.architecture.pretrained;
+    context.charter()?.models.find((one) => one.uid === uid)?.spec.architecture.pretrained;
 
   const start = ({ uid, name }: CharterModel, pin: AdapterPin): StoredAdapter =>
     new StoredAdapter({
@@ -42,7 +42,7 @@ export function buildAdapters(
       lora: servedLora(pin, pretrainedOf(uid)?.lora),
       refusal: () => refusalOf(volume.budget(), `adapter/${uid}`),
       sources() {
-        const reach = reachOf(overlay.charter, uid, context.limitsOf(uid));
+        const reach = reachOf(context.charter(), uid, context.limitsOf(uid));
         const fetch: HubFetch = (url, request) => hubs.fetch(url, request, reach);
         return [
           adapterSourceOf(pretrainedOf(uid) ?? {}, options.mounts, fetch, grantsOf(options, reach)),
@@ -52,7 +52,7 @@ export function buildAdapters(
     });
 
   const sync = async (): Promise<void> => {
-    const { charter } = overlay;
+    const charter = context.charter();
     if (charter === undefined) return;
     const models = keptModels(context);
     for (const [uid, adapter] of stored) {

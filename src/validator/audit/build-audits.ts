@@ -39,7 +39,7 @@ export interface AuditLinks {
 
 /** Builds both sides of audits: this validator commits to its own work, and checks that of others. */
 export async function buildAudits(context: ValidatorContext, links: AuditLinks): Promise<Service> {
-  const { options, overlay, roster, state, problems, world, log } = context;
+  const { options, overlay, charter, roster, state, problems, world, log } = context;
   const { tasks, stored, accusations, settling } = links;
   const { monotonic, sleep } = world;
   const self = overlay.peerId;
@@ -54,7 +54,8 @@ export async function buildAudits(context: ValidatorContext, links: AuditLinks):
     runOf: store.runOf,
     signer: () => {
       const member = roster.validators().find(({ peerId }) => peerId === self);
-      return member && overlay.charter && { network: wireName(overlay.charter), stakeKey: member.stakeKey };
+      const active = charter();
+      return member && active && { network: wireName(active), stakeKey: member.stakeKey };
     },
     isAuditor: (peer) => roles.partner(peer) !== undefined,
     auditors: () => roles.auditorsOf(self),
@@ -76,7 +77,7 @@ export async function buildAudits(context: ValidatorContext, links: AuditLinks):
   };
   const rate = (): void => state.reputation.audited(book.standings());
   const auditor = new Auditor({
-    charter: () => overlay.charter,
+    charter,
     roles,
     isConvicted: (member) => accusations.against(member) !== undefined,
     task: (uid) => tasks.get(uid),
@@ -94,7 +95,6 @@ export async function buildAudits(context: ValidatorContext, links: AuditLinks):
   });
 
   rate();
-  overlay.onCharter(() => roles.follow());
   overlay.subscribe('reports', (report, from) => {
     if (!drain.isDraining) void drain.track(auditor.onReport(from, report));
   });
@@ -122,10 +122,10 @@ export async function buildAudits(context: ValidatorContext, links: AuditLinks):
       return tally.claimed > 0 || audited(task) !== undefined ? [{ ...subject, ...tally }] : [];
     });
   const isInCharter = ({ peerId, model }: Subject): boolean => {
-    const { charter } = overlay;
-    if (charter === undefined) return true;
-    const models = [...charter.models, ...(charter.unreadable ?? [])];
-    return models.some(({ uid }) => uid === model) && charter.members.some((one) => one.peerId === peerId);
+    const active = charter();
+    if (active === undefined) return true;
+    const models = [...active.models, ...(active.unreadable ?? [])];
+    return models.some(({ uid }) => uid === model) && active.members.some((one) => one.peerId === peerId);
   };
   const save = (): Promise<void> => {
     book.prune(isInCharter);
@@ -133,8 +133,9 @@ export async function buildAudits(context: ValidatorContext, links: AuditLinks):
     rate();
     return store.save();
   };
-  const nameOf = (peer: string) => overlay.charter?.members.find(({ peerId }) => peerId === peer)?.name;
+  const nameOf = (peer: string) => charter()?.members.find(({ peerId }) => peerId === peer)?.name;
   return {
+    onCharter: () => roles.follow(),
     learnerHooks: { create: store.startRun },
     checkWeights: checkNorm,
     loops: [{ what: 'save the results of audits', everyMs: 30_000, run: save }],

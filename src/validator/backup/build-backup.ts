@@ -15,7 +15,7 @@ interface BackupParts {
 
 /** Writes the best versions of Models with `backup` to their buckets. Of the validators that can, the one with the first peer id does. */
 export function buildBackup(
-  { options, overlay, neighbours, roster, state, world, log }: ValidatorContext,
+  { options, overlay, charter, neighbours, roster, state, world, log }: ValidatorContext,
   { stored, onNews }: BackupParts,
 ): Service {
   const hasSaved = (peer: string, uid: string): boolean =>
@@ -36,7 +36,7 @@ export function buildBackup(
     log,
   });
   const backupOf = (model: CharterModel) => defined({ backup: backups.reportOf(model) });
-  const run = (until: AbortSignal) => backups.update(overlay.charter?.models ?? [], until);
+  const run = (until: AbortSignal) => backups.update(charter()?.models ?? [], until);
   return {
     loops: [{ what: 'back up versions', everyMs: CHECK_MS, run }],
     modelReport: backupOf,

@@ -1,7 +1,8 @@
 import path from 'node:path';
 import type { Logger } from 'pino';
 import { type BackendName, webGpuModeOf } from '../../ml/learning/index.ts';
-import { createOverlay, jointAddress, type Overlay } from '../../network/overlay/index.ts';
+import type { Charter } from '../../network/membership/index.ts';
+import { createOverlay, jointAddress } from '../../network/overlay/index.ts';
 import type { ModelLimits } from '../model-limits.ts';
 import { Neighbours } from '../neighbours.ts';
 import { Problems } from '../problems.ts';
@@ -9,6 +10,7 @@ import { Roster } from '../roster.ts';
 import type { Topology } from '../topology.ts';
 import type { World } from '../world.ts';
 import { backendOf } from './backend-choice.ts';
+import { type CharterFeed, charterFeedOf, type ServiceOverlay } from './charter-feed.ts';
 import { createValidatorMetrics, type ValidatorMetrics } from './metrics.ts';
 import type { ValidatorOptions } from './options.ts';
 import { step } from './start-error.ts';
@@ -25,7 +27,9 @@ export interface ValidatorContext {
   /** What is kept on the volume. */
   readonly state: ValidatorState;
   /** Created, not yet started. */
-  readonly overlay: Overlay;
+  readonly overlay: ServiceOverlay;
+  /** The active charter, undefined until the first. It can change at each `await`. To act on a change, implement `Service.onCharter`. */
+  readonly charter: () => Charter | undefined;
   readonly roster: Roster;
   /** The voting sets that charters name. */
   readonly votingSets: VotingSets;
@@ -45,7 +49,7 @@ export async function openContext(
   world: World,
   links: Pick<ValidatorContext, 'topology' | 'limitsOf'>,
   opened: AsyncDisposableStack,
-): Promise<ValidatorContext> {
+): Promise<{ readonly context: ValidatorContext; readonly charters: CharterFeed }> {
   const { log } = options;
   const backend = await step('use MURMURATION_BACKEND', 'set it to one of them, or leave it out', () =>
     backendOf(options.env?.MURMURATION_BACKEND),
@@ -62,14 +66,18 @@ export async function openContext(
       directPort: options.directPort,
       jointListen: jointAddress(options.listen),
       charters: state.charters,
+      defersStoredCharter: true,
       log: log.child({ room: 'overlay' }),
       clock: world.now,
       random: world.random,
     }),
   );
-  const roster = new Roster(overlay, world.now);
+  const charters = charterFeedOf(overlay);
+  const charter = charters.active;
+  const roster = new Roster({ overlay, charter }, world.now);
   const votingSets = await VotingSets.open({
     overlay,
+    charter,
     validators: () => links.topology().voters(),
     isOutsider: roster.isOutsider,
     folder: path.join(options.stateDir, 'voting-sets'),
@@ -80,7 +88,7 @@ export async function openContext(
     log,
   });
   opened.defer(() => votingSets.idle());
-  return {
+  const context: ValidatorContext = {
     ...links,
     options,
     world,
@@ -88,10 +96,12 @@ export async function openContext(
     backend,
     state,
     overlay,
+    charter,
     roster,
     votingSets,
     neighbours: new Neighbours(world.monotonic, (peer, uid) => roster.trainersOf(uid).isValidator(peer)),
     metrics,
     problems: new Problems(),
   };
+  return { context, charters };
 }

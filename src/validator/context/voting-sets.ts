@@ -30,7 +30,8 @@ const SEARCH_MS = 2_000;
 const ASKED_PEERS = 4;
 
 export interface VotingSetsOptions {
-  readonly overlay: Pick<Overlay, 'charter' | 'peers' | 'request' | 'handle' | 'onCharter'>;
+  readonly overlay: Pick<Overlay, 'peers' | 'request' | 'handle'>;
+  readonly charter: () => Charter | undefined;
   readonly validators: () => readonly VotingMember[];
   /** Whether a peer belongs to another owner. It gets only the sets that the charter names. Default: none does. */
   readonly isOutsider?: (peer: string) => boolean;
@@ -58,12 +59,11 @@ export class VotingSets {
 
   private constructor(options: VotingSetsOptions) {
     this.#options = options;
-    const { overlay } = options;
+    const { overlay, charter } = options;
     overlay.handle(VOTING_SET_PROTOCOL, { ...VOTING_SET_LIMITS, isJoint: true }, async (request, from) => {
-      const mayGet = (digest: string) => options.isOutsider?.(from) !== true || namedIn(overlay.charter).has(digest);
+      const mayGet = (digest: string) => options.isOutsider?.(from) !== true || namedIn(charter()).has(digest);
       return answerVotingSet((digest) => (mayGet(digest) ? this.#known.get(digest) : undefined), request);
     });
-    overlay.onCharter((charter) => this.#follow(charter));
   }
 
   /** Reads the sets on the volume. Files that cannot be read are ignored: others have the same sets. */
@@ -78,7 +78,7 @@ export class VotingSets {
 
   /** How votes for a height of a model are counted. */
   ruleOf(uid: string, height: number): VotingRule {
-    const model = this.#options.overlay.charter?.models.find((one) => one.uid === uid);
+    const model = this.#options.charter()?.models.find((one) => one.uid === uid);
     const rule = votingRuleAt(model?.voting, height);
     return rule.kind === 'set' ? { ...rule, set: this.get(rule.digest) } : rule;
   }
@@ -96,7 +96,7 @@ export class VotingSets {
   }
 
   /** Gets the sets of a new charter before they are needed. */
-  #follow(charter: Charter): void {
+  follow(charter: Charter): void {
     for (const digest of namedIn(charter)) this.get(digest);
   }
 
@@ -155,10 +155,10 @@ export class VotingSets {
 
   /** Keeps a set in memory at once, then on the volume. */
   async #keep(set: VotingSet): Promise<void> {
-    const { overlay, folder, disk } = this.#options;
+    const { charter, folder, disk } = this.#options;
     this.#known.set(set.digest, set);
     this.#searchedAt.delete(set.digest);
-    const named = namedIn(overlay.charter);
+    const named = namedIn(charter());
     const old = [...this.#known.keys()].filter((digest) => !named.has(digest));
     await replaceFile(disk, path.join(folder, set.digest), encodeVotingSet(set));
     for (const digest of old.slice(0, -MAX_OLD)) {

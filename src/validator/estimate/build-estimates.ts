@@ -8,7 +8,7 @@ import { estimateOf } from './estimate.ts';
 
 /** Reports what each pretrained model needs on this validator, as soon as the headers of its weights are read. */
 export function buildEstimates(
-  { options, overlay, world, state, limitsOf }: ValidatorContext,
+  { options, charter, world, state, limitsOf }: ValidatorContext,
   bases: Pick<Bases, 'list'>,
 ): Service {
   // Reports are frequent, and an estimate goes through all tensors for each stage.
@@ -20,7 +20,7 @@ export function buildEstimates(
         spec.architecture.pretrained && bases.list().find(({ models }) => models.some((one) => one.uid === uid));
       const layout = base?.stored.room.layout;
       if (base === undefined || layout === undefined) return {};
-      const stages = overlay.charter?.placements.find((one) => one.model === uid && one.layers !== undefined)?.of;
+      const stages = charter()?.placements.find((one) => one.model === uid && one.layers !== undefined)?.of;
       const validator = { memoryBytes: world.memoryLimit, storageBytes: state.volume.size };
       // A task keeps the model as it was before it was pinned.
       const adapter = base.models.find((one) => one.uid === uid)?.pin?.adapter;

@@ -34,9 +34,8 @@ export async function buildEvidence(
   tasks: Tasks,
   onConvicted: () => void,
 ): Promise<Evidence> {
-  const { options, state, overlay, roster, topology, problems, world, log } = context;
+  const { options, state, overlay, charter, roster, topology, problems, world, log } = context;
   const { reputation } = state;
-  const charter = () => overlay.charter;
   const convictions = await step(`open the state folder ${options.stateDir}`, VOLUME_FIX, () =>
     ConvictionStore.open(path.join(options.stateDir, 'accusations'), {
       disk: world.disk,
@@ -81,7 +80,6 @@ export async function buildEvidence(
     proof: (conviction) => convictions.proof(conviction),
     pace,
   });
-  overlay.onCharter(() => exchange.follow());
   overlay.subscribe('reports', (report, from) => {
     exchange.onReport(from, report.evidence ?? []);
     inbox.onReport(from, report.convictions ?? []);
@@ -100,6 +98,7 @@ export async function buildEvidence(
   return {
     accusations,
     reported,
+    onCharter: () => exchange.follow(),
     loops: [{ what: 'check the accusations of others', everyMs: 1_000, run: (until) => inbox.checkNext(until) }],
     routes: (http) =>
       serveEvidence(http, { doubleVotes: state.evidence, convictions, inbox, charter, maxBytes: largest, pace }),

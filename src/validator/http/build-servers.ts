@@ -34,14 +34,14 @@ export interface Server extends Service {
 
 /** The server for health, metrics, status and predictions, with the routes of all services. */
 export function buildHttp(
-  { options, state, overlay, roster, topology, neighbours, votingSets, metrics }: ValidatorContext,
+  { options, state, overlay, charter, roster, topology, neighbours, votingSets, metrics }: ValidatorContext,
   { chunks: { holdings, replicas, swarm }, tasks, curves, versions, reporting: { facts }, serving, services }: Served,
 ): Server {
   const { chunks: store, certificates } = state;
   const { drain } = serving.api;
   const catalog = new Catalog({
     self: overlay.peerId,
-    charter: () => overlay.charter,
+    charter,
     validators: () => [...new Set([...roster.validators(), ...topology().voters()])],
     task: (uid) => tasks.get(uid),
     latest: (uid) => versions.latest(uid),
@@ -60,9 +60,9 @@ export function buildHttp(
     },
     notReady: () => {
       if (drain.isDraining) return 'stopping';
-      return overlay.charter === undefined ? 'no charter yet; waiting for the operator' : undefined;
+      return charter() === undefined ? 'no charter yet; waiting for the operator' : undefined;
     },
-    status: () => describeStatus(options.name, overlay, facts, replicas),
+    status: () => describeStatus(options.name, { overlay, charter }, facts, replicas),
     serving: serving.api,
     catalog,
     history: (name) => curves?.of(name),
@@ -100,7 +100,15 @@ function serverOf(http: FastifyInstance, what: string, address: string) {
   const start = async (): Promise<void> => {
     url = await step(`serve ${what} on ${address}`, PORT_FIX, () => http.listen(addressOf(address)));
   };
-  return { url: () => url, start, stop: () => http.close() };
+  // The stored charter is applied a moment after the servers listen. A request in between would be told that its model does not exist.
+  const started = Promise.withResolvers<void>();
+  http.addHook('onRequest', () => started.promise);
+  return {
+    url: () => url,
+    start,
+    loops: [{ what: `answer requests for ${what}`, run: () => started.resolve() }],
+    stop: () => http.close(),
+  };
 }
 
 function addressOf(text: string): ListenAddress {

@@ -16,7 +16,7 @@ import {
   pieceProof,
   RESULT_PROTOCOL,
 } from '../../network/chunks/index.ts';
-import type { CharterJob } from '../../network/membership/index.ts';
+import type { Charter, CharterJob } from '../../network/membership/index.ts';
 import { type Overlay, Refusal, type RequestHandler } from '../../network/overlay/index.ts';
 import { encodeCertificate } from '../../network/trust/index.ts';
 import type { CertificateStore } from '../volume/certificates.ts';
@@ -28,7 +28,8 @@ const FOR_BUYERS = { timeoutMs: 30 * second, maxConcurrentPerPeer: 8, isForBuyer
 const FOR_OPERATOR = { timeoutMs: 300 * second, maxConcurrentPerPeer: 4 } as const;
 
 export interface AnswerResultsOptions {
-  readonly overlay: Pick<Overlay, 'handle' | 'charter'>;
+  readonly overlay: Pick<Overlay, 'handle'>;
+  readonly charter: () => Charter | undefined;
   readonly results: Pick<KeptResults, 'of' | 'chunk'>;
   readonly store: Pick<ChunkStore, 'get'>;
   readonly certificates: Pick<CertificateStore, 'list'>;
@@ -38,8 +39,8 @@ export interface AnswerResultsOptions {
 
 /** Gives buyers the results of their jobs, and the operator the pieces that it needs for storage challenges. */
 export function answerResults(options: AnswerResultsOptions): void {
-  const { overlay, results, store, certificates, isShared } = options;
-  const jobOf = (id: number) => overlay.charter?.chain?.work.find((job) => job.id === id);
+  const { overlay, charter, results, store, certificates, isShared } = options;
+  const jobOf = (id: number) => charter()?.chain?.work.find((job) => job.id === id);
 
   const resultOf = async (job: CharterJob, signal: AbortSignal): Promise<Result> => {
     const result = await results.of(job, signal);
@@ -65,7 +66,7 @@ export function answerResults(options: AnswerResultsOptions): void {
   };
 
   const forOperator: RequestHandler = async (request, from, signal) => {
-    if (overlay.charter?.members.find(({ peerId }) => peerId === from)?.role !== 'observer')
+    if (charter()?.members.find(({ peerId }) => peerId === from)?.role !== 'observer')
       throw new Refusal('not-allowed', 'only the operator may ask for pieces');
     const { job: id, index } = decodePieceRequest(request);
     const job = jobOf(id);

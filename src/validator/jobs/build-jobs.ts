@@ -17,14 +17,13 @@ export interface JobsLinks extends Pick<AnswerResultsOptions, 'isShared'> {
 
 /** Trains the models of jobs while that is paid, keeps their results, and gives those to the buyers. */
 export function buildJobs(
-  { overlay, topology, state, problems, world, log }: ValidatorContext,
+  { overlay, charter, topology, state, problems, world, log }: ValidatorContext,
   { tasks, versions, chunks, settling, isShared }: JobsLinks,
 ): Service {
   const { chunks: store, certificates, reputation } = state;
-  const charter = () => overlay.charter;
   const results = new KeptResults({ ...chunks, charter, store, peers: () => topology().peers(), log });
   const keep = (until: AbortSignal) => problems.writing('results', () => results.sync(until));
-  answerResults({ overlay, results, store, certificates, isShared });
+  answerResults({ overlay, charter, results, store, certificates, isShared });
   const gate = new JobTraining({
     charter,
     tasks: () => tasks.list(),

@@ -1,4 +1,5 @@
 import { MANIFEST_FORMAT } from '../../network/chunks/index.ts';
+import type { Charter } from '../../network/membership/index.ts';
 import { isSeat } from '../../network/membership/index.ts';
 import type { Overlay } from '../../network/overlay/index.ts';
 import type { Neighbours } from '../neighbours.ts';
@@ -9,7 +10,8 @@ import type { SeatRoster } from './seat-roster.ts';
 import type { SharedBlocks } from './shared-blocks.ts';
 
 export interface JointTopologyOptions {
-  readonly overlay: Pick<Overlay, 'peerId' | 'charter'>;
+  readonly overlay: Pick<Overlay, 'peerId'>;
+  readonly charter: () => Charter | undefined;
   readonly roster: Roster;
   readonly neighbours: Neighbours;
   readonly seating: SeatRoster;
@@ -19,7 +21,7 @@ export interface JointTopologyOptions {
 
 /** Only seats vote and meet other owners, who may read nothing but what was trained together. */
 export function jointTopology(options: JointTopologyOptions): Topology {
-  const { overlay, roster, neighbours, seating, otherOwners, sharedBlocks } = options;
+  const { overlay, charter, roster, neighbours, seating, otherOwners, sharedBlocks } = options;
   return {
     trainers: () => [...roster.validators(), ...seating.partners()],
     partners: seating.partners,
@@ -69,7 +71,7 @@ export function jointTopology(options: JointTopologyOptions): Topology {
         case 'chunk':
           return sharedBlocks.isSharedChunk(resource.cid, resource.version);
         case 'certificate':
-          return resource.network === overlay.charter?.joint?.id;
+          return resource.network === charter()?.joint?.id;
       }
     },
   };

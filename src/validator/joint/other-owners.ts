@@ -1,5 +1,5 @@
 import { type Credit, creditOf, type Tally } from '../../network/audit/index.ts';
-import type { Member } from '../../network/membership/index.ts';
+import type { Charter, Member } from '../../network/membership/index.ts';
 import {
   type ModelReport,
   type Overlay,
@@ -11,7 +11,8 @@ import { Neighbours } from '../neighbours.ts';
 import type { SeatRoster } from './seat-roster.ts';
 
 export interface OtherOwnersOptions {
-  readonly overlay: Pick<Overlay, 'peerId' | 'charter' | 'foreignSeats'>;
+  readonly overlay: Pick<Overlay, 'peerId' | 'foreignSeats'>;
+  readonly charter: () => Charter | undefined;
   readonly roster: Pick<SeatRoster, 'foreign'>;
   /** Monotonic clock, in milliseconds. */
   readonly monotonic: () => number;
@@ -33,7 +34,8 @@ export class OtherOwners {
   }
 
   onReport(from: string, report: Report): void {
-    const { peerId: self, charter } = this.#options.overlay;
+    const self = this.#options.overlay.peerId;
+    const charter = this.#options.charter();
     this.#reports.onReport(from, report);
     for (const { peerId, model, ...tally } of report.audits ?? []) {
       if (peerId !== self || !charter?.models.some(({ uid }) => uid === model)) continue;
@@ -52,13 +54,12 @@ export class OtherOwners {
 
   /** Forgets seats that have left. */
   follow(): void {
-    const { roster, overlay } = this.#options;
+    const { roster, charter } = this.#options;
     const seats = new Set(roster.foreign().map(({ peerId }) => peerId));
     this.#reports.keepOnly(seats);
     for (const [seat, tallies] of this.#tallies) {
       if (!seats.has(seat)) this.#tallies.delete(seat);
-      for (const uid of tallies.keys())
-        if (!overlay.charter?.models.some((one) => one.uid === uid)) tallies.delete(uid);
+      for (const uid of tallies.keys()) if (!charter()?.models.some((one) => one.uid === uid)) tallies.delete(uid);
     }
   }
 
@@ -74,7 +75,7 @@ export class OtherOwners {
    */
   provenAge(uid: string, certified: number): number {
     const owners = [...this.#owners().values()].map((seats) => this.#reportsOf(seats, uid));
-    const hasJoined = certified === 0 && owners.length === 1 && (this.#options.overlay.charter?.joint?.number ?? 1) > 1;
+    const hasJoined = certified === 0 && owners.length === 1 && (this.#options.charter()?.joint?.number ?? 1) > 1;
     if (hasJoined) return Math.max(0, ...owners.flat().map((model) => model.certified?.age ?? 0));
     const ages = owners.map((models) => Math.max(0, ...models.map(({ age }) => age))).sort((a, b) => b - a);
     return Math.max(certified, ages[Math.max(1, Math.floor(owners.length / 3))] ?? 0);
@@ -92,9 +93,9 @@ export class OtherOwners {
 
   /** For the own operator: how each owner is connected, and what it says of the models of the charter. */
   describe(): readonly OwnerReport[] {
-    const { overlay } = this.#options;
+    const { overlay, charter } = this.#options;
     const links = Map.groupBy(overlay.foreignSeats(), ({ owner }) => owner);
-    const uids = (overlay.charter?.models ?? []).slice(0, reportLimits.models).map(({ uid }) => uid);
+    const uids = (charter()?.models ?? []).slice(0, reportLimits.models).map(({ uid }) => uid);
     return [...this.#owners()].map(([name, seats]) => {
       const ofOwner = links.get(name) ?? [];
       const connected = ofOwner.filter(({ isConnected }) => isConnected).length;

@@ -8,6 +8,7 @@ import {
   MAIL_TIMEOUT_MS,
   MAX_MAIL_REQUEST_BYTES,
 } from '../../network/joint/index.ts';
+import type { Charter } from '../../network/membership/index.ts';
 import { type Overlay, Refusal, refusingMalformed } from '../../network/overlay/index.ts';
 import type { SeatRoster } from './seat-roster.ts';
 
@@ -16,7 +17,8 @@ const CHANGE_MS = 2_000;
 const RETRY_MS = 3_000;
 
 export interface SeatMailboxOptions {
-  readonly overlay: Pick<Overlay, 'charter' | 'handle' | 'request'>;
+  readonly overlay: Pick<Overlay, 'handle' | 'request'>;
+  readonly charter: () => Charter | undefined;
   readonly roster: Pick<SeatRoster, 'isSeat' | 'foreign' | 'foreignPeers' | 'ownerOf'>;
   /** The record of another owner has changed. */
   readonly onMail: () => void;
@@ -89,14 +91,14 @@ export class SeatMailbox {
   }
 
   #answer(record: Uint8Array, from: string): readonly Uint8Array[] {
-    const { overlay, roster } = this.#options;
+    const { charter, roster } = this.#options;
     if (!roster.isSeat()) throw new Refusal('not-here', 'this validator is no seat of a joint network, or not yet');
     const owner = roster.ownerOf(from);
     if (owner !== undefined) {
       this.#keep(owner, record);
       return [this.#own.bytes];
     }
-    if (overlay.charter?.members.find(({ peerId }) => peerId === from)?.role !== 'observer')
+    if (charter()?.members.find(({ peerId }) => peerId === from)?.role !== 'observer')
       throw new Refusal('not-allowed', 'only the operator and seats of other owners may send agreements');
     this.#own = this.#letterOf(record);
     return [...this.#foreign.values()].map(({ bytes }) => bytes);

@@ -16,13 +16,13 @@ export interface SeatReportsLinks {
 
 /** Publishes reports, and delivers mail between owners. A seat tells its own owner more, and the others less. */
 export function buildSeatReports(
-  { overlay, world, log }: ValidatorContext,
+  { overlay, charter, world, log }: ValidatorContext,
   { seating: roster, otherOwners, votingAges }: Joint,
   { isDone, evidence, onNews }: SeatReportsLinks,
 ): Service & { readonly publish: (report: Report) => Promise<void> } {
-  const mailbox = new SeatMailbox({ overlay, roster, onMail: onNews, monotonic: world.monotonic, log });
+  const mailbox = new SeatMailbox({ overlay, charter, roster, onMail: onNews, monotonic: world.monotonic, log });
   const publish = async (plain: Report): Promise<void> => {
-    const { joint, models = [] } = overlay.charter ?? {};
+    const { joint, models = [] } = charter() ?? {};
     if (joint === undefined || !roster.isSeat()) return overlay.publish('reports', encodeFitting(plain));
     const report = {
       ...plain,

@@ -1,5 +1,5 @@
 import { type Charter, isForeign, isSeat, type Member } from '../../network/membership/index.ts';
-import type { Overlay } from '../../network/overlay/index.ts';
+import type { RosterSource } from '../roster.ts';
 
 /** The seats of one charter, as one validator sees them. */
 interface Seating {
@@ -29,11 +29,11 @@ function seatingOf(charter: Charter | undefined, self: string): Seating {
 
 /** The seats of a joint network in the active charter. They are sorted out once for each charter. */
 export class SeatRoster {
-  readonly #overlay: Pick<Overlay, 'peerId' | 'charter' | 'peers'>;
+  readonly #source: RosterSource;
   #cached: Seating | undefined;
 
-  constructor(overlay: Pick<Overlay, 'peerId' | 'charter' | 'peers'>) {
-    this.#overlay = overlay;
+  constructor(source: RosterSource) {
+    this.#source = source;
   }
 
   /** Whether this validator is a seat of a joint network. */
@@ -54,11 +54,12 @@ export class SeatRoster {
   /** The foreign seats that are connected. */
   readonly foreignPeers = (): readonly string[] => {
     const partners = this.partners().map(({ peerId }) => peerId);
-    return partners.length === 0 ? [] : this.#overlay.peers().filter((peer) => partners.includes(peer));
+    return partners.length === 0 ? [] : this.#source.overlay.peers().filter((peer) => partners.includes(peer));
   };
 
   #seating(): Seating {
-    const { charter, peerId } = this.#overlay;
+    const charter = this.#source.charter();
+    const { peerId } = this.#source.overlay;
     if (this.#cached === undefined || this.#cached.charter !== charter) this.#cached = seatingOf(charter, peerId);
     return this.#cached;
   }

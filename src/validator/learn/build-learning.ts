@@ -1,5 +1,6 @@
 import type { OnDataProgress, OpenUpload } from '../../ml/data/index.ts';
 import { CheckpointStore, type TrainingSlot } from '../../ml/learning/index.ts';
+import type { Charter } from '../../network/membership/index.ts';
 import { hasData, type TrainingModel } from '../../network/membership/index.ts';
 import { trustInModels } from '../../network/trust/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
@@ -11,7 +12,7 @@ import type { Service } from '../service.ts';
 import { allGates } from '../training-gate.ts';
 import type { CertifiedVersions } from './certified-versions.ts';
 import { earlyStopping } from './early-stopping.ts';
-import { buildEmbeddings } from './embeddings/build-embeddings.ts';
+import type { EmbeddingKeepers } from './embeddings/build-embeddings.ts';
 import { epochsGate, withTrainedAge } from './epochs.ts';
 import { LearningCurves } from './learning-curves.ts';
 import { loadFiles, watchFiles } from './load-files.ts';
@@ -41,6 +42,7 @@ export interface LearningLinks {
   readonly versions: CertifiedVersions;
   readonly bases: BaseSource;
   readonly uploads: OpenUpload;
+  readonly embeddings: EmbeddingKeepers;
   readonly services: () => readonly Service[];
   readonly onNews: () => void;
 }
@@ -48,7 +50,8 @@ export interface LearningLinks {
 export function buildLearning(context: ValidatorContext, links: LearningLinks): Learning {
   const { state, overlay, roster, topology, world, log } = context;
   const { versions, services } = links;
-  const options = modelTaskOptions(context, links);
+  const splits = buildSplits(context, versions.stored);
+  const options = { ...modelTaskOptions(context, links), split: splits.keeperOf };
   const tasks: ModelTasks = new ModelTasks((model, slot) => {
     const hooks = services().flatMap((service) => service.learnerHooks ?? []);
     const { ids: members, peers: neighbours } = roster.trainersOf(model.uid);
@@ -87,19 +90,21 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
     onUnreadable: (file, error) => log.warn({ file, err: error }, 'cannot be read and is left out'),
     disk: world.disk,
   });
-  overlay.onCharter((charter) => {
+  const onCharter = (charter: Charter): Promise<void> => {
+    splits.follow(charter);
     const models = charter.models.filter(hasData).filter(({ uid }) => roster.trainersOf(uid).self() !== undefined);
     const slotIn = (uid: string): TrainingSlot => {
       const trained = models.find((model) => model.uid === uid)?.trained;
       return { ...slotOf(roster.trainersOf(uid).validators(), overlay.peerId), ...(trained && { trained }) };
     };
-    void tasks.follow(models, slotIn, gate.isOver);
-  });
+    return tasks.follow(models, slotIn, gate.isOver);
+  };
   return {
     tasks,
     pause,
     curves,
     isDone: gate.isDone,
+    onCharter,
     modelReport: describe,
     modelStatus: describe,
     loops: [
@@ -118,25 +123,24 @@ export function curvesService({ problems }: ValidatorContext, curves: LearningCu
 /** Real data, real training workers, and neighbours over the overlay. */
 function modelTaskOptions(
   context: ValidatorContext,
-  { versions, bases, uploads }: LearningLinks,
+  { versions, bases, uploads, embeddings }: LearningLinks,
 ): Omit<ModelTaskOptions, 'aged' | 'members' | 'neighbours'> {
-  const { options, backend, state, overlay, neighbours, topology, metrics, problems, world, log } = context;
+  const { options, backend, state, overlay, charter, neighbours, topology, metrics, problems, world, log } = context;
   const { reputation } = state;
-  const keepers = buildEmbeddings(context);
-  const configMapCidOf = (uid: string) => overlay.charter?.models.find((model) => model.uid === uid)?.configMapCid;
+  const configMapCidOf = (uid: string) => charter()?.models.find((model) => model.uid === uid)?.configMapCid;
   const files = { ...options, uploads, configMapCidOf };
   const filesOf = (model: TrainingModel, signal: AbortSignal, onProgress?: OnDataProgress) => {
     const limits = context.limitsOf(model.uid);
-    const reach = reachOf(overlay.charter, model.uid, limits);
+    const reach = reachOf(charter(), model.uid, limits);
     return loadFiles(model, { ...files, onProgress, limits, reach }, signal);
   };
   return {
     loadData: async (model, signal, onProgress) => {
       const base = model.spec.architecture.pretrained && (await bases.ready(model, signal));
-      return { ...(await filesOf(model, signal, onProgress)), base, embeddings: keepers(model, signal) };
+      return { ...(await filesOf(model, signal, onProgress)), base, embeddings: embeddings(model, signal) };
     },
     watchData(model) {
-      const reach = reachOf(overlay.charter, model.uid, context.limitsOf(model.uid));
+      const reach = reachOf(charter(), model.uid, context.limitsOf(model.uid));
       return watchFiles(model, { ...files, reach }, world.monotonic);
     },
     ownFiles: (model) =>
@@ -162,7 +166,6 @@ function modelTaskOptions(
         log: (level, message, fields) => log[level]({ ...fields, model: name }, message),
         onUnusable: () => metrics.checkpoints.inc({ model: name, outcome: 'unusable' }),
       }),
-    split: buildSplits(context, () => versions.stored),
     async catchUp(model, age, signal) {
       const certified = await versions.catchUp(model, age, signal);
       if (certified === undefined || model.spec.learning.epochs === undefined) return certified;

@@ -8,14 +8,14 @@ import type { Tasks } from './model-tasks.ts';
 import type { TrainingRun } from './training-run.ts';
 
 export function earlyStopping(
-  { overlay, neighbours, topology }: ValidatorContext,
+  { charter, neighbours, topology }: ValidatorContext,
   tasks: Tasks,
   stored: StoredVersions,
 ): TrainingGate & { readonly isAtPlateau: (uid: string) => boolean } {
   const isAtPlateau = (uid: string): boolean => {
     const task = tasks.get(uid);
     if (task === undefined) return false;
-    const isJoint = overlay.charter?.joint !== undefined;
+    const isJoint = charter()?.joint !== undefined;
     const ages = [task.ownData?.findings.age, ...neighbours.reportsOf(uid).map(({ ownDataAge }) => ownDataAge)];
     const newRowsAge = task.ownData && Math.max(...ages.map((age = 0) => age));
     return showsPlateau(task.model.spec, task.run, stored.newest(uid)?.manifest, stored.best(uid), isJoint, newRowsAge);

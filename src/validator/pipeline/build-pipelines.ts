@@ -35,12 +35,12 @@ export function buildPipelines(
   tasks: Tasks,
   onChange: () => void,
 ): Pipelines {
-  const { backend, overlay, roster, neighbours, state, world, log } = context;
+  const { backend, overlay, charter, roster, neighbours, state, world, log } = context;
   const metrics = pipelineMetrics([context.metrics.registry]);
   const { reputation } = state;
   const self = overlay.peerId;
   const closed = new AbortController();
-  const modelOf = (uid: string) => overlay.charter?.models.find((one) => one.uid === uid);
+  const modelOf = (uid: string) => charter()?.models.find((one) => one.uid === uid);
   const labelsOf = (uid: string, { from, to }: LayerRange) => ({
     model: modelOf(uid)?.name ?? uid,
     layers: `${from}-${to - 1}`,
@@ -56,7 +56,7 @@ export function buildPipelines(
 
   /** Only a validator that the charter names gets activations. The stages of split learning have no placement, and so stay here. */
   const holdersOf = (uid: string, layers: LayerRange): readonly Holder[] => {
-    const placed = overlay.charter?.placements.find(
+    const placed = charter()?.placements.find(
       (one) => one.model === uid && one.layers && sameLayers(one.layers, layers),
     );
     return (placed?.holders ?? [self]).flatMap((peer) => {
@@ -86,7 +86,7 @@ export function buildPipelines(
   };
   answerStageCalls(overlay, { call: answer }, roster.withServers.isValidator);
 
-  const baseState = steadyBases(bases, () => overlay.charter?.models ?? []);
+  const baseState = steadyBases(bases, () => charter()?.models ?? []);
   const drivers = new Map<string, Driver>();
   const driverOf = (uid: string): Driver =>
     new Driver({
@@ -96,7 +96,7 @@ export function buildPipelines(
       random: world.random,
       until: closed.signal,
       tolerance: TOLERANCE[modelOf(uid)?.spec.architecture.pretrained?.quantize ?? 'float32'],
-      stages: () => stagesOf(overlay.charter, uid),
+      stages: () => stagesOf(charter(), uid),
       holders: new Holders({ list: (layers) => holdersOf(uid, layers), clock, random: world.random }),
       send: (peer, request, signal) =>
         peer === self ? host.call(self, request) : callStage(overlay, peer, request, signal),
@@ -122,7 +122,7 @@ export function buildPipelines(
       return found?.kind === 'ready' ? found.base : undefined;
     };
     const holds = (model: CharterModel, layers: LayerRange) => bases.holds(model, [layers]);
-    return host.sync(planStages({ charter: overlay.charter, self, baseOf, holds, memoryLimit: world.memoryLimit }));
+    return host.sync(planStages({ charter: charter(), self, baseOf, holds, memoryLimit: world.memoryLimit }));
   };
   /** It cannot wait for `stop`: other loops wait for learners, and these for stages, whose holders may have stopped already. */
   const stopTasks = async (until: AbortSignal): Promise<void> => {

@@ -23,7 +23,7 @@ import type { BaseSource, BaseState } from './types.ts';
 const READY_POLL_MS = 100;
 
 export interface BasesOptions
-  extends Pick<ValidatorContext, 'overlay' | 'roster' | 'neighbours' | 'world' | 'log'>,
+  extends Pick<ValidatorContext, 'overlay' | 'charter' | 'roster' | 'neighbours' | 'world' | 'log'>,
     Pick<BaseContext, 'store' | 'fetcher' | 'ask' | 'onReceived' | 'onChange'>,
     Pick<PretrainedModelOptions, 'source'> {
   readonly volume: Pick<Volume, 'measure' | 'budget' | 'limitChunks'>;
@@ -87,7 +87,7 @@ export class Bases implements BaseSource {
   }
 
   state({ uid }: Pick<CharterModel, 'uid'>): BaseState | undefined {
-    const model = this.#options.overlay.charter?.models.find((one) => one.uid === uid);
+    const model = this.#options.charter()?.models.find((one) => one.uid === uid);
     if (model?.spec.architecture.pretrained === undefined) return undefined;
     const { entry, running } = this.#find(model);
     const cid = running?.stored.holds(leastOf(model)) ? running.stored.saved?.cid.toString() : undefined;
@@ -149,8 +149,8 @@ export class Bases implements BaseSource {
 
   /** Follows the charter. Call it regularly, one call at a time. */
   async sync(): Promise<void> {
-    const { overlay, roster, folders, volume, world } = this.#options;
-    const { charter } = overlay;
+    const { roster, folders, volume, world } = this.#options;
+    const charter = this.#options.charter();
     const isMember = roster.withServers.self() !== undefined;
     await this.#followModels();
     const pins = new Map<string, PretrainedPin>();

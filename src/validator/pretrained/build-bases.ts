@@ -13,7 +13,7 @@ import { limitedSourceOf, sourceOf } from './sources.ts';
 
 /** @param onChange others wait for the next report */
 export function buildBases(
-  { options, state, overlay, roster, topology, neighbours, limitsOf, metrics, world, log }: ValidatorContext,
+  { options, state, overlay, charter, roster, topology, neighbours, limitsOf, metrics, world, log }: ValidatorContext,
   { fetcher, stagesOf }: Pick<BasesOptions, 'fetcher' | 'stagesOf'>,
   onChange: () => void,
   opened: AsyncDisposableStack,
@@ -36,6 +36,7 @@ export function buildBases(
   };
   const bases: Bases = new Bases({
     overlay,
+    charter,
     roster,
     neighbours,
     world,
@@ -53,7 +54,7 @@ export function buildBases(
       (spec.data !== undefined && options.role !== 'server'),
     source(pretrained, uid) {
       const limits = limitsOf(uid);
-      const reach = reachOf(overlay.charter, uid, limits);
+      const reach = reachOf(charter(), uid, limits);
       const fetch: HubFetch = (url, request) => hubs.fetch(url, request, reach);
       return limits
         ? limitedSourceOf(pretrained, options.mounts, fetch, limits, options.env)
@@ -69,10 +70,6 @@ export function buildBases(
     mayGet: (peer, cid) => topology().mayRead(peer, { kind: 'block', cid }),
   });
   volume.addDemands(() => bases.list().flatMap(demandsOf));
-  overlay.onCharter(() => {
-    volume.size = roster.withServers.self()?.storage ?? Number.POSITIVE_INFINITY;
-    volume.limitChunks();
-  });
   return bases;
 }
 

@@ -10,13 +10,12 @@ import { StepLeases } from './step-leases.ts';
 
 /** Trains models with `learning.privacy` on the steps that the operator leases, and reports how many are left. */
 export function buildPrivacy(
-  { overlay, neighbours, topology }: ValidatorContext,
+  { neighbours, topology }: ValidatorContext,
   tasks: Tasks,
   versions: Pick<Versions, 'advance'>,
 ): Service {
   // Not from `world`: two processes with one holder would take the same steps.
   const leases = new StepLeases(() => randomBytes(16).toString('hex'));
-  overlay.onCharter(({ models }) => leases.follow(models));
   const gate = privacyGate({
     model: (uid) => tasks.get(uid)?.model,
     lease: (uid) => leases.of(uid),
@@ -28,5 +27,5 @@ export function buildPrivacy(
     const task = tasks.get(uid);
     return task?.learner && task.model.spec.learning.privacy ? { privacy: leases.of(uid).report } : {};
   };
-  return { gate, modelReport: leaseOf, modelStatus: leaseOf };
+  return { onCharter: ({ models }) => leases.follow(models), gate, modelReport: leaseOf, modelStatus: leaseOf };
 }

@@ -40,10 +40,10 @@ export interface ReceiptsLinks {
 
 /** Signs answers, checks those of others, and keeps the versions with which a forgery can be proven. */
 export async function buildReceipts(context: ValidatorContext, links: ReceiptsLinks): Promise<Receipts> {
-  const { options, overlay, state, problems, world, log } = context;
+  const { options, charter, state, problems, world, log } = context;
   const retired = new RetiredVersions({
     ...links.chunks,
-    charter: () => overlay.charter,
+    charter,
     kept: () => links.stored.kept(),
     store: state.chunks,
     space: () => ({ capacity: state.volume.capacity, free: roomForChunks(state.volume.budget()) }),
@@ -56,8 +56,8 @@ export async function buildReceipts(context: ValidatorContext, links: ReceiptsLi
   const save = () => problems.writing('retired', () => retired.save());
   const checks = buildChecks(context, links);
   return {
-    sign: signingAs(parseIdentity(state.identity), () => overlay.charter),
-    signerOf: (peer) => signerIn(overlay.charter, peer),
+    sign: signingAs(parseIdentity(state.identity), charter),
+    signerOf: (peer) => signerIn(charter(), peer),
     retired: (uid) => retired.list(uid),
     onCertified: () => retired.follow(),
     loops: [
@@ -71,10 +71,10 @@ export async function buildReceipts(context: ValidatorContext, links: ReceiptsLi
 
 /** Lets the validator judge accusations of forged answers, and look for such answers itself. */
 function buildChecks(context: ValidatorContext, { tasks, serving, accusations }: ReceiptsLinks): AnswerChecks {
-  const { overlay, roster, topology, neighbours, state, world, log } = context;
+  const { overlay, charter, roster, topology, neighbours, state, world, log } = context;
   const metrics = receiptMetrics(context.metrics.registry);
   accusations.checkWith('ForgedAnswer', forgeryCheck(serving.server));
-  const models = () => overlay.charter?.models ?? [];
+  const models = () => charter()?.models ?? [];
   const isShared = (uid: string): boolean => models().some((one) => one.uid === uid && isCheckedByOthers(one));
   const foreign = new ForeignChecks({ isShared, server: serving.server, monotonic: world.monotonic });
   answerChecks(overlay, {

@@ -40,7 +40,7 @@ export interface ChunksLinks {
 }
 
 export function buildChunks(
-  { state, overlay, roster, topology, neighbours, problems, world, log }: ValidatorContext,
+  { state, overlay, charter, roster, topology, neighbours, problems, world, log }: ValidatorContext,
   { versions, bases, services, onNews }: ChunksLinks,
   opened: AsyncDisposableStack,
 ): Chunks {
@@ -79,7 +79,7 @@ export function buildChunks(
     holdings,
     fetcher,
     neighbours,
-    charter: () => overlay.charter,
+    charter,
     peers: roster.withServers.peers,
     problems,
   };
@@ -93,7 +93,7 @@ export function buildChunks(
     peers: () => sourcesOf(topology(), roster),
     holdsAll: (uid) =>
       topology().isRelay() ||
-      (roster.self() === undefined && keptModels({ overlay, roster }).some((model) => model.uid === uid)),
+      (roster.self() === undefined && keptModels({ charter, roster }).some((model) => model.uid === uid)),
     maySkip: (uid) => roster.trainersOf(uid).self() === undefined,
     bases: baseReplicas,
     kept: () => versions().stored.kept(),
@@ -117,11 +117,19 @@ export function buildChunks(
 }
 
 export function buildAnnouncer(
-  { overlay, roster: { validators }, state }: ValidatorContext,
+  { overlay, charter, roster: { validators }, state }: ValidatorContext,
   { holdings }: Chunks,
   links: Pick<DhtAnnouncerOptions, 'tasks' | 'versions' | 'bases' | 'wanted'>,
 ): Service {
   const embeddings = () => state.embeddings.sets();
-  const announcer = new DhtAnnouncer({ ...links, overlay, validators, embeddings, holdings, store: state.chunks });
+  const announcer = new DhtAnnouncer({
+    ...links,
+    overlay,
+    charter,
+    validators,
+    embeddings,
+    holdings,
+    store: state.chunks,
+  });
   return { loops: [{ what: 'announce in the DHT what is here', everyMs: 5_000, run: () => announcer.sync() }] };
 }

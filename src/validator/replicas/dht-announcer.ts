@@ -1,5 +1,6 @@
 import type { BaseVersion } from '../../api/index.ts';
 import { type ChunkStore, type Holding, type Holdings, shardRange } from '../../network/chunks/index.ts';
+import type { Charter } from '../../network/membership/index.ts';
 import { type CharterModel, hasData, type Member, type Placement } from '../../network/membership/index.ts';
 import { MAX_PROVIDED_KEYS, type Overlay, providerKey } from '../../network/overlay/index.ts';
 import type { Certificate } from '../../network/trust/index.ts';
@@ -65,7 +66,8 @@ function isComplete({ model, index, of, versionCid, layers }: Placement, offer: 
 }
 
 export interface DhtAnnouncerOptions {
-  readonly overlay: Pick<Overlay, 'peerId' | 'charter' | 'provide' | 'withhold'>;
+  readonly overlay: Pick<Overlay, 'peerId' | 'provide' | 'withhold'>;
+  readonly charter: () => Charter | undefined;
   /** Validators of the active charter. */
   readonly validators: () => readonly Member[];
   readonly tasks: () => readonly { readonly model: Pick<CharterModel, 'uid'> }[];
@@ -110,7 +112,8 @@ export class DhtAnnouncer {
 
   #offer(): Offer {
     const { overlay, validators, tasks, wanted, versions, bases, holdings, store } = this.#options;
-    const { charter, peerId } = overlay;
+    const { peerId } = overlay;
+    const charter = this.#options.charter();
     const models = charter?.models ?? [];
     const stored = models.filter((model) => !hasData(model) && bases?.state(model)?.kind === 'ready');
     const lasting = new Set([

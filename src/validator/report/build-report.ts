@@ -29,7 +29,7 @@ export interface ReportingLinks extends Pick<ReportOptions, 'services'> {
 }
 
 export function buildReporting(
-  { options, state, overlay, roster, problems, world, log }: ValidatorContext,
+  { options, state, overlay, charter, roster, problems, world, log }: ValidatorContext,
   { chunks: { holdings }, versions, tasks, bases, serving: { server, api }, services, publish }: ReportingLinks,
 ): Reporting {
   const { peers, others } = roster;
@@ -39,14 +39,14 @@ export function buildReporting(
   const facts: ReportOptions = {
     node: options.name,
     freeBytes: () => state.chunks.freeBytes(),
-    charterSeq: () => overlay.charter?.seq ?? 0,
+    charterSeq: () => charter()?.seq ?? 0,
     peers,
     tasks: () => tasks.list(),
     trainedElsewhere: () =>
-      keptModels({ overlay, roster })
+      keptModels({ charter, roster })
         .filter(hasData)
         .filter(({ uid }) => (roster.trainersOf(uid).self() ?? tasks.get(uid)) === undefined),
-    unreadable: () => overlay.charter?.unreadable ?? [],
+    unreadable: () => charter()?.unreadable ?? [],
     bases,
     latest: (uid) => versions.latest(uid),
     selected: (model) => versions.reports.of(model),
@@ -62,7 +62,7 @@ export function buildReporting(
     problems,
     services,
     closed: () =>
-      closedHeights(overlay, (uid) => versions.votedUpTo(uid)).catch((error: unknown) => {
+      closedHeights({ overlay, charter }, (uid) => versions.votedUpTo(uid)).catch((error: unknown) => {
         log.warn({ err: error }, 'could not find out up to which age this validator has voted; trying again');
         return undefined;
       }),
@@ -76,7 +76,7 @@ export function buildReporting(
     publish: async () => {
       const report = withOwnData(await composeReport(facts, fitting), {
         tasks: tasks.list(),
-        members: overlay.charter?.members ?? [],
+        members: charter()?.members ?? [],
         label: options.ownReading?.label,
       });
       await publish({ ...report, sent: { run, number: number++ } });

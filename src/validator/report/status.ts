@@ -1,18 +1,18 @@
-import type { Overlay } from '../../network/overlay/index.ts';
+import type { ValidatorContext } from '../context/context.ts';
 import type { Replicas } from '../replicas/replicas.ts';
 import { fieldsOf, modelsWithoutTask, type ReportOptions, servingProblemOf } from './report.ts';
 
 /** The answer to `GET /status`: the content of the report to members, with names instead of keys. */
 export function describeStatus(
   name: string,
-  overlay: Pick<Overlay, 'peerId' | 'charter'>,
+  { overlay, charter }: Pick<ValidatorContext, 'overlay' | 'charter'>,
   parts: ReportOptions,
   replicas: Replicas,
 ) {
   return {
     name,
     peerId: overlay.peerId,
-    network: overlay.charter?.network,
+    network: charter()?.network,
     charterSeq: parts.charterSeq(),
     peers: parts.peers(),
     chunks: replicas.standing(),

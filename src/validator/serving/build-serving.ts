@@ -55,8 +55,8 @@ export interface ServingLinks {
 
 export function buildServing(context: ValidatorContext, links: ServingLinks): Serving {
   const { tasks, bases, engineOf, receipts } = links;
-  const { backend, overlay, roster, topology, neighbours, state, metrics, world, log } = context;
-  const models = () => overlay.charter?.models ?? [];
+  const { backend, overlay, charter, roster, topology, neighbours, state, metrics, world, log } = context;
+  const models = () => charter()?.models ?? [];
   const stored = storeOf(links);
   const cache = world.createModelCache({ backend, clock, log });
   const pretrained = new PretrainedCache({

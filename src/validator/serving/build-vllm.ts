@@ -39,7 +39,7 @@ export interface VllmOptions extends SidecarOptions {
 
 /** Undefined for a validator without the sidecar. */
 export function vllmOf(context: ValidatorContext, bases: BaseSource): Vllm | undefined {
-  const { options, world, overlay, roster, log } = context;
+  const { options, world, charter, roster, log } = context;
   if (options.vllm === undefined) return undefined;
   return buildVllm({
     folder: options.vllm,
@@ -49,7 +49,7 @@ export function vllmOf(context: ValidatorContext, bases: BaseSource): Vllm | und
     clock: systemClock,
     log,
     bases,
-    models: () => overlay.charter?.models,
+    models: () => charter()?.models,
     isServedHere: (model) => whyElsewhere(roster, model, false) === undefined,
     isJob: (uid) => context.limitsOf(uid) !== undefined,
   });

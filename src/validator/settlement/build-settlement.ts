@@ -20,7 +20,7 @@ export async function buildSettlement(
   context: ValidatorContext,
   parts: SettlementParts,
 ): Promise<(until: AbortSignal) => Promise<void>> {
-  const { options, overlay, topology, problems, world, log } = context;
+  const { options, overlay, charter, topology, problems, world, log } = context;
   const encodings = await loadEncodings();
   const voters = new Voters(() => topology().voters());
   let settlement: Settlement | undefined;
@@ -32,7 +32,7 @@ export async function buildSettlement(
   });
   const limits = { maxRequestBytes: 0, timeoutMs: STATEMENTS_TIMEOUT_MS, maxConcurrentPerPeer: 2 };
   overlay.handle(STATEMENTS_PROTOCOL, limits, async (_, from) => {
-    if (overlay.charter?.members.find(({ peerId }) => peerId === from)?.role === 'user')
+    if (charter()?.members.find(({ peerId }) => peerId === from)?.role === 'user')
       throw new Refusal('not-allowed', 'users may not ask for statements');
     return encodeStatements(settlement?.books.statements ?? []);
   });
@@ -45,7 +45,7 @@ export async function buildSettlement(
   };
   /** Each deployment has its own books. */
   const step = async (): Promise<boolean> => {
-    const chain = overlay.charter?.chain;
+    const chain = charter()?.chain;
     if (settlement?.books.deployment !== (chain && deploymentId(chain))) await close();
     if (chain === undefined) return false;
     if (settlement === undefined) {

@@ -5,9 +5,8 @@ import type { SettlementParts } from './parts.ts';
 
 /** Watches the deposit and makes statements, from when the charter names a chain. Before that, the code of statements is not loaded. */
 export function followChain(context: ValidatorContext, parts: SettlementParts): Service {
-  const { overlay, log } = context;
+  const { overlay, charter, log } = context;
   const { voting, settling, onNews } = parts;
-  const charter = () => overlay.charter;
   const deposit = new DepositWatch({ signer: voting.signer, charter, self: overlay.peerId, onNews, log });
   let run: ((until: AbortSignal) => Promise<void>) | undefined;
   const settle = async (until: AbortSignal): Promise<void> => {

@@ -29,7 +29,7 @@ export interface OwnSheetOptions {
 
 /** What this validator has seen until the end of a period. */
 export function ownSheet(context: ValidatorContext, parts: SettlementParts, options: OwnSheetOptions): Sheet {
-  const { overlay, state } = context;
+  const { charter, state } = context;
   const { chain, period, certified, rules, ledger, voters } = options;
   const first = Math.min(Math.max(chain.nextPeriod, certified + 1), period - abandonPeriods(chain) + 1);
   const running = chain.work.filter(({ isClosed }) => !isClosed);
@@ -47,7 +47,7 @@ export function ownSheet(context: ValidatorContext, parts: SettlementParts, opti
       .map(({ key, wanted }) => ({ key, limit: wanted })),
     done: running.filter((job) => hasReachedTarget(job, parts)).map(({ id }) => id),
     unexposed: voters
-      .filter((voter) => isForeign(overlay.charter ?? {}, voter) && voter.addresses.length === 0)
+      .filter((voter) => isForeign(charter() ?? {}, voter) && voter.addresses.length === 0)
       .map(({ key }) => key),
   };
   // The oldest periods matter least: they are settled, unless statements have failed for long.

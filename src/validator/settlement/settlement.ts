@@ -61,11 +61,11 @@ export class Settlement implements Settling {
 
   constructor(options: SettlementOptions) {
     const { context, parts, books } = options;
-    const { overlay, topology, state, world, log } = context;
+    const { charter, topology, state, world, log } = context;
     this.books = books;
     this.#options = options;
     this.#attestations = new Attestations({
-      charter: () => overlay.charter,
+      charter,
       stored: parts.versions.stored,
       store: state.chunks,
       fetcher: parts.chunks.fetcher,
@@ -92,7 +92,7 @@ export class Settlement implements Settling {
 
   partOf(job: CharterJob, peers: readonly string[]): number | undefined {
     const { context, voters } = this.#options;
-    const [chain, self] = [context.overlay.charter?.chain, voters.of(context.overlay.peerId)?.key];
+    const [chain, self] = [context.charter()?.chain, voters.of(context.overlay.peerId)?.key];
     if (chain === undefined || self === undefined || this.#rules(chain) === 1) return undefined;
     const working = peers.flatMap((peer) => voters.of(peer)?.key ?? []);
     const [period, weights] = [periodAt(chain, context.world.now()), chain.snapshots.at(-1)?.weights ?? []];
@@ -101,8 +101,8 @@ export class Settlement implements Settling {
 
   reported(): ReturnType<Settling['reported']> {
     const period = this.books.statements.at(-1)?.statement.period;
-    const { charter, peerId } = this.#options.context.overlay;
-    const chain = this.#options.voters.of(peerId) && charter?.chain;
+    const { overlay, charter } = this.#options.context;
+    const chain = this.#options.voters.of(overlay.peerId) && charter()?.chain;
     return { ...(period !== undefined && { statement: { period } }), ...(chain && { payRules: this.#rules(chain) }) };
   }
 
@@ -116,8 +116,8 @@ export class Settlement implements Settling {
 
   /** Does what is due. @returns whether a vote is under way, so that it should be called again soon */
   async step(chain: ChainCharter): Promise<boolean> {
-    const { overlay, topology, world } = this.#options.context;
-    if (overlay.charter?.joint !== undefined && !topology().isRelay()) return false;
+    const { charter, topology, world } = this.#options.context;
+    if (charter()?.joint !== undefined && !topology().isRelay()) return false;
     const now = world.now();
     const current = periodAt(chain, now);
     const ballot = this.#ballotOf(chain, current - 1);
@@ -161,8 +161,8 @@ export class Settlement implements Settling {
   }
 
   #entry(model: string, peer: string): Entry | undefined {
-    const { overlay, world } = this.#options.context;
-    const { charter } = overlay;
+    const { world } = this.#options.context;
+    const charter = this.#options.context.charter();
     const [job, voter] = [charter && jobOf(charter, model), this.#options.voters.of(peer)];
     if (charter?.chain === undefined || job === undefined || job.isClosed || voter === undefined) return undefined;
     return { job: job.id, period: periodAt(charter.chain, world.now()), key: voter.key, pay: job.pay };

@@ -19,10 +19,6 @@ export function buildNetwork(context: ValidatorContext, tasks: Tasks): Service {
     sleep: world.sleep,
   });
   overlay.onInteraction((peer, event) => state.reputation.interaction(peer, event));
-  overlay.onCharter(({ seq }) => {
-    neighbours.keepOnly(new Set(roster.withServers.ids()));
-    metrics.charterSeq.set(seq);
-  });
   overlay.subscribe('reports', (report, from) => {
     if (!roster.isOutsider(from)) neighbours.onReport(from, report);
   });
@@ -34,6 +30,10 @@ export function buildNetwork(context: ValidatorContext, tasks: Tasks): Service {
   };
   return {
     start: () => step(`start the overlay on ${options.listen}`, PORT_FIX, () => overlay.start()),
+    onCharter({ seq }) {
+      neighbours.keepOnly(new Set(roster.withServers.ids()));
+      metrics.charterSeq.set(seq);
+    },
     loops: [{ what: 'follow the mounted charter', run: (until) => followFile(options.charter, mounted, until) }],
     stop: () => overlay.stop(),
   };

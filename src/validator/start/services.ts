@@ -16,6 +16,7 @@ import { jobLimitsOf } from '../jobs/job-limits.ts';
 import { buildJoint, type Joint } from '../joint/build-joint.ts';
 import { buildSeatReports } from '../joint/seat-reports.ts';
 import { buildLearning, curvesService, type Learning } from '../learn/build-learning.ts';
+import { buildEmbeddings } from '../learn/embeddings/build-embeddings.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import { buildPipelines } from '../pipeline/build-pipelines.ts';
 import { stagesOn } from '../pipeline/stage-plan.ts';
@@ -65,25 +66,27 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     receipts.onCertified();
     onNews();
   };
-  const topology = (): Topology => (context.overlay.charter?.joint === undefined ? alone : joint.topology);
-  const limitsOf = (uid: string) => jobLimitsOf(context.overlay.charter, uid);
+  const topology = (): Topology => (context.charter()?.joint === undefined ? alone : joint.topology);
+  const limitsOf: ValidatorContext['limitsOf'] = (uid) => jobLimitsOf(context.charter(), uid);
   const settling: SettlementLink = {};
 
-  const context: ValidatorContext = await openContext(options, world, { topology, limitsOf }, opened);
+  const { context, charters } = await openContext(options, world, { topology, limitsOf }, opened);
   const { state, roster, neighbours } = context;
   const alone = oneOwner(roster, neighbours);
   const voting = role.votes ? buildVoting(context, () => versions, opened) : undefined;
   const chunks = buildChunks(context, { versions: () => versions, bases: () => bases, services, onNews }, opened);
-  const stagesOf: BasesOptions['stagesOf'] = (model) =>
-    stagesOn(context.overlay.charter, model, context.overlay.peerId);
+  const stagesOf: BasesOptions['stagesOf'] = (model) => stagesOn(context.charter(), model, context.overlay.peerId);
   const joint: Joint = buildJoint(context, chunks.holdings, (uid, age) => versions.advanceSeat(uid, age));
   const bases: Bases = buildBases(context, { ...chunks, stagesOf }, onNews, opened);
   const adapters = buildAdapters(context, bases, onNews, opened);
   const versions: Versions = buildVersions(context, chunks, { voting, task: tasks.get, services, onCertified });
   const core = { services, tasks, chunks, bases, versions, stored: versions.stored, onNews };
   const uploads = role.trains ? await buildUploads(context, opened) : undefined;
+  const embeddings = role.trains ? buildEmbeddings(context) : undefined;
   const learning: Learning | undefined =
-    uploads && buildLearning(context, { ...core, bases: adapters.bases, uploads: uploads.open });
+    uploads &&
+    embeddings &&
+    buildLearning(context, { ...core, embeddings: embeddings.keeperOf, bases: adapters.bases, uploads: uploads.open });
 
   const pipelines = buildPipelines(context, bases, tasks, onNews);
   const evidence = await buildEvidence(context, tasks, onNews);
@@ -111,6 +114,8 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
   const list = {
     network: buildNetwork(context, tasks),
     volume: watchVolume(context),
+    votingSets: { onCharter: (charter) => context.votingSets.follow(charter) } satisfies Service,
+    joint,
     chunks,
     uploads,
     announcer: buildAnnouncer(context, chunks, { tasks: tasks.list, versions, bases, wanted: users.wanted }),
@@ -120,7 +125,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     pipelines,
     vllm,
     serving,
-    evaluation: evaluationService({ ...core, models: () => context.overlay.charter?.models ?? [], clock: systemClock }),
+    evaluation: evaluationService({ ...core, models: () => context.charter()?.models ?? [], clock: systemClock }),
     http: buildHttp(context, { ...core, curves: learning?.curves, reporting, serving }),
     gateway: buildGateway(context, chunks, uploads),
     reputation: reputationService(state.reputation, state.reputationFile, context.problems),
@@ -131,6 +136,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     adapters,
     voting,
     versions: versionsService(context, versions),
+    embeddings,
     learning,
     jobs: buildJobs(context, { ...core, settling, isShared: joint.isShared }),
     privacy: buildPrivacy(context, tasks, versions),
@@ -145,5 +151,5 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
       forgeries &&
       followChain(context, { ...core, learning, voting, accusations, forgeries, settling }),
   };
-  return { context, services: list };
+  return { context, charters, services: list };
 }

@@ -36,8 +36,13 @@ export async function startValidator(
   };
   try {
     const stateDir = await makeStateFolder(options.stateDir);
-    const { context, services } = await buildServices({ ...options, stateDir }, worldWith(options.world), role, opened);
-    await runServices(services, { sleep: context.world.sleep, log }, opened);
+    const { context, charters, services } = await buildServices(
+      { ...options, stateDir },
+      worldWith(options.world),
+      role,
+      opened,
+    );
+    await runServices(services, { charters, sleep: context.world.sleep, log }, opened);
     const { peerId, addresses } = context.overlay;
     const url = services.http.url();
     log.info({ peerId, network: options.network, addresses, url }, 'validator runs');

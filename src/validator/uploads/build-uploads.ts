@@ -28,7 +28,7 @@ export async function buildUploads(context: ValidatorContext, opened: AsyncDispo
   const { overlay, roster, world, log } = context;
   const store = await openStore(context, opened);
   const operators = (): readonly string[] =>
-    (overlay.charter?.members ?? [])
+    (context.charter()?.members ?? [])
       .filter(({ role, peerId }) => role === 'observer' && overlay.peers().includes(peerId))
       .map(({ peerId }) => peerId);
   const replication = new Replication({
@@ -38,11 +38,6 @@ export async function buildUploads(context: ValidatorContext, opened: AsyncDispo
     sleep: world.sleep,
     random: world.random,
     log,
-  });
-  overlay.onCharter((charter) => {
-    const models = charter.models.map(({ uid }) => uid);
-    store.follow(wantedUploads(charter, overlay.peerId), namesAllUploads(charter, overlay.peerId), models);
-    replication.check();
   });
   const limits = { maxRequestBytes: MAX_BLOCK_REQUEST_BYTES, timeoutMs: BLOCK_TIMEOUT_MS, maxConcurrentPerPeer: 8 };
   overlay.handle(DATA_PROTOCOL, limits, (request, from) =>
@@ -58,6 +53,11 @@ export async function buildUploads(context: ValidatorContext, opened: AsyncDispo
   return {
     open: uploadOpener(store, replication, world.sleep),
     gatewayRoutes: (http) => serveUploads(http, store),
+    onCharter(charter) {
+      const models = charter.models.map(({ uid }) => uid);
+      store.follow(wantedUploads(charter, overlay.peerId), namesAllUploads(charter, overlay.peerId), models);
+      replication.check();
+    },
     loops: [
       { what: 'repair uploads', everyMs: CHECK_MS, run: () => replication.check() },
       { what: 'delete uploads', everyMs: CHECK_MS, run: sweep },

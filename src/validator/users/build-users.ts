@@ -36,7 +36,7 @@ export interface Users extends Service {
 
 /** Answers users, and keeps the rows that they send. @throws StartError */
 export async function buildUsers(context: ValidatorContext, tasks: Tasks): Promise<Users> {
-  const { options, state, overlay, world, log } = context;
+  const { options, state, overlay, charter, world, log } = context;
   const { stateDir, network } = options;
   const folder = path.join(stateDir, 'users');
   const { opener, rows } = await step(`open the rows of users in ${folder}`, VOLUME_FIX, async () => {
@@ -59,6 +59,7 @@ export async function buildUsers(context: ValidatorContext, tasks: Tasks): Promi
   const metrics = userMetrics(context.metrics.registry);
   const requests = new UserRequests({
     overlay,
+    charter,
     opener,
     rows,
     task: (uid) => tasks.get(uid),

@@ -12,6 +12,7 @@ import {
   userAnswer,
   userQuestion,
 } from '../../ml/user-protocol/index.ts';
+import type { Charter } from '../../network/membership/index.ts';
 import { hasData, isCurrent, type Member, type TrainingModel } from '../../network/membership/index.ts';
 import { type Overlay, Refusal } from '../../network/overlay/index.ts';
 import { finiteOrNull } from '../learn/measurements.ts';
@@ -30,7 +31,8 @@ const MODEL_RATE: RateLimit = { tokens: 1, periodMs: 1000, refill: { burst: 4 } 
 const MAX_CONCURRENT = 8;
 
 export interface UserRequestsOptions {
-  readonly overlay: Pick<Overlay, 'handle' | 'charter'>;
+  readonly overlay: Pick<Overlay, 'handle'>;
+  readonly charter: () => Charter | undefined;
   readonly opener: Opener;
   readonly rows: UserRows;
   readonly task: (uid: string) => Pick<ModelTask, 'model' | 'learner' | 'progress' | 'withLearner'> | undefined;
@@ -69,8 +71,8 @@ export class UserRequests {
 
   /** uids of the models that have capacity for user rows here; announced in the DHT. */
   wanted(): readonly string[] {
-    const { overlay, rows, task } = this.#options;
-    return (overlay.charter?.models ?? []).flatMap(({ uid, spec: { data } }) => {
+    const { charter, rows, task } = this.#options;
+    return (charter()?.models ?? []).flatMap(({ uid, spec: { data } }) => {
       const columns = task(uid)?.learner?.input?.columns;
       const hasRoom = data?.users && columns && rows.capacity(uid, data.users, '', columns) > 0;
       return hasRoom ? [uid] : [];
@@ -79,8 +81,8 @@ export class UserRequests {
 
   /** Deletes expired rows, and trains without them from then on. */
   async sweep(): Promise<void> {
-    const { rows, overlay } = this.#options;
-    for (const uid of await rows.sweep(overlay.charter)) await this.#reload(uid);
+    const { rows, charter } = this.#options;
+    for (const uid of await rows.sweep(charter())) await this.#reload(uid);
   }
 
   async #reload(uid: string): Promise<void> {
@@ -89,8 +91,8 @@ export class UserRequests {
   }
 
   async #answer(request: Uint8Array, from: string): Promise<Uint8Array> {
-    const { overlay } = this.#options;
-    const member = overlay.charter?.members.find(({ peerId }) => peerId === from);
+    const { charter } = this.#options;
+    const member = charter()?.members.find(({ peerId }) => peerId === from);
     if (member?.role !== 'user' || !isCurrent(member, this.#options.now() / second))
       throw new Refusal('not-allowed', 'only users that the charter names may send this');
     if (!this.#requests.take({ key: from }))
@@ -114,8 +116,8 @@ export class UserRequests {
   }
 
   #count(question: UserQuestion | undefined, outcome: string): void {
-    const { overlay, onAnswered } = this.#options;
-    const model = overlay.charter?.models.find(({ uid }) => uid === question?.model);
+    const { charter, onAnswered } = this.#options;
+    const model = charter()?.models.find(({ uid }) => uid === question?.model);
     if (question !== undefined && model !== undefined) onAnswered(model.name, question.k, outcome);
   }
 
@@ -160,8 +162,8 @@ export class UserRequests {
   }
 
   #contextOf(uid: string, member: Member): RequestContext {
-    const { overlay, task: taskOf } = this.#options;
-    const model = overlay.charter?.models.find((one) => one.uid === uid);
+    const { charter, task: taskOf } = this.#options;
+    const model = charter()?.models.find((one) => one.uid === uid);
     const task = taskOf(uid);
     if (model === undefined || !hasData(model) || task === undefined)
       throw new Refusal('not-here', 'this validator does not train the model');

@@ -20,10 +20,11 @@ export function buildVersions(
   { holdings, fetcher }: Chunks,
   { voting, task, services, onCertified }: VersionsLinks,
 ): Versions {
-  const { options, state, overlay, roster, topology, neighbours, votingSets, metrics, problems, world, log } = context;
+  const { options, state, overlay, charter, roster, topology, neighbours, votingSets, metrics, problems, world, log } =
+    context;
   const peers = () => sourcesOf(topology(), roster);
   const stored = new StoredVersions({
-    charter: () => overlay.charter,
+    charter,
     certificates: state.certificates,
     store: state.chunks,
     holdings,
@@ -31,11 +32,12 @@ export function buildVersions(
     peers,
     isFleetComplete: () => roster.others().every(({ peerId }) => neighbours.report(peerId) !== undefined),
   });
-  overlay.onCharter(() => stored.prune());
   return new Versions({
     overlay,
+    charter,
     get network() {
-      return overlay.charter === undefined ? options.network : wireName(overlay.charter);
+      const active = charter();
+      return active === undefined ? options.network : wireName(active);
     },
     votingSet: (uid, height) => votingSets.ruleOf(uid, height),
     key: voting,
@@ -67,7 +69,8 @@ export function buildVersions(
   });
 }
 
-export const versionsService = ({ overlay }: ValidatorContext, versions: Versions): Service => ({
+export const versionsService = ({ charter }: ValidatorContext, versions: Versions): Service => ({
+  onCharter: (next) => versions.follow(next),
   loops: [
     { what: 'continue votes on versions', everyMs: 1_000, run: () => versions.tick() },
     { what: 'fetch the first certificates', everyMs: 1_000, run: (until) => versions.fetchFirstCertificates(until) },
@@ -75,7 +78,7 @@ export const versionsService = ({ overlay }: ValidatorContext, versions: Version
       what: 'measure versions',
       everyMs: 1_000,
       wakeup: versions.certified,
-      run: (until) => versions.reports.measure(overlay.charter?.models ?? [], until),
+      run: (until) => versions.reports.measure(charter()?.models ?? [], until),
     },
   ],
   blocksInUse: () => versions.inUse(),

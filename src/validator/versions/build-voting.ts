@@ -18,7 +18,7 @@ export interface Voting extends Service, VotingKey {
 
 /** Connects to the signer, which holds the stake key. */
 export function buildVoting(
-  { options, overlay, roster, topology, metrics, problems, world, log }: ValidatorContext,
+  { options, overlay, charter, roster, topology, metrics, problems, world, log }: ValidatorContext,
   versions: () => Pick<Versions, 'latest'>,
   opened: AsyncDisposableStack,
 ): Voting {
@@ -26,7 +26,7 @@ export function buildVoting(
   opened.defer(() => signer.close());
   const witnesses = { self: overlay.peerId, validators: (uid?: string) => topology().witnesses(uid) };
   const stakeKey = () => roster.validators().find(({ peerId }) => peerId === overlay.peerId)?.stakeKey ?? '';
-  const model = (uid: string) => overlay.charter?.models.find((one) => one.uid === uid);
+  const model = (uid: string) => charter()?.models.find((one) => one.uid === uid);
   const everyAge = (uid: string) => {
     const spec = model(uid)?.spec;
     return spec && everyAgeOf(spec);
@@ -41,12 +41,12 @@ export function buildVoting(
     signer,
     floor,
     file: doppelgangerStateFile(world.disk, path.join(options.stateDir, 'stake-key.json')),
-    models: () => [...(overlay.charter?.models ?? []), ...(overlay.charter?.unreadable ?? [])].map(({ uid }) => uid),
+    models: () => [...(charter()?.models ?? []), ...(charter()?.unreadable ?? [])].map(({ uid }) => uid),
     model: (uid) => {
       const { name, spec } = model(uid) ?? {};
       return name === undefined || spec === undefined ? undefined : { name, everyAge: everyAgeOf(spec) };
     },
-    since: () => overlay.charter?.members.find(({ peerId }) => peerId === overlay.peerId)?.since,
+    since: () => charter()?.members.find(({ peerId }) => peerId === overlay.peerId)?.since,
     now: world.now,
     networkNow: () => clocks.now(),
     listenHeights: listenHeightsOf(options.env?.MURMURATION_LISTEN_HEIGHTS),

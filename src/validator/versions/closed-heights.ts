@@ -1,3 +1,4 @@
+import type { Charter } from '../../network/membership/index.ts';
 import type { ClosedReport, Overlay } from '../../network/overlay/index.ts';
 
 /** Heights on which this validator has stopped voting until the charter names their voting set. */
@@ -13,10 +14,10 @@ export interface ClosedHeights {
  * @param votedUpTo the highest age that this validator may have voted for; undefined while that is not known
  */
 export async function closedHeights(
-  overlay: Pick<Overlay, 'charter' | 'isCharterSaved'>,
+  source: { readonly overlay: Pick<Overlay, 'isCharterSaved'>; readonly charter: () => Charter | undefined },
   votedUpTo: (uid: string) => Promise<number | undefined>,
 ): Promise<ClosedHeights | undefined> {
-  const { charter } = overlay;
+  const charter = source.charter();
   if (charter === undefined) return undefined;
   const heights: ClosedReport[] = [];
   for (const { uid, voting } of charter.models) {
@@ -25,5 +26,7 @@ export async function closedHeights(
     const voted = await votedUpTo(uid);
     if (voted !== undefined) heights.push({ uid, from: Math.max(last.from, voted + 1) });
   }
-  return overlay.charter === charter && overlay.isCharterSaved ? { charterSeq: charter.seq, heights } : undefined;
+  return source.charter() === charter && source.overlay.isCharterSaved
+    ? { charterSeq: charter.seq, heights }
+    : undefined;
 }

@@ -105,7 +105,7 @@ export class Proposals {
   }
 
   #sinceAgreement(uid: string): JointVersions | undefined {
-    if (this.#options.overlay.charter?.joint === undefined) return undefined;
+    if (this.#options.charter()?.joint === undefined) return undefined;
     const latest = this.#links.latest(uid);
     return { hasCertificate: latest?.v === 2 && latest.set === this.#links.votingSet(uid, latest.age)?.digest };
   }
@@ -121,12 +121,12 @@ export class Proposals {
     signal: AbortSignal,
     maxBytes = Number.POSITIVE_INFINITY,
   ): Promise<OpenedVersion> {
-    const { overlay, fetcher, store, peers } = this.#options;
+    const { charter, fetcher, store, peers } = this.#options;
     const cid = cidOfVersion(version);
     const sources = () => [...first, ...peers()];
     this.protected.protect(model, age, [version]);
     const manifest = await fetcher.manifest(cid, { sources, signal });
-    if (overlay.charter?.joint !== undefined && manifest.bytes > maxBytes)
+    if (charter()?.joint !== undefined && manifest.bytes > maxBytes)
       throw new MalformedError(`version ${version}`, `it has ${manifest.bytes} bytes, more than this model can have`);
     this.protected.protect(model, age, blocksOf(cid, manifest));
     if (manifest.model === model) await fetcher.fetch(cid, { chunks: 'all', sources, signal });

@@ -1,7 +1,8 @@
 import type { Logger } from 'pino';
 import type { ChunkFetcher, ChunkStore, Holdings } from '../../network/chunks/index.ts';
-import type { Overlay } from '../../network/overlay/index.ts';
+import type { Charter } from '../../network/membership/index.ts';
 import type { Certificate, EvidenceStore, ReputationBook, Vote, VotingRule } from '../../network/trust/index.ts';
+import type { ServiceOverlay } from '../context/charter-feed.ts';
 import type { ValidatorMetrics } from '../context/metrics.ts';
 import type { WeightsCheck } from '../hooks.ts';
 import type { ModelTask } from '../learn/model-task.ts';
@@ -28,7 +29,8 @@ export interface VotingKey {
 }
 
 export interface VersionsOptions extends Pick<OwnBestOptions, 'colleagues'> {
-  readonly overlay: Overlay;
+  readonly overlay: ServiceOverlay;
+  readonly charter: () => Charter | undefined;
   /** The name in votes and manifests. Read each time, since it changes when the network becomes joint, or names a chain. */
   readonly network: string;
   /** Without it, this validator only accepts the certificates of others. */

@@ -1,6 +1,7 @@
 import { everyAgeOf } from '../../api/index.ts';
 import type { Snapshot } from '../../ml/learning/index.ts';
 import { versionOfDigest } from '../../network/chunks/index.ts';
+import type { Charter } from '../../network/membership/index.ts';
 import { type CharterModel, factorsOfHeight, isVersionName } from '../../network/membership/index.ts';
 import {
   type Certificate,
@@ -47,16 +48,18 @@ export class Versions {
       lossOfBest: (uid) => ownBest.lossOfBest(uid),
       signal: this.#stop.signal,
     });
-    const { overlay, key, topology, certificates, world, log } = options;
+    const { overlay, charter, key, topology, certificates, world, log } = options;
     this.#certifier = new Certifier({
       get network() {
         return options.network;
       },
       // Only up to the age that the charter vouches for: a double vote under another name would cost no deposit.
-      isFromBefore: ({ network, model, age }) =>
-        overlay.charter !== undefined &&
-        isVersionName(overlay.charter, network) &&
-        age <= (this.#model(model)?.certified?.age ?? 0),
+      isFromBefore: ({ network, model, age }) => {
+        const active = charter();
+        return (
+          active !== undefined && isVersionName(active, network) && age <= (this.#model(model)?.certified?.age ?? 0)
+        );
+      },
       isRelay: () => topology().isRelay(),
       self: {
         peerId: overlay.peerId,
@@ -65,7 +68,7 @@ export class Versions {
         },
       },
       members: (uid) => topology().voters(uid),
-      charterSeq: () => overlay.charter?.seq ?? 0,
+      charterSeq: () => charter()?.seq ?? 0,
       rules: (uid) => {
         const spec = this.#model(uid)?.spec;
         const isSlow = spec?.architecture.pretrained?.lora !== undefined;
@@ -74,7 +77,8 @@ export class Versions {
       ...(options.votingSet === undefined ? {} : { votingSet: options.votingSet }),
       factors: (uid, height) => {
         const model = this.#model(uid);
-        return model && overlay.charter ? factorsOfHeight(overlay.charter, model, height) : [];
+        const active = charter();
+        return model && active ? factorsOfHeight(active, model, height) : [];
       },
       onOwnVote: (vote) => key?.onOwnVote(vote),
       sign: (vote) => key?.sign(vote) ?? Promise.reject(new Error('this validator has no signer')),
@@ -113,10 +117,13 @@ export class Versions {
         return encodeLatestReply(mayGet ? encodeCertificate(certificate) : undefined);
       },
     );
+  }
+
+  /** Forgets the models that have left the charter. */
+  follow({ models, unreadable = [] }: Charter): void {
+    this.stored.prune();
     // A vote that is being signed can still certify a version of a Model that has become unreadable.
-    overlay.onCharter(({ models, unreadable = [] }) =>
-      this.#proposals.protected.keepOnly(new Set([...models, ...unreadable].map(({ uid }) => uid))),
-    );
+    this.#proposals.protected.keepOnly(new Set([...models, ...unreadable].map(({ uid }) => uid)));
   }
 
   /** The newest certificate of a model. */
@@ -152,7 +159,7 @@ export class Versions {
 
   /** The age of a model has grown: a new version may be due. In a joint network the local age alone opens no height. */
   advance(uid: string, age: number): void {
-    if (this.#options.overlay.charter?.joint === undefined) this.#certifier.advance(uid, age);
+    if (this.#options.charter()?.joint === undefined) this.#certifier.advance(uid, age);
   }
 
   /** A quorum of the seats has reached this age. */
@@ -162,11 +169,11 @@ export class Versions {
 
   /** Asks a neighbour for the certificates of models that are not trained here and have none yet. Gossip brings the later ones. */
   async fetchFirstCertificates(signal: AbortSignal): Promise<void> {
-    const { overlay, peers, task, stored, world, log } = this.#options;
+    const { overlay, charter, peers, task, stored, world, log } = this.#options;
     const connected = peers();
     const peer = connected[Math.floor(world.random() * connected.length)];
     if (peer === undefined) return;
-    const uids = (overlay.charter?.models ?? []).flatMap(({ uid, certified }) =>
+    const uids = (charter()?.models ?? []).flatMap(({ uid, certified }) =>
       certified !== undefined && (task(uid) ?? this.latest(uid)) === undefined ? uid : [],
     );
     const ask = (uid: string) => askLatest(overlay, peer, uid, signal);
@@ -222,7 +229,7 @@ export class Versions {
     if (model !== undefined) metrics.certification.certified(uid, age, model.name, world.monotonic());
     log.info({ model: model?.name, age, version, voters: signatures.length }, 'a version is certified');
     this.#keep('certificates', async () => {
-      const work = this.#options.overlay.charter?.chain?.work ?? [];
+      const work = this.#options.charter()?.chain?.work ?? [];
       const results = work.flatMap(({ result }) => (result === undefined ? [] : [versionOfDigest(result.version)]));
       const selected = [...this.stored.selected().map(({ cid }) => cid), ...results].map(String);
       await certificates.add(certificate, model?.spec.versions.keep ?? Number.POSITIVE_INFINITY, selected);
@@ -244,6 +251,6 @@ export class Versions {
   }
 
   #model(uid: string): CharterModel | undefined {
-    return this.#options.overlay.charter?.models.find((model) => model.uid === uid);
+    return this.#options.charter()?.models.find((model) => model.uid === uid);
   }
 }

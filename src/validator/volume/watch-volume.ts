@@ -2,6 +2,7 @@ import path from 'node:path';
 import type { Logger } from 'pino';
 import { REASONS } from '../../api/index.ts';
 import type { ChunkStore } from '../../network/chunks/index.ts';
+import type { Charter } from '../../network/membership/index.ts';
 import type { Overlay } from '../../network/overlay/index.ts';
 import type { Problems } from '../problems.ts';
 import type { Roster } from '../roster.ts';
@@ -18,7 +19,8 @@ const MAX_PAUSE_MS = 15_000;
 export interface VolumeComponents {
   readonly options: { readonly stateDir: string };
   readonly state: { readonly volume: Volume; readonly chunks: Pick<ChunkStore, 'freeBytes'> };
-  readonly overlay: Pick<Overlay, 'peerId' | 'charter'>;
+  readonly overlay: Pick<Overlay, 'peerId'>;
+  readonly charter: () => Charter | undefined;
   readonly roster: Roster;
   readonly problems: Problems;
   readonly world: World;
@@ -45,12 +47,18 @@ export function watchVolume(components: VolumeComponents): Service {
     problems.clearIfFits('proposal', await chunks.freeBytes());
     await problems.writeOverdue();
 
-    const { charter } = overlay;
+    const charter = components.charter();
     const isKnown = roster.ids().includes(overlay.peerId) && (charter?.unreadable ?? []).length === 0;
     const isFull =
       problems.list().some(({ reason }) => reason === REASONS.VolumeFull) ||
       budget.demands.some(({ key, isGranted }) => !isGranted && refusalOf(budget, key) !== undefined);
     await leftovers.sweep(isKnown ? charter?.models.map(({ uid }) => uid) : undefined, isFull);
   };
-  return { loops: [{ what: 'measure the volume', everyMs: 2_000, run }] };
+  return {
+    onCharter() {
+      volume.size = roster.withServers.self()?.storage ?? Number.POSITIVE_INFINITY;
+      volume.limitChunks();
+    },
+    loops: [{ what: 'measure the volume', everyMs: 2_000, run }],
+  };
 }

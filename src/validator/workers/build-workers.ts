@@ -34,20 +34,19 @@ export async function buildWorkers(
   context: ValidatorContext,
   { tasks, bases, forgeries, isDone, onNews }: WorkersLinks,
 ): Promise<Service> {
-  const { options, state, overlay, roster, problems, world, log } = context;
+  const { options, state, overlay, charter, roster, problems, world, log } = context;
   const metrics = workerMetrics(context.metrics.registry);
   const clock: Clock = { ...systemClock, now: world.now };
   const throttle = downloadThrottle(clock);
   const hosts = new Map<string, Host<Learner>>();
   const [changed, unsaved] = [new Wakeup(world.sleep), new Wakeup(world.sleep)];
-  const models = (): readonly CharterModel[] =>
-    overlay.charter?.models.filter(({ spec }) => spec.learning.workers) ?? [];
+  const models = (): readonly CharterModel[] => charter()?.models.filter(({ spec }) => spec.learning.workers) ?? [];
   const modelOf = (peer: string): CharterModel | undefined =>
     models().find(({ workers }) => workers?.some(({ peerId }) => peerId === peer));
 
   const payroll = await Payroll.open(path.join(options.stateDir, 'payroll.json'), world.disk, clock, log);
   const savePay = (): Promise<boolean> => problems.writing('payroll', () => payroll.save());
-  answerPayroll(overlay, payroll, () =>
+  answerPayroll(context, payroll, () =>
     models().flatMap(({ uid, workers = [] }) => {
       const states = hosts.get(uid)?.states();
       return workers.flatMap(({ peerId, deposit }) =>
@@ -114,13 +113,13 @@ export async function buildWorkers(
     if (wanted.length > 0) await port.open();
   };
   forgeries.onFailed((model, worker) => hosts.get(model)?.drop(worker, 'replay'));
-  overlay.onCharter(() => changed.wake());
 
   const describe = ({ uid }: CharterModel): Pick<ModelReport, 'workers'> => {
     const host = hosts.get(uid);
     return host ? { workers: workersReportOf(host.states(), host.book, port.problem ?? host.problem) } : {};
   };
   return {
+    onCharter: () => changed.wake(),
     gate: { state: () => 'train', meter: ({ uid }, learner) => inRounds(learner, () => hosts.get(uid)) },
     learnerHooks: { loaded: async () => changed.wake() },
     modelReport: describe,

@@ -61,6 +61,8 @@ export class ScriptedOverlay implements Overlay {
     return 'adopted';
   }
 
+  async loadStoredCharter(): Promise<void> {}
+
   /** Simulates a peer that sends this charter, signed with the operator's key. */
   tellOf(charter: Charter): void {
     for (const listener of this.#charters) listener(charter);

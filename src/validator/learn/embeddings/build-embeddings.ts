@@ -1,8 +1,9 @@
 import { REASONS } from '../../../api/index.ts';
 import { isVolumeFull } from '../../../lib/disk/index.ts';
 import type { EmbeddingKeeper } from '../../../ml/learning/index.ts';
-import type { CharterModel, TrainingModel } from '../../../network/membership/index.ts';
+import type { Charter, CharterModel, TrainingModel } from '../../../network/membership/index.ts';
 import type { ValidatorContext } from '../../context/context.ts';
+import type { Service } from '../../service.ts';
 import { answerEmbeddings, embeddingPeers } from './embedding-peers.ts';
 import { EmbeddingRoom } from './embedding-room.ts';
 import { PartExchange } from './part-exchange.ts';
@@ -10,25 +11,29 @@ import { PartExchange } from './part-exchange.ts';
 /** Makes the keeper for one learner; undefined if the model has no frozen embeddings. `signal` ends with the model's task. */
 export type EmbeddingKeepers = (model: TrainingModel, signal: AbortSignal) => EmbeddingKeeper | undefined;
 
+export interface Embeddings extends Service {
+  readonly keeperOf: EmbeddingKeepers;
+}
+
 const hasFrozenEmbeddings = ({ spec: { architecture, data } }: CharterModel): boolean =>
   data !== undefined && architecture.pretrained !== undefined && architecture.pretrained.lora === undefined;
 
 const placeOf = (uid: string): string => `embeddings/${uid}`;
 
 /** Connects the embeddings on the volume with the other validators, and deletes those that no model of the charter uses. */
-export function buildEmbeddings(context: ValidatorContext): EmbeddingKeepers {
+export function buildEmbeddings(context: ValidatorContext): Embeddings {
   const { state, overlay, roster, problems, log } = context;
   /** Models that have found the volume full. */
   const starved = new Set<string>();
   const room = new EmbeddingRoom(state.volume);
   answerEmbeddings(overlay, state.embeddings, roster.isValidator);
-  overlay.onCharter(({ models, unreadable = [] }) => {
+  const onCharter = ({ models, unreadable = [] }: Charter): void => {
     const uids = new Set([...models.filter(hasFrozenEmbeddings), ...unreadable].map(({ uid }) => uid));
     for (const uid of starved) if (!uids.has(uid) && starved.delete(uid)) problems.clear(placeOf(uid));
     room.keepOnly(uids);
     state.embeddings.keepOnly(uids).catch((error: unknown) => log.error({ err: error }, 'could not delete embeddings'));
-  });
-  return (model, signal) =>
+  };
+  const keepers: EmbeddingKeepers = (model, signal) =>
     hasFrozenEmbeddings(model)
       ? keeperOf(model, context, room, signal, (error) => {
           if (isVolumeFull(error)) {
@@ -38,6 +43,7 @@ export function buildEmbeddings(context: ValidatorContext): EmbeddingKeepers {
           throw error;
         })
       : undefined;
+  return { keeperOf: keepers, onCharter };
 }
 
 function keeperOf(

@@ -1,5 +1,5 @@
 import path from 'node:path';
-import type { TrainingModel } from '../../../network/membership/index.ts';
+import type { Charter, TrainingModel } from '../../../network/membership/index.ts';
 import { cappedWeights } from '../../../network/trust/index.ts';
 import type { ValidatorContext } from '../../context/context.ts';
 import type { StoredVersions } from '../../replicas/stored-versions.ts';
@@ -10,22 +10,25 @@ import { type CertifiedRows, SplitKeeper } from './split-keeper.ts';
 /** How long the manifest of the newest version is waited for. It is asked for again with each check. */
 const MANIFEST_MS = 2000;
 
+export interface Splits {
+  readonly keeperOf: (model: TrainingModel) => SplitKeeper;
+  /** Forgets the models that have left the charter. */
+  follow(charter: Charter): void;
+}
+
 /** Gives each model one keeper, for as long as it is in the charter. */
 export function buildSplits(
   { state, overlay, topology, world, log }: ValidatorContext,
-  stored: () => StoredVersions,
-): (model: TrainingModel) => SplitKeeper {
+  stored: StoredVersions,
+): Splits {
   const keepers = new Map<string, SplitKeeper>();
-  overlay.onCharter(({ models }) => {
-    for (const uid of keepers.keys()) if (!models.some((model) => model.uid === uid)) keepers.delete(uid);
-  });
   const certified = async (uid: string): Promise<CertifiedRows | undefined> => {
-    const [latest] = stored().certified(uid);
-    const known = stored().newest(uid);
+    const [latest] = stored.certified(uid);
+    const known = stored.newest(uid);
     let manifest = known?.manifest;
     try {
       if (latest !== undefined && !latest.cid.equals(known?.cid))
-        manifest = await stored().manifest(latest.cid, AbortSignal.timeout(MANIFEST_MS));
+        manifest = await stored.manifest(latest.cid, AbortSignal.timeout(MANIFEST_MS));
     } catch (error) {
       log.debug({ err: error }, 'the manifest of the newest version has not arrived yet');
     }
@@ -51,9 +54,14 @@ export function buildSplits(
           }),
       log: log.child({ model: name }),
     });
-  return (model) => {
-    const keeper = keepers.get(model.uid) ?? create(model);
-    keepers.set(model.uid, keeper);
-    return keeper;
+  return {
+    keeperOf(model) {
+      const keeper = keepers.get(model.uid) ?? create(model);
+      keepers.set(model.uid, keeper);
+      return keeper;
+    },
+    follow({ models }) {
+      for (const uid of keepers.keys()) if (!models.some((model) => model.uid === uid)) keepers.delete(uid);
+    },
   };
 }

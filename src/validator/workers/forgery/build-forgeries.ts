@@ -49,7 +49,7 @@ export async function buildForgeries(
   context: ValidatorContext,
   { tasks, bases, onNews }: ForgeriesLinks,
 ): Promise<Forgeries> {
-  const { options, state, overlay, roster, problems, world, log } = context;
+  const { options, state, overlay, charter, roster, problems, world, log } = context;
   const examined = examinedEvidence(context.metrics.registry);
   const unsaved = new Wakeup(world.sleep);
   const store = await step(`open the state folder ${options.stateDir}`, VOLUME_FIX, () =>
@@ -60,7 +60,7 @@ export async function buildForgeries(
     }),
   );
   const save = (): Promise<boolean> => problems.writing('forgeries', () => store.save());
-  const accused = (key: Address) => overlay.charter?.chain?.accused?.find((one) => one.key === key);
+  const accused = (key: Address) => charter()?.chain?.accused?.find((one) => one.key === key);
   const isAtStake = (key: Address): boolean => accused(key)?.isAtStake === true;
   let needsMemory = false;
   let onFailed: Parameters<Forgeries['onFailed']>[0] | undefined;
@@ -93,7 +93,7 @@ export async function buildForgeries(
     ...{ store, isAtStake, fetch, monotonic: world.monotonic, log },
     isLoaded: (uid) => tasks.get(uid)?.learner !== undefined,
     examine(evidence, until) {
-      const seconds = Math.max(MIN_EXAMINE_SECONDS, overlay.charter?.chain?.periodSeconds ?? 0);
+      const seconds = Math.max(MIN_EXAMINE_SECONDS, charter()?.chain?.periodSeconds ?? 0);
       const { signal, done } = deadline(systemClock, [until], Math.min(1000 * seconds, 2 ** 31 - 1));
       return replay(evidence, signal).finally(() => {
         needsMemory = false;
@@ -114,11 +114,11 @@ export async function buildForgeries(
   overlay.subscribe('reports', ({ forgeries = [] }, from) => {
     if (roster.isValidator(from)) inbox.onReport(from, forgeries);
   });
-  overlay.onCharter(({ models }) => {
-    for (const { id, key, model } of [...store.list('suspect'), ...store.list('proven')])
-      if (!(accused(key)?.isAtStake ?? models.some(({ uid }) => uid === model))) store.set(id, 'removed');
-  });
   return {
+    onCharter({ models }) {
+      for (const { id, key, model } of [...store.list('suspect'), ...store.list('proven')])
+        if (!(accused(key)?.isAtStake ?? models.some(({ uid }) => uid === model))) store.set(id, 'removed');
+    },
     keep(received) {
       const evidence = evidenceOf(overlay.peerId, received);
       if (evidence === undefined) return undefined;

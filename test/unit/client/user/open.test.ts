@@ -81,7 +81,8 @@ async function stage(file: string | Uint8Array, ways: readonly Way[] = ['today']
     const input = { columns, scaling: { factor: 1 }, ...(schema === undefined ? {} : { schema }) };
     const learner = { input, frame: async () => new Uint8Array(1), blend: async () => ({ accepted: true, age: 1 }) };
     new UserRequests({
-      overlay: { charter, handle: (_: string, __: object, f: never) => handlers.set(peerId, f) },
+      charter: () => charter,
+      overlay: { handle: (_: string, __: object, f: never) => handlers.set(peerId, f) },
       opener,
       rows: {
         capacity: () => 10,

@@ -7,11 +7,12 @@ import { member, peer } from '../fixtures.ts';
 import { CHARTER } from './fixtures.ts';
 
 function rolesOf(self: string, members: readonly Member[], more: object = {}) {
-  const state = { now: 0, peerId: self, charter: { ...CHARTER, members, ...more }, peers: () => [] };
+  const state = { now: 0, charter: { ...CHARTER, members, ...more } };
+  const source = { overlay: { peerId: self, peers: () => [] }, charter: () => state.charter };
   const roles = new AuditRoles({
     self,
-    roster: new Roster(state, () => 0),
-    seats: new SeatRoster(state).partners,
+    roster: new Roster(source, () => 0),
+    seats: new SeatRoster(source).partners,
     monotonic: () => state.now,
   });
   roles.follow();

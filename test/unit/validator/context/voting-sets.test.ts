@@ -49,11 +49,10 @@ async function peerWith({
 } = {}): Promise<Peer> {
   let asked = 0;
   let answer: RequestHandler = () => Promise.reject(new Error('no handler'));
-  const told: ((charter: Charter) => void)[] = [];
   let now = 0;
   const sets = await VotingSets.open({
+    charter: () => charter,
     overlay: {
-      charter,
       peers: () => others.map((_, n) => String(n)),
       request: async (peer, _protocol, bytes) => {
         asked += 1;
@@ -64,10 +63,6 @@ async function peerWith({
       handle: (_protocol, _options, f) => {
         answer = f;
       },
-      onCharter: (f) => {
-        told.push(f);
-        return () => undefined;
-      },
     },
     validators: () => members,
     folder: state ?? path.join(await folder(), 'voting-sets'),
@@ -77,7 +72,7 @@ async function peerWith({
     random: () => 0,
     log: silent,
   });
-  return { sets, answer, obey: () => told.forEach((f) => void f(charter)), asked: () => asked };
+  return { sets, answer, obey: () => sets.follow(charter), asked: () => asked };
 }
 
 const found = async ({ sets }: Peer): Promise<VotingSet | undefined> => {
@@ -131,7 +126,7 @@ describe('the closed heights in a report', () => {
       { from: 800, set: change.set ?? '' },
     ];
     const closing: Charter = { ...charter, models: [{ ...digits(), voting }] };
-    return { charter: closing, isCharterSaved: change.isCharterSaved ?? true };
+    return { charter: () => closing, overlay: { isCharterSaved: change.isCharterSaved ?? true } };
   };
 
   it('begin where the charter says, or after the last vote', async () => {
@@ -147,9 +142,10 @@ describe('the closed heights in a report', () => {
 
   it('are left out until the charter is stored, and when another one has come', async () => {
     expect(await closedHeights(overlay({ isCharterSaved: false }), async () => 600)).toBeUndefined();
-    const changing: { charter: Charter; isCharterSaved: boolean } = overlay();
+    let active = overlay().charter();
+    const changing = { ...overlay(), charter: () => active };
     const vote = async () => {
-      changing.charter = { ...changing.charter, seq: 2 };
+      active = { ...active, seq: 2 };
       return 600;
     };
     expect(await closedHeights(changing, vote)).toBeUndefined();

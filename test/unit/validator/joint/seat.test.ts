@@ -51,15 +51,16 @@ function seat(changes: Partial<Charter> = {}) {
     joint,
     ...changes,
   };
-  const overlay = { peerId: peer(0), charter, peers: () => [1, 3, 6].map(peer), foreignSeats: () => [] };
-  return { charter, overlay, roster: new SeatRoster(overlay) };
+  const overlay = { peerId: peer(0), peers: () => [1, 3, 6].map(peer), foreignSeats: () => [] };
+  const source = { overlay, charter: () => charter };
+  return { ...source, roster: new SeatRoster(source) };
 }
 
 function topologies(changes: Partial<Charter> = {}, sharedBlocks = {} as SharedBlocks) {
-  const { overlay, roster: seating } = seat(changes);
-  const [roster, neighbours] = [new Roster(overlay, () => 0), new Neighbours(() => 0)];
-  const otherOwners = new OtherOwners({ overlay, roster: seating, monotonic: () => 0 });
-  const topology = jointTopology({ overlay, roster, neighbours, seating, otherOwners, sharedBlocks });
+  const { overlay, charter, roster: seating } = seat(changes);
+  const [roster, neighbours] = [new Roster({ overlay, charter }, () => 0), new Neighbours(() => 0)];
+  const otherOwners = new OtherOwners({ overlay, charter, roster: seating, monotonic: () => 0 });
+  const topology = jointTopology({ overlay, charter, roster, neighbours, seating, otherOwners, sharedBlocks });
   return { roster, otherOwners, topology, single: oneOwner(roster, neighbours) };
 }
 
@@ -111,7 +112,7 @@ describe('ages in a joint network', () => {
   function votingAge(reported: Record<number, Partial<ModelReport>>, changes?: Partial<Charter>) {
     const { charter, roster } = seat(changes);
     const ages = new VotingAges({
-      charter: () => charter,
+      charter,
       seats: roster.seats,
       onAge: () => undefined,
       monotonic: () => 0,
@@ -127,7 +128,7 @@ describe('ages in a joint network', () => {
   });
 
   it('open a last height when the privacy budgets are spent', () => {
-    const { spec, ...model } = seat().charter.models[0]!;
+    const { spec, ...model } = seat().charter().models[0]!;
     const privacy = { steps: 1000 } as NonNullable<typeof spec.learning.privacy>;
     const models = [{ ...model, spec: { ...spec, learning: { ...spec.learning, privacy } } }];
     const done = { 0: { age: 250, isDone: true }, 6: { age: 300, isDone: true } } as const;
@@ -191,11 +192,12 @@ describe('reports of a seat', () => {
 
 describe('the mailbox', () => {
   function mailbox() {
-    const { overlay, roster } = seat();
+    const { overlay, charter, roster } = seat();
     const clock = { now: 0 };
     let handler: RequestHandler;
     const made = new SeatMailbox({
       overlay: { ...overlay, handle: (_protocol, _options, f) => (handler = f), request: () => Promise.reject() },
+      charter,
       roster,
       onMail: () => undefined,
       monotonic: () => clock.now,
@@ -234,7 +236,7 @@ describe('blocks for other owners', () => {
   const held = [alone, together] as unknown as Holding[];
   const [shared, embedded] = together.manifest.chunks;
   const blocks = new SharedBlocks({
-    charter: () => seat().charter,
+    charter: seat().charter,
     holdings: {
       get: (cid) => held.find((one) => one.cid.equals(cid)),
       list: () => held,

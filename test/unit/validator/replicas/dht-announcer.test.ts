@@ -98,11 +98,9 @@ describe('the DHT announcer', () => {
       stored: new Set([newest.cid.toString()]),
     };
     const made = new DhtAnnouncer({
+      charter: () => world.charter,
       overlay: {
         peerId: self,
-        get charter() {
-          return world.charter;
-        },
         provide: async (key) => void calls.push(`+${key}`),
         withhold: async (key) => void calls.push(`-${key}`),
       },

@@ -27,7 +27,12 @@ function recorder() {
       drain: () => note(`drain ${name}`),
       stop: () => note(`stop ${name}`),
     }),
-    run: (services: Services) => runServices(services, { sleep: (ms) => note(`sleep ${ms}`), log }, opened),
+    run: (services: Services) =>
+      runServices(
+        services,
+        { charters: { open: async () => undefined }, sleep: (ms) => note(`sleep ${ms}`), log },
+        opened,
+      ),
     close: () => opened.disposeAsync(),
   };
 }

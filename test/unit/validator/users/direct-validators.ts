@@ -58,7 +58,8 @@ export async function directValidators(
     const rows = await openRows();
     const requests = new UserRequests({
       ...common,
-      overlay: { charter, handle: (_protocol, _limits, handler) => void handlers.set(peerId, handler) },
+      charter: () => charter,
+      overlay: { handle: (_protocol, _limits, handler) => void handlers.set(peerId, handler) },
       rows,
       task: () => ({ model, learner, progress: { age: AGE }, withLearner: async (change) => change(learner) }),
       onAnswered: () => undefined,

@@ -14,11 +14,10 @@ it('lowers the reputation of peers that send malformed messages about votes, or 
   new Versions({
     overlay: {
       peerId: peer(0),
-      charter: { models: [model] },
       subscribe: (topic: string, f: (bytes: Uint8Array, from: string) => void) => listeners.set(topic, f),
       handle: () => undefined,
-      onCharter: () => undefined,
     },
+    charter: () => ({ models: [model] }),
     network: 'garden/default',
     stakeKey: () => '',
     topology: () => ({ voters: () => [member], isRelay: () => false }),
