@@ -55,3 +55,6 @@ export interface Service {
   readonly learnerHooks?: LearnerHooks;
   readonly checkWeights?: WeightsCheck;
 }
+
+/** Services by name, in the order in which they start. Those that a role lacks are undefined. */
+export type Services = Readonly<Record<string, Service | undefined>>;

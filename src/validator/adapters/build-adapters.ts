@@ -18,31 +18,42 @@ import { StoredAdapter } from './stored-adapter.ts';
 
 const READY_POLL_MS = 100;
 
+export interface Adapters extends Service {
+  readonly bases: BaseSource;
+}
+
+export interface AdaptersComponents
+  extends Pick<
+    ValidatorContext,
+    'options' | 'world' | 'log' | 'state' | 'overlay' | 'charter' | 'roster' | 'limitsOf' | 'events'
+  > {
+  readonly bases: BaseSource;
+}
+
 /**
  * Keeps the files of `architecture.pretrained.adapter`. They are no part of the base, so that all adapters of a base share it.
  * Its `bases` are ready only together with their adapters.
  */
-export function buildAdapters(
-  context: ValidatorContext,
-  bases: BaseSource,
-  onChange: () => void,
-  opened: AsyncDisposableStack,
-): Service & { readonly bases: BaseSource } {
-  const { options, overlay, roster, world, log } = context;
-  const { volume } = context.state;
+export function buildAdapters(components: AdaptersComponents, opened: AsyncDisposableStack): Adapters {
+  const { options, overlay, roster, world, log, bases, events } = components;
+  const { volume } = components.state;
   const hubs = opened.use(hubFetcher(options.env));
   const folders = path.resolve(options.stateDir, 'adapters');
   const stored = new Map<string, StoredAdapter>();
   const pretrainedOf = (uid: string) =>
-    context.charter()?.models.find((one) => one.uid === uid)?.spec.architecture.pretrained;
+    components.charter()?.models.find((one) => one.uid === uid)?.spec.architecture.pretrained;
 
   const start = ({ uid, name }: CharterModel, pin: AdapterPin): StoredAdapter =>
     new StoredAdapter({
-      ...{ pin, onChange, root: path.join(folders, uid), monotonic: world.monotonic, log: log.child({ model: name }) },
+      pin,
+      onChange: () => events.emit('news'),
+      root: path.join(folders, uid),
+      monotonic: world.monotonic,
+      log: log.child({ model: name }),
       lora: servedLora(pin, pretrainedOf(uid)?.lora),
       refusal: () => refusalOf(volume.budget(), `adapter/${uid}`),
       sources() {
-        const reach = reachOf(context.charter(), uid, context.limitsOf(uid));
+        const reach = reachOf(components.charter(), uid, components.limitsOf(uid));
         const fetch: HubFetch = (url, request) => hubs.fetch(url, request, reach);
         return [
           adapterSourceOf(pretrainedOf(uid) ?? {}, options.mounts, fetch, grantsOf(options, reach)),
@@ -52,9 +63,9 @@ export function buildAdapters(
     });
 
   const sync = async (): Promise<void> => {
-    const charter = context.charter();
+    const charter = components.charter();
     if (charter === undefined) return;
-    const models = keptModels(context);
+    const models = keptModels(components);
     for (const [uid, adapter] of stored) {
       if (deepEqual(models.find((one) => one.uid === uid)?.pin?.adapter, adapter.pin)) continue;
       stored.delete(uid);

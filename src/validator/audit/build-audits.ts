@@ -10,7 +10,7 @@ import type { Tasks } from '../learn/model-tasks.ts';
 import { fittingProblem } from '../problems.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { Service } from '../service.ts';
-import type { SettlementLink } from '../settlement/link.ts';
+import type { WorkEvents } from '../settlement/work-events.ts';
 import type { Subject } from './audit-book.ts';
 import { AuditDrain } from './audit-drain.ts';
 import { auditMetrics } from './audit-metrics.ts';
@@ -30,23 +30,27 @@ const READ_VERSION_MS = 10_000;
 /** An auditor asks for the draws of all models at once. */
 const MAX_CONCURRENT_DRAWS = 64;
 
-export interface AuditLinks {
+export interface AuditComponents
+  extends Pick<
+    ValidatorContext,
+    'options' | 'world' | 'log' | 'state' | 'overlay' | 'charter' | 'roster' | 'topology' | 'metrics' | 'problems'
+  > {
   readonly tasks: Tasks;
   readonly stored: Pick<StoredVersions, 'newest' | 'read'>;
   readonly accusations: Accusations;
-  readonly settling: SettlementLink;
+  readonly work: WorkEvents;
 }
 
 /** Builds both sides of audits: this validator commits to its own work, and checks that of others. */
-export async function buildAudits(context: ValidatorContext, links: AuditLinks): Promise<Service> {
-  const { options, overlay, charter, roster, state, problems, world, log } = context;
-  const { tasks, stored, accusations, settling } = links;
+export async function buildAudits(components: AuditComponents): Promise<Service> {
+  const { options, overlay, charter, roster, state, problems, world, log } = components;
+  const { tasks, stored, accusations, work } = components;
   const { monotonic, sleep } = world;
   const self = overlay.peerId;
   const store = await openAuditStore({ ...world, stateDir: options.stateDir, self, problems, log });
   const { book } = store;
-  const metrics = auditMetrics(context.metrics.registry);
-  const roles = new AuditRoles({ self, roster, seats: () => context.topology().partners(), monotonic });
+  const metrics = auditMetrics(components.metrics.registry);
+  const roles = new AuditRoles({ self, roster, seats: () => components.topology().partners(), monotonic });
   const drain = new AuditDrain(world);
   const claimant = new Claimant({
     identity: parseIdentity(state.identity),
@@ -63,7 +67,7 @@ export async function buildAudits(context: ValidatorContext, links: AuditLinks):
     onAnswer: (model, outcome) => metrics.openings.inc({ model, outcome }),
   });
   const norms = new UsualNorms({
-    certified: (uid, signal) => readCertified(context, stored, uid, signal),
+    certified: (uid, signal) => readCertified(components, stored, uid, signal),
     monotonic,
   });
   const examining: ExamineOptions = {
@@ -88,7 +92,7 @@ export async function buildAudits(context: ValidatorContext, links: AuditLinks):
     on: {
       commitment: (model, outcome) => metrics.commitments.inc({ model, outcome }),
       audit: (model, outcome) => metrics.draws.inc({ model, outcome }),
-      findings: ({ model, peerId }, findings) => settling.current?.audited(model, peerId, findings),
+      findings: ({ model, peerId }, findings) => work.emit('audited', model, peerId, findings),
       failure: rate,
     },
     log,

@@ -8,16 +8,17 @@ import { Backups } from './backups.ts';
 
 const CHECK_MS = 1000;
 
-interface BackupParts {
+export interface BackupComponents
+  extends Pick<
+    ValidatorContext,
+    'options' | 'world' | 'log' | 'state' | 'overlay' | 'charter' | 'roster' | 'neighbours' | 'events'
+  > {
   readonly stored: StoredVersions;
-  readonly onNews: () => void;
 }
 
 /** Writes the best versions of Models with `backup` to their buckets. Of the validators that can, the one with the first peer id does. */
-export function buildBackup(
-  { options, overlay, charter, neighbours, roster, state, world, log }: ValidatorContext,
-  { stored, onNews }: BackupParts,
-): Service {
+export function buildBackup(components: BackupComponents): Service {
+  const { options, overlay, charter, neighbours, roster, state, world, log, events, stored } = components;
   const hasSaved = (peer: string, uid: string): boolean =>
     neighbours.report(peer)?.models.find((one) => one.uid === uid)?.backup?.state === 'saved';
   const backups = new Backups({
@@ -31,7 +32,7 @@ export function buildBackup(
     // `backup` is a local field, so the URL is never that of another owner or of a buyer.
     open: (url) => openBucket(url, 'write', grantsOf(options)),
     isDoneByOther: (uid) => roster.validators().some(({ peerId }) => peerId < overlay.peerId && hasSaved(peerId, uid)),
-    onNews,
+    onNews: () => events.emit('news'),
     monotonic: world.monotonic,
     log,
   });

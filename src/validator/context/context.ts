@@ -1,12 +1,14 @@
-import path from 'node:path';
+import { EventEmitter } from 'node:events';
 import type { Logger } from 'pino';
 import { type BackendName, webGpuModeOf } from '../../ml/learning/index.ts';
 import type { Charter } from '../../network/membership/index.ts';
 import { createOverlay, jointAddress } from '../../network/overlay/index.ts';
+import type { ValidatorEventMap, ValidatorEvents } from '../events.ts';
 import type { ModelLimits } from '../model-limits.ts';
 import { Neighbours } from '../neighbours.ts';
 import { Problems } from '../problems.ts';
 import { Roster } from '../roster.ts';
+import type { Service } from '../service.ts';
 import type { Topology } from '../topology.ts';
 import type { World } from '../world.ts';
 import { backendOf } from './backend-choice.ts';
@@ -15,10 +17,9 @@ import { createValidatorMetrics, type ValidatorMetrics } from './metrics.ts';
 import type { ValidatorOptions } from './options.ts';
 import { step } from './start-error.ts';
 import { openState, type ValidatorState } from './state.ts';
-import { VotingSets } from './voting-sets.ts';
 
-/** What all components of a validator share. */
-export interface ValidatorContext {
+/** The part of the context that needs no feature. */
+export interface CoreContext {
   readonly options: ValidatorOptions;
   readonly world: World;
   readonly log: Logger;
@@ -31,25 +32,29 @@ export interface ValidatorContext {
   /** The active charter, undefined until the first. It can change at each `await`. To act on a change, implement `Service.onCharter`. */
   readonly charter: () => Charter | undefined;
   readonly roster: Roster;
-  /** The voting sets that charters name. */
-  readonly votingSets: VotingSets;
   /** The last report of each other validator of the own owner. */
   readonly neighbours: Neighbours;
+  readonly metrics: ValidatorMetrics;
+  readonly problems: Problems;
+  readonly events: ValidatorEvents;
+}
+
+/** What services share. Each declares the part that it needs, together with the services that it calls, as its `...Components`. */
+export interface ValidatorContext extends CoreContext {
   /** That of the active charter. */
   readonly topology: () => Topology;
   /** Undefined for a model that an owner has written. */
   readonly limitsOf: (uid: string) => ModelLimits | undefined;
-  readonly metrics: ValidatorMetrics;
-  readonly problems: Problems;
+  /** All services, in the order in which they start. It must not be called while they are being built. */
+  readonly services: () => readonly Service[];
 }
 
 /** Opens keys, volume and network of a validator. Cleanup is registered in `opened`. @throws StartError */
 export async function openContext(
   options: ValidatorOptions,
   world: World,
-  links: Pick<ValidatorContext, 'topology' | 'limitsOf'>,
   opened: AsyncDisposableStack,
-): Promise<{ readonly context: ValidatorContext; readonly charters: CharterFeed }> {
+): Promise<{ readonly context: CoreContext; readonly charters: CharterFeed }> {
   const { log } = options;
   const backend = await step('use MURMURATION_BACKEND', 'set it to one of them, or leave it out', () =>
     backendOf(options.env?.MURMURATION_BACKEND),
@@ -75,21 +80,7 @@ export async function openContext(
   const charters = charterFeedOf(overlay);
   const charter = charters.active;
   const roster = new Roster({ overlay, charter }, world.now);
-  const votingSets = await VotingSets.open({
-    overlay,
-    charter,
-    validators: () => links.topology().voters(),
-    isOutsider: roster.isOutsider,
-    folder: path.join(options.stateDir, 'voting-sets'),
-    mounted: path.dirname(options.charter),
-    disk: world.disk,
-    monotonic: world.monotonic,
-    random: world.random,
-    log,
-  });
-  opened.defer(() => votingSets.idle());
-  const context: ValidatorContext = {
-    ...links,
+  const context: CoreContext = {
     options,
     world,
     log,
@@ -98,10 +89,10 @@ export async function openContext(
     overlay,
     charter,
     roster,
-    votingSets,
     neighbours: new Neighbours(world.monotonic, (peer, uid) => roster.trainersOf(uid).isValidator(peer)),
     metrics,
     problems: new Problems(),
+    events: new EventEmitter<ValidatorEventMap>(),
   };
   return { context, charters };
 }

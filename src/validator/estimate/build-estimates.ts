@@ -6,11 +6,14 @@ import type { Bases } from '../pretrained/bases.ts';
 import type { Service } from '../service.ts';
 import { estimateOf } from './estimate.ts';
 
+export interface EstimatesComponents
+  extends Pick<ValidatorContext, 'options' | 'world' | 'state' | 'charter' | 'limitsOf'> {
+  readonly bases: Pick<Bases, 'list'>;
+}
+
 /** Reports what each pretrained model needs on this validator, as soon as the headers of its weights are read. */
-export function buildEstimates(
-  { options, charter, world, state, limitsOf }: ValidatorContext,
-  bases: Pick<Bases, 'list'>,
-): Service {
+export function buildEstimates(components: EstimatesComponents): Service {
+  const { options, charter, world, state, limitsOf, bases } = components;
   // Reports are frequent, and an estimate goes through all tensors for each stage.
   const known = new WeakMap<CharterModel, { readonly key: string; readonly estimate: SizeEstimate }>();
   return {

@@ -28,13 +28,17 @@ export interface Evidence extends Service {
   readonly reported: (audience: Audience) => Pick<Report, 'evidence' | 'convictions'>;
 }
 
-/** @param onConvicted there is a conviction to report @throws StartError */
-export async function buildEvidence(
-  context: ValidatorContext,
-  tasks: Tasks,
-  onConvicted: () => void,
-): Promise<Evidence> {
-  const { options, state, overlay, charter, roster, topology, problems, world, log } = context;
+export interface EvidenceComponents
+  extends Pick<
+    ValidatorContext,
+    'options' | 'world' | 'log' | 'state' | 'overlay' | 'charter' | 'roster' | 'topology' | 'problems' | 'events'
+  > {
+  readonly tasks: Tasks;
+}
+
+/** @throws StartError */
+export async function buildEvidence(components: EvidenceComponents): Promise<Evidence> {
+  const { options, state, overlay, charter, roster, topology, problems, world, log, tasks, events } = components;
   const { reputation } = state;
   const convictions = await step(`open the state folder ${options.stateDir}`, VOLUME_FIX, () =>
     ConvictionStore.open(path.join(options.stateDir, 'accusations'), {
@@ -86,7 +90,7 @@ export async function buildEvidence(
   });
   convictions.onAdded(() => {
     exchange.convict();
-    onConvicted();
+    events.emit('news');
   });
   const reported: Evidence['reported'] = (audience) => {
     const evidence = exchange.next(audience === 'own' ? undefined : (charter()?.joint?.id ?? ''));

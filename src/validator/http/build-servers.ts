@@ -2,9 +2,12 @@ import type { FastifyInstance } from 'fastify';
 import { type ListenAddress, parseListenAddress } from '../../api/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import { PORT_FIX, step } from '../context/start-error.ts';
+import type { VotingSets } from '../context/voting-sets.ts';
 import type { LearningCurves } from '../learn/learning-curves.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
+import type { BaseReplicas } from '../replicas/base-replicas.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
+import type { Replicas } from '../replicas/replicas.ts';
 import type { Reporting } from '../report/build-report.ts';
 import { refreshMetrics } from '../report/metrics-refresh.ts';
 import { describeStatus } from '../report/status.ts';
@@ -17,14 +20,19 @@ import { createGateway } from './block-gateway.ts';
 import { createHttp } from './server.ts';
 
 /** The components whose state the servers show. */
-export interface Served {
-  readonly chunks: Chunks;
+export interface HttpComponents
+  extends Pick<
+    ValidatorContext,
+    'options' | 'state' | 'overlay' | 'charter' | 'roster' | 'neighbours' | 'topology' | 'metrics' | 'services'
+  > {
+  readonly chunks: Pick<Chunks, 'holdings' | 'swarm'>;
+  readonly replicas: Replicas;
+  readonly votingSets: Pick<VotingSets, 'get'>;
   readonly tasks: Tasks;
   readonly curves: LearningCurves | undefined;
   readonly versions: Versions;
   readonly reporting: Reporting;
   readonly serving: Serving;
-  readonly services: () => readonly Service[];
 }
 
 export interface Server extends Service {
@@ -33,11 +41,12 @@ export interface Server extends Service {
 }
 
 /** The server for health, metrics, status and predictions, with the routes of all services. */
-export function buildHttp(
-  { options, state, overlay, charter, roster, topology, neighbours, votingSets, metrics }: ValidatorContext,
-  { chunks: { holdings, replicas, swarm }, tasks, curves, versions, reporting: { facts }, serving, services }: Served,
-): Server {
+export function buildHttp(components: HttpComponents): Server {
+  const { options, state, overlay, charter, roster, topology, neighbours, metrics, services } = components;
+  const { chunks, replicas, tasks, curves, versions, votingSets, reporting, serving } = components;
   const { chunks: store, certificates } = state;
+  const { holdings, swarm } = chunks;
+  const { facts } = reporting;
   const { drain } = serving.api;
   const catalog = new Catalog({
     self: overlay.peerId,
@@ -84,12 +93,14 @@ export function buildHttp(
   };
 }
 
+export interface GatewayComponents extends Pick<ValidatorContext, 'options' | 'state'> {
+  readonly baseReplicas: Pick<BaseReplicas, 'block'>;
+  readonly uploads: Uploads | undefined;
+}
+
 /** The server for blocks of models, and for uploads. */
-export function buildGateway(
-  { options, state }: ValidatorContext,
-  { baseReplicas }: Chunks,
-  uploads?: Uploads,
-): Server {
+export function buildGateway(components: GatewayComponents): Server {
+  const { baseReplicas, uploads, options, state } = components;
   const gateway = createGateway(async (cid) => (await state.chunks.get(cid)) ?? baseReplicas.block(cid));
   uploads?.gatewayRoutes(gateway);
   return serverOf(gateway, 'blocks', options.blocks);

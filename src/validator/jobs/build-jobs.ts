@@ -2,24 +2,28 @@ import type { ValidatorContext } from '../context/context.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { Service } from '../service.ts';
-import type { SettlementLink } from '../settlement/link.ts';
+import type { ChainFollower } from '../settlement/follow-chain.ts';
+import type { WorkEvents } from '../settlement/work-events.ts';
 import type { Versions } from '../versions/versions.ts';
 import { type AnswerResultsOptions, answerResults } from './answer-results.ts';
 import { JobTraining } from './job-training.ts';
 import { KeptResults } from './kept-results.ts';
 
-export interface JobsLinks extends Pick<AnswerResultsOptions, 'isShared'> {
+export interface JobsComponents
+  extends Pick<ValidatorContext, 'world' | 'log' | 'state' | 'overlay' | 'charter' | 'topology' | 'problems'>,
+    Pick<AnswerResultsOptions, 'isShared'> {
   readonly tasks: Tasks;
   readonly versions: Pick<Versions, 'advance'>;
   readonly chunks: Pick<Chunks, 'holdings' | 'fetcher'>;
-  readonly settling: SettlementLink;
+  readonly work: WorkEvents;
+  /** Undefined for a role that makes no statements. */
+  readonly settlement: Pick<ChainFollower, 'partOf'> | undefined;
 }
 
 /** Trains the models of jobs while that is paid, keeps their results, and gives those to the buyers. */
-export function buildJobs(
-  { overlay, charter, topology, state, problems, world, log }: ValidatorContext,
-  { tasks, versions, chunks, settling, isShared }: JobsLinks,
-): Service {
+export function buildJobs(components: JobsComponents): Service {
+  const { overlay, charter, topology, state, problems, world, log } = components;
+  const { tasks, versions, chunks, work, settlement, isShared } = components;
   const { chunks: store, certificates, reputation } = state;
   const results = new KeptResults({ ...chunks, charter, store, peers: () => topology().peers(), log });
   const keep = (until: AbortSignal) => problems.writing('results', () => results.sync(until));
@@ -36,7 +40,8 @@ export function buildJobs(
         return model === undefined ? [] : { ...model, peerId };
       });
     },
-    settling,
+    work,
+    settlement,
     certifyAt: (uid, height) => versions.advance(uid, height),
     now: world.now,
     log,

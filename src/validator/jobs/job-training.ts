@@ -3,7 +3,8 @@ import { everyAgeOf, loraSettingsOf } from '../../api/index.ts';
 import { type Charter, jobOf, type TrainingModel } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
-import type { SettlementLink } from '../settlement/link.ts';
+import type { ChainFollower } from '../settlement/follow-chain.ts';
+import type { WorkEvents } from '../settlement/work-events.ts';
 import type { Exchanging, TrainingGate, TrainingState } from '../training-gate.ts';
 import { JobPace, type Pace } from './job-pace.ts';
 
@@ -14,7 +15,9 @@ export interface JobTrainingOptions {
   readonly tasks: () => readonly Task[];
   /** What the other voters that are not convicted report of a model. */
   readonly colleagues: (uid: string) => readonly (ModelReport & { readonly peerId: string })[];
-  readonly settling: SettlementLink;
+  readonly work: WorkEvents;
+  /** Undefined for a role that makes no statements. */
+  readonly settlement: Pick<ChainFollower, 'partOf'> | undefined;
   /** Has the last weights certified at this height, which no update will reach. */
   readonly certifyAt: (uid: string, height: number) => void;
   /** Unix milliseconds. */
@@ -45,14 +48,14 @@ export class JobTraining implements TrainingGate {
 
   /** Counts the own updates, and with `pay: gain` measures what the models of others do to the loss. */
   meter(model: TrainingModel, learner: Exchanging): Exchanging {
-    const { charter, settling } = this.#options;
+    const { charter, work } = this.#options;
     return {
       message: (way) => learner.message(way),
       merge: async (bytes, sender) => {
         if (sender?.peer === undefined || jobOf(charter() ?? {}, model.uid)?.pay !== 'gain')
           return learner.merge(bytes, sender);
         const outcome = await learner.merge(bytes, { ...sender, isMeasured: true });
-        if (outcome.losses !== undefined) settling.current?.merged(model.uid, sender.peer, outcome.losses);
+        if (outcome.losses !== undefined) work.emit('merged', model.uid, sender.peer, outcome.losses);
         return outcome;
       },
       update: async (leased) => {
@@ -73,7 +76,7 @@ export class JobTraining implements TrainingGate {
       return;
     }
     steps.count(localSteps, at);
-    this.#options.settling.current?.trained(uid, localSteps);
+    this.#options.work.emit('trained', uid, localSteps);
   }
 
   /** Opens a last height for each job that is finished. To be called regularly. */
@@ -96,7 +99,7 @@ export class JobTraining implements TrainingGate {
   }
 
   #paceOf(uid: string): Pace {
-    const { tasks, colleagues, settling, now } = this.#options;
+    const { tasks, colleagues, settlement, now } = this.#options;
     const charter = this.#options.charter();
     const job = charter && jobOf(charter, uid);
     if (charter?.chain === undefined || job === undefined) return 'training';
@@ -104,7 +107,7 @@ export class JobTraining implements TrainingGate {
     // Metrics show that a validator has loaded the model. Before that, it can neither train nor audit.
     const working = colleagues(uid).filter(({ metrics, unaudited }) => metrics && !(isAudited && unaudited));
     const workers = 1 + working.length;
-    const part = settling.current?.partOf(
+    const part = settlement?.partOf(
       job,
       working.map(({ peerId }) => peerId),
     );

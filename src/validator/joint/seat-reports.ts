@@ -7,20 +7,28 @@ import type { Joint } from './build-joint.ts';
 import { jointReportOf } from './joint-report.ts';
 import { SeatMailbox } from './seat-mailbox.ts';
 
-export interface SeatReportsLinks {
+export interface SeatReportsComponents
+  extends Pick<ValidatorContext, 'world' | 'log' | 'overlay' | 'charter' | 'events'> {
   /** See ModelReport.isDone. */
   readonly isDone: (uid: string) => boolean;
+  readonly joint: Pick<Joint, 'seating' | 'otherOwners' | 'votingAges'>;
   readonly evidence: Pick<Evidence, 'reported'>;
-  readonly onNews: () => void;
 }
 
 /** Publishes reports, and delivers mail between owners. A seat tells its own owner more, and the others less. */
 export function buildSeatReports(
-  { overlay, charter, world, log }: ValidatorContext,
-  { seating: roster, otherOwners, votingAges }: Joint,
-  { isDone, evidence, onNews }: SeatReportsLinks,
+  components: SeatReportsComponents,
 ): Service & { readonly publish: (report: Report) => Promise<void> } {
-  const mailbox = new SeatMailbox({ overlay, charter, roster, onMail: onNews, monotonic: world.monotonic, log });
+  const { overlay, charter, world, log, events, isDone, evidence } = components;
+  const { seating: roster, otherOwners, votingAges } = components.joint;
+  const mailbox = new SeatMailbox({
+    overlay,
+    charter,
+    roster,
+    onMail: () => events.emit('news'),
+    monotonic: world.monotonic,
+    log,
+  });
   const publish = async (plain: Report): Promise<void> => {
     const { joint, models = [] } = charter() ?? {};
     if (joint === undefined || !roster.isSeat()) return overlay.publish('reports', encodeFitting(plain));

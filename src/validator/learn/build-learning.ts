@@ -17,7 +17,7 @@ import { epochsGate, withTrainedAge } from './epochs.ts';
 import { LearningCurves } from './learning-curves.ts';
 import { loadFiles, watchFiles } from './load-files.ts';
 import { ModelTask } from './model-task.ts';
-import { ModelTasks } from './model-tasks.ts';
+import type { ModelTasks } from './model-tasks.ts';
 import { ownFilesOf } from './own/own-files.ts';
 import { buildPace } from './pace/build-pace.ts';
 import { TrainingPause } from './pause-training.ts';
@@ -31,32 +31,43 @@ const LOOK_MS = 2_000;
 
 /** The components that train the models of the charter. */
 export interface Learning extends Service {
-  readonly tasks: ModelTasks;
   readonly pause: TrainingPause;
   readonly curves: LearningCurves;
   /** See ModelReport.isDone. */
   readonly isDone: (uid: string) => boolean;
 }
 
-export interface LearningLinks {
+export interface LearningComponents
+  extends Pick<
+    ValidatorContext,
+    | 'options'
+    | 'world'
+    | 'log'
+    | 'backend'
+    | 'state'
+    | 'overlay'
+    | 'charter'
+    | 'roster'
+    | 'neighbours'
+    | 'topology'
+    | 'limitsOf'
+    | 'metrics'
+    | 'problems'
+    | 'events'
+    | 'services'
+  > {
   readonly versions: CertifiedVersions;
+  /** They are built first, since versions are made from them. Only this service starts and stops them. */
+  readonly tasks: ModelTasks;
   readonly bases: BaseSource;
   readonly uploads: OpenUpload;
   readonly embeddings: EmbeddingKeepers;
-  readonly services: () => readonly Service[];
-  readonly onNews: () => void;
 }
 
-export function buildLearning(context: ValidatorContext, links: LearningLinks): Learning {
-  const { state, overlay, roster, topology, world, log } = context;
-  const { versions, services } = links;
-  const splits = buildSplits(context, versions.stored);
-  const options = { ...modelTaskOptions(context, links), split: splits.keeperOf };
-  const tasks: ModelTasks = new ModelTasks((model, slot) => {
-    const hooks = services().flatMap((service) => service.learnerHooks ?? []);
-    const { ids: members, peers: neighbours } = roster.trainersOf(model.uid);
-    return new ModelTask(model, slot, { ...options, ...pace, members, neighbours, gate, hooks });
-  }, log);
+export function buildLearning(components: LearningComponents): Learning {
+  const { state, overlay, roster, topology, world, log, tasks, versions, services } = components;
+  const splits = buildSplits(components, versions.stored);
+  const options = { ...modelTaskOptions(components), split: splits.keeperOf };
   // A seat trains until the other owners have reached the target too. Nobody waits for a convicted validator.
   const trainers = (uid: string) =>
     topology()
@@ -73,7 +84,7 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
     monotonic: world.monotonic,
     log,
   });
-  const plateau = earlyStopping(context, tasks, versions.stored);
+  const plateau = earlyStopping(components, tasks, versions.stored);
   const epochs = epochsGate({
     task: (uid) => tasks.get(uid),
     ages: (uid) => topology().ages(uid, overlay.peerId),
@@ -82,7 +93,7 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
   });
   const describe: Service['modelReport'] = ({ uid }) => (epochs.hasEnded(uid) ? { hasEnded: true } : {});
   const gate = allGates(() => [epochs, pause, plateau, ...services().flatMap((service) => service.gate ?? [])]);
-  const pace = buildPace(context, { ...links, tasks, gate, trainers, isAtPlateau: plateau.isAtPlateau });
+  const pace = buildPace({ ...components, gate, trainers, isAtPlateau: plateau.isAtPlateau });
   const curves = new LearningCurves({
     file: state.curve,
     tasks: () => tasks.list(),
@@ -90,6 +101,11 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
     onUnreadable: (file, error) => log.warn({ file, err: error }, 'cannot be read and is left out'),
     disk: world.disk,
   });
+  const create = (model: TrainingModel, slot: TrainingSlot): ModelTask => {
+    const hooks = services().flatMap((service) => service.learnerHooks ?? []);
+    const { ids: members, peers: neighbours } = roster.trainersOf(model.uid);
+    return new ModelTask(model, slot, { ...options, ...pace, members, neighbours, gate, hooks });
+  };
   const onCharter = (charter: Charter): Promise<void> => {
     splits.follow(charter);
     const models = charter.models.filter(hasData).filter(({ uid }) => roster.trainersOf(uid).self() !== undefined);
@@ -97,10 +113,9 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
       const trained = models.find((model) => model.uid === uid)?.trained;
       return { ...slotOf(roster.trainersOf(uid).validators(), overlay.peerId), ...(trained && { trained }) };
     };
-    return tasks.follow(models, slotIn, gate.isOver);
+    return tasks.follow({ models, slotOf: slotIn, create, isOver: gate.isOver });
   };
   return {
-    tasks,
     pause,
     curves,
     isDone: gate.isDone,
@@ -115,22 +130,20 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
   };
 }
 
-export function curvesService({ problems }: ValidatorContext, curves: LearningCurves): Service {
+export function curvesService({ problems }: Pick<LearningComponents, 'problems'>, curves: LearningCurves): Service {
   const save = () => problems.writing('curves', () => curves.save());
   return { loops: [{ what: 'save learning curves', everyMs: 30_000, run: save }], stop: save };
 }
 
 /** Real data, real training workers, and neighbours over the overlay. */
-function modelTaskOptions(
-  context: ValidatorContext,
-  { versions, bases, uploads, embeddings }: LearningLinks,
-): Omit<ModelTaskOptions, 'aged' | 'members' | 'neighbours'> {
-  const { options, backend, state, overlay, charter, neighbours, topology, metrics, problems, world, log } = context;
+function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions, 'aged' | 'members' | 'neighbours'> {
+  const { options, backend, state, overlay, charter, neighbours, topology, metrics, problems, world, log } = components;
+  const { versions, bases, uploads, embeddings } = components;
   const { reputation } = state;
   const configMapCidOf = (uid: string) => charter()?.models.find((model) => model.uid === uid)?.configMapCid;
   const files = { ...options, uploads, configMapCidOf };
   const filesOf = (model: TrainingModel, signal: AbortSignal, onProgress?: OnDataProgress) => {
-    const limits = context.limitsOf(model.uid);
+    const limits = components.limitsOf(model.uid);
     const reach = reachOf(charter(), model.uid, limits);
     return loadFiles(model, { ...files, onProgress, limits, reach }, signal);
   };
@@ -140,7 +153,7 @@ function modelTaskOptions(
       return { ...(await filesOf(model, signal, onProgress)), base, embeddings: embeddings(model, signal) };
     },
     watchData(model) {
-      const reach = reachOf(charter(), model.uid, context.limitsOf(model.uid));
+      const reach = reachOf(charter(), model.uid, components.limitsOf(model.uid));
       return watchFiles(model, { ...files, reach }, world.monotonic);
     },
     ownFiles: (model) =>
@@ -151,7 +164,7 @@ function modelTaskOptions(
         disk: world.disk,
       }),
     createLearner(init) {
-      const limits = context.limitsOf(init.model.uid);
+      const limits = components.limitsOf(init.model.uid);
       return world.createLearner({
         ...init,
         ...(limits && { limits: limits.data, maxWeights: limits.maxWeights }),

@@ -8,7 +8,7 @@ import type { Tasks } from './model-tasks.ts';
 import type { TrainingRun } from './training-run.ts';
 
 export function earlyStopping(
-  { charter, neighbours, topology }: ValidatorContext,
+  { charter, neighbours, topology }: Pick<ValidatorContext, 'charter' | 'neighbours' | 'topology'>,
   tasks: Tasks,
   stored: StoredVersions,
 ): TrainingGate & { readonly isAtPlateau: (uid: string) => boolean } {

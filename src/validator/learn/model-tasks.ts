@@ -9,10 +9,13 @@ type Task = Pick<ModelTask, 'model' | 'start' | 'stop' | 'repartition'> & Partia
 /** The models that are trained here. A validator without a trainer has none. */
 export type Tasks = Pick<ModelTasks, 'get' | 'list'>;
 
-interface Wanted {
+/** The tasks that a charter asks for. */
+export interface WantedTasks<T extends Task = ModelTask> {
   readonly models: readonly TrainingModel[];
   readonly slotOf: (uid: string) => TrainingSlot;
-  readonly isOver: (uid: string) => boolean;
+  readonly create: (model: TrainingModel, slot: TrainingSlot) => T;
+  /** Whether a model will never be trained again. Its task is listed, but has no learner, which would take memory. Default: none is. */
+  readonly isOver?: (uid: string) => boolean;
 }
 
 /**
@@ -20,17 +23,15 @@ interface Wanted {
  * tasks stop, only the newest is followed.
  */
 export class ModelTasks<T extends Task = ModelTask> {
-  readonly #make: (model: TrainingModel, slot: TrainingSlot) => T;
   readonly #log: Logger;
   readonly #tasks = new Map<string, T>();
   /** Tasks that only stand for their model in reports. */
   readonly #retired = new WeakSet<T>();
-  #wanted: Wanted | undefined;
+  #wanted: WantedTasks<T> | undefined;
   #queue: Promise<void> = Promise.resolve();
   #stopped = false;
 
-  constructor(make: (model: TrainingModel, slot: TrainingSlot) => T, log: Logger) {
-    this.#make = make;
+  constructor(log: Logger) {
     this.#log = log;
   }
 
@@ -42,16 +43,9 @@ export class ModelTasks<T extends Task = ModelTask> {
     return [...this.#tasks.values()];
   }
 
-  /**
-   * Starts, restarts (if the spec changed) and stops tasks until they are those of the charter.
-   * @param isOver whether a model will never be trained again. Its task is listed, but has no learner, which would take memory
-   */
-  follow(
-    models: readonly TrainingModel[],
-    slotOf: Wanted['slotOf'],
-    isOver: Wanted['isOver'] = () => false,
-  ): Promise<void> {
-    this.#wanted = { models, slotOf, isOver };
+  /** Starts, restarts (if the spec changed) and stops tasks until they are those of the charter. */
+  follow(wanted: WantedTasks<T>): Promise<void> {
+    this.#wanted = wanted;
     this.#queue = this.#queue
       .then(() => this.#follow())
       .catch((error: unknown) => this.#log.error({ err: error }, 'could not start or stop all models of the charter'));
@@ -67,7 +61,7 @@ export class ModelTasks<T extends Task = ModelTask> {
 
   async #follow(): Promise<void> {
     if (this.#wanted === undefined || this.#stopped) return;
-    const { models, slotOf, isOver } = this.#wanted;
+    const { models, slotOf, create, isOver = () => false } = this.#wanted;
     this.#wanted = undefined;
     const wanted = new Map(models.map((model) => [model.uid, model]));
     // A task stays listed until its successor starts, since its last weights answer requests.
@@ -90,7 +84,7 @@ export class ModelTasks<T extends Task = ModelTask> {
     for (const [uid, model] of wanted) {
       if (this.#stopped || (this.#tasks.has(uid) && !replaced.has(uid))) continue;
       const last = this.#tasks.get(uid)?.last;
-      const task = this.#make(model, slotOf(uid));
+      const task = create(model, slotOf(uid));
       this.#tasks.set(uid, task);
       if (isOver(uid)) this.#retired.add(task);
       else task.start(last);

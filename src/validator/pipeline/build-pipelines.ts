@@ -29,14 +29,18 @@ export interface Pipelines extends Service {
   readonly of: (uid: string) => Pipeline;
 }
 
-export function buildPipelines(
-  context: ValidatorContext,
-  bases: Pick<Bases, 'state' | 'holds'>,
-  tasks: Tasks,
-  onChange: () => void,
-): Pipelines {
-  const { backend, overlay, charter, roster, neighbours, state, world, log } = context;
-  const metrics = pipelineMetrics([context.metrics.registry]);
+export interface PipelinesComponents
+  extends Pick<
+    ValidatorContext,
+    'world' | 'log' | 'backend' | 'state' | 'overlay' | 'charter' | 'roster' | 'neighbours' | 'metrics' | 'events'
+  > {
+  readonly bases: Pick<Bases, 'state' | 'holds'>;
+  readonly tasks: Tasks;
+}
+
+export function buildPipelines(components: PipelinesComponents): Pipelines {
+  const { backend, overlay, charter, roster, neighbours, state, world, log, bases, tasks, events } = components;
+  const metrics = pipelineMetrics([components.metrics.registry]);
   const { reputation } = state;
   const self = overlay.peerId;
   const closed = new AbortController();
@@ -49,7 +53,7 @@ export function buildPipelines(
     startThread: () => world.startStageThread({ backend, clock, log }),
     clock,
     log,
-    onChange,
+    onChange: () => events.emit('news'),
     onComputed: (uid, layers, call, ms) =>
       metrics.stageComputeSeconds.observe({ ...labelsOf(uid, layers), call }, ms / 1000),
   });

@@ -11,13 +11,29 @@ import { Bases, type BasesOptions, type SharedBase } from './bases.ts';
 import { keyOf } from './pretrained-model.ts';
 import { limitedSourceOf, sourceOf } from './sources.ts';
 
-/** @param onChange others wait for the next report */
-export function buildBases(
-  { options, state, overlay, charter, roster, topology, neighbours, limitsOf, metrics, world, log }: ValidatorContext,
-  { fetcher, stagesOf }: Pick<BasesOptions, 'fetcher' | 'stagesOf'>,
-  onChange: () => void,
-  opened: AsyncDisposableStack,
-): Bases {
+export interface BasesComponents
+  extends Pick<
+      ValidatorContext,
+      | 'options'
+      | 'world'
+      | 'log'
+      | 'state'
+      | 'overlay'
+      | 'charter'
+      | 'roster'
+      | 'neighbours'
+      | 'topology'
+      | 'limitsOf'
+      | 'metrics'
+      | 'events'
+    >,
+    Pick<BasesOptions, 'fetcher' | 'stagesOf'> {}
+
+/** Gets and keeps the files of the pretrained models that the charter names. */
+export function buildBases(components: BasesComponents, opened: AsyncDisposableStack): Bases {
+  const { options, state, overlay, charter, roster, topology, neighbours, limitsOf, metrics, world, log, events } =
+    components;
+  const { fetcher, stagesOf } = components;
   const hubs = opened.use(hubFetcher(options.env));
   const { volume, chunks } = state;
   const folders = path.resolve(options.stateDir, 'bases');
@@ -61,7 +77,7 @@ export function buildBases(
         : sourceOf(pretrained, options.mounts, fetch, grantsOf(options, reach));
     },
     onReceived: (source, bytes) => metrics.pretrainedDownloadBytes.inc({ source }, bytes),
-    onChange,
+    onChange: () => events.emit('news'),
   });
   answerBasePeers(overlay, {
     store: chunks,

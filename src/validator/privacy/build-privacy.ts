@@ -8,12 +8,14 @@ import type { Versions } from '../versions/versions.ts';
 import { privacyGate } from './privacy-gate.ts';
 import { StepLeases } from './step-leases.ts';
 
+export interface PrivacyComponents extends Pick<ValidatorContext, 'neighbours' | 'topology'> {
+  readonly tasks: Tasks;
+  readonly versions: Pick<Versions, 'advance'>;
+}
+
 /** Trains models with `learning.privacy` on the steps that the operator leases, and reports how many are left. */
-export function buildPrivacy(
-  { neighbours, topology }: ValidatorContext,
-  tasks: Tasks,
-  versions: Pick<Versions, 'advance'>,
-): Service {
+export function buildPrivacy(components: PrivacyComponents): Service {
+  const { neighbours, topology, tasks, versions } = components;
   // Not from `world`: two processes with one holder would take the same steps.
   const leases = new StepLeases(() => randomBytes(16).toString('hex'));
   const gate = privacyGate({

@@ -19,7 +19,7 @@ const RELAY_MS = 10_000;
 
 export interface BaseReplicasOptions {
   readonly self: string;
-  readonly bases: () => Pick<Bases, 'list' | 'isSettled'>;
+  readonly bases: Pick<Bases, 'list' | 'isSettled'>;
   readonly store: ChunkStore;
   readonly holdings: Holdings;
   readonly fetcher: Pick<ChunkFetcher, 'fetch' | 'manifest'>;
@@ -52,7 +52,7 @@ export class BaseReplicas {
 
   /** Blocks that must not be deleted; undefined while that is not known. */
   inUse(): readonly string[] | undefined {
-    const bases = this.#options.bases();
+    const { bases } = this.#options;
     const blocks: (readonly string[])[] = [];
     for (const { stored } of bases.list()) {
       const kept = this.#kept.get(stored);
@@ -66,22 +66,18 @@ export class BaseReplicas {
   /** How many chunks of bases are placed here, and how many of those are held. */
   standing(): { readonly assigned: number; readonly held: number } {
     const { bases, holdings } = this.#options;
-    const isHeld = bases()
-      .list()
-      .flatMap(({ stored }) => {
-        const kept = this.#kept.get(stored);
-        const map = kept && holdings.get(kept.base.cid)?.map;
-        return [...(kept?.assigned ?? [])].map((index) => map?.has(index) === true);
-      });
+    const isHeld = bases.list().flatMap(({ stored }) => {
+      const kept = this.#kept.get(stored);
+      const map = kept && holdings.get(kept.base.cid)?.map;
+      return [...(kept?.assigned ?? [])].map((index) => map?.has(index) === true);
+    });
     return { assigned: isHeld.length, held: isHeld.filter(Boolean).length };
   }
 
   /** A chunk of a base from a peer that holds it, since a client may reach only this validator. */
   async block(cid: CID): Promise<Uint8Array | undefined> {
     const { bases, neighbours, peers, ask } = this.#options;
-    for (const { cid: version, manifest } of bases()
-      .list()
-      .flatMap(({ stored }) => stored.saved ?? [])) {
+    for (const { cid: version, manifest } of bases.list().flatMap(({ stored }) => stored.saved ?? [])) {
       const index = manifest.chunks.findIndex((chunk) => chunk.equals(cid));
       for (const peer of index < 0 ? [] : peers()) {
         if (neighbours.map(peer, version.toString(), manifest.chunks.length)?.has(index) !== true) continue;
@@ -95,7 +91,7 @@ export class BaseReplicas {
   async sync(signal: AbortSignal): Promise<void> {
     const { bases, problems } = this.#options;
     await problems.writing('bases', async () => {
-      const all = bases().list();
+      const all = bases.list();
       for (const one of await Promise.allSettled(all.map((shared) => this.#sync(shared, signal))))
         if (one.status === 'rejected' && !(one.reason instanceof FetchStalledError)) throw one.reason;
     });

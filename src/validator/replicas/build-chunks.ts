@@ -1,18 +1,13 @@
 import { systemClock } from '../../lib/base/index.ts';
-import { CHUNKS_PROTOCOL, ChunkFetcher, Holdings, MAX_CHUNKS_FRAME_BYTES, Swarm } from '../../network/chunks/index.ts';
+import {
+  CHUNKS_PROTOCOL,
+  ChunkFetcher,
+  type Holdings,
+  MAX_CHUNKS_FRAME_BYTES,
+  Swarm,
+} from '../../network/chunks/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
-import { keptModels } from '../duties.ts';
-import { basePeers } from '../pretrained/base-peers.ts';
-import type { Bases } from '../pretrained/bases.ts';
-import type { Service } from '../service.ts';
-import { sourcesOf } from '../topology.ts';
-import { BaseReplicas } from './base-replicas.ts';
-import { DhtAnnouncer, type DhtAnnouncerOptions } from './dht-announcer.ts';
-import { Replicas } from './replicas.ts';
 import { reportChunks } from './report-chunks.ts';
-import { challengeRandomPeer } from './storage-challenges.ts';
-import type { StoredVersions } from './stored-versions.ts';
-import { sweepPace } from './sweep-pace.ts';
 
 const second = 1000;
 const mib = 1024 * 1024;
@@ -22,37 +17,32 @@ const CHANNEL = { frameTimeoutMs: 60 * second, maxFramesPerSecond: 20_000, maxBu
 /** A transfer without progress for this long is aborted. */
 const STALL_MS = 10 * second;
 
-/** The parts that store, fetch and send chunks of versions. */
-export interface Chunks extends Service {
+/** The parts that fetch and send the chunks of versions. */
+export interface Chunks {
   readonly holdings: Holdings;
   readonly swarm: Swarm;
   readonly fetcher: ChunkFetcher;
-  readonly replicas: Replicas;
-  readonly baseReplicas: BaseReplicas;
 }
 
-export interface ChunksLinks {
-  readonly versions: () => { readonly stored: StoredVersions };
-  readonly bases: () => Bases;
-  readonly services: () => readonly Service[];
-  /** This validator holds more than it last reported. */
-  readonly onNews: () => void;
+export interface ChunksComponents
+  extends Pick<ValidatorContext, 'world' | 'log' | 'state' | 'overlay' | 'roster' | 'topology' | 'events'> {
+  readonly holdings: Holdings;
 }
 
-export function buildChunks(
-  { state, overlay, charter, roster, topology, neighbours, problems, world, log }: ValidatorContext,
-  { versions, bases, services, onNews }: ChunksLinks,
-  opened: AsyncDisposableStack,
-): Chunks {
+export function buildChunks(components: ChunksComponents, opened: AsyncDisposableStack): Chunks {
+  const { state, overlay, roster, topology, events, world, log, holdings } = components;
   const { chunks: store, reputation } = state;
-  const { random, nonce } = world;
-  const holdings = new Holdings(store);
-  opened.defer(() => holdings.close());
+  const { random } = world;
+  const onNews = (): void => void events.emit('news');
   const swarm = new Swarm({
     store,
     holdings,
-    channels: (events) =>
-      overlay.channels(CHUNKS_PROTOCOL, { ...CHANNEL, maxFrameBytes: MAX_CHUNKS_FRAME_BYTES, isJoint: true }, events),
+    channels: (listeners) =>
+      overlay.channels(
+        CHUNKS_PROTOCOL,
+        { ...CHANNEL, maxFrameBytes: MAX_CHUNKS_FRAME_BYTES, isJoint: true },
+        listeners,
+      ),
     allowed: (peer, cid, version) => topology().mayRead(peer, { kind: 'chunk', cid, version }),
     isOutsider: roster.isOutsider,
     clock: systemClock,
@@ -73,63 +63,5 @@ export function buildChunks(
     stallMs: STALL_MS,
     onFetched: onNews,
   });
-  const shared = {
-    self: overlay.peerId,
-    store,
-    holdings,
-    fetcher,
-    neighbours,
-    charter,
-    peers: roster.withServers.peers,
-    problems,
-  };
-  const baseReplicas = new BaseReplicas({
-    ...shared,
-    bases,
-    ask: basePeers(overlay),
-  });
-  const replicas = new Replicas({
-    ...shared,
-    peers: () => sourcesOf(topology(), roster),
-    holdsAll: (uid) =>
-      topology().isRelay() ||
-      (roster.self() === undefined && keptModels({ charter, roster }).some((model) => model.uid === uid)),
-    maySkip: (uid) => roster.trainersOf(uid).self() === undefined,
-    bases: baseReplicas,
-    kept: () => versions().stored.kept(),
-    selected: () => versions().stored.selected(),
-    inUse() {
-      const all = services().map((service) => (service.blocksInUse ? service.blocksInUse() : []));
-      return all.every((blocks) => blocks !== undefined) ? new Set(all.flatMap((blocks) => [...blocks])) : undefined;
-    },
-    log,
-  });
-  const challenged = { overlay, store, holdings, neighbours, peers: roster.peers, reputation, random, nonce };
-  const challenge = (until: AbortSignal) => challengeRandomPeer(challenged, until);
-  const isSweepDue = sweepPace(store);
-  const syncBases = (until: AbortSignal) => isSweepDue() && baseReplicas.sync(until);
-  const loops: Service['loops'] = [
-    { what: 'fetch or delete chunks as the charter places them', everyMs: 1_000, run: (until) => replicas.sync(until) },
-    { what: 'hold the chunks of pretrained models', everyMs: 1_000, run: syncBases },
-    { what: 'challenge the storage of a neighbour', everyMs: 5_000, run: challenge },
-  ];
-  return { holdings, swarm, fetcher, replicas, baseReplicas, loops };
-}
-
-export function buildAnnouncer(
-  { overlay, charter, roster: { validators }, state }: ValidatorContext,
-  { holdings }: Chunks,
-  links: Pick<DhtAnnouncerOptions, 'tasks' | 'versions' | 'bases' | 'wanted'>,
-): Service {
-  const embeddings = () => state.embeddings.sets();
-  const announcer = new DhtAnnouncer({
-    ...links,
-    overlay,
-    charter,
-    validators,
-    embeddings,
-    holdings,
-    store: state.chunks,
-  });
-  return { loops: [{ what: 'announce in the DHT what is here', everyMs: 5_000, run: () => announcer.sync() }] };
+  return { holdings, swarm, fetcher };
 }

@@ -16,10 +16,13 @@ import { Reporter } from './reporter.ts';
 /** What a validator reports, and what sends the reports. */
 export interface Reporting extends Service {
   readonly facts: ReportOptions;
-  readonly reportNow: Reporter['reportNow'];
 }
 
-export interface ReportingLinks extends Pick<ReportOptions, 'services'> {
+export interface ReportingComponents
+  extends Pick<
+    ValidatorContext,
+    'options' | 'world' | 'log' | 'state' | 'overlay' | 'charter' | 'roster' | 'problems' | 'events' | 'services'
+  > {
   readonly chunks: Pick<Chunks, 'holdings'>;
   readonly versions: Versions;
   readonly tasks: Tasks;
@@ -28,10 +31,11 @@ export interface ReportingLinks extends Pick<ReportOptions, 'services'> {
   readonly publish: (report: Report) => Promise<void>;
 }
 
-export function buildReporting(
-  { options, state, overlay, charter, roster, problems, world, log }: ValidatorContext,
-  { chunks: { holdings }, versions, tasks, bases, serving: { server, api }, services, publish }: ReportingLinks,
-): Reporting {
+export function buildReporting(components: ReportingComponents): Reporting {
+  const { options, state, overlay, charter, roster, problems, world, log, events } = components;
+  const { versions, tasks, bases, services, publish } = components;
+  const { holdings } = components.chunks;
+  const { server, api } = components.serving;
   const { peers, others } = roster;
   /** Neighbours first: their ratings count, and a report cannot hold all members of a large network. */
   const rated = (): ReadonlySet<string> =>
@@ -84,9 +88,10 @@ export function buildReporting(
     sleep: world.sleep,
     onError: (error) => log.warn({ err: error }, 'could not send a report'),
   });
+  events.on('news', () => reporter.reportNow());
+  events.on('certified', () => reporter.reportNow());
   return {
     facts,
-    reportNow: () => reporter.reportNow(),
     loops: [{ what: 'send reports', run: (until) => reporter.run(until) }],
   };
 }

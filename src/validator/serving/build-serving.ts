@@ -44,26 +44,30 @@ export interface SignedAnswers extends Pick<ForwarderOptions, 'signerOf'> {
   readonly retired: (uid: string) => readonly CertifiedVersion[];
 }
 
-export interface ServingLinks {
+export interface ServingComponents
+  extends Pick<
+    ValidatorContext,
+    'world' | 'log' | 'backend' | 'state' | 'overlay' | 'charter' | 'roster' | 'neighbours' | 'topology' | 'metrics'
+  > {
   readonly stored: Pick<StoredVersions, 'list' | 'served' | 'read'>;
   readonly tasks: Tasks;
   readonly bases: BaseSource;
   readonly engineOf: (model: CharterModel, cache: PretrainedCache) => Engine;
   readonly sidecarQueue?: (() => QueueState | undefined) | undefined;
-  readonly receipts: () => SignedAnswers;
+  readonly receipts: SignedAnswers;
 }
 
-export function buildServing(context: ValidatorContext, links: ServingLinks): Serving {
-  const { tasks, bases, engineOf, receipts } = links;
-  const { backend, overlay, charter, roster, topology, neighbours, state, metrics, world, log } = context;
+export function buildServing(components: ServingComponents): Serving {
+  const { tasks, bases, engineOf, receipts } = components;
+  const { backend, overlay, charter, roster, topology, neighbours, state, metrics, world, log } = components;
   const models = () => charter()?.models ?? [];
-  const stored = storeOf(links);
+  const stored = storeOf(components);
   const cache = world.createModelCache({ backend, clock, log });
   const pretrained = new PretrainedCache({
     backend,
     clock,
     log,
-    sidecarQueue: links.sidecarQueue,
+    sidecarQueue: components.sidecarQueue,
     onBatch: (inputs) => metrics.batchInputs.observe(inputs),
   });
   const peers = () => roster.withServers.peers().filter((peer) => !state.reputation.isConvicted(peer));
@@ -80,7 +84,7 @@ export function buildServing(context: ValidatorContext, links: ServingLinks): Se
     overlay,
     peers,
     isForeign: (peer) => topology().ownerOf(peer) !== undefined,
-    signerOf: (peer) => receipts().signerOf(peer),
+    signerOf: (peer) => receipts.signerOf(peer),
     reportOf,
     clock,
     random: world.random,
@@ -97,7 +101,7 @@ export function buildServing(context: ValidatorContext, links: ServingLinks): Se
     isExpected: ({ uid, base, certified }) =>
       ((base ?? certified) !== undefined && clock.monotonic() - startedAt < JOINING_MS) ||
       (server.serves(uid) === undefined && peers().some((peer) => reportOf(peer, uid)?.serves !== undefined)),
-    sign: (answer) => receipts().sign(answer),
+    sign: (answer) => receipts.sign(answer),
     cache,
     pretrained: {
       base: (uid) => baseOf(baseState({ uid })),
@@ -155,11 +159,11 @@ function baseOf(state: BaseState | undefined): BaseModel | string {
 }
 
 /** Requests and reports name versions by text. */
-function storeOf({ stored: versions, receipts }: ServingLinks): VersionStore {
+function storeOf({ stored: versions, receipts }: ServingComponents): VersionStore {
   const idOf = ({ cid, age }: { readonly cid: CID; readonly age: number }) => ({ cid: cid.toString(), age });
   return {
     list: (uid) => versions.list(uid).map(idOf),
-    retired: (uid) => receipts().retired(uid).map(idOf),
+    retired: (uid) => receipts.retired(uid).map(idOf),
     served: (model) => {
       const version = versions.served(model);
       return version && idOf(version);

@@ -37,9 +37,14 @@ export interface VllmOptions extends SidecarOptions {
   readonly isJob: (uid: string) => boolean;
 }
 
+export interface VllmComponents
+  extends Pick<ValidatorContext, 'options' | 'world' | 'log' | 'charter' | 'roster' | 'limitsOf'> {
+  readonly bases: BaseSource;
+}
+
 /** Undefined for a validator without the sidecar. */
-export function vllmOf(context: ValidatorContext, bases: BaseSource): Vllm | undefined {
-  const { options, world, charter, roster, log } = context;
+export function vllmOf(components: VllmComponents): Vllm | undefined {
+  const { options, world, charter, roster, log, bases } = components;
   if (options.vllm === undefined) return undefined;
   return buildVllm({
     folder: options.vllm,
@@ -51,7 +56,7 @@ export function vllmOf(context: ValidatorContext, bases: BaseSource): Vllm | und
     bases,
     models: () => charter()?.models,
     isServedHere: (model) => whyElsewhere(roster, model, false) === undefined,
-    isJob: (uid) => context.limitsOf(uid) !== undefined,
+    isJob: (uid) => components.limitsOf(uid) !== undefined,
   });
 }
 

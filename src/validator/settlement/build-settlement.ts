@@ -2,9 +2,8 @@ import { loadEncodings } from '../../market/chain/index.ts';
 import { encodeStatements, STATEMENTS_PROTOCOL, STATEMENTS_TIMEOUT_MS } from '../../market/settlement/index.ts';
 import type { ChainCharter } from '../../network/membership/index.ts';
 import { Refusal } from '../../network/overlay/index.ts';
-import type { ValidatorContext } from '../context/context.ts';
 import { Books } from './books.ts';
-import type { SettlementParts } from './parts.ts';
+import type { SettlementComponents } from './components.ts';
 import { answerWithNews } from './protocol.ts';
 import { Settlement } from './settlement.ts';
 import { Voters } from './voters.ts';
@@ -15,12 +14,16 @@ const STEP_MS = 500;
 const deploymentId = ({ network, chainId, stakes, genesis }: ChainCharter): string =>
   [network, chainId, stakes, genesis].join('/');
 
-/** Connects the making of statements to the overlay. @returns what runs it until aborted, and can be called again if it fails */
-export async function buildSettlement(
-  context: ValidatorContext,
-  parts: SettlementParts,
-): Promise<(until: AbortSignal) => Promise<void>> {
-  const { options, overlay, charter, topology, problems, world, log } = context;
+export interface SettlementRunner {
+  /** That of the deployment which the charter names; undefined while there is none. */
+  current(): Settlement | undefined;
+  /** Runs until aborted. It can be called again if it fails. */
+  run(until: AbortSignal): Promise<void>;
+}
+
+/** Connects the making of statements to the overlay. */
+export async function buildSettlement(components: SettlementComponents): Promise<SettlementRunner> {
+  const { options, overlay, charter, topology, problems, world, log } = components;
   const encodings = await loadEncodings();
   const voters = new Voters(() => topology().voters());
   let settlement: Settlement | undefined;
@@ -40,7 +43,6 @@ export async function buildSettlement(
   const close = async (): Promise<void> => {
     const closed = settlement;
     settlement = undefined;
-    delete parts.settling.current;
     await closed?.stop();
   };
   /** Each deployment has its own books. */
@@ -59,12 +61,11 @@ export async function buildSettlement(
         problems,
         log,
       });
-      settlement = new Settlement({ context, parts, books, voters, encodings });
-      parts.settling.current = settlement;
+      settlement = new Settlement({ components, books, voters, encodings });
     }
     return settlement.step(chain);
   };
-  return async (until) => {
+  const run = async (until: AbortSignal): Promise<void> => {
     while (!until.aborted) {
       const isVoting = await step().catch((error: unknown) => {
         log.error({ err: error }, 'could not continue with the statement; trying again');
@@ -74,4 +75,5 @@ export async function buildSettlement(
     }
     await close();
   };
+  return { current: () => settlement, run };
 }

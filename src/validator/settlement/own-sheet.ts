@@ -10,8 +10,7 @@ import {
   type Sheet,
 } from '../../market/settlement/index.ts';
 import { type ChainCharter, type CharterJob, isForeign } from '../../network/membership/index.ts';
-import type { ValidatorContext } from '../context/context.ts';
-import type { SettlementParts } from './parts.ts';
+import type { SettlementComponents } from './components.ts';
 import type { Voter } from './voters.ts';
 
 /** Leaves room for the envelope of the message. */
@@ -28,8 +27,8 @@ export interface OwnSheetOptions {
 }
 
 /** What this validator has seen until the end of a period. */
-export function ownSheet(context: ValidatorContext, parts: SettlementParts, options: OwnSheetOptions): Sheet {
-  const { charter, state } = context;
+export function ownSheet(components: SettlementComponents, options: OwnSheetOptions): Sheet {
+  const { charter, state } = components;
   const { chain, period, certified, rules, ledger, voters } = options;
   const first = Math.min(Math.max(chain.nextPeriod, certified + 1), period - abandonPeriods(chain) + 1);
   const running = chain.work.filter(({ isClosed }) => !isClosed);
@@ -38,14 +37,15 @@ export function ownSheet(context: ValidatorContext, parts: SettlementParts, opti
     rows: ledger.rows(0, period).filter((row) => row.period >= (since.get(row.job) ?? Number.POSITIVE_INFINITY)),
     rules: { newest: NEWEST_RULES, inForce: rules },
     convicted: voters.flatMap((voter) => {
-      const offence = parts.accusations.against(voter)?.reason ?? (state.evidence.has(voter.stakeKey) && 'DoubleVote');
+      const offence =
+        components.accusations.against(voter)?.reason ?? (state.evidence.has(voter.stakeKey) && 'DoubleVote');
       return offence === false ? [] : [{ key: voter.key, offence }];
     }),
-    forgers: parts.forgeries.convicted(),
+    forgers: components.forgeries.convicted(),
     members: chain.keys
       .filter(({ limit, wanted }) => limit !== wanted)
       .map(({ key, wanted }) => ({ key, limit: wanted })),
-    done: running.filter((job) => hasReachedTarget(job, parts)).map(({ id }) => id),
+    done: running.filter((job) => hasReachedTarget(job, components)).map(({ id }) => id),
     unexposed: voters
       .filter((voter) => isForeign(charter() ?? {}, voter) && voter.addresses.length === 0)
       .map(({ key }) => key),
@@ -58,8 +58,8 @@ export function ownSheet(context: ValidatorContext, parts: SettlementParts, opti
 }
 
 /** By this validator's own measurement, so that no other can keep a job running with a wrong report. */
-function hasReachedTarget({ model: uid }: CharterJob, { learning, versions }: SettlementParts): boolean {
-  const task = uid === undefined ? undefined : learning.tasks.get(uid);
+function hasReachedTarget({ model: uid }: CharterJob, { tasks, learning, versions }: SettlementComponents): boolean {
+  const task = uid === undefined ? undefined : tasks.get(uid);
   const target = task?.model.spec.learning.target;
   if (task === undefined || target === undefined || versions.stored.newest(task.model.uid) === undefined) return false;
   if (learning.pause.state(task.model.uid) === 'paused') return true;

@@ -17,14 +17,13 @@ import {
 } from '../../market/settlement/index.ts';
 import type { Findings } from '../../network/audit/index.ts';
 import { type ChainCharter, type CharterJob, jobOf, parseIdentity } from '../../network/membership/index.ts';
+import type { Report } from '../../network/overlay/index.ts';
 import { RequestError } from '../../network/overlay/index.ts';
-import type { ValidatorContext } from '../context/context.ts';
 import { Attestations } from './attestations.ts';
 import { Ballot } from './ballot.ts';
 import type { Books } from './books.ts';
-import type { Settling } from './link.ts';
+import type { SettlementComponents } from './components.ts';
 import { ownSheet } from './own-sheet.ts';
-import type { SettlementParts } from './parts.ts';
 import { askForNews, type News } from './protocol.ts';
 import type { Voters } from './voters.ts';
 
@@ -38,15 +37,14 @@ const QUICK_PAUSE_MS = 5000;
 const SAVE_MS = 10_000;
 
 export interface SettlementOptions {
-  readonly context: ValidatorContext;
-  readonly parts: SettlementParts;
+  readonly components: SettlementComponents;
   readonly books: Books;
   readonly voters: Voters;
   readonly encodings: Encodings;
 }
 
 /** Keeps the ledger of one deployment, and after each period gets its statement certified. */
-export class Settlement implements Settling {
+export class Settlement {
   readonly books: Books;
   readonly #options: SettlementOptions;
   readonly #attestations: Attestations;
@@ -60,15 +58,15 @@ export class Settlement implements Settling {
   #savedAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: SettlementOptions) {
-    const { context, parts, books } = options;
-    const { charter, topology, state, world, log } = context;
+    const { components, books } = options;
+    const { charter, topology, state, world, log } = components;
     this.books = books;
     this.#options = options;
     this.#attestations = new Attestations({
       charter,
-      stored: parts.versions.stored,
+      stored: components.versions.stored,
       store: state.chunks,
-      fetcher: parts.chunks.fetcher,
+      fetcher: components.chunks.fetcher,
       peers: () => topology().peers(),
       now: world.now,
       log,
@@ -86,26 +84,27 @@ export class Settlement implements Settling {
   }
 
   trained(model: string, steps: number): void {
-    const entry = this.#entry(model, this.#options.context.overlay.peerId);
+    const entry = this.#entry(model, this.#options.components.overlay.peerId);
     if (entry !== undefined) this.books.ledger.addOwn(entry, steps);
   }
 
   partOf(job: CharterJob, peers: readonly string[]): number | undefined {
-    const { context, voters } = this.#options;
-    const [chain, self] = [context.charter()?.chain, voters.of(context.overlay.peerId)?.key];
+    const { components, voters } = this.#options;
+    const [chain, self] = [components.charter()?.chain, voters.of(components.overlay.peerId)?.key];
     if (chain === undefined || self === undefined || this.#rules(chain) === 1) return undefined;
     const working = peers.flatMap((peer) => voters.of(peer)?.key ?? []);
-    const [period, weights] = [periodAt(chain, context.world.now()), chain.snapshots.at(-1)?.weights ?? []];
+    const [period, weights] = [periodAt(chain, components.world.now()), chain.snapshots.at(-1)?.weights ?? []];
     return ownPart({ job, period, self, working, weights, ledger: this.books.ledger });
   }
 
-  reported(): ReturnType<Settling['reported']> {
+  reported(): Pick<Report, 'statement' | 'payRules'> {
     const period = this.books.statements.at(-1)?.statement.period;
-    const { overlay, charter } = this.#options.context;
+    const { overlay, charter } = this.#options.components;
     const chain = this.#options.voters.of(overlay.peerId) && charter()?.chain;
     return { ...(period !== undefined && { statement: { period } }), ...(chain && { payRules: this.#rules(chain) }) };
   }
 
+  /** The blocks of results that are being attested, until the charter names them. */
   inUse(): readonly string[] {
     return this.#attestations.inUse();
   }
@@ -116,7 +115,7 @@ export class Settlement implements Settling {
 
   /** Does what is due. @returns whether a vote is under way, so that it should be called again soon */
   async step(chain: ChainCharter): Promise<boolean> {
-    const { charter, topology, world } = this.#options.context;
+    const { charter, topology, world } = this.#options.components;
     if (charter()?.joint !== undefined && !topology().isRelay()) return false;
     const now = world.now();
     const current = periodAt(chain, now);
@@ -157,12 +156,12 @@ export class Settlement implements Settling {
     if (rules === undefined || rules === this.books.ledger.rules) return;
     this.books.ledger.noteRules(rules);
     this.#savedAt = Number.NEGATIVE_INFINITY;
-    this.#options.context.log.info({ period, rules }, 'these rules of pay are in force');
+    this.#options.components.log.info({ period, rules }, 'these rules of pay are in force');
   }
 
   #entry(model: string, peer: string): Entry | undefined {
-    const { world } = this.#options.context;
-    const charter = this.#options.context.charter();
+    const { world } = this.#options.components;
+    const charter = this.#options.components.charter();
     const [job, voter] = [charter && jobOf(charter, model), this.#options.voters.of(peer)];
     if (charter?.chain === undefined || job === undefined || job.isClosed || voter === undefined) return undefined;
     return { job: job.id, period: periodAt(charter.chain, world.now()), key: voter.key, pay: job.pay };
@@ -193,8 +192,8 @@ export class Settlement implements Settling {
 
   /** Undefined while the charter does not have the weights of the period. */
   #ballotOf(chain: ChainCharter, period: number): Ballot | undefined {
-    const { context, parts, books, voters } = this.#options;
-    const { state, log } = context;
+    const { components, books, voters } = this.#options;
+    const { state, log } = components;
     const last = this.#ballot;
     if (last?.period === period) return last;
     if (last !== undefined && !last.isIdle && this.#isOpen(chain, last.period)) {
@@ -212,7 +211,7 @@ export class Settlement implements Settling {
         attestations: this.#attestations,
         sheet: (now) => {
           const certified = this.reported().statement?.period ?? -1;
-          return ownSheet(context, parts, {
+          return ownSheet(components, {
             chain: now,
             period,
             certified,
@@ -221,7 +220,7 @@ export class Settlement implements Settling {
             voters: voters.all(),
           });
         },
-        sign: (vote) => parts.voting.sign(vote),
+        sign: (vote) => components.voting.sign(vote),
         log,
       });
     return this.#ballot;
@@ -229,8 +228,8 @@ export class Settlement implements Settling {
 
   /** Does not wait for the answers, so that a slow neighbour delays nothing. */
   #ask(ballot: Ballot, chain: ChainCharter, turn: number): void {
-    const { context, voters } = this.#options;
-    const { overlay, topology, state, world, log } = context;
+    const { components, voters } = this.#options;
+    const { overlay, topology, state, world, log } = components;
     const { period, board } = ballot;
     this.#askedAt = world.now();
     const peers = topology()
@@ -257,7 +256,7 @@ export class Settlement implements Settling {
   }
 
   async #take({ messages, statements }: News, { board }: Ballot, chain: ChainCharter, turn: number): Promise<void> {
-    const { context, voters } = this.#options;
+    const { components, voters } = this.#options;
     this.#hasHeard = true;
     const votes = board.signed.length;
     for (const bytes of messages) board.add(bytes, voters.of, turn + 2);
@@ -266,17 +265,17 @@ export class Settlement implements Settling {
       if (!this.books.has(period) && this.#votesOf(chain, period)?.isCertified(certified)) this.#keep(certified);
     }
     for (const evidence of board.signed.length > votes ? board.evidence() : [])
-      await context.problems.keeping('evidence', async () => void (await context.state.evidence.add(evidence)));
+      await components.problems.keeping('evidence', async () => void (await components.state.evidence.add(evidence)));
   }
 
   #keep(certified: CertifiedStatement): void {
-    const { context, parts } = this.#options;
+    const { components } = this.#options;
     const { statement, accounts, signatures } = certified;
     if (this.books.has(statement.period)) return;
     this.books.add(certified);
     this.#savedAt = Number.NEGATIVE_INFINITY;
     const counts = { jobs: accounts.reports.length, verdicts: statement.verdicts.length, voters: signatures.length };
-    context.log.info({ period: statement.period, ...counts }, 'a statement is certified');
-    parts.onNews();
+    components.log.info({ period: statement.period, ...counts }, 'a statement is certified');
+    components.events.emit('news');
   }
 }

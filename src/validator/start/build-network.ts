@@ -6,9 +6,17 @@ import type { Service } from '../service.ts';
 import { answerMembers } from './answer-members.ts';
 import { followFile } from './charter-file.ts';
 
+export interface NetworkComponents
+  extends Pick<
+    ValidatorContext,
+    'options' | 'world' | 'log' | 'state' | 'overlay' | 'roster' | 'neighbours' | 'topology' | 'metrics'
+  > {
+  readonly tasks: Tasks;
+}
+
 /** Runs the overlay: follows the charter, keeps the reports of members, and answers their requests. */
-export function buildNetwork(context: ValidatorContext, tasks: Tasks): Service {
-  const { options, overlay, roster, neighbours, topology, state, metrics, world, log } = context;
+export function buildNetwork(components: NetworkComponents): Service {
+  const { options, overlay, roster, neighbours, topology, state, metrics, world, log, tasks } = components;
   answerMembers(overlay, {
     store: state.chunks,
     self: overlay.peerId,

@@ -1,11 +1,8 @@
 import type { Logger } from 'pino';
 import type { Charter } from '../../network/membership/index.ts';
 import type { CharterFeed } from '../context/charter-feed.ts';
-import type { Loop, Service } from '../service.ts';
+import type { Loop, Service, Services } from '../service.ts';
 import type { World } from '../world.ts';
-
-/** Services by name, in the order in which they start. Those that a role lacks are undefined. */
-export type Services = Readonly<Record<string, Service | undefined>>;
 
 interface RunOptions {
   readonly charters: Pick<CharterFeed, 'open'>;

@@ -1,42 +1,47 @@
 /** The services of a validator. No other file of the core imports a feature. */
 
+import { EventEmitter } from 'node:events';
 import { systemClock } from '../../lib/base/index.ts';
 import { localEngine, pipelineEngine } from '../../ml/inference/index.ts';
+import { Holdings } from '../../network/chunks/index.ts';
 import { buildAdapters } from '../adapters/build-adapters.ts';
 import { buildAudits } from '../audit/build-audits.ts';
 import { buildBackup } from '../backup/build-backup.ts';
 import { openContext, type ValidatorContext } from '../context/context.ts';
 import type { ValidatorOptions } from '../context/options.ts';
+import { ServiceRegistry } from '../context/service-registry.ts';
 import { buildEstimates } from '../estimate/build-estimates.ts';
 import { evaluationService } from '../evaluation/evaluation-service.ts';
 import { buildEvidence } from '../evidence/build-evidence.ts';
 import { buildGateway, buildHttp } from '../http/build-servers.ts';
 import { buildJobs } from '../jobs/build-jobs.ts';
 import { jobLimitsOf } from '../jobs/job-limits.ts';
-import { buildJoint, type Joint } from '../joint/build-joint.ts';
+import { buildJoint } from '../joint/build-joint.ts';
 import { buildSeatReports } from '../joint/seat-reports.ts';
-import { buildLearning, curvesService, type Learning } from '../learn/build-learning.ts';
+import { buildLearning, curvesService } from '../learn/build-learning.ts';
 import { buildEmbeddings } from '../learn/embeddings/build-embeddings.ts';
-import type { Tasks } from '../learn/model-tasks.ts';
+import { ModelTasks } from '../learn/model-tasks.ts';
 import { buildPipelines } from '../pipeline/build-pipelines.ts';
 import { stagesOn } from '../pipeline/stage-plan.ts';
-import type { Bases, BasesOptions } from '../pretrained/bases.ts';
+import type { BasesOptions } from '../pretrained/bases.ts';
 import { basesService, buildBases } from '../pretrained/build-bases.ts';
 import { buildPrivacy } from '../privacy/build-privacy.ts';
-import { buildReceipts, type Receipts } from '../receipts/build-receipts.ts';
-import { buildAnnouncer, buildChunks } from '../replicas/build-chunks.ts';
-import { buildReporting, type Reporting } from '../report/build-report.ts';
-import type { Service } from '../service.ts';
-import { buildServing, type Serving } from '../serving/build-serving.ts';
+import { buildAnswerChecks } from '../receipts/build-answer-checks.ts';
+import { buildReceipts } from '../receipts/build-receipts.ts';
+import { buildAnnouncer } from '../replicas/build-announcer.ts';
+import { buildChunks } from '../replicas/build-chunks.ts';
+import { buildReplicas } from '../replicas/build-replicas.ts';
+import { buildStoredVersions } from '../replicas/build-stored-versions.ts';
+import { buildReporting } from '../report/build-report.ts';
+import { buildServing } from '../serving/build-serving.ts';
 import { vllmOf } from '../serving/build-vllm.ts';
 import { followChain } from '../settlement/follow-chain.ts';
-import type { SettlementLink } from '../settlement/link.ts';
-import { oneOwner, type Topology } from '../topology.ts';
+import type { WorkEventMap } from '../settlement/work-events.ts';
 import { buildUploads } from '../uploads/build-uploads.ts';
 import { buildUsers } from '../users/build-users.ts';
 import { buildVersions, versionsService } from '../versions/build-versions.ts';
 import { buildVoting } from '../versions/build-voting.ts';
-import type { Versions } from '../versions/versions.ts';
+import { openVotingSets, votingSetsService } from '../versions/build-voting-sets.ts';
 import { reputationService } from '../volume/reputation-file.ts';
 import { watchVolume } from '../volume/watch-volume.ts';
 import { buildWorkers } from '../workers/build-workers.ts';
@@ -56,100 +61,152 @@ export const ROLES = {
   server: { trains: false, votes: false },
 } as const satisfies Record<string, Role>;
 
-/** Builds the services of a role, and starts none. What has to be closed even so is left in `opened`. @throws StartError */
+/**
+ * Builds the services of a role, and starts none. Each gets the context and those services above it that it calls. What a service has to
+ * tell one that is built later goes through events.
+ * @param opened takes what has to be closed even if no service is started
+ * @throws StartError
+ */
 export async function buildServices(options: ValidatorOptions, world: World, role: Role, opened: AsyncDisposableStack) {
-  // Services depend on each other: what is built later is passed as a function.
-  const services = (): readonly Service[] => Object.values(list).filter((service) => service !== undefined);
-  const tasks: Tasks = { get: (uid) => learning?.tasks.get(uid), list: () => learning?.tasks.list() ?? [] };
-  const onNews = (): void => reporting.reportNow();
-  const onCertified = (): void => {
-    receipts.onCertified();
-    onNews();
+  // The context. Joint networks decide who trains and votes, and jobs what a model may use.
+  const { context: core, charters } = await openContext(options, world, opened);
+  const { state, charter, overlay } = core;
+  const holdings = new Holdings(state.chunks);
+  opened.defer(() => holdings.close());
+  const joint = buildJoint({ ...core, holdings });
+  const registry = new ServiceRegistry();
+  const context: ValidatorContext = {
+    ...core,
+    topology: joint.topology,
+    limitsOf: (uid) => jobLimitsOf(charter(), uid),
+    services: registry.all,
   };
-  const topology = (): Topology => (context.charter()?.joint === undefined ? alone : joint.topology);
-  const limitsOf: ValidatorContext['limitsOf'] = (uid) => jobLimitsOf(context.charter(), uid);
-  const settling: SettlementLink = {};
 
-  const { context, charters } = await openContext(options, world, { topology, limitsOf }, opened);
-  const { state, roster, neighbours } = context;
-  const alone = oneOwner(roster, neighbours);
-  const voting = role.votes ? buildVoting(context, () => versions, opened) : undefined;
-  const chunks = buildChunks(context, { versions: () => versions, bases: () => bases, services, onNews }, opened);
-  const stagesOf: BasesOptions['stagesOf'] = (model) => stagesOn(context.charter(), model, context.overlay.peerId);
-  const joint: Joint = buildJoint(context, chunks.holdings, (uid, age) => versions.advanceSeat(uid, age));
-  const bases: Bases = buildBases(context, { ...chunks, stagesOf }, onNews, opened);
-  const adapters = buildAdapters(context, bases, onNews, opened);
-  const versions: Versions = buildVersions(context, chunks, { voting, task: tasks.get, services, onCertified });
-  const core = { services, tasks, chunks, bases, versions, stored: versions.stored, onNews };
+  // Storage.
+  const votingSets = await openVotingSets(context, opened);
+  const chunks = buildChunks({ ...context, holdings }, opened);
+  const stored = buildStoredVersions({ ...context, chunks });
+  const stagesOf: BasesOptions['stagesOf'] = (model) => stagesOn(charter(), model, overlay.peerId);
+  const bases = buildBases({ ...context, fetcher: chunks.fetcher, stagesOf }, opened);
+  const adapters = buildAdapters({ ...context, bases }, opened);
+  const replicas = buildReplicas({ ...context, chunks, stored, bases });
+
+  // Votes and training.
+  const tasks = new ModelTasks(context.log);
+  const voting = role.votes ? buildVoting(context, opened) : undefined;
+  const versions = buildVersions({ ...context, chunks, stored, tasks, voting, votingSets });
   const uploads = role.trains ? await buildUploads(context, opened) : undefined;
   const embeddings = role.trains ? buildEmbeddings(context) : undefined;
-  const learning: Learning | undefined =
+  const learning =
     uploads &&
     embeddings &&
-    buildLearning(context, { ...core, embeddings: embeddings.keeperOf, bases: adapters.bases, uploads: uploads.open });
+    buildLearning({
+      ...context,
+      tasks,
+      versions,
+      bases: adapters.bases,
+      uploads: uploads.open,
+      embeddings: embeddings.keeperOf,
+    });
+  const isDone = (uid: string): boolean => learning?.isDone(uid) === true;
+  const pipelines = buildPipelines({ ...context, bases, tasks });
+  const privacy = buildPrivacy({ ...context, tasks, versions });
+  const users = await buildUsers({ ...context, tasks });
 
-  const pipelines = buildPipelines(context, bases, tasks, onNews);
-  const evidence = await buildEvidence(context, tasks, onNews);
+  // Checking work, and paying for it.
+  const work = new EventEmitter<WorkEventMap>();
+  const evidence = await buildEvidence({ ...context, tasks });
   const { accusations } = evidence;
-  const audits = await buildAudits(context, { ...core, accusations, settling });
-  const forgeries = learning && (await buildForgeries(context, core));
-  const users = await buildUsers(context, tasks);
-  const vllm = vllmOf(context, bases);
-  const serving: Serving = buildServing(context, {
-    ...core,
+  const audits = await buildAudits({ ...context, tasks, stored, accusations, work });
+  const forgeries = learning && (await buildForgeries({ ...context, tasks, bases }));
+  const workers = forgeries && (await buildWorkers({ ...context, tasks, bases, forgeries, isDone }));
+  const settlement =
+    learning &&
+    voting &&
+    forgeries &&
+    followChain({ ...context, tasks, learning, versions, voting, chunks, accusations, forgeries, work });
+  const jobs = buildJobs({ ...context, tasks, versions, chunks, work, settlement, isShared: joint.isShared });
+
+  // Serving.
+  const receipts = await buildReceipts({ ...context, chunks, stored });
+  const vllm = vllmOf({ ...context, bases });
+  const serving = buildServing({
+    ...context,
+    stored,
+    tasks,
+    receipts,
     bases: adapters.bases,
     engineOf: (model, cache) =>
       model.spec.pipeline === undefined
         ? (vllm?.engineOf(model, cache) ?? localEngine(cache))
         : pipelineEngine(cache, () => pipelines.of(model.uid)),
     sidecarQueue: vllm?.queue,
-    receipts: () => receipts,
   });
-  const seat = buildSeatReports(context, joint, { isDone: (uid) => learning?.isDone(uid) === true, evidence, onNews });
-  const reporting: Reporting = buildReporting(context, { ...core, serving, publish: seat.publish });
-  // After `reporting`, since the versions that it loads are news.
-  const receipts: Receipts = await buildReceipts(context, { ...core, serving, accusations });
+  const answerChecks = buildAnswerChecks({ ...context, tasks, serving, accusations });
 
-  // They stop from the bottom up: first what trains and votes, then what saves its state, then the servers, then the network.
-  const list = {
-    network: buildNetwork(context, tasks),
-    volume: watchVolume(context),
-    votingSets: { onCharter: (charter) => context.votingSets.follow(charter) } satisfies Service,
-    joint,
+  // Telling others.
+  const announcer = buildAnnouncer({
+    ...context,
     chunks,
+    versions,
+    bases,
+    tasks: () => tasks.list(),
+    wanted: users.wanted,
+  });
+  const seat = buildSeatReports({ ...context, joint, evidence, isDone });
+  const reporting = buildReporting({ ...context, chunks, versions, tasks, bases, serving, publish: seat.publish });
+  const http = buildHttp({
+    ...context,
+    chunks,
+    replicas: replicas.replicas,
+    tasks,
+    curves: learning?.curves,
+    versions,
+    votingSets,
+    reporting,
+    serving,
+  });
+
+  // They start, and get each charter, from the top down. They stop from the bottom up: first what trains and votes, then what saves its
+  // state, then the servers, then the network.
+  const services = {
+    network: buildNetwork({ ...context, tasks }),
+    // Before all that store something, since it takes the size of the volume from the charter.
+    volume: watchVolume(context),
+    votingSets: votingSetsService(votingSets),
+    joint,
+    replicas,
     uploads,
-    announcer: buildAnnouncer(context, chunks, { tasks: tasks.list, versions, bases, wanted: users.wanted }),
+    announcer,
     reporting,
     seat,
     evidence,
     pipelines,
     vllm,
     serving,
-    evaluation: evaluationService({ ...core, models: () => context.charter()?.models ?? [], clock: systemClock }),
-    http: buildHttp(context, { ...core, curves: learning?.curves, reporting, serving }),
-    gateway: buildGateway(context, chunks, uploads),
+    evaluation: evaluationService({ tasks, stored, models: () => charter()?.models ?? [], clock: systemClock }),
+    http,
+    gateway: buildGateway({ ...context, baseReplicas: replicas.baseReplicas, uploads }),
     reputation: reputationService(state.reputation, state.reputationFile, context.problems),
     curves: learning && curvesService(context, learning.curves),
+    answerChecks,
     receipts,
     bases: basesService(bases),
-    estimates: buildEstimates(context, bases),
+    estimates: buildEstimates({ ...context, bases }),
     adapters,
     voting,
     versions: versionsService(context, versions),
     embeddings,
     learning,
-    jobs: buildJobs(context, { ...core, settling, isShared: joint.isShared }),
-    privacy: buildPrivacy(context, tasks, versions),
-    backup: learning && buildBackup(context, core),
+    jobs,
+    privacy,
+    backup: learning && buildBackup({ ...context, stored }),
     users,
     forgeries,
-    workers: learning && forgeries && (await buildWorkers(context, { ...core, forgeries, isDone: learning.isDone })),
+    workers,
     audits,
-    settlement:
-      learning &&
-      voting &&
-      forgeries &&
-      followChain(context, { ...core, learning, voting, accusations, forgeries, settling }),
+    settlement,
   };
-  return { context, charters, services: list };
+  registry.register(services);
+  return { context, charters, services };
 }

@@ -23,12 +23,17 @@ export interface Uploads extends Service {
   readonly gatewayRoutes: (http: FastifyInstance) => void;
 }
 
+export type UploadsComponents = Pick<
+  ValidatorContext,
+  'options' | 'world' | 'log' | 'state' | 'overlay' | 'charter' | 'roster'
+>;
+
 /** @throws StartError */
-export async function buildUploads(context: ValidatorContext, opened: AsyncDisposableStack): Promise<Uploads> {
-  const { overlay, roster, world, log } = context;
-  const store = await openStore(context, opened);
+export async function buildUploads(components: UploadsComponents, opened: AsyncDisposableStack): Promise<Uploads> {
+  const { overlay, roster, world, log } = components;
+  const store = await openStore(components, opened);
   const operators = (): readonly string[] =>
-    (context.charter()?.members ?? [])
+    (components.charter()?.members ?? [])
       .filter(({ role, peerId }) => role === 'observer' && overlay.peers().includes(peerId))
       .map(({ peerId }) => peerId);
   const replication = new Replication({
@@ -67,7 +72,7 @@ export async function buildUploads(context: ValidatorContext, opened: AsyncDispo
 }
 
 function openStore(
-  { options, state: { volume }, world, log }: ValidatorContext,
+  { options, state: { volume }, world, log }: UploadsComponents,
   opened: AsyncDisposableStack,
 ): Promise<UploadStore> {
   // Earlier releases serve every block below chunks/, and do not look here.

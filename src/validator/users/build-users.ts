@@ -34,9 +34,14 @@ export interface Users extends Service {
   readonly wanted: () => readonly string[];
 }
 
+export interface UsersComponents
+  extends Pick<ValidatorContext, 'options' | 'world' | 'log' | 'state' | 'overlay' | 'charter' | 'metrics'> {
+  readonly tasks: Tasks;
+}
+
 /** Answers users, and keeps the rows that they send. @throws StartError */
-export async function buildUsers(context: ValidatorContext, tasks: Tasks): Promise<Users> {
-  const { options, state, overlay, charter, world, log } = context;
+export async function buildUsers(components: UsersComponents): Promise<Users> {
+  const { options, state, overlay, charter, world, log, tasks } = components;
   const { stateDir, network } = options;
   const folder = path.join(stateDir, 'users');
   const { opener, rows } = await step(`open the rows of users in ${folder}`, VOLUME_FIX, async () => {
@@ -56,7 +61,7 @@ export async function buildUsers(context: ValidatorContext, tasks: Tasks): Promi
     });
     return { opener, rows };
   });
-  const metrics = userMetrics(context.metrics.registry);
+  const metrics = userMetrics(components.metrics.registry);
   const requests = new UserRequests({
     overlay,
     charter,

@@ -1,38 +1,44 @@
 import { wireName } from '../../network/membership/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
-import type { ModelTask } from '../learn/model-task.ts';
+import type { VotingSets } from '../context/voting-sets.ts';
+import type { Tasks } from '../learn/model-tasks.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
-import { StoredVersions } from '../replicas/stored-versions.ts';
+import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { Service } from '../service.ts';
 import { sourcesOf } from '../topology.ts';
 import { Versions } from './versions.ts';
 import type { VotingKey } from './versions-options.ts';
 
-export interface VersionsLinks {
+export interface VersionsComponents
+  extends Pick<
+    ValidatorContext,
+    | 'options'
+    | 'world'
+    | 'log'
+    | 'state'
+    | 'overlay'
+    | 'charter'
+    | 'roster'
+    | 'neighbours'
+    | 'topology'
+    | 'metrics'
+    | 'problems'
+    | 'events'
+    | 'services'
+  > {
   readonly voting: VotingKey | undefined;
-  readonly task: (uid: string) => ModelTask | undefined;
-  readonly services: () => readonly Service[];
-  readonly onCertified: () => void;
+  readonly tasks: Tasks;
+  readonly chunks: Pick<Chunks, 'holdings' | 'fetcher'>;
+  readonly stored: StoredVersions;
+  readonly votingSets: Pick<VotingSets, 'ruleOf'>;
 }
 
-export function buildVersions(
-  context: ValidatorContext,
-  { holdings, fetcher }: Chunks,
-  { voting, task, services, onCertified }: VersionsLinks,
-): Versions {
-  const { options, state, overlay, charter, roster, topology, neighbours, votingSets, metrics, problems, world, log } =
-    context;
+export function buildVersions(components: VersionsComponents): Versions {
+  const { stored, tasks, voting, votingSets, services, events } = components;
+  const { holdings, fetcher } = components.chunks;
+  const { options, state, overlay, charter, roster, topology, neighbours, metrics, problems, world, log } = components;
   const peers = () => sourcesOf(topology(), roster);
-  const stored = new StoredVersions({
-    charter,
-    certificates: state.certificates,
-    store: state.chunks,
-    holdings,
-    fetcher,
-    peers,
-    isFleetComplete: () => roster.others().every(({ peerId }) => neighbours.report(peerId) !== undefined),
-  });
-  return new Versions({
+  const versions = new Versions({
     overlay,
     charter,
     get network() {
@@ -56,20 +62,22 @@ export function buildVersions(
     times: state.times,
     evidence: state.evidence,
     reputation: state.reputation,
-    task,
+    task: (uid) => tasks.get(uid),
     checks: () => services().flatMap((service) => service.checkWeights ?? []),
     topology,
     keepers: () => [...roster.withServers.validators(), ...topology().partners()],
     peers,
-    onCertified,
+    onCertified: () => events.emit('certified'),
     problems,
     world,
     metrics,
     log,
   });
+  events.on('votingAge', (uid, age) => versions.advanceSeat(uid, age));
+  return versions;
 }
 
-export const versionsService = ({ charter }: ValidatorContext, versions: Versions): Service => ({
+export const versionsService = ({ charter }: Pick<ValidatorContext, 'charter'>, versions: Versions): Service => ({
   onCharter: (next) => versions.follow(next),
   loops: [
     { what: 'continue votes on versions', everyMs: 1_000, run: () => versions.tick() },

@@ -7,7 +7,6 @@ import { DoppelgangerProtection } from './doppelganger.ts';
 import { doppelgangerStateFile } from './doppelganger-state.ts';
 import { MeteredSigner } from './metered-signer.ts';
 import { NetworkTime } from './network-time.ts';
-import type { Versions } from './versions.ts';
 import type { VotingKey } from './versions-options.ts';
 import { VoteFloor } from './vote-floor.ts';
 
@@ -16,12 +15,14 @@ export interface Voting extends Service, VotingKey {
   readonly signer: Omit<SignerClient, 'sign'>;
 }
 
+export type VotingComponents = Pick<
+  ValidatorContext,
+  'options' | 'world' | 'log' | 'state' | 'overlay' | 'charter' | 'roster' | 'topology' | 'metrics' | 'problems'
+>;
+
 /** Connects to the signer, which holds the stake key. */
-export function buildVoting(
-  { options, overlay, charter, roster, topology, metrics, problems, world, log }: ValidatorContext,
-  versions: () => Pick<Versions, 'latest'>,
-  opened: AsyncDisposableStack,
-): Voting {
+export function buildVoting(components: VotingComponents, opened: AsyncDisposableStack): Voting {
+  const { options, state, overlay, charter, roster, topology, metrics, problems, world, log } = components;
   const signer = new MeteredSigner({ socket: options.signer }, (outcome) => metrics.signatures.inc({ outcome }));
   opened.defer(() => signer.close());
   const witnesses = { self: overlay.peerId, validators: (uid?: string) => topology().witnesses(uid) };
@@ -34,7 +35,7 @@ export function buildVoting(
   const floor = new VoteFloor({
     ...witnesses,
     everyAge,
-    certified: (uid) => Math.max(versions().latest(uid)?.age ?? 0, model(uid)?.certified?.age ?? 0),
+    certified: (uid) => Math.max(state.certificates.list(uid)[0]?.age ?? 0, model(uid)?.certified?.age ?? 0),
   });
   const clocks = new NetworkTime({ ...witnesses, now: world.now });
   const doppelganger = new DoppelgangerProtection({

@@ -21,21 +21,32 @@ import { WorkerPort, workersAddress } from './port.ts';
 import { prepareLearner, sharedBaseOf } from './prepare.ts';
 import { WORKER_STATES, workersReportOf } from './report.ts';
 
-export interface WorkersLinks {
+export interface WorkersComponents
+  extends Pick<
+    ValidatorContext,
+    | 'options'
+    | 'world'
+    | 'log'
+    | 'backend'
+    | 'state'
+    | 'overlay'
+    | 'charter'
+    | 'roster'
+    | 'metrics'
+    | 'problems'
+    | 'events'
+  > {
   readonly tasks: Tasks;
   readonly bases: Bases;
   readonly forgeries: Forgeries;
   readonly isDone: (uid: string) => boolean;
-  readonly onNews: () => void;
 }
 
 /** Makes this validator a host for the Models with `learning.workers` that it trains. */
-export async function buildWorkers(
-  context: ValidatorContext,
-  { tasks, bases, forgeries, isDone, onNews }: WorkersLinks,
-): Promise<Service> {
-  const { options, state, overlay, charter, roster, problems, world, log } = context;
-  const metrics = workerMetrics(context.metrics.registry);
+export async function buildWorkers(components: WorkersComponents): Promise<Service> {
+  const { tasks, bases, forgeries, isDone, events } = components;
+  const { options, state, overlay, charter, roster, problems, world, log } = components;
+  const metrics = workerMetrics(components.metrics.registry);
   const clock: Clock = { ...systemClock, now: world.now };
   const throttle = downloadThrottle(clock);
   const hosts = new Map<string, Host<Learner>>();
@@ -46,7 +57,7 @@ export async function buildWorkers(
 
   const payroll = await Payroll.open(path.join(options.stateDir, 'payroll.json'), world.disk, clock, log);
   const savePay = (): Promise<boolean> => problems.writing('payroll', () => payroll.save());
-  answerPayroll(context, payroll, () =>
+  answerPayroll(components, payroll, () =>
     models().flatMap(({ uid, workers = [] }) => {
       const states = hosts.get(uid)?.states();
       return workers.flatMap(({ peerId, deposit }) =>
@@ -87,14 +98,14 @@ export async function buildWorkers(
       learner: () => (forgeries.needsMemory() ? undefined : tasks.get(model.uid)?.learner),
       keep: forgeries.keep,
       prepare: (learner, signal) =>
-        prepareLearner(context, { model: tasks.get(model.uid)?.model ?? model, learner, bases }, signal),
+        prepareLearner(components, { model: tasks.get(model.uid)?.model ?? model, learner, bases }, signal),
       isDone: () => isDone(model.uid),
       block: (cid) => blockOfBase(sharedBaseOf(bases, model.uid)?.stored.verified, cid, state.chunks),
       throttle,
       payroll,
       onDropped() {
         unsaved.wake();
-        onNews();
+        events.emit('news');
       },
       secret: () => Buffer.from(world.nonce(4)).readUInt32BE() / 2 ** 32,
       clock,
@@ -112,7 +123,7 @@ export async function buildWorkers(
     for (const model of trained) if (!hosts.has(model.uid)) hosts.set(model.uid, await openHost(model));
     if (wanted.length > 0) await port.open();
   };
-  forgeries.onFailed((model, worker) => hosts.get(model)?.drop(worker, 'replay'));
+  forgeries.findings.on('failed', (model, worker) => hosts.get(model)?.drop(worker, 'replay'));
 
   const describe = ({ uid }: CharterModel): Pick<ModelReport, 'workers'> => {
     const host = hosts.get(uid);

@@ -20,7 +20,7 @@ export const sharedBaseOf = (bases: Bases, uid: string): SharedBase | undefined 
 
 /** Gets the setup of a learner's tasks, and loads it for replays. @throws why workers cannot train the model */
 export async function prepareLearner(
-  context: ValidatorContext,
+  context: Pick<ValidatorContext, 'options' | 'world' | 'log' | 'backend'>,
   { model, learner, bases }: { readonly model: CharterModel; readonly learner: Learner; readonly bases: Bases },
   signal: AbortSignal,
 ): Promise<Prepared> {
@@ -52,7 +52,7 @@ export class NoMemoryError extends Error {
 
 /** Loads a setup in a thread. @throws NoMemoryError, or why it cannot be loaded */
 export function startReplayer(
-  { backend, world, log }: ValidatorContext,
+  { backend, world, log }: Pick<ValidatorContext, 'world' | 'log' | 'backend'>,
   {
     model,
     bytes,

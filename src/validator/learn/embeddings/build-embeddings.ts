@@ -20,9 +20,14 @@ const hasFrozenEmbeddings = ({ spec: { architecture, data } }: CharterModel): bo
 
 const placeOf = (uid: string): string => `embeddings/${uid}`;
 
+export type EmbeddingsComponents = Pick<
+  ValidatorContext,
+  'world' | 'log' | 'state' | 'overlay' | 'roster' | 'problems'
+>;
+
 /** Connects the embeddings on the volume with the other validators, and deletes those that no model of the charter uses. */
-export function buildEmbeddings(context: ValidatorContext): Embeddings {
-  const { state, overlay, roster, problems, log } = context;
+export function buildEmbeddings(components: EmbeddingsComponents): Embeddings {
+  const { state, overlay, roster, problems, log } = components;
   /** Models that have found the volume full. */
   const starved = new Set<string>();
   const room = new EmbeddingRoom(state.volume);
@@ -35,7 +40,7 @@ export function buildEmbeddings(context: ValidatorContext): Embeddings {
   };
   const keepers: EmbeddingKeepers = (model, signal) =>
     hasFrozenEmbeddings(model)
-      ? keeperOf(model, context, room, signal, (error) => {
+      ? keeperOf(model, components, room, signal, (error) => {
           if (isVolumeFull(error)) {
             starved.add(model.uid);
             problems.set(placeOf(model.uid), { reason: REASONS.VolumeFull, message: error.message });
@@ -48,7 +53,7 @@ export function buildEmbeddings(context: ValidatorContext): Embeddings {
 
 function keeperOf(
   { uid, name }: TrainingModel,
-  { state, overlay, roster, problems, world, log }: ValidatorContext,
+  { state, overlay, roster, problems, world, log }: EmbeddingsComponents,
   room: EmbeddingRoom,
   signal: AbortSignal,
   failed: (error: unknown) => never,

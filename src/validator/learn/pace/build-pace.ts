@@ -9,23 +9,20 @@ import type { ModelTaskOptions } from '../task-options.ts';
 import { AdaptivePace } from './adaptive-pace.ts';
 import { isFullSpeed } from './full-speed.ts';
 
-export interface PaceLinks {
+export interface PaceComponents extends Pick<ValidatorContext, 'world' | 'overlay' | 'topology' | 'events'> {
   readonly tasks: Tasks;
   readonly versions: Pick<CertifiedVersions, 'advance' | 'latest' | 'reports'>;
   readonly gate: TrainingGate;
   /** The validators whose training counts, this one included. */
   readonly trainers: (uid: string) => readonly string[];
   readonly isAtPlateau: (uid: string) => boolean;
-  readonly onNews: () => void;
 }
 
 const isAdaptive = ({ spec }: TrainingModel): boolean => hasAdaptivePace(spec.learning);
 
 /** Gives models their pace, and tells those who wait for their age. */
-export function buildPace(
-  { overlay, topology, world }: ValidatorContext,
-  { tasks, versions, gate, trainers, isAtPlateau, onNews }: PaceLinks,
-): Pick<ModelTaskOptions, 'pace' | 'aged'> {
+export function buildPace(components: PaceComponents): Pick<ModelTaskOptions, 'pace' | 'aged'> {
+  const { tasks, versions, gate, trainers, isAtPlateau, overlay, topology, world, events } = components;
   const peers = (uid: string): readonly string[] => trainers(uid).filter((peer) => peer !== overlay.peerId);
   const isTraining = ({ model, learner }: ModelTask): boolean =>
     learner !== undefined && gate.state(model.uid) === 'train';
@@ -71,7 +68,7 @@ export function buildPace(
       const height = Math.floor(age / everyAgeOf(model.spec));
       if (!isAdaptive(model) || reportedHeights.get(model) === height) return;
       reportedHeights.set(model, height);
-      onNews();
+      events.emit('news');
     },
   };
 }

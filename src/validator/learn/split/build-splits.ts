@@ -18,7 +18,7 @@ export interface Splits {
 
 /** Gives each model one keeper, for as long as it is in the charter. */
 export function buildSplits(
-  { state, overlay, topology, world, log }: ValidatorContext,
+  { state, overlay, topology, world, log }: Pick<ValidatorContext, 'world' | 'log' | 'state' | 'overlay' | 'topology'>,
   stored: StoredVersions,
 ): Splits {
   const keepers = new Map<string, SplitKeeper>();

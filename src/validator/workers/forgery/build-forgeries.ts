@@ -1,3 +1,4 @@
+import { EventEmitter } from 'node:events';
 import path from 'node:path';
 import { deadline, systemClock } from '../../../lib/base/index.ts';
 import { usedBytes } from '../../../lib/threads/index.ts';
@@ -26,10 +27,28 @@ const COPIES = 3;
 /** In this time, a host closes its thread for replays. */
 const MAKE_ROOM_MS = 5000;
 
-export interface ForgeriesLinks {
+export interface ForgeriesComponents
+  extends Pick<
+    ValidatorContext,
+    | 'options'
+    | 'world'
+    | 'log'
+    | 'backend'
+    | 'state'
+    | 'overlay'
+    | 'charter'
+    | 'roster'
+    | 'metrics'
+    | 'problems'
+    | 'events'
+  > {
   readonly tasks: Tasks;
   readonly bases: Bases;
-  readonly onNews: () => void;
+}
+
+interface FindingEventMap {
+  /** A result has failed its examination. */
+  failed: [model: string, worker: string];
 }
 
 /** Takes forged results of enlisted workers from their host to the votes of all validators. See ADR 89. */
@@ -40,17 +59,13 @@ export interface Forgeries extends Service {
   convicted(): readonly Address[];
   /** Whether hosts must do without their copy of the model for now. */
   needsMemory(): boolean;
-  /** Sets who hears of a result that has failed its examination. */
-  onFailed(listener: (model: string, worker: string) => void): void;
+  readonly findings: Pick<EventEmitter<FindingEventMap>, 'on'>;
 }
 
 /** @throws StartError */
-export async function buildForgeries(
-  context: ValidatorContext,
-  { tasks, bases, onNews }: ForgeriesLinks,
-): Promise<Forgeries> {
-  const { options, state, overlay, charter, roster, problems, world, log } = context;
-  const examined = examinedEvidence(context.metrics.registry);
+export async function buildForgeries(components: ForgeriesComponents): Promise<Forgeries> {
+  const { options, state, overlay, charter, roster, problems, world, log, tasks, bases, events } = components;
+  const examined = examinedEvidence(components.metrics.registry);
   const unsaved = new Wakeup(world.sleep);
   const store = await step(`open the state folder ${options.stateDir}`, VOLUME_FIX, () =>
     ForgeryStore.open({
@@ -63,7 +78,7 @@ export async function buildForgeries(
   const accused = (key: Address) => charter()?.chain?.accused?.find((one) => one.key === key);
   const isAtStake = (key: Address): boolean => accused(key)?.isAtStake === true;
   let needsMemory = false;
-  let onFailed: Parameters<Forgeries['onFailed']>[0] | undefined;
+  const findings = new EventEmitter<FindingEventMap>();
 
   const loaded = async (uid: string) => {
     const { model, learner } = tasks.get(uid) ?? {};
@@ -81,11 +96,11 @@ export async function buildForgeries(
     const { model, setup } = await loaded(evidence.model);
     const base = setup.needsBase ? await bases.ready(model, signal) : undefined;
     const start = (bytes: Uint8Array) =>
-      startReplayer(context, { model, bytes, base }, signal).catch(async (error: unknown) => {
+      startReplayer(components, { model, bytes, base }, signal).catch(async (error: unknown) => {
         if (!(error instanceof NoMemoryError)) throw error;
         needsMemory = true;
         await world.sleep(MAKE_ROOM_MS, signal);
-        return startReplayer(context, { model, bytes, base }, signal);
+        return startReplayer(components, { model, bytes, base }, signal);
       });
     return examine(evidence, { own: { bytes: setup.bytes, base, release: options.release }, start, signal });
   };
@@ -105,8 +120,8 @@ export async function buildForgeries(
       examined.inc({ finding });
       const fields = { peer: worker, key: accusedKey(evidence), model, finding };
       log[finding === 'forged' ? 'warn' : 'info'](fields, 'examined evidence against a worker');
-      if (finding === 'forged' || finding === 'failed') onFailed?.(model, worker);
-      if (finding === 'forged') onNews();
+      if (finding === 'forged' || finding === 'failed') findings.emit('failed', model, worker);
+      if (finding === 'forged') events.emit('news');
     },
   });
 
@@ -131,9 +146,7 @@ export async function buildForgeries(
         .map(({ key }) => key)
         .filter(isAtStake),
     needsMemory: () => needsMemory,
-    onFailed(listener) {
-      onFailed = listener;
-    },
+    findings,
     report() {
       const all = store.list('proven');
       if (all.length === 0) return {};

@@ -4,7 +4,7 @@ import { assemble } from '../../../../src/operator/start/assembly.ts';
 import { auditMetrics } from '../../../../src/validator/audit/audit-metrics.ts';
 import { createValidatorMetrics } from '../../../../src/validator/context/metrics.ts';
 import { pipelineMetrics } from '../../../../src/validator/pipeline/pipeline-metrics.ts';
-import { receiptMetrics } from '../../../../src/validator/receipts/build-receipts.ts';
+import { receiptMetrics } from '../../../../src/validator/receipts/build-answer-checks.ts';
 import { userMetrics } from '../../../../src/validator/users/build-users.ts';
 import { examinedEvidence, workerMetrics } from '../../../../src/validator/workers/metrics.ts';
 

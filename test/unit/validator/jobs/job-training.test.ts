@@ -1,3 +1,4 @@
+import { EventEmitter } from 'node:events';
 import { expect, it, vi } from 'vitest';
 import type { Sender } from '../../../../src/ml/learning/index.ts';
 import { JobTraining, type JobTrainingOptions } from '../../../../src/validator/jobs/job-training.ts';
@@ -10,19 +11,19 @@ const losses = { before: 2, after: 1 };
 /** The gate of one of two validators, for a job that pays for 40 steps in a period. */
 function gateOf(pay: 'gain' | 'audits') {
   const work = [{ model: model.uid, pay, steps: 40, end: 5 }];
-  const current = { merged: vi.fn(), trained: vi.fn(), partOf: () => undefined };
+  const [merged, trained] = [vi.fn(), vi.fn()];
   const gate = new JobTraining({
     charter: () => ({ chain: { genesis: 0, periodSeconds: 10, nextPeriod: 0, work } }),
     tasks: () => [],
     colleagues: () => [{ peerId: 'b', metrics: {} }],
-    settling: { current },
+    work: new EventEmitter().on('merged', merged).on('trained', trained),
     now: () => 0,
   } as unknown as JobTrainingOptions);
   const learner = gate.meter(model, {
     update: async () => ({}),
     merge: async (_: Uint8Array, { isMeasured }: Sender) => (isMeasured ? { losses } : {}),
   } as unknown as Exchanging);
-  return { gate, learner, ...current };
+  return { gate, learner, merged, trained };
 }
 
 it('pauses a job after its share of the steps, and no other model', async () => {

@@ -11,7 +11,7 @@ const named = (name: string, generation = 1): TrainingModel => ({ ...digits(), u
 /** Tasks that write down what is done with them; stopping waits for `stopping`. */
 function tasks(stopping: Promise<void> = Promise.resolve()) {
   const done: string[] = [];
-  const made = new ModelTasks((model, part) => {
+  const create = (model: TrainingModel, part: PartitionSlot) => {
     const label = `${model.name}#${model.generation}`;
     return {
       model,
@@ -22,25 +22,28 @@ function tasks(stopping: Promise<void> = Promise.resolve()) {
       },
       repartition: async (next: PartitionSlot) => void done.push(`part ${label} ${next.index}/${next.of}`),
     };
-  }, silent);
-  return { tasks: made, done };
+  };
+  const made = new ModelTasks<ReturnType<typeof create>>(silent);
+  const follow = (models: readonly TrainingModel[], slotOf: () => PartitionSlot, isOver = () => false) =>
+    made.follow({ models, slotOf, create, isOver });
+  return { tasks: made, follow, done };
 }
 
 /** Every promise that could be settled by now is. */
 const settled = () => new Promise((resolve) => setImmediate(resolve));
 
 it('starts what the charter has, and stops what it no longer has', async () => {
-  const { tasks: all, done } = tasks();
-  await all.follow([named('a'), named('b')], () => slot);
-  await all.follow([named('b')], () => ({ index: 1, of: 3 }));
+  const { tasks: all, follow, done } = tasks();
+  await follow([named('a'), named('b')], () => slot);
+  await follow([named('b')], () => ({ index: 1, of: 3 }));
   expect(done).toEqual(['start a#1 0/4', 'start b#1 0/4', 'stop a#1', 'part b#1 1/3']);
   expect(all.list().map(({ model }) => model.name)).toEqual(['b']);
 });
 
 it('lists a model that is over without running it', async () => {
-  const { tasks: all, done } = tasks();
-  await all.follow([named('a')], () => slot);
-  await all.follow(
+  const { tasks: all, follow, done } = tasks();
+  await follow([named('a')], () => slot);
+  await follow(
     [named('a'), named('b')],
     () => slot,
     () => true,
@@ -50,24 +53,24 @@ it('lists a model that is over without running it', async () => {
 });
 
 it('starts a model anew when its spec has changed', async () => {
-  const { tasks: all, done } = tasks();
-  await all.follow([named('a')], () => slot);
-  await all.follow([named('a', 2)], () => slot);
+  const { tasks: all, follow, done } = tasks();
+  await follow([named('a')], () => slot);
+  await follow([named('a', 2)], () => slot);
   expect(done).toEqual(['start a#1 0/4', 'stop a#1', 'start a#2 0/4']);
   expect(all.get('a')?.model.generation).toBe(2);
 });
 
 it('skips the charters that came while a task was stopping, but for the newest', async () => {
   const stopping = gate();
-  const { tasks: all, done } = tasks(stopping.passed);
-  await all.follow([named('a')], () => slot);
-  const first = all.follow([], () => slot);
+  const { follow, done } = tasks(stopping.passed);
+  await follow([named('a')], () => slot);
+  const first = follow([], () => slot);
   await settled();
   expect(done.at(-1)).toBe('stop a#1');
   const follows = [
-    all.follow([named('b')], () => slot),
-    all.follow([named('c')], () => slot),
-    all.follow([named('d')], () => slot),
+    follow([named('b')], () => slot),
+    follow([named('c')], () => slot),
+    follow([named('d')], () => slot),
   ];
   stopping.open();
   await Promise.all([first, ...follows]);
@@ -76,12 +79,12 @@ it('skips the charters that came while a task was stopping, but for the newest',
 
 it('starts nothing once it is told to stop, even in the middle of a charter', async () => {
   const stopping = gate();
-  const { tasks: all, done } = tasks(stopping.passed);
-  await all.follow([named('a'), named('b')], () => slot);
-  const following = all.follow([named('c')], () => slot);
+  const { tasks: all, follow, done } = tasks(stopping.passed);
+  await follow([named('a'), named('b')], () => slot);
+  const following = follow([named('c')], () => slot);
   await settled();
   const stopped = all.stop();
-  const late = all.follow([named('d')], () => slot);
+  const late = follow([named('d')], () => slot);
   stopping.open();
   await Promise.all([following, stopped, late]);
   expect(done.filter((what) => what.startsWith('start'))).toEqual(['start a#1 0/4', 'start b#1 0/4']);

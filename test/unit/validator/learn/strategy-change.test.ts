@@ -45,7 +45,7 @@ it('keeps the weights of a model when its strategy is changed', async () => {
     problems: new Problems(),
     log: silent,
   };
-  const tasks = new ModelTasks((model, part) => new ModelTask(model, part, parts), silent);
+  const tasks = new ModelTasks(silent);
   onTestFinished(() => tasks.stop());
   const until = async (isSo: () => boolean): Promise<void> => {
     while (!isSo()) await pause(1);
@@ -55,7 +55,11 @@ it('keeps the weights of a model when its strategy is changed', async () => {
   for (const [generation, strategy] of strategies.entries()) {
     goesOn = generation === 0;
     const learning = { strategy, waitMilliseconds: WAIT_MILLISECONDS };
-    await tasks.follow([{ ...digits({ learning }), generation }], () => slot);
+    await tasks.follow({
+      models: [{ ...digits({ learning }), generation }],
+      slotOf: () => slot,
+      create: (model, part) => new ModelTask(model, part, parts),
+    });
     const task = tasks.list()[0]!;
     await until(() => task.learner !== undefined);
     const learner = task.learner!;

@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { setImmediate as turn } from 'node:timers/promises';
 import { pino } from 'pino';
 import { expect, it } from 'vitest';
-import type { Service } from '../../../../src/validator/service.ts';
-import { runServices, type Services } from '../../../../src/validator/start/run-services.ts';
+import type { Service, Services } from '../../../../src/validator/service.ts';
+import { runServices } from '../../../../src/validator/start/run-services.ts';
 
 /** Records the calls of services, the pauses of loops and the log in one list. */
 function recorder() {

@@ -1,0 +1,13 @@
+import type { EventEmitter } from 'node:events';
+
+/** What services tell each other, with the arguments of each event. Listeners are called at once, and subscribe when they are built. */
+export interface ValidatorEventMap {
+  /** Something has changed that other members wait for, such as a new chunk. A report is sent ahead of its time. */
+  news: [];
+  /** A version is certified. Its certificate is in `state.certificates` already. */
+  certified: [];
+  /** In a joint network, a quorum of the seats has reached this age of a model, so a new version may be due. */
+  votingAge: [uid: string, age: number];
+}
+
+export type ValidatorEvents = Pick<EventEmitter<ValidatorEventMap>, 'emit' | 'on'>;
