@@ -2,7 +2,6 @@ import type { FastifyInstance } from 'fastify';
 import { type ListenAddress, parseListenAddress } from '../../api/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import { PORT_FIX, step } from '../context/start-error.ts';
-import type { VotingSets } from '../context/voting-sets.ts';
 import type { LearningCurves } from '../learn/learning-curves.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { BaseReplicas } from '../replicas/base-replicas.ts';
@@ -16,6 +15,7 @@ import type { Serving } from '../serving/build-serving.ts';
 import { Catalog } from '../serving/catalog.ts';
 import type { Uploads } from '../uploads/build-uploads.ts';
 import type { Versions } from '../versions/versions.ts';
+import type { VotingSets } from '../versions/voting-sets.ts';
 import { createGateway } from './block-gateway.ts';
 import { createHttp } from './server.ts';
 

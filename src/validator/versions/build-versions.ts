@@ -1,6 +1,5 @@
 import { wireName } from '../../network/membership/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
-import type { VotingSets } from '../context/voting-sets.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
@@ -8,6 +7,7 @@ import type { Service } from '../service.ts';
 import { sourcesOf } from '../topology.ts';
 import { Versions } from './versions.ts';
 import type { VotingKey } from './versions-options.ts';
+import type { VotingSets } from './voting-sets.ts';
 
 export interface VersionsComponents
   extends Pick<

@@ -1,7 +1,7 @@
 import path from 'node:path';
 import type { ValidatorContext } from '../context/context.ts';
-import { VotingSets } from '../context/voting-sets.ts';
 import type { Service } from '../service.ts';
+import { VotingSets } from './voting-sets.ts';
 
 export type VotingSetsComponents = Pick<
   ValidatorContext,

@@ -13,8 +13,8 @@ import {
   type VotingSet,
   votingSetOf,
 } from '../../../../src/network/trust/index.ts';
-import { VotingSets } from '../../../../src/validator/context/voting-sets.ts';
 import { closedHeights } from '../../../../src/validator/versions/closed-heights.ts';
+import { VotingSets } from '../../../../src/validator/versions/voting-sets.ts';
 import { charterOf, folder, silent } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 
