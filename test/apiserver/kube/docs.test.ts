@@ -23,7 +23,7 @@ describe('the controller in docs/reference/kube.md', () => {
     namespace = await api.namespace('kube-docs');
     const code = /```ts\n([\s\S]*?)```/.exec(await readFile(page, 'utf8'))?.[1] ?? '';
     const placed = code
-      .replace("'../src/kube/index.ts'", `'${new URL('../../../src/lib/kube/index.ts', import.meta.url)}'`)
+      .replace("'../src/lib/kube/index.ts'", `'${new URL('../../../src/lib/kube/index.ts', import.meta.url)}'`)
       .replace("'@kubernetes/client-node'", `'${import.meta.resolve('@kubernetes/client-node')}'`);
     await writeFile(join(folder, 'greeter.ts'), placed);
     controller = spawn(process.execPath, [join(folder, 'greeter.ts')], {

@@ -7,7 +7,6 @@ const MAY_NAME_OLD_RELEASES: readonly string[] = [
   'docs/{upgrades,adr}/*.md',
   'docs/reference/{compatibility,contracts,kinds,metrics,protocols}.md',
   'docs/reference/kinds/*.md',
-  'docs/{guides,market,pretrained}/*.md',
 ];
 
 const read = (file: string): string => readFileSync(file, 'utf8');
