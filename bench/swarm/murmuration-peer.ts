@@ -10,7 +10,6 @@ import type { CID } from 'multiformats/cid';
 import { pino } from 'pino';
 import { systemClock } from '../../src/lib/base/index.ts';
 import {
-  answerBlock,
   BLOCK_PROTOCOL,
   CHUNKS_PROTOCOL,
   ChunkFetcher,
@@ -21,8 +20,6 @@ import {
   encodeManifest,
   FetchStalledError,
   Holdings,
-  MAX_BLOCK_REQUEST_BYTES,
-  MAX_CHUNKS_FRAME_BYTES,
   type Manifest,
   parseBlockCid,
   Swarm,
@@ -35,15 +32,13 @@ import {
   memoryCharterStore,
   signCharter,
 } from '../../src/network/membership/index.ts';
-import { createOverlay, encodeReport, type Report } from '../../src/network/overlay/index.ts';
+import { createOverlay, encodeReport, type Report, serve, serveChannels } from '../../src/network/overlay/index.ts';
 import { reportChunks } from '../../src/validator/replicas/report-chunks.ts';
 import { Reporter } from '../../src/validator/report/reporter.ts';
 import type { BlockStats, FileConfig, PeerConfig } from './messages.ts';
 
 const NETWORK = 'bench/swarm';
 const MODEL = 'bench-model';
-/** The same values as in src/validator/replicas/build-chunks.ts. */
-const CHANNEL = { frameTimeoutMs: 60_000, maxFramesPerSecond: 20_000, maxBufferedBytes: 2 * 1024 * 1024 };
 /** Up to this number of members all are connected with each other, see src/network/overlay/peers/choose-neighbours.ts. */
 const MAX_FULL_MESH_PEERS = 16;
 const TARGET_NEIGHBOURS = 8;
@@ -139,17 +134,14 @@ export async function startOurs(config: PeerConfig): Promise<Ours> {
   const swarm: Swarm = new Swarm({
     store: served,
     holdings,
-    channels: (events) =>
-      overlay.channels(CHUNKS_PROTOCOL, { ...CHANNEL, maxFrameBytes: MAX_CHUNKS_FRAME_BYTES }, events),
+    channels: (events) => serveChannels(overlay, CHUNKS_PROTOCOL, events),
     clock: systemClock,
     random: Math.random,
     stallMs: 10_000,
     onMisbehaviour: (peer, why, detail) => log.warn({ peer, why, detail }, 'a peer sent wrong bytes and is avoided'),
   });
   holdings.listen(reportChunks(swarm, () => reporter.reportNow()));
-  overlay.handle(BLOCK_PROTOCOL, { maxRequestBytes: MAX_BLOCK_REQUEST_BYTES, timeoutMs: 10_000 }, (request) =>
-    answerBlock(served, request),
-  );
+  serve(overlay, BLOCK_PROTOCOL, (cid) => served.get(cid));
   const fetcher = new ChunkFetcher({
     store,
     holdings,

@@ -24,33 +24,33 @@ import {
 import { encodeMessages as encodeWords, type Message } from '../../src/network/chunks/swarm/messages.ts';
 import { decodeSignedCharter, type Member, openCharter } from '../../src/network/membership/index.ts';
 import { DirectSockets, TICKET_PROTOCOL } from '../../src/network/overlay/direct-channels/sockets.ts';
-import { reportProtocol } from '../../src/network/overlay/gossip/reports.ts';
-import { encodeHello } from '../../src/network/overlay/peers/hello.ts';
+import { REPORT_PROTOCOL } from '../../src/network/overlay/gossip/reports.ts';
+import { HELLO_PROTOCOL } from '../../src/network/overlay/peers/hello.ts';
 import { createNode, type OverlayNode } from '../../src/network/overlay/peers/libp2p-node.ts';
-import { sendRequest, streamTransport } from '../../src/network/overlay/requests/ask.ts';
+import { requesterOn } from '../../src/network/overlay/requests/ask.ts';
 import { lengthPrefix } from '../../src/network/overlay/requests/frame-reader.ts';
 import { ReputationBook } from '../../src/network/trust/index.ts';
-import { encodeLatest, LEARN_PROTOCOL, VERSIONS_PROTOCOL } from '../../src/validator/member-protocols.ts';
+import { LEARN_PROTOCOL, VERSIONS_PROTOCOL } from '../../src/validator/member-protocols.ts';
 import { seeded } from '../unit/network/chunks/fixtures.ts';
 import { digits, eventually, Flock } from '../unit/validator/flock.ts';
 
 const NETWORK = 'test/default';
 const HELLO = '/murmuration/hello/1.0.0';
 const CHARTER = '/murmuration/charter/1.0.0';
-const PROTOCOLS = [
+const PROTOCOLS: readonly string[] = [
   HELLO,
   CHARTER,
-  BLOCK_PROTOCOL,
-  CHUNKS_PROTOCOL,
-  CHALLENGE_PROTOCOL,
-  LEARN_PROTOCOL,
+  BLOCK_PROTOCOL.id,
+  CHUNKS_PROTOCOL.id,
+  CHALLENGE_PROTOCOL.id,
+  LEARN_PROTOCOL.id,
   USER_PROTOCOL,
-  VERSIONS_PROTOCOL,
-  TICKET_PROTOCOL,
-  reportProtocol,
+  VERSIONS_PROTOCOL.id,
+  TICKET_PROTOCOL.id,
+  REPORT_PROTOCOL.id,
 ];
 /** Protocols that use only direct channels. Models use both, and the others use libp2p streams. */
-const ON_DIRECT_CHANNELS = [CHUNKS_PROTOCOL, reportProtocol];
+const ON_DIRECT_CHANNELS: readonly string[] = [CHUNKS_PROTOCOL.id, REPORT_PROTOCOL.id];
 const TOPICS = ['reports', 'votes'].map((topic) => `/murmuration/${NETWORK}/${topic}/1`);
 /** A peer that is caught is avoided for minutes, so several are needed. */
 const HOSTILE = 24;
@@ -197,22 +197,14 @@ function weapons(
       signal: AbortSignal.timeout(3_000),
     });
     const hello = await connection.newStream(HELLO, { signal: AbortSignal.timeout(2_000) });
-    hello.send(framed(encodeHello({ versions: [1], network: NETWORK, ...head, clock: Date.now() })));
+    hello.send(framed(HELLO_PROTOCOL.request.encode({ versions: [1], network: NETWORK, ...head, clock: Date.now() })));
     await hello.close({ signal: AbortSignal.timeout(1_000) }).catch(() => undefined);
     return connection;
   };
   const socketTo = async (enemy: Enemy, victim: Member, protocol: string) => {
     const connection = await connectionOf(enemy, victim);
     const sockets = new DirectSockets({
-      request: (peer, bytes, signal) =>
-        sendRequest({
-          peer,
-          protocol: TICKET_PROTOCOL,
-          bytes,
-          options: { timeoutMs: 2_000, maxReplyBytes: 1_024, signal },
-          transport: streamTransport(TICKET_PROTOCOL, async () => connection),
-          onInteraction: () => undefined,
-        }),
+      network: requesterOn(connection, () => undefined),
       hostsOf: () => ['127.0.0.1'],
       isServed: () => false,
       onSocket: () => undefined,
@@ -229,7 +221,7 @@ function weapons(
     pieces: readonly Uint8Array[],
     lingerMs = 20,
   ): Promise<void> => {
-    if (ON_DIRECT_CHANNELS.includes(protocol) || (protocol === LEARN_PROTOCOL && random() < 0.5)) {
+    if (ON_DIRECT_CHANNELS.includes(protocol) || (protocol === LEARN_PROTOCOL.id && random() < 0.5)) {
       const socket = await socketTo(enemy, victim, protocol);
       for (const piece of pieces) socket.write(piece);
       await sleep(whole(lingerMs));
@@ -274,7 +266,7 @@ function weapons(
     {
       name: 'words of another shape',
       fire: (e, v) =>
-        say(e, v, CHUNKS_PROTOCOL, [
+        say(e, v, CHUNKS_PROTOCOL.id, [
           words(open(1)),
           mangled(open(2), { k: 'want', n: 1, at: [1, 2, 3] }),
           mangled(open(1)),
@@ -283,7 +275,7 @@ function weapons(
     {
       name: 'a million wishes',
       fire: (e, v) =>
-        say(e, v, CHUNKS_PROTOCOL, [
+        say(e, v, CHUNKS_PROTOCOL.id, [
           words(open(1)),
           ...Array.from({ length: 17 }, () =>
             words({ k: 'want', n: 1, at: Array.from({ length: 60_000 }, () => whole(40)) }),
@@ -293,7 +285,7 @@ function weapons(
     {
       name: 'wishes by the thousand',
       fire: (e, v) =>
-        say(e, v, CHUNKS_PROTOCOL, [
+        say(e, v, CHUNKS_PROTOCOL.id, [
           words(open(1)),
           ...Array.from({ length: 500 }, () =>
             words({ k: 'want', n: 1, at: Array.from({ length: 20 }, () => whole(40)) }),
@@ -306,14 +298,14 @@ function weapons(
         say(
           e,
           v,
-          CHUNKS_PROTOCOL,
+          CHUNKS_PROTOCOL.id,
           Array.from({ length: 2100 }, (_, n) => words(open(n, stranger(), 1 + whole(60_000)))),
         ),
     },
     {
       name: 'maps that change all the time',
       fire: (e, v) =>
-        say(e, v, CHUNKS_PROTOCOL, [
+        say(e, v, CHUNKS_PROTOCOL.id, [
           words(open(1)),
           ...Array.from({ length: 200 }, () =>
             words({ k: pick(['have', 'lost'] as const), n: 1, at: [whole(40), whole(45)] }),
@@ -323,7 +315,7 @@ function weapons(
     {
       name: 'chunks that nobody asked for',
       fire: (e, v) =>
-        say(e, v, CHUNKS_PROTOCOL, [
+        say(e, v, CHUNKS_PROTOCOL.id, [
           words(open(1)),
           framed(Buffer.concat([Buffer.from([1, 0, 0, 0, whole(9), 0, 0, 0, whole(50)]), junk(5_000)])),
         ]),
@@ -331,7 +323,7 @@ function weapons(
     {
       name: 'words of what was never opened',
       fire: (e, v) =>
-        say(e, v, CHUNKS_PROTOCOL, [
+        say(e, v, CHUNKS_PROTOCOL.id, [
           words({ k: pick(['want', 'have', 'cancel', 'got'] as const), n: whole(99), at: [0] }),
         ]),
     },
@@ -340,10 +332,14 @@ function weapons(
       fire: async (e, v) => {
         const connection = await connectionOf(e, v);
         const asked = Array.from({ length: 100 }, async () => {
-          const protocol = pick([BLOCK_PROTOCOL, VERSIONS_PROTOCOL]);
+          const protocol = pick([BLOCK_PROTOCOL.id, VERSIONS_PROTOCOL.id]);
           const stream = await connection.newStream(protocol, { signal: AbortSignal.timeout(1_000) });
           stream.send(
-            framed(protocol === BLOCK_PROTOCOL ? encodeBlockRequest(CID.parse(stranger())) : encodeLatest('x')),
+            framed(
+              protocol === BLOCK_PROTOCOL.id
+                ? encodeBlockRequest(CID.parse(stranger()))
+                : VERSIONS_PROTOCOL.request.encode({ model: 'x' }),
+            ),
           );
         });
         await Promise.allSettled(asked);

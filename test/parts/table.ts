@@ -116,7 +116,14 @@ export const PARTS: Readonly<Record<string, Part>> = {
   releases: {
     about: 'upgrades from all earlier releases, rollbacks, and mixed fleets',
     tests: ['unit/releases/*', 'scenario/{upgrade-*,moving}.long', 'unit/validator/settlement/upgrade.long'],
-    sources: ['src/api', 'src/lib/codec', 'src/lib/disk', 'src/network/membership', 'src/network/overlay'],
+    sources: [
+      'src/api',
+      'src/lib/codec',
+      'src/lib/disk',
+      'src/network/membership',
+      'src/network/overlay',
+      'src/network/protocol',
+    ],
   },
   chain: {
     about: 'the contracts with longer fuzzing, their client, and the commands that use them',
@@ -189,6 +196,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'src/ml/learning',
       'src/network/chunks',
       'src/network/overlay',
+      'src/network/protocol',
       'src/network/trust',
       'src/lib/base',
       'src/lib/threads',

@@ -12,6 +12,7 @@ const groups = ['lib', 'api', 'network', 'ml', 'market'];
 const layers = [
   ['base'],
   ['api', 'codec', 'disk', 'metrics', 'simd', 'threads'],
+  ['protocol'],
   ['chunks', 'data', 'graph', 'kube', 'membership', 'pipeline', 'trust'],
   ['audit', 'chain', 'joint', 'pretrained'],
   ['downloads', 'learning', 'overlay', 'settlement'],
@@ -115,14 +116,15 @@ const folders: Readonly<Record<string, readonly string[]>> = {
 /** Modules that may import fewer modules than their layer allows, besides `base`. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {
   kube: [],
-  chunks: ['codec', 'disk', 'threads'],
+  protocol: ['codec'],
+  chunks: ['codec', 'disk', 'protocol', 'threads'],
   graph: ['codec', 'disk', 'simd', 'threads'],
-  trust: ['codec', 'disk'],
+  trust: ['codec', 'disk', 'protocol'],
   embedded: ['api'],
   audit: ['api', 'codec', 'membership', 'trust'],
-  joint: ['api', 'codec', 'membership', 'trust'],
+  joint: ['api', 'codec', 'membership', 'protocol', 'trust'],
   // Programs outside of a cluster load it.
-  'user-protocol': ['api', 'codec', 'data', 'learning', 'membership'],
+  'user-protocol': ['api', 'codec', 'data', 'learning', 'membership', 'protocol'],
 };
 /** The users' library computes reputation, but must not load signers and votes. */
 const reputation = 'src/network/trust/reputation/reputation.ts';
@@ -208,6 +210,7 @@ describe('the architecture', () => {
       'learning',
       'membership',
       'overlay',
+      'protocol',
       'user-protocol',
     ];
     const ofLibrary = between.filter(({ from, to }) => from.startsWith('src/client/user/') && to !== reputation);

@@ -57,7 +57,12 @@ export class ResultDownload {
   ): Promise<Uint8Array | undefined> {
     const options = { timeoutMs: TIMEOUT_MS, maxReplyBytes: maxBytes + OVERHEAD_BYTES, signal };
     try {
-      const reply = await this.#node.request(endpoint, RESULT_PROTOCOL, encodeResultRequest(this.#job, cid), options);
+      const reply = await this.#node.request(
+        endpoint,
+        RESULT_PROTOCOL.id,
+        encodeResultRequest(this.#job, cid),
+        options,
+      );
       this.#answered.add(endpoint);
       return decodeBlockReply(reply);
     } catch (error) {

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { TableSchema } from '../../ml/data/index.ts';
-import { UserError, type UserOffer, userAnswer } from '../../ml/user-protocol/index.ts';
+import { UserError, type UserOffer } from '../../ml/user-protocol/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 import { RequestError } from '../../network/overlay/index.ts';
 import { askValidator, type Dialer, failureText } from './ask-validator.ts';
@@ -28,8 +28,7 @@ export async function agreedSchema(
   const answers = await Promise.all(
     ranked.slice(0, MAX_ASKED).map(async ({ peerId, member, offer }) => {
       try {
-        const answer = await askValidator(overlay, peerId, { v: 1, k: 'schema', model: uid }, signal);
-        const { schema } = userAnswer.schema.decode(answer);
+        const { schema } = await askValidator(overlay, peerId, { v: 1, k: 'schema', model: uid }, signal);
         if (schema !== undefined) checkFits(schema, offer);
         return [{ schema }];
       } catch (error) {

@@ -1,9 +1,8 @@
 import { errorMessage } from '../../lib/base/index.ts';
-import { MAX_USER_REPLY_BYTES, USER_PROTOCOL, type UserQuestion, userQuestion } from '../../ml/user-protocol/index.ts';
+import { USER_REQUEST_PROTOCOL, type UserQuestion, userAnswer } from '../../ml/user-protocol/index.ts';
 import { type Charter, currentMembers, type Member } from '../../network/membership/index.ts';
 import { type Overlay, RequestError } from '../../network/overlay/index.ts';
-
-const REQUEST_TIMEOUT_MS = 20_000;
+import { ask } from '../../network/protocol/index.ts';
 
 /** How to connect to validators. */
 export interface Dialer {
@@ -25,15 +24,19 @@ export async function connectTo({ overlay, reach }: Dialer, member: Member, sign
   if (address !== undefined) await overlay.dial(`${address}/p2p/${member.peerId}`);
 }
 
-/** Sends one request and returns the bytes of the response. @throws RequestError */
-export function askValidator(
+type AnswerTo<Kind extends UserQuestion['k']> = ReturnType<(typeof userAnswer)[Kind]['decode']>;
+const answerCodecs: { readonly [Kind in UserQuestion['k']]: { decode(bytes: Uint8Array): AnswerTo<Kind> } } =
+  userAnswer;
+
+/** Sends one question, and decodes the answer of its kind. @throws RequestError, MalformedError */
+export async function askValidator<Kind extends UserQuestion['k']>(
   overlay: Dialer['overlay'],
   peer: string,
-  question: UserQuestion,
+  question: UserQuestion & { readonly k: Kind },
   signal: AbortSignal,
-): Promise<Uint8Array> {
-  const limits = { timeoutMs: REQUEST_TIMEOUT_MS, maxReplyBytes: MAX_USER_REPLY_BYTES, signal };
-  return overlay.request(peer, USER_PROTOCOL, userQuestion.encode(question), limits);
+): Promise<AnswerTo<Kind>> {
+  const kind: Kind = question.k;
+  return answerCodecs[kind].decode(await ask(overlay, peer, USER_REQUEST_PROTOCOL, question, { signal }));
 }
 
 /** Why a request failed, as text for a terminal: without control characters, at most 300 characters. */

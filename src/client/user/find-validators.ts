@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LearnerLog } from '../../ml/learning/index.ts';
-import { UserError, type UserOffer, userAnswer } from '../../ml/user-protocol/index.ts';
+import { UserError, type UserOffer } from '../../ml/user-protocol/index.ts';
 import type { CharterModel, Member } from '../../network/membership/index.ts';
 import { type Overlay, providerKey, type Report } from '../../network/overlay/index.ts';
 import { askValidator, connectTo, type Dialer, failureText, validatorsOf } from './ask-validator.ts';
@@ -58,8 +58,7 @@ export class ValidatorFinder {
         const { peerId } = member;
         try {
           await connectTo(this.#options, member, signal);
-          const answer = await askValidator(overlay, peerId, { v: 1, k: 'offer', model: model.uid }, signal);
-          const offer = userAnswer.offer.decode(answer);
+          const offer = await askValidator(overlay, peerId, { v: 1, k: 'offer', model: model.uid }, signal);
           const { rowsFree, rowsHeld } = offer;
           const reputation = reputations.get(peerId) ?? neutralReputation;
           return { peerId, member, offer, rowsFree, rowsHeld, reputation };

@@ -31,7 +31,31 @@ export type {
   StartModel,
   TargetScaling,
 } from '../../ml/learning/index.ts';
-export * from '../../ml/user-protocol/index.ts';
+export {
+  type BoxFor,
+  type DataTaken,
+  decodeRegressionRows,
+  decodeRows,
+  encodeRows,
+  MAX_USER_PAYLOAD_BYTES,
+  MAX_USER_REPLY_BYTES,
+  MAX_USER_REQUEST_BYTES,
+  type ModelTaken,
+  type Opener,
+  openerOf,
+  rowsPerBox,
+  SEAL_KEY_BYTES,
+  type Sealed,
+  seal,
+  sealedShape,
+  USER_PROTOCOL,
+  UserError,
+  type UserErrorReason,
+  type UserOffer,
+  type UserQuestion,
+  userAnswer,
+  userQuestion,
+} from '../../ml/user-protocol/index.ts';
 export type {
   Charter,
   CharterModel,

@@ -1,12 +1,5 @@
 import { type Dataset, labelsAt } from '../../ml/data/index.ts';
-import {
-  type DataTaken,
-  encodeRows,
-  rowsPerBox,
-  seal,
-  type UserOffer,
-  userAnswer,
-} from '../../ml/user-protocol/index.ts';
+import { type DataTaken, encodeRows, rowsPerBox, seal, type UserOffer } from '../../ml/user-protocol/index.ts';
 import type { Overlay } from '../../network/overlay/index.ts';
 import { askValidator, type Dialer } from './ask-validator.ts';
 
@@ -48,8 +41,7 @@ export class RowSender {
       const rows = chosen.subarray(from, from + perBox);
       const labels = labelsAt(table.labels, rows);
       const sealed = await seal(encodeRows({ features: table.read(rows), labels }), offer, box);
-      const answer = await askValidator(this.#overlay, peerId, { v: 1, k: 'data', model, sealed }, signal);
-      const { v: _, ...now } = userAnswer.data.decode(answer);
+      const { v: _, ...now } = await askValidator(this.#overlay, peerId, { v: 1, k: 'data', model, sealed }, signal);
       taken = now;
     }
     this.#kept.set(peerId, taken);

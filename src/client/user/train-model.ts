@@ -7,7 +7,7 @@ import {
   type LearnerLog,
   TrainingDivergedError,
 } from '../../ml/learning/index.ts';
-import { MAX_USER_PAYLOAD_BYTES, UserError, type UserOffer, userAnswer } from '../../ml/user-protocol/index.ts';
+import { MAX_USER_PAYLOAD_BYTES, UserError, type UserOffer } from '../../ml/user-protocol/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 import { askValidator, type Dialer, failureText } from './ask-validator.ts';
 import type { LocalRows } from './own-table.ts';
@@ -59,8 +59,8 @@ export class OwnModel {
     const learner = this.#learner;
     for (const { peerId } of validators) {
       try {
-        const answer = await askValidator(overlay, peerId, { v: 1, k: 'weights', model: model.uid }, signal);
-        await learner.adopt(userAnswer.weights.decode(answer).frame);
+        const { frame } = await askValidator(overlay, peerId, { v: 1, k: 'weights', model: model.uid }, signal);
+        await learner.adopt(frame);
         break;
       } catch (error) {
         signal.throwIfAborted();

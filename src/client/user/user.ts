@@ -1,6 +1,6 @@
 import { DataError, type DataFile } from '../../ml/data/index.ts';
 import type { BackendName, Learner, LearnerInit, LearnerLog } from '../../ml/learning/index.ts';
-import { type DataTaken, type ModelTaken, UserError, userAnswer } from '../../ml/user-protocol/index.ts';
+import { type DataTaken, type ModelTaken, UserError } from '../../ml/user-protocol/index.ts';
 import { hasData, type Member, type TrainingModel } from '../../network/membership/index.ts';
 import type { Overlay } from '../../network/overlay/index.ts';
 import { agreedSchema, withAgreedClasses } from './agree-schema.ts';
@@ -212,8 +212,12 @@ export class User {
     try {
       const data = share === 'model' ? {} : { data: await this.#rows.send(model.uid, table, to, signal) };
       if (frame === undefined) return { ...who, ...data };
-      const answer = await askValidator(overlay, to.peerId, { v: 1, k: 'model', model: model.uid, frame }, signal);
-      const { v: _, ...outcome } = userAnswer.model.decode(answer);
+      const { v: _, ...outcome } = await askValidator(
+        overlay,
+        to.peerId,
+        { v: 1, k: 'model', model: model.uid, frame },
+        signal,
+      );
       return { ...who, ...data, model: outcome };
     } catch (error) {
       signal.throwIfAborted();
@@ -251,8 +255,8 @@ export async function forgetAt(
     validatorsOf(overlay.charter, now()).map(async (member) => {
       try {
         await connectTo(init, member, signal);
-        const answer = await askValidator(overlay, member.peerId, { v: 1, k: 'forget', model }, signal);
-        return [{ validator: member.name, rows: userAnswer.forget.decode(answer).rows }];
+        const { rows } = await askValidator(overlay, member.peerId, { v: 1, k: 'forget', model }, signal);
+        return [{ validator: member.name, rows }];
       } catch {
         signal.throwIfAborted();
         return [];

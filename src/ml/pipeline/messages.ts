@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { bytesUpTo, decodeChecked, encode, fromLittleEndian, littleEndian } from '../../lib/codec/index.ts';
-import type { StageCall, StageRequest, StageResult } from './types.ts';
+import { declareProtocol, only } from '../../network/protocol/index.ts';
+import { type StageCall, StageError, type StageRequest, type StageResult } from './types.ts';
 
-export const STAGE_PROTOCOL = '/murmuration/stage/1.0.0';
 /** It has room for 4096 tokens of a model with 70 billion weights, and the adapter of a stage. */
 export const MAX_STAGE_MESSAGE_BYTES = 192 * 2 ** 20;
 /** A long row of a large model takes many minutes on a CPU, and waits for those of other drivers. */
@@ -72,3 +72,28 @@ export const decodeStageResult = (bytes: Uint8Array): StageResult =>
     what: 'the result of a stage',
     maxBytes: MAX_STAGE_MESSAGE_BYTES,
   });
+
+/** A driver calls the holder of a stage. */
+export const STAGE_PROTOCOL = declareProtocol<StageRequest, StageResult>({
+  id: '/murmuration/stage/1.0.0',
+  callers: only(['validator', 'server'], 'Only validators can call a stage.'),
+  request: { maxBytes: MAX_STAGE_MESSAGE_BYTES, encode: encodeWithinLimit, decode: decodeStageRequest },
+  reply: { maxBytes: MAX_STAGE_MESSAGE_BYTES, encode: encodeStageResult, decode: decodeStageResult },
+  timeoutMs: MAX_TRAINING_CALL_MS,
+  // For calls that are not of training. Drivers ask another holder long before this.
+  waitMs: 300_000,
+  maxConcurrentPerPeer: 128,
+  isFrequent: true,
+  failsOnMalformed: true,
+});
+
+/** @throws StageError */
+function encodeWithinLimit(request: StageRequest): Uint8Array {
+  const bytes = encodeStageRequest(request);
+  if (bytes.length > MAX_STAGE_MESSAGE_BYTES)
+    throw new StageError(
+      'too-large',
+      'Its activations and its adapter exceed a message. Use a lower lora.maxLength or rank, or more stages.',
+    );
+  return bytes;
+}

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { Layers, ModelSpec } from '../../api/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../../lib/codec/index.ts';
 import { count, uidText } from '../../network/membership/index.ts';
+import { bytesCodec, declareProtocol, only } from '../../network/protocol/index.ts';
 import { encodingSchema, tableSchema } from '../data/index.ts';
 
 /** The protocol between users and validators: one request, one response. */
@@ -119,3 +120,14 @@ export const userAnswer = {
   weights: codec(weights, responseLimit),
   forget: codec(forgotten, responseLimit),
 } as const;
+
+/** The declaration of {@link USER_PROTOCOL}. The kind of the question decides which codec of {@link userAnswer} the reply has. */
+export const USER_REQUEST_PROTOCOL = declareProtocol<UserQuestion, Uint8Array>({
+  id: USER_PROTOCOL,
+  callers: only(['user'], 'only users that the charter names may send this'),
+  request: { ...userQuestion, maxBytes: MAX_USER_REQUEST_BYTES },
+  reply: bytesCodec(MAX_USER_REPLY_BYTES),
+  timeoutMs: 30_000,
+  waitMs: 20_000,
+  maxConcurrentPerPeer: 2,
+});

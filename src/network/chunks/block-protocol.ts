@@ -1,13 +1,11 @@
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
 import { bytesUpTo, decodeChecked, encode } from '../../lib/codec/index.ts';
+import { declareProtocol, MEMBERS_AND_SEATS } from '../protocol/index.ts';
 import { cidSchema } from './cid.ts';
 import { MAX_MANIFEST_BYTES } from './manifest.ts';
-import type { ChunkStore } from './store.ts';
 
-/** Requests one block by its CID. Used for manifests, which a peer needs before it can join the swarm of a version. */
-export const BLOCK_PROTOCOL = '/murmuration/block/1.0.0';
-export const MAX_BLOCK_REQUEST_BYTES = 256;
+const MAX_BLOCK_REQUEST_BYTES = 256;
 /** Enough for a manifest or any chunk. */
 export const MAX_BLOCK_REPLY_BYTES = MAX_MANIFEST_BYTES + 1024;
 
@@ -28,6 +26,12 @@ export const encodeBlockReply = (bytes: Uint8Array | undefined): Uint8Array =>
 export const decodeBlockReply = (bytes: Uint8Array): Uint8Array | undefined =>
   decodeChecked(bytes, reply, { what: 'a block reply', maxBytes: MAX_BLOCK_REPLY_BYTES }).bytes;
 
-/** Answers {@link BLOCK_PROTOCOL} from a store. @throws MalformedError when the request is malformed */
-export const answerBlock = async (store: Pick<ChunkStore, 'get'>, request: Uint8Array): Promise<Uint8Array> =>
-  encodeBlockReply(await store.get(decodeBlockRequest(request)));
+/** Requests one block by its CID. Used for manifests, which a peer needs before it can join the swarm of a version. */
+export const BLOCK_PROTOCOL = declareProtocol<CID, Uint8Array | undefined>({
+  id: '/murmuration/block/1.0.0',
+  callers: MEMBERS_AND_SEATS,
+  request: { maxBytes: MAX_BLOCK_REQUEST_BYTES, encode: encodeBlockRequest, decode: decodeBlockRequest },
+  reply: { maxBytes: MAX_BLOCK_REPLY_BYTES, encode: encodeBlockReply, decode: decodeBlockReply },
+  timeoutMs: 10_000,
+  maxConcurrentPerPeer: 4,
+});

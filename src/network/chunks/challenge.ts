@@ -1,17 +1,21 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
-import { bytesUpTo, decodeChecked, encode, unlessMalformed } from '../../lib/codec/index.ts';
+import { bytesUpTo, unlessMalformed } from '../../lib/codec/index.ts';
+import {
+  askWithoutDecoding,
+  cborCodec,
+  declareProtocol,
+  MEMBERS,
+  versioned,
+  type WithoutVersion,
+} from '../protocol/index.ts';
 import { cidSchema, matches } from './cid.ts';
 import type { ChunkNetwork } from './network.ts';
 import type { ChunkStore } from './store.ts';
 
-/** Storage challenge: the request has a nonce and a CID, the reply a keyed hash of the chunk's bytes. */
-export const CHALLENGE_PROTOCOL = '/murmuration/challenge/1.0.0';
 export const NONCE_BYTES = 32;
 const MAX_CHALLENGE_BYTES = 256;
-const REQUEST = { what: 'a challenge', maxBytes: MAX_CHALLENGE_BYTES };
-const REPLY = { what: 'a challenge reply', maxBytes: MAX_CHALLENGE_BYTES };
 
 const nonceSchema = bytesUpTo(NONCE_BYTES).refine(
   (bytes) => bytes.byteLength === NONCE_BYTES,
@@ -22,6 +26,16 @@ const replySchema = z.discriminatedUnion('kind', [
   z.strictObject({ v: z.literal(1), kind: z.literal('proof'), proof: nonceSchema }).readonly(),
   z.strictObject({ v: z.literal(1), kind: z.literal('not-here') }).readonly(),
 ]);
+
+/** Storage challenge: the request has a nonce and a CID, the reply a keyed hash of the chunk's bytes. */
+export const CHALLENGE_PROTOCOL = declareProtocol({
+  id: '/murmuration/challenge/1.0.0',
+  callers: MEMBERS,
+  request: versioned(cborCodec(requestSchema, { what: 'a challenge', maxBytes: MAX_CHALLENGE_BYTES })),
+  reply: versioned(cborCodec(replySchema, { what: 'a challenge reply', maxBytes: MAX_CHALLENGE_BYTES })),
+  timeoutMs: 5_000,
+  maxConcurrentPerPeer: 2,
+});
 
 /** `failed`: the peer answered without a valid proof. `no-answer`: it was unreachable or late, which proves nothing. */
 export type ChallengeOutcome = 'passed' | 'failed' | 'no-answer';
@@ -51,28 +65,25 @@ export interface ChallengeQuestion {
 
 /** Ask a peer to prove that it holds a chunk. Does not throw when the peer fails or cannot be reached. */
 export async function challenge(question: ChallengeQuestion): Promise<ChallengeOutcome> {
-  const { network, peer, cid, bytes, nonce, timeoutMs = 5_000, signal } = question;
+  const { network, peer, cid, bytes, nonce, timeoutMs, signal } = question;
   if (!matches(cid, bytes)) throw new RangeError(`our own copy of chunk ${cid.toString()} does not match its CID`);
   let answer: Uint8Array;
   try {
-    answer = await network.request(peer, CHALLENGE_PROTOCOL, encode({ v: 1, nonce, cid }), {
-      timeoutMs,
-      maxReplyBytes: MAX_CHALLENGE_BYTES,
-      ...(signal === undefined ? {} : { signal }),
-    });
+    answer = await askWithoutDecoding(network, peer, CHALLENGE_PROTOCOL, { nonce, cid }, { timeoutMs, signal });
   } catch {
     return 'no-answer'; // the overlay logs the error
   }
-  const reply = unlessMalformed(() => decodeChecked(answer, replySchema, REPLY));
+  const reply = unlessMalformed(() => CHALLENGE_PROTOCOL.reply.decode(answer));
   const isProven = reply?.kind === 'proof' && timingSafeEqual(reply.proof, challengeProof(nonce, peer, bytes));
   return isProven ? 'passed' : 'failed';
 }
 
-/** Answers {@link CHALLENGE_PROTOCOL} from the store, as peer `self`. @throws MalformedError */
-export async function answerChallenge(store: ChunkStore, self: string, request: Uint8Array): Promise<Uint8Array> {
-  const { nonce, cid } = decodeChecked(request, requestSchema, REQUEST);
+/** Answers {@link CHALLENGE_PROTOCOL} from the store, as peer `self`. */
+export async function answerChallenge(
+  store: ChunkStore,
+  self: string,
+  { nonce, cid }: Pick<ChallengeQuestion, 'nonce' | 'cid'>,
+): Promise<WithoutVersion<z.output<typeof replySchema>>> {
   const bytes = await store.get(cid);
-  return bytes === undefined
-    ? encode({ v: 1, kind: 'not-here' })
-    : encode({ v: 1, kind: 'proof', proof: challengeProof(nonce, self, bytes) });
+  return bytes === undefined ? { kind: 'not-here' } : { kind: 'proof', proof: challengeProof(nonce, self, bytes) };
 }

@@ -192,7 +192,7 @@ export class ChunkFetcher {
     let answer: Uint8Array;
     try {
       const options = { timeoutMs, maxReplyBytes: MAX_BLOCK_REPLY_BYTES, signal };
-      answer = await network.request(peer, BLOCK_PROTOCOL, encodeBlockRequest(cid), options);
+      answer = await network.request(peer, BLOCK_PROTOCOL.id, encodeBlockRequest(cid), options);
     } catch (error) {
       const detail = errorMessage(error);
       if (!signal.aborted && isOversize(error)) report('oversize', detail);

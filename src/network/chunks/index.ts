@@ -1,5 +1,5 @@
 // Versions of models in chunks: the store on disk, manifests, the swarm that exchanges chunks, storage challenges, and the choice of
-// blocks to delete. It imports base, codec, disk and threads; the network is passed in.
+// blocks to delete. It imports base, codec, disk, protocol and threads; the network is passed in.
 // Other modules import this file only.
 
 export * from './block-protocol.ts';
@@ -17,7 +17,7 @@ export * from './result-protocol.ts';
 export * from './retention.ts';
 export * from './store.ts';
 export type { Unit } from './swarm/chunk-requests.ts';
-export { CHUNKS_PROTOCOL, MAX_CHUNKS_FRAME_BYTES } from './swarm/messages.ts';
+export { CHUNKS_PROTOCOL } from './swarm/messages.ts';
 export * from './swarm/swarm.ts';
 export * from './upload.ts';
 export * from './version.ts';

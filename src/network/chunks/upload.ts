@@ -1,11 +1,22 @@
 /** Data files as chunks, and the manifest whose CID names them. See ADR 60. */
+
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../../lib/codec/index.ts';
+import { declareProtocol, only } from '../protocol/index.ts';
+import { BLOCK_PROTOCOL } from './block-protocol.ts';
 import { cidOf, cidSchema, DAG_CBOR, RAW } from './cid.ts';
 
 /** Requests a block of an upload, with the messages of block-protocol.ts. */
-export const DATA_PROTOCOL = '/murmuration/data/1.0.0';
+export const DATA_PROTOCOL = declareProtocol({
+  id: '/murmuration/data/1.0.0',
+  callers: only(['validator'], 'only validators of this owner may read data'),
+  request: BLOCK_PROTOCOL.request,
+  reply: BLOCK_PROTOCOL.reply,
+  timeoutMs: 30_000,
+  maxConcurrentPerPeer: 8,
+});
+
 /** The length of each chunk but the last of a file, and the limit for a manifest. */
 export const UPLOAD_CHUNK_BYTES = 1024 * 1024;
 

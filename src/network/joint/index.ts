@@ -1,5 +1,5 @@
 // Agreements between the owners of a joint network: their format, signatures, succession and voting set, and the mailbox that carries them.
-// It imports base, api, codec, membership and trust, and uses neither network nor disk. Other modules import only this file.
+// It imports base, api, codec, membership, protocol and trust, and uses neither network nor disk. Other modules import only this file.
 export * from './agreement.ts';
 export * from './certificates.ts';
 export * from './file.ts';

@@ -1,7 +1,7 @@
 // The peer-to-peer layer of validators and the operator: connections, gossip, requests, DHT. Everything that a peer
 // sends is checked, every read has a limit and a deadline, and only members of the charter can use any protocol.
 // There are two exceptions: buyers get their results from the joint node, and workers have a node of their own.
-// It imports api, audit, base, chunks, codec and membership. Other modules import this file only.
+// It imports api, audit, base, chunks, codec, membership and protocol. Other modules import this file only.
 export * from './dht/provider-keys.ts';
 export type { AuditReport } from './gossip/audit-reports.ts';
 export * from './gossip/convictions.ts';
@@ -12,6 +12,7 @@ export { jointAddress } from './joint/seats.ts';
 export * from './overlay.ts';
 export * from './peers/raters.ts';
 export * from './requests/request-error.ts';
+export { type ProtocolHandler, type ProtocolServer, refusalOf, serve, serveChannels, serveStreamed } from './serve.ts';
 export * from './types.ts';
 export * from './workers/host-link.ts';
 export * from './workers/listener.ts';

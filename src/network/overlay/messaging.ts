@@ -3,11 +3,11 @@ import type { Multiaddr } from '@multiformats/multiaddr';
 import { ChannelSet } from './direct-channels/channels.ts';
 import { DirectRequests } from './direct-channels/requests.ts';
 import { DirectSockets, TICKET_PROTOCOL } from './direct-channels/sockets.ts';
-import { MAX_TICKET_MESSAGE_BYTES, TICKET_TIMEOUT_MS } from './limits.ts';
 import type { OverlayNode } from './peers/libp2p-node.ts';
 import { sendRequest, streamTransport } from './requests/ask.ts';
 import { type Answer, Protocols } from './requests/protocols.ts';
 import { requestStreamed } from './requests/streamed.ts';
+import { serve } from './serve.ts';
 import type {
   ChannelEvents,
   ChannelOptions,
@@ -38,23 +38,20 @@ export class Messaging {
   readonly #directRequests = new Map<string, DirectRequests>();
   #isAttached = false;
 
-  constructor(init: MessagingOptions) {
+  constructor(init: MessagingOptions, roleOf: Overlay['roleOf']) {
     this.#options = init;
     const { hostsOf, log } = init;
     this.#protocols = new Protocols(init);
     this.#sockets = new DirectSockets({
-      request: (peer, request, signal) => {
-        const options = { timeoutMs: TICKET_TIMEOUT_MS, maxReplyBytes: MAX_TICKET_MESSAGE_BYTES, signal };
-        return this.request(peer, TICKET_PROTOCOL, request, options);
-      },
+      network: this,
       hostsOf,
       isServed: (protocol) => this.#channels.has(protocol),
       onSocket: (protocol, peer, socket) => this.#channels.get(protocol)?.add(peer, socket),
       log,
       now: () => performance.now(),
     });
-    const options = { maxRequestBytes: MAX_TICKET_MESSAGE_BYTES, timeoutMs: TICKET_TIMEOUT_MS };
-    this.handle(TICKET_PROTOCOL, options, (request, peer) => this.#sockets.answer(request, peer));
+    const server = { handle: this.handle.bind(this), roleOf };
+    serve(server, TICKET_PROTOCOL, ({ protocol }, peer) => this.#sockets.issueTicket(protocol, peer));
   }
 
   /** Call it before the node starts. */

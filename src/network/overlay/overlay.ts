@@ -2,18 +2,19 @@ import { multiaddr } from '@multiformats/multiaddr';
 import { shortErrorMessage } from '../../lib/base/index.ts';
 import type { Charter, SignedCharter } from '../membership/index.ts';
 import { type ActiveCharter, CharterKeeper, localMembers, parseIdentity } from '../membership/index.ts';
+import type { PeerRole } from '../protocol/index.ts';
 import { Providers } from './dht/providers.ts';
 import { Gossip, topicName, topics } from './gossip/gossip.ts';
-import { Reports, reportChannel, reportProtocol } from './gossip/reports.ts';
+import { REPORT_PROTOCOL, Reports } from './gossip/reports.ts';
 import { JointPeer } from './joint/joint-peer.ts';
-import { CHARTER_TIMEOUT_MS, HELLO_LIMITS } from './limits.ts';
 import { Listeners } from './listeners.ts';
 import { Messaging } from './messaging.ts';
-import { CharterSync, charterProtocol } from './peers/charter-sync.ts';
+import { CHARTER_PROTOCOL, CharterSync } from './peers/charter-sync.ts';
 import { Connections } from './peers/connections.ts';
-import { helloProtocol } from './peers/greeter.ts';
+import { HELLO_PROTOCOL } from './peers/hello.ts';
 import { createNode, type OverlayNode } from './peers/libp2p-node.ts';
-import { Membership } from './peers/membership.ts';
+import { Membership, roleOfMember } from './peers/membership.ts';
+import { handleOptionsOf, serve, serveChannels } from './serve.ts';
 import type {
   ChannelEvents,
   ChannelOptions,
@@ -84,7 +85,7 @@ class Peer implements Overlay {
     });
     this.#sync = new CharterSync({
       charters: this.#charters,
-      request: (peer, protocol, bytes, options) => this.request(peer, protocol, bytes, options),
+      network: this,
       onInvalid: (peer) => onInteraction(peer, 'malformed'),
       log,
     });
@@ -104,21 +105,23 @@ class Peer implements Overlay {
       clock,
       random,
     });
-    this.#messaging = new Messaging({
-      isMember,
-      connect: (peer, signal) => this.#connections.to(peer, signal),
-      hostsOf: (peer) => this.#connections.hostsOf(peer),
-      onInteraction,
-      log,
-    });
+    this.#messaging = new Messaging(
+      {
+        isMember,
+        connect: (peer, signal) => this.#connections.to(peer, signal),
+        hostsOf: (peer) => this.#connections.hostsOf(peer),
+        onInteraction,
+        log,
+      },
+      (peer) => this.roleOf(peer),
+    );
     this.#gossip = new Gossip({ self, network, member, onInteraction, log });
     this.#reports = new Reports({
       self,
-      channels: (events) => this.channels(reportProtocol, reportChannel, events),
+      channels: (events) => serveChannels(this, REPORT_PROTOCOL, events),
       gossip: (bytes) => this.#gossip.publish('reports', bytes),
       peers: () => this.#connections.peers(),
       members: () => membership.all(),
-      member,
       onReport: (report, peer) => {
         this.#connections.heardFrom(peer, report.charterSeq);
         this.#gossip.deliverReport(report, peer);
@@ -137,9 +140,10 @@ class Peer implements Overlay {
       clock,
       random,
     });
-    this.#messaging.answer(helloProtocol, HELLO_LIMITS, (bytes, from) => this.#connections.answerHello(bytes, from));
-    const charter = { maxRequestBytes: 0, timeoutMs: CHARTER_TIMEOUT_MS, maxConcurrentPerPeer: 2 };
-    this.#messaging.answer(charterProtocol, charter, () => this.#sync.answer());
+    this.#messaging.answer(HELLO_PROTOCOL.id, handleOptionsOf(HELLO_PROTOCOL), (bytes, from) =>
+      this.#connections.answerHello(bytes, from),
+    );
+    serve(this, CHARTER_PROTOCOL, () => this.#sync.answer());
   }
 
   get charter(): Charter | undefined {
@@ -240,6 +244,12 @@ class Peer implements Overlay {
 
   subscribe<T extends Topic>(topic: T, f: (payload: Spoken[T], from: string) => void): () => void {
     return this.#gossip.subscribe(topic, f);
+  }
+
+  roleOf(peer: string): PeerRole | undefined {
+    const member = this.#membership.current(peer);
+    if (member !== undefined) return roleOfMember(member);
+    return this.#joint.isForeign(peer) ? 'seat' : undefined;
   }
 
   handle(protocol: string, options: HandleOptions, f: RequestHandler): void {

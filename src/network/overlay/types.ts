@@ -1,5 +1,6 @@
 import type { Logger } from 'pino';
 import type { Charter, CharterStore, SignedCharter } from '../membership/index.ts';
+import type { PeerRole, RequestOptions } from '../protocol/index.ts';
 import type { Report } from './gossip/messages.ts';
 
 /** Gossip topics: reports of validators, and votes on versions. */
@@ -109,14 +110,7 @@ export interface Channels {
   close(peer: string, reason: Error): void;
 }
 
-export interface RequestOptions {
-  /** Deadline for connecting if needed, sending the request and reading the reply. */
-  readonly timeoutMs: number;
-  readonly maxReplyBytes: number;
-  readonly signal?: AbortSignal;
-  /** The peer works long for it, and should stop when it is aborted. It gets a stream, since a direct channel cannot tell the peer that. */
-  readonly isCancellable?: boolean;
-}
+export type { RequestOptions };
 
 /** What a seat knows of its link to a seat of another owner. */
 export interface ForeignSeat {
@@ -160,7 +154,9 @@ export interface Overlay {
   foreignSeats(): readonly ForeignSeat[];
   /** Listen to a topic. `from` is the verified signer, who is a member. Own messages are left out. */
   subscribe<T extends Topic>(topic: T, f: (payload: Spoken[T], from: string) => void): () => void;
-  /** Answer requests of members for a protocol, `/murmuration/<name>/1.0.0`. */
+  /** What a peer is to this one; undefined unless it is a current member or a seat of another owner. */
+  roleOf(peer: string): PeerRole | undefined;
+  /** Answer the requests of a protocol as bytes. Murmuration's own protocols are declared, and answered with `serve`, which calls this. */
   handle(protocol: string, options: HandleOptions, f: RequestHandler): void;
   /** Use channels for a protocol. Call it before `start()`. */
   channels(protocol: string, options: ChannelOptions, events: ChannelEvents): Channels;

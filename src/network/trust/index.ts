@@ -1,5 +1,5 @@
 // Stake keys and their signer, slashing protection, votes and certificates of versions, evidence of double votes, and reputation.
-// It imports base, codec and disk; network and time are passed in.
+// It imports base, codec, disk and protocol; network and time are passed in.
 // Other modules import this file only.
 
 export * from './reputation/evidence.ts';

@@ -1,14 +1,11 @@
 import { keyOf, keyText, type ObjectKey, Pod, type Stores } from '../../lib/kube/index.ts';
-import { answerBlock, DATA_PROTOCOL, MAX_BLOCK_REQUEST_BYTES } from '../../network/chunks/index.ts';
-import { localMembers } from '../../network/membership/index.ts';
-import { Refusal, refusingMalformed } from '../../network/overlay/index.ts';
+import { DATA_PROTOCOL } from '../../network/chunks/index.ts';
+import { serve } from '../../network/overlay/index.ts';
 import type { Feature } from '../context/feature.ts';
 import type { Overlays } from '../network/overlays.ts';
 import { mountedConfigMaps } from '../objects/pod-volumes.ts';
 import { lookup } from '../watch/watched.ts';
 import { Copies, type CopiesOptions, type Files, filesOf } from './copies.ts';
-
-const LIMITS = { maxRequestBytes: MAX_BLOCK_REQUEST_BYTES, timeoutMs: 30_000, maxConcurrentPerPeer: 8 };
 
 /** Gives validators the files in ConfigMaps that their pods do not mount. See ADR 61. */
 export function configMapsFeature(
@@ -17,15 +14,7 @@ export function configMapsFeature(
 ): Feature {
   const networks = new Map<string, Copies>();
   overlays.onJoin((network, overlay) => {
-    const isValidator = (peer: string): boolean =>
-      overlay.charter !== undefined &&
-      localMembers(overlay.charter).some(({ peerId, role }) => peerId === peer && role === 'validator');
-    overlay.handle(DATA_PROTOCOL, LIMITS, (request, from) =>
-      refusingMalformed(async () => {
-        if (!isValidator(from)) throw new Refusal('not-allowed', 'only validators of this owner may read data');
-        return answerBlock({ get: async (cid) => networks.get(network)?.block(cid) }, request);
-      }),
-    );
+    serve(overlay, DATA_PROTOCOL, (cid) => networks.get(network)?.block(cid));
     return () => networks.delete(network);
   });
   return {

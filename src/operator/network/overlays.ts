@@ -2,8 +2,14 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from 'pino';
 import { errorMessage } from '../../lib/base/index.ts';
 import { type Charter, memoryCharterStore, type SignedCharter } from '../../network/membership/index.ts';
-import { createOverlay as createRealOverlay, type Overlay, type OverlayOptions } from '../../network/overlay/index.ts';
-import { answerVotingSet, VOTING_SET_LIMITS, VOTING_SET_PROTOCOL, type VotingSet } from '../../network/trust/index.ts';
+import {
+  createOverlay as createRealOverlay,
+  type Overlay,
+  type OverlayOptions,
+  type ProtocolServer,
+  serve,
+} from '../../network/overlay/index.ts';
+import { VOTING_SET_PROTOCOL, type VotingSet } from '../../network/trust/index.ts';
 import { networkKey } from '../objects/network-key.ts';
 import type { Stakes } from '../reports/network-reports.ts';
 import type { ValidatorReports } from '../reports/validator-reports.ts';
@@ -34,7 +40,7 @@ export interface PublishedCharter {
 }
 
 /** Registers protocols before an overlay starts. The function that it returns is called when the operator leaves the network. */
-type JoinListener = (network: string, overlay: Pick<Overlay, 'handle' | 'charter'>) => () => unknown;
+type JoinListener = (network: string, overlay: ProtocolServer) => () => unknown;
 
 interface Joined {
   readonly onLeave: readonly (() => unknown)[];
@@ -183,9 +189,7 @@ export class Overlays {
       charters: memoryCharterStore(signed),
       log: log.child({ network }),
     });
-    overlay.handle(VOTING_SET_PROTOCOL, VOTING_SET_LIMITS, async (request) =>
-      answerVotingSet((digest) => this.#joined.get(network)?.sets.get(digest), request),
-    );
+    serve(overlay, VOTING_SET_PROTOCOL, ({ set }) => this.#joined.get(network)?.sets.get(set));
     overlay.subscribe('reports', (report, from) => reports.onReport(network, report, from));
     overlay.subscribe('votes', (bytes, from) => {
       try {

@@ -104,7 +104,7 @@ export function buildAdapters(components: AdaptersComponents, opened: AsyncDispo
       pin.files.flatMap((file) => (isReady && file.digest === digest ? path.join(folder, file.path) : [])),
     )[0];
 
-  answerAdapters(overlay, fileOf, roster.withServers.isValidator);
+  answerAdapters(overlay, fileOf);
   volume.addDemands(() =>
     [...stored].map(([uid, { pin, isGranted }]) => ({
       kind: 'use',

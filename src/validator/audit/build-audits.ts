@@ -20,15 +20,12 @@ import { audited, type Task } from './audited-task.ts';
 import { Auditor } from './auditor.ts';
 import { Claimant } from './claimant.ts';
 import { checkFalseClaim, type ExamineOptions, examine } from './examine.ts';
-import { AUDIT_PROTOCOL, MAX_DRAWN_BYTES, OPENING_TIMEOUT_MS } from './protocol.ts';
 import { checkNorm, UsualNorms } from './usual-norms.ts';
 
 /** How long a report waits for new claims. Later ones go into the next report. */
 const TAKE_MS = 250;
 /** How long an audit waits for the chunks of the certified version. */
 const READ_VERSION_MS = 10_000;
-/** An auditor asks for the draws of all models at once. */
-const MAX_CONCURRENT_DRAWS = 64;
 
 export interface AuditComponents
   extends Pick<
@@ -102,16 +99,7 @@ export async function buildAudits(components: AuditComponents): Promise<Service>
   overlay.subscribe('reports', (report, from) => {
     if (!drain.isDraining) void drain.track(auditor.onReport(from, report));
   });
-  overlay.handle(
-    AUDIT_PROTOCOL,
-    {
-      maxRequestBytes: MAX_DRAWN_BYTES,
-      timeoutMs: OPENING_TIMEOUT_MS,
-      maxConcurrentPerPeer: MAX_CONCURRENT_DRAWS,
-      isJoint: true,
-    },
-    (request, from) => drain.track(claimant.answer(request, from)),
-  );
+  claimant.answerAuditors(overlay, drain);
   accusations.checkWith('FalseClaim', (accusation) =>
     checkFalseClaim(audited(tasks.get(accusation.opening.signed.commitment.model)), accusation),
   );

@@ -1,9 +1,10 @@
 import { AUDITED_SHARE, type CommitmentHead } from '../../network/audit/index.ts';
 import type { Identity } from '../../network/membership/index.ts';
-import { Refusal, refusingMalformed } from '../../network/overlay/index.ts';
+import { type ProtocolServer, Refusal, serve } from '../../network/overlay/index.ts';
+import type { AuditDrain } from './audit-drain.ts';
 import { type AuditedLearner, audited, type Task } from './audited-task.ts';
 import { OwnClaims } from './own-claims.ts';
-import { decodeDrawn, encodeOpened } from './protocol.ts';
+import { AUDIT_PROTOCOL, type Drawn, type Opened } from './protocol.ts';
 
 /** Claims that an auditor may ask for at once: all that it draws from a new validator. */
 const BURST = 32;
@@ -51,11 +52,15 @@ export class Claimant {
     return signer && this.#account(uid)?.claims.commit(signer);
   }
 
-  /** Answers a request of `AUDIT_PROTOCOL`. @throws Refusal */
-  async answer(request: Uint8Array, from: string): Promise<Uint8Array> {
-    const { isAuditor, task, onAnswer } = this.#options;
-    if (!isAuditor(from)) throw new Refusal('not-allowed', 'only the auditors of a validator may ask for its claims');
-    const drawn = await refusingMalformed(() => decodeDrawn(request));
+  /** Opens the claims that auditors ask for. The drain waits for these answers when the validator stops. */
+  answerAuditors(overlay: ProtocolServer, drain: Pick<AuditDrain, 'track'>): void {
+    const admits = this.#options.isAuditor;
+    serve(overlay, AUDIT_PROTOCOL, (drawn, from) => drain.track(this.answer(drawn, from)), { admits });
+  }
+
+  /** Answers the request of an auditor. @throws Refusal */
+  async answer(drawn: Drawn, from: string): Promise<Opened> {
+    const { task, onAnswer } = this.#options;
     const account = this.#account(drawn.model);
     const name = task(drawn.model)?.model.name;
     if (account === undefined || name === undefined)
@@ -69,7 +74,8 @@ export class Claimant {
     const opened = await account.claims.open(drawn);
     onAnswer(name, opened === undefined ? 'gone' : 'opened');
     if (opened === undefined) throw new Refusal('not-here', 'this validator cannot repeat the update any more');
-    return encodeOpened(opened);
+    const { claim, proof, state } = opened;
+    return { claim, proof, state };
   }
 
   #account(uid: string): Account | undefined {

@@ -10,9 +10,10 @@ import {
   verifyOpening,
 } from '../../network/audit/index.ts';
 import { type Overlay, RequestError } from '../../network/overlay/index.ts';
+import { ask } from '../../network/protocol/index.ts';
 import type { World } from '../world.ts';
 import type { AuditedTask } from './audited-task.ts';
-import { AUDIT_PROTOCOL, decodeOpened, encodeDrawn, maxOpenedBytes, OPENING_TIMEOUT_MS } from './protocol.ts';
+import { AUDIT_PROTOCOL, maxOpenedBytes } from './protocol.ts';
 
 /** Pause before the second attempt to reach a validator. */
 const RETRY_MS = 500;
@@ -96,15 +97,15 @@ async function fetchOpening(
 ): Promise<Opening | Examined> {
   const { validator, model, root } = signed.commitment;
   const { maxStateBytes } = task.learner;
-  const limits = { timeoutMs: OPENING_TIMEOUT_MS, maxReplyBytes: maxOpenedBytes(maxStateBytes), signal };
-  const ask = () => request(validator, AUDIT_PROTOCOL, encodeDrawn({ model, root, counter }), limits);
+  const options = { maxReplyBytes: maxOpenedBytes(maxStateBytes), signal };
+  const attempt = () => ask({ request }, validator, AUDIT_PROTOCOL, { model, root, counter }, options);
   try {
-    const reply = await ask().catch(async (error: unknown) => {
+    const opened = await attempt().catch(async (error: unknown) => {
       if (!(error instanceof RequestError && error.kind === 'unreachable')) throw error;
       await sleep(RETRY_MS, signal);
-      return ask();
+      return attempt();
     });
-    return { signed, ...decodeOpened(reply, maxStateBytes) };
+    return { signed, ...opened };
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof RequestError) return { outcome: 'unanswered', why: error.message };

@@ -1,20 +1,43 @@
 import { z } from 'zod';
 import { type RateLimit, RateLimiter } from '../../lib/base/index.ts';
-import { decodeChecked, encode } from '../../lib/codec/index.ts';
-import { type ConvictionReport, type Overlay, Refusal, refusingMalformed } from '../../network/overlay/index.ts';
+import {
+  type ConvictionReport,
+  type Overlay,
+  type ProtocolServer,
+  Refusal,
+  refusalOf,
+  serve,
+} from '../../network/overlay/index.ts';
+import {
+  ask,
+  bytesCodec,
+  cborCodec,
+  declareProtocol,
+  MAX_FRAME_BYTES,
+  versioned,
+} from '../../network/protocol/index.ts';
 
-/** Asks for an announced accusation: `{v, id}` in, its bytes back. */
-export const ACCUSATIONS_PROTOCOL = '/murmuration/accusations/1.0.0';
-
-const REQUEST = { what: 'a request for an accusation', maxBytes: 128 } as const;
 const requestSchema = z.object({ v: z.literal(1), id: z.string().max(32) });
 const BYTES_TO_ONE_PEER: RateLimit = { tokens: 2048, periodMs: 1, refill: { burst: 1 } };
 /** The bytes of one second may be sent at once, since all members ask for an accusation at about the same time. */
 const BYTES_TO_ALL: RateLimit = { tokens: 16_384, periodMs: 1, refill: { burst: 1000 * 16_384 } };
 const SLOWEST_BYTES_PER_MS = 512;
 const MIN_TIMEOUT_MS = 10_000;
-/** Enough for the largest accusation on the slowest link. */
-const MAX_TIMEOUT_MS = 150_000;
+
+/** Asks for an announced accusation. The announcement gives the size of the reply. */
+export const ACCUSATIONS_PROTOCOL = declareProtocol({
+  id: '/murmuration/accusations/1.0.0',
+  callers: {
+    roles: ['validator', 'server', 'seat'],
+    refusal: { code: 'not-here', message: 'this validator has no such accusation' },
+    isCheckedLast: true,
+  },
+  request: versioned(cborCodec(requestSchema, { what: 'a request for an accusation', maxBytes: 128 })),
+  reply: bytesCodec(MAX_FRAME_BYTES),
+  // Enough for the largest accusation on the slowest link.
+  timeoutMs: 150_000,
+  maxConcurrentPerPeer: 1,
+});
 
 /** @throws RequestError */
 export const askAccusation = (
@@ -23,11 +46,13 @@ export const askAccusation = (
   { id, bytes }: Pick<ConvictionReport, 'id' | 'bytes'>,
   signal: AbortSignal,
 ): Promise<Uint8Array> =>
-  overlay.request(peer, ACCUSATIONS_PROTOCOL, encode({ v: 1, id }), {
-    timeoutMs: MIN_TIMEOUT_MS + Math.ceil(bytes / SLOWEST_BYTES_PER_MS),
-    maxReplyBytes: bytes,
-    signal,
-  });
+  ask(
+    overlay,
+    peer,
+    ACCUSATIONS_PROTOCOL,
+    { id },
+    { timeoutMs: MIN_TIMEOUT_MS + Math.ceil(bytes / SLOWEST_BYTES_PER_MS), maxReplyBytes: bytes, signal },
+  );
 
 /** Limits the bytes per second that are sent to each peer, and to all. */
 export class SendingPace {
@@ -56,20 +81,15 @@ export interface AnswerAccusationsOptions<C extends ConvictionReport> {
 
 /** Sends accusations to validators and to the seats of other owners. */
 export function answerAccusations<C extends ConvictionReport>(
-  overlay: Pick<Overlay, 'handle'>,
+  overlay: ProtocolServer,
   { offeredTo, proof, pace }: AnswerAccusationsOptions<C>,
 ): void {
-  overlay.handle(
-    ACCUSATIONS_PROTOCOL,
-    { maxRequestBytes: REQUEST.maxBytes, timeoutMs: MAX_TIMEOUT_MS, maxConcurrentPerPeer: 1, isJoint: true },
-    async (request, from) => {
-      const { id } = await refusingMalformed(() => decodeChecked(request, requestSchema, REQUEST));
-      const conviction = offeredTo(from).find((one) => one.id === id);
-      if (conviction !== undefined && !pace.take(from, conviction.bytes))
-        throw new Refusal('busy', 'too many accusations are being sent; try again later');
-      const bytes = conviction && (await proof(conviction));
-      if (bytes === undefined) throw new Refusal('not-here', 'this validator has no such accusation');
-      return bytes;
-    },
-  );
+  serve(overlay, ACCUSATIONS_PROTOCOL, async ({ id }, from) => {
+    const conviction = offeredTo(from).find((one) => one.id === id);
+    if (conviction !== undefined && !pace.take(from, conviction.bytes))
+      throw new Refusal('busy', 'too many accusations are being sent; try again later');
+    const bytes = conviction && (await proof(conviction));
+    if (bytes === undefined) throw refusalOf(ACCUSATIONS_PROTOCOL.callers);
+    return bytes;
+  });
 }

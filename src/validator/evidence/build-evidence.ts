@@ -80,7 +80,7 @@ export async function buildEvidence(components: EvidenceComponents): Promise<Evi
   const known = (audience: Audience) => convictionsFor(audience, charter(), (member) => accusations.against(member));
   const pace = new SendingPace(world.monotonic);
   answerAccusations(overlay, {
-    offeredTo: (peer) => (isValidator(peer) ? known(roster.isOutsider(peer) ? 'others' : 'own') : []),
+    offeredTo: (peer) => known(roster.isOutsider(peer) ? 'others' : 'own'),
     proof: (conviction) => convictions.proof(conviction),
     pace,
   });

@@ -1,14 +1,8 @@
 import type { CID } from 'multiformats/cid';
-import { MalformedError } from '../../lib/codec/index.ts';
 import {
   type ChunkStore,
   checkedChunks,
-  decodePieceRequest,
-  decodeResultRequest,
-  encodeBlockReply,
-  encodePieceReply,
   FetchStalledError,
-  MAX_RESULT_REQUEST_BYTES,
   type Manifest,
   MissingChunkError,
   PIECE_BYTES,
@@ -17,18 +11,19 @@ import {
   RESULT_PROTOCOL,
 } from '../../network/chunks/index.ts';
 import type { Charter, CharterJob } from '../../network/membership/index.ts';
-import { type Overlay, Refusal, type RequestHandler } from '../../network/overlay/index.ts';
+import {
+  type ProtocolHandler,
+  type ProtocolServer,
+  Refusal,
+  refusalIfMalformed,
+  serve,
+} from '../../network/overlay/index.ts';
 import { encodeCertificate } from '../../network/trust/index.ts';
 import type { CertificateStore } from '../volume/certificates.ts';
 import type { KeptResults, Result } from './kept-results.ts';
 
-const second = 1000;
-const FOR_BUYERS = { timeoutMs: 30 * second, maxConcurrentPerPeer: 8, isForBuyers: true } as const;
-/** A proof reads and hashes the whole version. */
-const FOR_OPERATOR = { timeoutMs: 300 * second, maxConcurrentPerPeer: 4 } as const;
-
 export interface AnswerResultsOptions {
-  readonly overlay: Pick<Overlay, 'handle'>;
+  readonly overlay: ProtocolServer;
   readonly charter: () => Charter | undefined;
   readonly results: Pick<KeptResults, 'of' | 'chunk'>;
   readonly store: Pick<ChunkStore, 'get'>;
@@ -48,50 +43,51 @@ export function answerResults(options: AnswerResultsOptions): void {
     return result;
   };
 
-  const forBuyer: RequestHandler = async (request, from, signal) => {
-    const { job: id, cid } = decodeResultRequest(request);
-    const job = jobOf(id);
-    if (job?.peerId !== from) throw new Refusal('not-allowed', `it has no job ${id} that names your peer id`);
-    const result = await resultOf(job, signal);
-    if (cid === undefined) {
-      const found = certificates.list(result.manifest.model).find(({ version }) => version === result.cid.toString());
-      return encodeBlockReply(found && encodeCertificate(found));
-    }
-    if (cid.equals(result.cid) || result.parents.includes(cid.toString()))
-      return encodeBlockReply(await store.get(cid));
-    const index = result.chunks.get(cid.toString());
-    if (index === undefined || !isShared(cid, result.manifest))
-      throw new Refusal('not-here', `the block is not part of the result that it knows for job ${id}`);
-    return encodeBlockReply(await results.chunk(result, cid, index, signal));
-  };
+  serve(
+    overlay,
+    RESULT_PROTOCOL,
+    refusing(async ({ job: id, cid }, from, signal) => {
+      const job = jobOf(id);
+      if (job?.peerId !== from) throw new Refusal('not-allowed', `it has no job ${id} that names your peer id`);
+      const result = await resultOf(job, signal);
+      if (cid === undefined) {
+        const found = certificates.list(result.manifest.model).find(({ version }) => version === result.cid.toString());
+        return found && encodeCertificate(found);
+      }
+      if (cid.equals(result.cid) || result.parents.includes(cid.toString())) return store.get(cid);
+      const index = result.chunks.get(cid.toString());
+      if (index === undefined || !isShared(cid, result.manifest))
+        throw new Refusal('not-here', `the block is not part of the result that it knows for job ${id}`);
+      return results.chunk(result, cid, index, signal);
+    }),
+  );
 
-  const forOperator: RequestHandler = async (request, from, signal) => {
-    if (charter()?.members.find(({ peerId }) => peerId === from)?.role !== 'observer')
-      throw new Refusal('not-allowed', 'only the operator may ask for pieces');
-    const { job: id, index } = decodePieceRequest(request);
-    const job = jobOf(id);
-    if (job === undefined) throw new Refusal('not-here', `its charter has no job ${id}`);
-    const { manifest } = await resultOf(job, signal);
-    if (index * PIECE_BYTES >= manifest.bytes) throw new Refusal('not-here', `the result has no piece ${index}`);
-    // Only from the own volume, so that a proof shows that this validator has all bytes. The piece becomes public.
-    const chunks = checkedChunks(manifest, async (cid) => {
-      signal.throwIfAborted();
-      return isShared(cid, manifest) ? store.get(cid) : undefined;
-    });
-    return encodePieceReply(await pieceProof(chunks, index));
-  };
-
-  const maxRequestBytes = MAX_RESULT_REQUEST_BYTES;
-  overlay.handle(RESULT_PROTOCOL, { ...FOR_BUYERS, maxRequestBytes }, refusing(forBuyer));
-  overlay.handle(PIECE_PROTOCOL, { ...FOR_OPERATOR, maxRequestBytes }, refusing(forOperator));
+  serve(
+    overlay,
+    PIECE_PROTOCOL,
+    refusing(async ({ job: id, index }, _from, signal) => {
+      const job = jobOf(id);
+      if (job === undefined) throw new Refusal('not-here', `its charter has no job ${id}`);
+      const { manifest } = await resultOf(job, signal);
+      if (index * PIECE_BYTES >= manifest.bytes) throw new Refusal('not-here', `the result has no piece ${index}`);
+      // Only from the own volume, so that a proof shows that this validator has all bytes. The piece becomes public.
+      const chunks = checkedChunks(manifest, async (cid) => {
+        signal.throwIfAborted();
+        return isShared(cid, manifest) ? store.get(cid) : undefined;
+      });
+      return pieceProof(chunks, index);
+    }),
+  );
 }
 
+/** Tells the caller that the result is malformed or incomplete here. Otherwise it would only hear that the handler has failed. */
 const refusing =
-  (handler: RequestHandler): RequestHandler =>
+  <Request, Reply>(
+    handler: (request: Request, from: string, signal: AbortSignal) => Promise<Reply>,
+  ): ProtocolHandler<Request, Reply> =>
   (request, from, signal) =>
     handler(request, from, signal).catch((error: unknown) => {
-      if (error instanceof MalformedError) throw new Refusal('malformed', error.message);
       if (error instanceof FetchStalledError || error instanceof MissingChunkError)
         throw new Refusal('not-here', 'it lacks blocks of the result');
-      throw error;
+      throw refusalIfMalformed(error);
     });

@@ -1,15 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Logger } from 'pino';
-import {
-  AGREEMENTS_PROTOCOL,
-  decodeMail,
-  encodeMailReply,
-  exchangeMail,
-  MAIL_TIMEOUT_MS,
-  MAX_MAIL_REQUEST_BYTES,
-} from '../../network/joint/index.ts';
-import type { Charter } from '../../network/membership/index.ts';
-import { type Overlay, Refusal, refusingMalformed } from '../../network/overlay/index.ts';
+import { AGREEMENTS_PROTOCOL, exchangeMail } from '../../network/joint/index.ts';
+import { type Overlay, Refusal, serve } from '../../network/overlay/index.ts';
 import type { SeatRoster } from './seat-roster.ts';
 
 /** An owner can replace its record only this often. Each change makes the operator verify signatures. */
@@ -17,8 +9,7 @@ const CHANGE_MS = 2_000;
 const RETRY_MS = 3_000;
 
 export interface SeatMailboxOptions {
-  readonly overlay: Pick<Overlay, 'handle' | 'request'>;
-  readonly charter: () => Charter | undefined;
+  readonly overlay: Pick<Overlay, 'handle' | 'roleOf' | 'request'>;
   readonly roster: Pick<SeatRoster, 'isSeat' | 'foreign' | 'foreignPeers' | 'ownerOf'>;
   /** The record of another owner has changed. */
   readonly onMail: () => void;
@@ -49,10 +40,13 @@ export class SeatMailbox {
   constructor(options: SeatMailboxOptions) {
     this.#options = options;
     this.#own = this.#letterOf(new Uint8Array());
-    const limits = { maxRequestBytes: MAX_MAIL_REQUEST_BYTES, timeoutMs: MAIL_TIMEOUT_MS, maxConcurrentPerPeer: 2 };
-    options.overlay.handle(AGREEMENTS_PROTOCOL, { ...limits, isJoint: true }, (request, from) =>
-      refusingMalformed(() => encodeMailReply(this.#answer(decodeMail(request), from))),
-    );
+    const admits = (): boolean => {
+      if (options.roster.isSeat()) return true;
+      throw new Refusal('not-here', 'this validator is no seat of a joint network, or not yet');
+    };
+    serve(options.overlay, AGREEMENTS_PROTOCOL, ({ record }, from) => ({ records: this.#answer(record, from) }), {
+      admits,
+    });
   }
 
   /** See Report.mail. */
@@ -90,18 +84,15 @@ export class SeatMailbox {
     }
   }
 
-  #answer(record: Uint8Array, from: string): readonly Uint8Array[] {
-    const { charter, roster } = this.#options;
-    if (!roster.isSeat()) throw new Refusal('not-here', 'this validator is no seat of a joint network, or not yet');
-    const owner = roster.ownerOf(from);
-    if (owner !== undefined) {
-      this.#keep(owner, record);
-      return [this.#own.bytes];
+  #answer(record: Uint8Array, from: string): Uint8Array[] {
+    const { overlay, roster } = this.#options;
+    if (overlay.roleOf(from) === 'operator') {
+      this.#own = this.#letterOf(record);
+      return [...this.#foreign.values()].map(({ bytes }) => bytes);
     }
-    if (charter()?.members.find(({ peerId }) => peerId === from)?.role !== 'observer')
-      throw new Refusal('not-allowed', 'only the operator and seats of other owners may send agreements');
-    this.#own = this.#letterOf(record);
-    return [...this.#foreign.values()].map(({ bytes }) => bytes);
+    const owner = roster.ownerOf(from);
+    if (owner !== undefined) this.#keep(owner, record);
+    return [this.#own.bytes];
   }
 
   /** @throws Refusal if the owner has just sent another record */

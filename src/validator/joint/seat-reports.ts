@@ -23,7 +23,6 @@ export function buildSeatReports(
   const { seating: roster, otherOwners, votingAges } = components.joint;
   const mailbox = new SeatMailbox({
     overlay,
-    charter,
     roster,
     onMail: () => events.emit('news'),
     monotonic: world.monotonic,

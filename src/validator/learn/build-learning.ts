@@ -2,9 +2,10 @@ import type { OnDataProgress, OpenUpload } from '../../ml/data/index.ts';
 import { CheckpointStore, type TrainingSlot } from '../../ml/learning/index.ts';
 import type { Charter } from '../../network/membership/index.ts';
 import { hasData, type TrainingModel } from '../../network/membership/index.ts';
+import { askWithoutDecoding } from '../../network/protocol/index.ts';
 import { trustInModels } from '../../network/trust/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
-import { encodeLearn, LEARN_PROTOCOL } from '../member-protocols.ts';
+import { LEARN_PROTOCOL } from '../member-protocols.ts';
 import { reachOf } from '../model-limits.ts';
 import type { BaseSource } from '../pretrained/types.ts';
 import { slotOf } from '../roster.ts';
@@ -24,8 +25,6 @@ import { TrainingPause } from './pause-training.ts';
 import { buildSplits } from './split/build-splits.ts';
 import type { ModelTaskOptions } from './task-options.ts';
 
-/** How long a neighbour may take to receive a model. */
-const SEND_MS = 10_000;
 /** As often as models are evaluated. */
 const LOOK_MS = 2_000;
 
@@ -204,8 +203,8 @@ function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions
     trust: (peer) => trustInModels(reputation, peer, topology().peers()),
     isConvicted: (peer) => reputation.isConvicted(peer),
     send: async (peer, { uid }, frame, signal, rows) => {
-      const limits = { timeoutMs: SEND_MS, maxReplyBytes: 256, signal };
-      await overlay.request(peer, LEARN_PROTOCOL, encodeLearn(uid, frame, rows), limits);
+      const request = { model: uid, frame, ...(rows !== undefined && { rows }) };
+      await askWithoutDecoding(overlay, peer, LEARN_PROTOCOL, request, { signal });
     },
     judged: (peer, gain) => reputation.mergeEffect(peer, gain),
     random: world.random,

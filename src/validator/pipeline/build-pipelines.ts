@@ -32,14 +32,14 @@ export interface Pipelines extends Service {
 export interface PipelinesComponents
   extends Pick<
     ValidatorContext,
-    'world' | 'log' | 'backend' | 'state' | 'overlay' | 'charter' | 'roster' | 'neighbours' | 'metrics' | 'events'
+    'world' | 'log' | 'backend' | 'state' | 'overlay' | 'charter' | 'neighbours' | 'metrics' | 'events'
   > {
   readonly bases: Pick<Bases, 'state' | 'holds'>;
   readonly tasks: Tasks;
 }
 
 export function buildPipelines(components: PipelinesComponents): Pipelines {
-  const { backend, overlay, charter, roster, neighbours, state, world, log, bases, tasks, events } = components;
+  const { backend, overlay, charter, neighbours, state, world, log, bases, tasks, events } = components;
   const metrics = pipelineMetrics([components.metrics.registry]);
   const { reputation } = state;
   const self = overlay.peerId;
@@ -88,7 +88,7 @@ export function buildPipelines(components: PipelinesComponents): Pipelines {
       throw new Error('another holder answers this validator until it is upgraded from release 0.3.0');
     return host.call(driver, request);
   };
-  answerStageCalls(overlay, { call: answer }, roster.withServers.isValidator);
+  answerStageCalls(overlay, { call: answer });
 
   const baseState = steadyBases(bases, () => charter()?.models ?? []);
   const drivers = new Map<string, Driver>();

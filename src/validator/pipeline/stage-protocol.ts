@@ -1,12 +1,7 @@
 /** Calls of stages over the overlay. */
 
 import {
-  decodeStageRequest,
-  decodeStageResult,
-  encodeStageRequest,
-  encodeStageResult,
   isOfTraining,
-  MAX_STAGE_MESSAGE_BYTES,
   MAX_TRAINING_CALL_MS,
   STAGE_ERRORS,
   STAGE_PROTOCOL,
@@ -14,27 +9,15 @@ import {
   type StageRequest,
   type StageResult,
 } from '../../ml/pipeline/index.ts';
-import { type Overlay, Refusal, RequestError } from '../../network/overlay/index.ts';
+import { type Overlay, type ProtocolServer, Refusal, RequestError, serve } from '../../network/overlay/index.ts';
+import { ask } from '../../network/protocol/index.ts';
 import type { StageHost } from './stage-host.ts';
 
-/** Drivers ask another holder long before this. */
-const TIMEOUT_MS = 300_000;
-
 /** Call it before the overlay starts. */
-export function answerStageCalls(
-  overlay: Pick<Overlay, 'handle'>,
-  host: Pick<StageHost, 'call'>,
-  isValidator: (peer: string) => boolean,
-): void {
-  const limits = {
-    maxRequestBytes: MAX_STAGE_MESSAGE_BYTES,
-    timeoutMs: MAX_TRAINING_CALL_MS,
-    maxConcurrentPerPeer: 128,
-  };
-  overlay.handle(STAGE_PROTOCOL, { ...limits, isFrequent: true }, async (bytes, from) => {
-    if (!isValidator(from)) throw new Refusal('not-allowed', 'Only validators can call a stage.');
+export function answerStageCalls(overlay: ProtocolServer, host: Pick<StageHost, 'call'>): void {
+  serve(overlay, STAGE_PROTOCOL, async (request, from) => {
     try {
-      return encodeStageResult(await host.call(from, decodeStageRequest(bytes)));
+      return await host.call(from, request);
     } catch (error) {
       throw error instanceof StageError ? new Refusal(error.code, error.message) : error;
     }
@@ -48,16 +31,9 @@ export async function callStage(
   request: StageRequest,
   signal: AbortSignal,
 ): Promise<StageResult> {
-  const bytes = encodeStageRequest(request);
-  if (bytes.length > MAX_STAGE_MESSAGE_BYTES)
-    throw new StageError(
-      'too-large',
-      'Its activations and its adapter exceed a message. Use a lower lora.maxLength or rank, or more stages.',
-    );
-  const timeoutMs = isOfTraining(request.call) ? MAX_TRAINING_CALL_MS : TIMEOUT_MS;
-  const options = { timeoutMs, maxReplyBytes: MAX_STAGE_MESSAGE_BYTES, signal };
+  const timeoutMs = isOfTraining(request.call) ? MAX_TRAINING_CALL_MS : undefined;
   try {
-    return decodeStageResult(await overlay.request(peer, STAGE_PROTOCOL, bytes, options));
+    return await ask(overlay, peer, STAGE_PROTOCOL, request, { timeoutMs, signal });
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
     const said =

@@ -82,7 +82,6 @@ export function buildBases(components: BasesComponents, opened: AsyncDisposableS
   answerBasePeers(overlay, {
     store: chunks,
     shareOf: (key) => bases.list().find(({ pin }) => keyOf(pin) === key)?.stored.share,
-    isValidator: roster.withServers.isValidator,
     mayGet: (peer, cid) => topology().mayRead(peer, { kind: 'block', cid }),
   });
   volume.addDemands(() => bases.list().flatMap(demandsOf));

@@ -37,10 +37,7 @@ export function buildAnswerChecks(components: AnswerChecksComponents): Service {
   const models = () => charter()?.models ?? [];
   const isShared = (uid: string): boolean => models().some((one) => one.uid === uid && isCheckedByOthers(one));
   const foreign = new ForeignChecks({ isShared, server: serving.server, monotonic: world.monotonic });
-  answerChecks(overlay, {
-    isValidator: (peer) => topology().ownerOf(peer) !== undefined,
-    answer: (uid, call, from) => foreign.answer(uid, call, topology().ownerOf(from) ?? ''),
-  });
+  answerChecks(overlay, (uid, call, from) => foreign.answer(uid, call, topology().ownerOf(from) ?? ''));
   const checks = new AnswerChecks({
     ...serving,
     models: () => models().filter((model) => whyElsewhere(roster, model, true) === undefined),

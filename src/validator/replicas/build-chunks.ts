@@ -1,19 +1,11 @@
 import { systemClock } from '../../lib/base/index.ts';
-import {
-  CHUNKS_PROTOCOL,
-  ChunkFetcher,
-  type Holdings,
-  MAX_CHUNKS_FRAME_BYTES,
-  Swarm,
-} from '../../network/chunks/index.ts';
+import { CHUNKS_PROTOCOL, ChunkFetcher, type Holdings, Swarm } from '../../network/chunks/index.ts';
+import { serveChannels } from '../../network/overlay/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import { reportChunks } from './report-chunks.ts';
 
 const second = 1000;
-const mib = 1024 * 1024;
 
-/** Limits for the channel of chunks with one peer: what it may send, and what may wait here to be sent to it. Three times that must exceed a chunk. */
-const CHANNEL = { frameTimeoutMs: 60 * second, maxFramesPerSecond: 20_000, maxBufferedBytes: 3 * mib };
 /** A transfer without progress for this long is aborted. */
 const STALL_MS = 10 * second;
 
@@ -37,12 +29,7 @@ export function buildChunks(components: ChunksComponents, opened: AsyncDisposabl
   const swarm = new Swarm({
     store,
     holdings,
-    channels: (listeners) =>
-      overlay.channels(
-        CHUNKS_PROTOCOL,
-        { ...CHANNEL, maxFrameBytes: MAX_CHUNKS_FRAME_BYTES, isJoint: true },
-        listeners,
-      ),
+    channels: (listeners) => serveChannels(overlay, CHUNKS_PROTOCOL, listeners),
     allowed: (peer, cid, version) => topology().mayRead(peer, { kind: 'chunk', cid, version }),
     isOutsider: roster.isOutsider,
     clock: systemClock,

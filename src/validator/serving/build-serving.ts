@@ -118,9 +118,8 @@ export function buildServing(components: ServingComponents): Serving {
     clock,
     log,
   });
-  const { isValidator } = roster.withServers;
-  answerForwarded(overlay, { isValidator, answer: (uid, call) => server.answerForwarded(uid, call) }, drain);
-  streamForwarded(overlay, { isValidator, answer: (uid, call) => server.streamForwarded(uid, call) }, drain);
+  answerForwarded(overlay, (uid, call) => server.answerForwarded(uid, call), drain);
+  streamForwarded(overlay, (uid, call) => server.streamForwarded(uid, call), drain);
   /** Follows new versions, and frees what is not used. */
   const refresh = async (): Promise<void> => {
     server.refresh();

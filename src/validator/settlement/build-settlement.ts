@@ -1,7 +1,7 @@
 import { loadEncodings } from '../../market/chain/index.ts';
-import { encodeStatements, STATEMENTS_PROTOCOL, STATEMENTS_TIMEOUT_MS } from '../../market/settlement/index.ts';
+import { STATEMENTS_PROTOCOL } from '../../market/settlement/index.ts';
 import type { ChainCharter } from '../../network/membership/index.ts';
-import { Refusal } from '../../network/overlay/index.ts';
+import { serve } from '../../network/overlay/index.ts';
 import { Books } from './books.ts';
 import type { SettlementComponents } from './components.ts';
 import { answerWithNews } from './protocol.ts';
@@ -33,12 +33,7 @@ export async function buildSettlement(components: SettlementComponents): Promise
     messages: (network, period) => of(network)?.messages(period) ?? [],
     statements: (network) => of(network)?.books.statements ?? [],
   });
-  const limits = { maxRequestBytes: 0, timeoutMs: STATEMENTS_TIMEOUT_MS, maxConcurrentPerPeer: 2 };
-  overlay.handle(STATEMENTS_PROTOCOL, limits, async (_, from) => {
-    if (charter()?.members.find(({ peerId }) => peerId === from)?.role === 'user')
-      throw new Refusal('not-allowed', 'users may not ask for statements');
-    return encodeStatements(settlement?.books.statements ?? []);
-  });
+  serve(overlay, STATEMENTS_PROTOCOL, () => settlement?.books.statements ?? []);
 
   const close = async (): Promise<void> => {
     const closed = settlement;

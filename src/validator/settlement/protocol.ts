@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { bytesUpTo, decodeChecked, encode } from '../../lib/codec/index.ts';
+import { bytesUpTo } from '../../lib/codec/index.ts';
 import type { CertifiedStatement } from '../../market/chain/index.ts';
 import { STATEMENT_PERIODS } from '../../market/chain/index.ts';
 import {
@@ -10,15 +10,9 @@ import {
   MESSAGE_ID_BYTES,
 } from '../../market/settlement/index.ts';
 import { count } from '../../network/membership/index.ts';
-import { type Overlay, Refusal, refusingMalformed } from '../../network/overlay/index.ts';
+import { type Overlay, type ProtocolServer, serve } from '../../network/overlay/index.ts';
+import { ask, cborCodec, declareProtocol, only, versioned, type WithoutVersion } from '../../network/protocol/index.ts';
 
-/**
- * Voters ask their neighbours for what they lack: `{v, network, period, have, statements}` in, `{v, messages, statements}` back. So messages
- * reach seats that only a third connects, and a voter that has restarted gets its own back.
- */
-export const SETTLEMENT_PROTOCOL = '/murmuration/settlement/1.0.0';
-
-const TIMEOUT_MS = 20_000;
 const MAX_IDS = 32_768;
 /** A signature of each is checked, so the rest waits for the next request. */
 const MAX_MESSAGES = 256;
@@ -38,6 +32,16 @@ const replySchema = z.object({
   v: z.literal(1),
   messages: z.array(bytesUpTo(MAX_MESSAGE_BYTES)).max(MAX_MESSAGES),
   statements: z.array(bytesUpTo(MAX_STATEMENT_BYTES)).max(STATEMENT_PERIODS),
+});
+
+/** Voters ask their neighbours for what they lack. So messages reach seats that only a third connects, and a voter that has restarted gets its own back. */
+export const SETTLEMENT_PROTOCOL = declareProtocol({
+  id: '/murmuration/settlement/1.0.0',
+  callers: only(['validator', 'seat'], 'only voters may ask for messages about statements'),
+  request: versioned(cborCodec(requestSchema, REQUEST)),
+  reply: versioned(cborCodec(replySchema, REPLY)),
+  timeoutMs: 20_000,
+  maxConcurrentPerPeer: 2,
 });
 
 export interface Asked {
@@ -61,9 +65,8 @@ export async function askForNews(
   signal: AbortSignal,
 ): Promise<News> {
   const have = Buffer.from([...asked.have].slice(-MAX_IDS).join(''), 'hex');
-  const limits = { timeoutMs: TIMEOUT_MS, maxReplyBytes: REPLY.maxBytes, signal };
-  const reply = await overlay.request(peer, SETTLEMENT_PROTOCOL, encode({ v: 1, ...asked, have }), limits);
-  const { messages, statements } = decodeChecked(reply, replySchema, REPLY);
+  const request = { ...asked, have, statements: [...asked.statements] };
+  const { messages, statements } = await ask(overlay, peer, SETTLEMENT_PROTOCOL, request, { signal });
   return { messages, statements: statements.map(decodeCertified) };
 }
 
@@ -74,26 +77,28 @@ export interface AnswerNewsOptions {
   readonly statements: (network: string) => readonly CertifiedStatement[];
 }
 
-export function answerWithNews(overlay: Pick<Overlay, 'handle'>, options: AnswerNewsOptions): void {
-  const limits = { maxRequestBytes: REQUEST.maxBytes, timeoutMs: TIMEOUT_MS, maxConcurrentPerPeer: 2, isJoint: true };
-  overlay.handle(SETTLEMENT_PROTOCOL, limits, async (request, from) => {
-    if (!options.mayAsk(from)) throw new Refusal('not-allowed', 'only voters may ask for messages about statements');
-    const asked = await refusingMalformed(() => decodeChecked(request, requestSchema, REQUEST));
-    const { network, period, have, statements: wanted } = asked;
-    const ids = new Set<string>();
-    for (let at = 0; at < have.length; at += MESSAGE_ID_BYTES)
-      ids.add(Buffer.from(have.subarray(at, at + MESSAGE_ID_BYTES)).toString('hex'));
-    const statements = options
-      .statements(network)
-      .filter(({ statement }) => wanted.includes(statement.period))
-      .map(encodeCertified);
-    const messages: Uint8Array[] = [];
-    let room = statements.reduce((rest, { length }) => rest - length, REPLY.maxBytes - 4096);
-    for (const [id, bytes] of options.messages(network, period)) {
-      if (ids.has(id)) continue;
-      room -= bytes.length;
-      if (room < 0 || messages.push(bytes) === MAX_MESSAGES) break;
-    }
-    return encode({ v: 1, messages, statements });
-  });
+export function answerWithNews(overlay: ProtocolServer, options: AnswerNewsOptions): void {
+  serve(overlay, SETTLEMENT_PROTOCOL, (request) => newsFor(request, options), { admits: options.mayAsk });
+}
+
+function newsFor(
+  request: WithoutVersion<z.output<typeof requestSchema>>,
+  options: AnswerNewsOptions,
+): WithoutVersion<z.output<typeof replySchema>> {
+  const { network, period, have, statements: wanted } = request;
+  const ids = new Set<string>();
+  for (let at = 0; at < have.length; at += MESSAGE_ID_BYTES)
+    ids.add(Buffer.from(have.subarray(at, at + MESSAGE_ID_BYTES)).toString('hex'));
+  const statements = options
+    .statements(network)
+    .filter(({ statement }) => wanted.includes(statement.period))
+    .map(encodeCertified);
+  const messages: Uint8Array[] = [];
+  let room = statements.reduce((rest, { length }) => rest - length, REPLY.maxBytes - 4096);
+  for (const [id, bytes] of options.messages(network, period)) {
+    if (ids.has(id)) continue;
+    room -= bytes.length;
+    if (room < 0 || messages.push(bytes) === MAX_MESSAGES) break;
+  }
+  return { messages, statements };
 }

@@ -22,7 +22,6 @@ export function buildNetwork(components: NetworkComponents): Service {
     self: overlay.peerId,
     task: (uid) => tasks.get(uid),
     isLeftOut: (peer, uid) => roster.isValidator(peer) && !roster.trainersOf(uid).isValidator(peer),
-    isValidator: (peer) => roster.isValidator(peer) || topology().ownerOf(peer) !== undefined,
     mayGet: (peer, cid) => topology().mayRead(peer, { kind: 'block', cid }),
     sleep: world.sleep,
   });

@@ -1,14 +1,14 @@
 import path from 'node:path';
 import type { FastifyInstance } from 'fastify';
 import type { OpenUpload } from '../../ml/data/index.ts';
-import { answerBlock, ChunkStore, DATA_PROTOCOL, MAX_BLOCK_REQUEST_BYTES } from '../../network/chunks/index.ts';
-import { Refusal, refusingMalformed } from '../../network/overlay/index.ts';
+import { ChunkStore, DATA_PROTOCOL } from '../../network/chunks/index.ts';
+import { serve } from '../../network/overlay/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import { step, VOLUME_FIX } from '../context/start-error.ts';
 import type { Service } from '../service.ts';
 import { reservedBytes } from '../volume/budget.ts';
 import { uploadOpener } from './open-upload.ts';
-import { BLOCK_TIMEOUT_MS, Replication } from './replication.ts';
+import { Replication } from './replication.ts';
 import { Retention } from './retention.ts';
 import { serveUploads } from './routes.ts';
 import { UploadStore } from './upload-store.ts';
@@ -44,13 +44,7 @@ export async function buildUploads(components: UploadsComponents, opened: AsyncD
     random: world.random,
     log,
   });
-  const limits = { maxRequestBytes: MAX_BLOCK_REQUEST_BYTES, timeoutMs: BLOCK_TIMEOUT_MS, maxConcurrentPerPeer: 8 };
-  overlay.handle(DATA_PROTOCOL, limits, (request, from) =>
-    refusingMalformed(() => {
-      if (!roster.isValidator(from)) throw new Refusal('not-allowed', 'only validators of this owner may read data');
-      return answerBlock({ get: (cid) => store.readShared(cid.toString()) }, request);
-    }),
-  );
+  serve(overlay, DATA_PROTOCOL, (cid) => store.readShared(cid.toString()));
   const sweep = async (): Promise<void> => {
     const blocks = await store.sweep();
     if (blocks > 0) log.info({ blocks }, 'deleted data that no model names');

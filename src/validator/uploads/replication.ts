@@ -14,7 +14,7 @@ import type { World } from '../world.ts';
 import type { UploadStore } from './upload-store.ts';
 import type { WantedUpload } from './wanted.ts';
 
-export const BLOCK_TIMEOUT_MS = 30_000;
+const BLOCK_TIMEOUT_MS = DATA_PROTOCOL.timeoutMs;
 const PARALLEL_REQUESTS = 4;
 /** Data that nobody has sent must not make all validators ask all others. */
 const PEERS_PER_ROUND = 4;
@@ -109,7 +109,7 @@ export class Replication {
     const { store, network, log } = this.#options;
     const limits = { timeoutMs: BLOCK_TIMEOUT_MS, maxReplyBytes: MAX_BLOCK_REPLY_BYTES, signal: this.#stop.signal };
     const reply = await network
-      .request(peer, DATA_PROTOCOL, encodeBlockRequest(CID.parse(name)), limits)
+      .request(peer, DATA_PROTOCOL.id, encodeBlockRequest(CID.parse(name)), limits)
       .catch((error: unknown) => void log.debug({ peer, why: errorMessage(error) }, 'could not ask for data'));
     try {
       const bytes = reply && decodeBlockReply(reply);

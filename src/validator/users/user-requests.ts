@@ -5,22 +5,18 @@ import { MalformedError } from '../../lib/codec/index.ts';
 import type { Learner, ModelInput } from '../../ml/learning/index.ts';
 import {
   MAX_USER_PAYLOAD_BYTES,
-  MAX_USER_REQUEST_BYTES,
   type Opener,
-  USER_PROTOCOL,
+  USER_REQUEST_PROTOCOL,
   type UserQuestion,
   userAnswer,
-  userQuestion,
 } from '../../ml/user-protocol/index.ts';
-import type { Charter } from '../../network/membership/index.ts';
-import { hasData, isCurrent, type Member, type TrainingModel } from '../../network/membership/index.ts';
-import { type Overlay, Refusal } from '../../network/overlay/index.ts';
+import { type Charter, hasData, type Member, type TrainingModel } from '../../network/membership/index.ts';
+import { type ProtocolServer, Refusal, refusalIfMalformed, refusalOf, serve } from '../../network/overlay/index.ts';
 import { finiteOrNull } from '../learn/measurements.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import { feedUserRows } from './feed-user-rows.ts';
 import type { UserRows } from './user-rows.ts';
 
-const second = 1000;
 /** Maximum weight of a user's model in a merge, whatever its age: users have no stake to lose. */
 const USER_SHARE = 0.2;
 /** Rate limit of one user's requests. */
@@ -31,7 +27,7 @@ const MODEL_RATE: RateLimit = { tokens: 1, periodMs: 1000, refill: { burst: 4 } 
 const MAX_CONCURRENT = 8;
 
 export interface UserRequestsOptions {
-  readonly overlay: Pick<Overlay, 'handle'>;
+  readonly overlay: ProtocolServer;
   readonly charter: () => Charter | undefined;
   readonly opener: Opener;
   readonly rows: UserRows;
@@ -65,8 +61,8 @@ export class UserRequests {
     this.#options = options;
     this.#requests = new RateLimiter(REQUEST_RATE, options.monotonic);
     this.#models = new RateLimiter(MODEL_RATE, options.monotonic);
-    const limits = { maxRequestBytes: MAX_USER_REQUEST_BYTES, timeoutMs: 30 * second, maxConcurrentPerPeer: 2 };
-    options.overlay.handle(USER_PROTOCOL, limits, (request, from) => this.#answer(request, from));
+    const admits = (user: string): boolean => this.#admit(user);
+    serve(options.overlay, USER_REQUEST_PROTOCOL, (question, from) => this.#answer(question, from), { admits });
   }
 
   /** uids of the models that have capacity for user rows here; announced in the DHT. */
@@ -90,24 +86,25 @@ export class UserRequests {
     await task?.withLearner((learner) => feedUserRows(task.model, learner, this.#options));
   }
 
-  async #answer(request: Uint8Array, from: string): Promise<Uint8Array> {
-    const { charter } = this.#options;
-    const member = charter()?.members.find(({ peerId }) => peerId === from);
-    if (member?.role !== 'user' || !isCurrent(member, this.#options.now() / second))
-      throw new Refusal('not-allowed', 'only users that the charter names may send this');
+  /** Applies the rate limits, before a request is decoded. @throws Refusal */
+  #admit(from: string): true {
     if (!this.#requests.take({ key: from }))
       throw new Refusal('busy', 'too many requests from this user: try again in a second');
     if (this.#inFlight >= MAX_CONCURRENT)
       throw new Refusal('busy', 'too many requests from all users: try again in a second');
+    return true;
+  }
+
+  async #answer(question: UserQuestion, from: string): Promise<Uint8Array> {
+    const member = this.#options.charter()?.members.find(({ peerId }) => peerId === from);
+    if (member === undefined) throw refusalOf(USER_REQUEST_PROTOCOL.callers);
     this.#inFlight += 1;
-    let question: UserQuestion | undefined;
     try {
-      question = userQuestion.decode(request);
       const answer = await this.#reply(question, member);
       this.#count(question, 'ok');
       return answer;
     } catch (error) {
-      const refusal = error instanceof MalformedError ? new Refusal('malformed', error.message) : error;
+      const refusal = refusalIfMalformed(error);
       this.#count(question, refusal instanceof Refusal ? refusal.code : 'failed');
       throw refusal;
     } finally {
@@ -115,10 +112,10 @@ export class UserRequests {
     }
   }
 
-  #count(question: UserQuestion | undefined, outcome: string): void {
+  #count(question: UserQuestion, outcome: string): void {
     const { charter, onAnswered } = this.#options;
-    const model = charter()?.models.find(({ uid }) => uid === question?.model);
-    if (question !== undefined && model !== undefined) onAnswered(model.name, question.k, outcome);
+    const model = charter()?.models.find(({ uid }) => uid === question.model);
+    if (model !== undefined) onAnswered(model.name, question.k, outcome);
   }
 
   async #reply(question: UserQuestion, member: Member): Promise<Uint8Array> {

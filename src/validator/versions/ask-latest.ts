@@ -1,6 +1,7 @@
 import type { Overlay } from '../../network/overlay/index.ts';
+import { ask } from '../../network/protocol/index.ts';
 import { type Certificate, decodeCertificate } from '../../network/trust/index.ts';
-import { decodeLatestReply, encodeLatest, MAX_CERTIFICATE_BYTES, VERSIONS_PROTOCOL } from '../member-protocols.ts';
+import { VERSIONS_PROTOCOL } from '../member-protocols.ts';
 
 /**
  * Asks a peer for the newest certificate of a model that it knows. The certificate is not verified.
@@ -13,11 +14,6 @@ export async function askLatest(
   uid: string,
   signal: AbortSignal,
 ): Promise<Certificate | undefined> {
-  const reply = await overlay.request(peer, VERSIONS_PROTOCOL, encodeLatest(uid), {
-    timeoutMs: 3_000,
-    maxReplyBytes: MAX_CERTIFICATE_BYTES + 1024,
-    signal,
-  });
-  const { certificate } = decodeLatestReply(reply);
+  const { certificate } = await ask(overlay, peer, VERSIONS_PROTOCOL, { model: uid }, { signal });
   return certificate && decodeCertificate(certificate);
 }

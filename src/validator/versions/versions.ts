@@ -3,6 +3,7 @@ import type { Snapshot } from '../../ml/learning/index.ts';
 import { versionOfDigest } from '../../network/chunks/index.ts';
 import type { Charter } from '../../network/membership/index.ts';
 import { type CharterModel, factorsOfHeight, isVersionName } from '../../network/membership/index.ts';
+import { serve } from '../../network/overlay/index.ts';
 import {
   type Certificate,
   Certifier,
@@ -10,7 +11,7 @@ import {
   VOTES_TOPIC,
   type VotingSet,
 } from '../../network/trust/index.ts';
-import { decodeLatest, encodeLatestReply, VERSIONS_PROTOCOL } from '../member-protocols.ts';
+import { VERSIONS_PROTOCOL } from '../member-protocols.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
 import { Wakeup } from '../wakeup.ts';
 import { askLatest } from './ask-latest.ts';
@@ -108,15 +109,11 @@ export class Versions {
         options.reputation.interaction(author, 'malformed');
       }
     });
-    overlay.handle(
-      VERSIONS_PROTOCOL,
-      { maxRequestBytes: 1024, timeoutMs: 5_000, isJoint: true },
-      async (request, from) => {
-        const certificate = this.#offered(decodeLatest(request).model);
-        const mayGet = certificate && topology().mayRead(from, { kind: 'certificate', network: certificate.network });
-        return encodeLatestReply(mayGet ? encodeCertificate(certificate) : undefined);
-      },
-    );
+    serve(overlay, VERSIONS_PROTOCOL, ({ model }, from) => {
+      const certificate = this.#offered(model);
+      const mayGet = certificate && topology().mayRead(from, { kind: 'certificate', network: certificate.network });
+      return mayGet ? { certificate: encodeCertificate(certificate) } : {};
+    });
   }
 
   /** Forgets the models that have left the charter. */

@@ -5,15 +5,11 @@ import type { Random } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
 import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile } from '../../lib/disk/index.ts';
 import { type Charter, votingRuleAt } from '../../network/membership/index.ts';
-import type { Overlay } from '../../network/overlay/index.ts';
+import { type Overlay, serve } from '../../network/overlay/index.ts';
 import {
-  answerVotingSet,
-  decodeVotingSetReply,
+  askVotingSet,
   encodeVotingSet,
-  encodeVotingSetRequest,
   exactVotingSet,
-  MAX_VOTING_SET_REPLY_BYTES,
-  VOTING_SET_LIMITS,
   VOTING_SET_PROTOCOL,
   type VotingMember,
   type VotingRule,
@@ -30,7 +26,7 @@ const SEARCH_MS = 2_000;
 const ASKED_PEERS = 4;
 
 export interface VotingSetsOptions {
-  readonly overlay: Pick<Overlay, 'peers' | 'request' | 'handle'>;
+  readonly overlay: Pick<Overlay, 'peers' | 'request' | 'handle' | 'roleOf'>;
   readonly charter: () => Charter | undefined;
   readonly validators: () => readonly VotingMember[];
   /** Whether a peer belongs to another owner. It gets only the sets that the charter names. Default: none does. */
@@ -60,9 +56,9 @@ export class VotingSets {
   private constructor(options: VotingSetsOptions) {
     this.#options = options;
     const { overlay, charter } = options;
-    overlay.handle(VOTING_SET_PROTOCOL, { ...VOTING_SET_LIMITS, isJoint: true }, async (request, from) => {
-      const mayGet = (digest: string) => options.isOutsider?.(from) !== true || namedIn(charter()).has(digest);
-      return answerVotingSet((digest) => (mayGet(digest) ? this.#known.get(digest) : undefined), request);
+    serve(overlay, VOTING_SET_PROTOCOL, ({ set: digest }, from) => {
+      const mayGet = options.isOutsider?.(from) !== true || namedIn(charter()).has(digest);
+      return mayGet ? this.#known.get(digest) : undefined;
     });
   }
 
@@ -139,11 +135,7 @@ export class VotingSets {
     for (let asked = 0; asked < ASKED_PEERS && peers.length > 0; asked++) {
       const [peer = ''] = peers.splice(Math.floor(random() * peers.length), 1);
       try {
-        const reply = await overlay.request(peer, VOTING_SET_PROTOCOL, encodeVotingSetRequest(digest), {
-          timeoutMs: 3_000,
-          maxReplyBytes: MAX_VOTING_SET_REPLY_BYTES,
-        });
-        const set = decodeVotingSetReply(digest, reply);
+        const set = await askVotingSet(overlay, peer, digest);
         if (set !== undefined) return set;
       } catch (error) {
         const level = error instanceof MalformedError ? 'warn' : 'debug';

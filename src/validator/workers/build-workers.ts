@@ -2,7 +2,15 @@ import path from 'node:path';
 import { type Clock, systemClock } from '../../lib/base/index.ts';
 import type { Learner } from '../../ml/learning/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
-import { type JoinRequest, type ModelReport, Refusal, type WorkerSession } from '../../network/overlay/index.ts';
+import {
+  type JoinRequest,
+  type ModelReport,
+  PAYROLL_PROTOCOL,
+  type PayrollReply,
+  Refusal,
+  serve,
+  type WorkerSession,
+} from '../../network/overlay/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Bases } from '../pretrained/bases.ts';
@@ -10,7 +18,6 @@ import type { Service } from '../service.ts';
 import type { Exchanging } from '../training-gate.ts';
 import { Wakeup } from '../wakeup.ts';
 import { refusals } from './admission.ts';
-import { answerPayroll } from './answer-payroll.ts';
 import { WorkerBook } from './book.ts';
 import { blockOfBase, downloadThrottle } from './downloads.ts';
 import type { Forgeries } from './forgery/build-forgeries.ts';
@@ -57,14 +64,14 @@ export async function buildWorkers(components: WorkersComponents): Promise<Servi
 
   const payroll = await Payroll.open(path.join(options.stateDir, 'payroll.json'), world.disk, clock, log);
   const savePay = (): Promise<boolean> => problems.writing('payroll', () => payroll.save());
-  answerPayroll(components, payroll, () =>
+  const present = (): PayrollReply['present'] =>
     models().flatMap(({ uid, workers = [] }) => {
       const states = hosts.get(uid)?.states();
       return workers.flatMap(({ peerId, deposit }) =>
         deposit && (states?.get(peerId) ?? 'away') !== 'away' ? deposit.key : [],
       );
-    }),
-  );
+    });
+  serve(overlay, PAYROLL_PROTOCOL, async (request) => ({ ...(await payroll.answer(request)), present: present() }));
 
   const join = (peer: string, { release, session }: JoinRequest, disconnect: () => void): WorkerSession => {
     try {

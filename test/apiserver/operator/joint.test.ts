@@ -2,13 +2,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { AGREEMENTS_FILE, API_VERSION, LABELS } from '../../../src/api/index.ts';
 import { ConfigMap, Pod, Service } from '../../../src/lib/kube/index.ts';
 import {
+  AGREEMENTS_PROTOCOL,
   type Agreement,
   agreementDigest,
   type Card,
   decodeAgreements,
-  decodeMail,
   encodeAgreements,
-  encodeMailReply,
   quorumOf,
   votingSetOfAgreement,
 } from '../../../src/network/joint/index.ts';
@@ -51,8 +50,8 @@ beforeAll(async () => {
     const scripted = overlay();
     if (scripted === undefined) return;
     scripted.answer = (bytes) => {
-      sent.push(new TextDecoder().decode(decodeMail(bytes)));
-      return encodeMailReply([new TextEncoder().encode(inbox)]);
+      sent.push(new TextDecoder().decode(AGREEMENTS_PROTOCOL.request.decode(bytes).record));
+      return AGREEMENTS_PROTOCOL.reply.encode({ records: [new TextEncoder().encode(inbox)] });
     };
     const owners = [
       { name: 'b', connected: 2, lastContact: Date.now(), models: [{ uid: DIGITS.uid, metrics: { accuracy: 0.9 } }] },

@@ -115,6 +115,10 @@ export class ScriptedOverlay implements Overlay {
     return () => undefined;
   }
 
+  roleOf(): undefined {
+    return undefined;
+  }
+
   handle(): void {}
 
   handleStreamed(): void {}

@@ -3,6 +3,7 @@ import { MalformedError } from '../../../lib/codec/index.ts';
 import { type Receipt, type SignedReceipt, verifyReceipt } from '../../../network/audit/index.ts';
 import type { CharterModel } from '../../../network/membership/index.ts';
 import { type Overlay, RequestError } from '../../../network/overlay/index.ts';
+import { ask, askStreamed } from '../../../network/protocol/index.ts';
 import { checkedStream } from '../receipts/stream-receipt.ts';
 import { isPretrained } from '../served-models.ts';
 import type { Answer, Call } from '../types.ts';
@@ -12,13 +13,9 @@ import {
   ALL_BUSY,
   CHECK_ANSWER_PROTOCOL,
   decodeReply,
-  encodeCall,
   MAX_CALLS_PER_PEER,
-  MAX_MESSAGE_BYTES,
   PREDICT_PROTOCOL,
   PRETRAINED_ATTEMPT_MS,
-  PROTOCOL_TIMEOUT_MS,
-  STREAM_LIMITS,
   STREAM_PROTOCOL,
 } from './messages.ts';
 import { type Candidate, type Offer, rank } from './rank.ts';
@@ -156,12 +153,12 @@ export class Forwarder {
   /** @throws RequestError, MalformedError */
   async #send(peer: string, model: CharterModel, call: Call, signal: AbortSignal): Promise<Answer | undefined> {
     const { overlay, isForeign, clock } = this.#options;
-    const bytes = encodeCall(model.uid, call);
+    const request = { uid: model.uid, call };
     const isCancellable = isLong(model, call);
     const protocol = isForeign?.(peer) ? CHECK_ANSWER_PROTOCOL : PREDICT_PROTOCOL;
     if (isCancellable && protocol === PREDICT_PROTOCOL) {
       try {
-        const parts = overlay.requestStreamed(peer, STREAM_PROTOCOL, bytes, { ...STREAM_LIMITS, signal });
+        const parts = askStreamed(overlay, peer, STREAM_PROTOCOL, request, signal);
         const first = await parts.next();
         return first.done ? undefined : decodeReply(first.value, isCompletion(call) ? decodeEvents(parts) : undefined);
       } catch (error) {
@@ -170,13 +167,8 @@ export class Forwarder {
       }
     }
     const limit = deadline(clock, [signal], PRETRAINED_ATTEMPT_MS);
-    const options = {
-      timeoutMs: PROTOCOL_TIMEOUT_MS,
-      maxReplyBytes: MAX_MESSAGE_BYTES,
-      signal: limit.signal,
-      isCancellable,
-    };
-    const answer = decodeReply(await overlay.request(peer, protocol, bytes, options).finally(limit.done));
+    const options = { signal: limit.signal, isCancellable };
+    const answer = await ask(overlay, peer, protocol, request, options).finally(limit.done);
     return answer?.status === 200 && isCompletion(call) && call.needsReceipt !== true ? uncollected(answer) : answer;
   }
 

@@ -5,25 +5,17 @@ import { isRecord } from '../../../lib/base/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../../../lib/codec/index.ts';
 import { signedReceiptSchema } from '../../../network/audit/index.ts';
 import { cidText, uidText } from '../../../network/membership/index.ts';
-import type { StreamedOptions } from '../../../network/overlay/index.ts';
+import { type Codec, declareProtocol, only, type StreamedProtocol } from '../../../network/protocol/index.ts';
 import { errorAnswer } from '../answers.ts';
 import type { Answer, Call } from '../types.ts';
 import { VERBS } from '../verbs.ts';
 
-/** A call and its reply. */
-export const PREDICT_PROTOCOL = '/murmuration/predict/1.0.0';
-/** The same messages, with which a seat checks the signed answers of another owner. */
-export const CHECK_ANSWER_PROTOCOL = '/murmuration/check-answer/1.0.0';
-/** The same messages without a deadline, for pretrained models. The events of a stream follow the reply. */
-export const STREAM_PROTOCOL = '/murmuration/predict-stream/1.0.0';
-
 /** Bodies of requests have at most 4 MiB. Answers can be larger. */
 export const MAX_MESSAGE_BYTES = 16 * 1024 * 1024;
-export const STREAM_LIMITS: StreamedOptions = { maxBytes: MAX_MESSAGE_BYTES, idleTimeoutMs: 20_000 };
 /** For the answer of a pretrained model in one piece: to a check, or between this release and an earlier one. */
 export const PRETRAINED_ATTEMPT_MS = 55_000;
 /** The overlay's deadline counts against the reputation of a peer. It is longer, so that clients cannot cause that with large requests. */
-export const PROTOCOL_TIMEOUT_MS = 60_000;
+const PROTOCOL_TIMEOUT_MS = 60_000;
 export const MAX_CALLS_PER_PEER = 64;
 
 export const ALL_BUSY = errorAnswer(
@@ -58,7 +50,46 @@ const replySchema = z.object({
 const CALL = { what: 'a forwarded request', maxBytes: MAX_MESSAGE_BYTES };
 const REPLY = { what: 'the answer to a forwarded request', maxBytes: MAX_MESSAGE_BYTES };
 
-export function encodeCall(uid: string, call: Call): Uint8Array {
+/** The call of a client, and the uid of its model. */
+export interface ForwardedCall {
+  readonly uid: string;
+  readonly call: Call;
+}
+
+const NOT_ALLOWED = 'only validators may forward requests';
+const callCodec: Codec<ForwardedCall> = { maxBytes: MAX_MESSAGE_BYTES, encode: encodeCall, decode: decodeCall };
+
+/** A call and its reply. The caller has checked the API key, so users may not call. */
+export const PREDICT_PROTOCOL = declareProtocol<ForwardedCall, Answer | undefined>({
+  id: '/murmuration/predict/1.0.0',
+  callers: only(['validator', 'server'], NOT_ALLOWED),
+  request: callCodec,
+  reply: { maxBytes: MAX_MESSAGE_BYTES, encode: encodeReply, decode: decodeReply },
+  timeoutMs: PROTOCOL_TIMEOUT_MS,
+  // A call that the sender has given up on may still be open at the receiver.
+  maxConcurrentPerPeer: 2 * MAX_CALLS_PER_PEER,
+  isFrequent: true,
+});
+
+/** The same messages, with which a seat checks the signed answers of another owner. */
+export const CHECK_ANSWER_PROTOCOL = declareProtocol({
+  id: '/murmuration/check-answer/1.0.0',
+  callers: only(['seat'], NOT_ALLOWED),
+  request: { ...callCodec, maxBytes: 5 * 1024 * 1024 },
+  reply: PREDICT_PROTOCOL.reply,
+  timeoutMs: PROTOCOL_TIMEOUT_MS,
+  maxConcurrentPerPeer: 2,
+});
+
+/** The same messages without a deadline, for pretrained models. The events of a stream follow the reply. */
+export const STREAM_PROTOCOL: StreamedProtocol<ForwardedCall> = {
+  id: '/murmuration/predict-stream/1.0.0',
+  callers: PREDICT_PROTOCOL.callers,
+  request: callCodec,
+  idleTimeoutMs: 20_000,
+};
+
+function encodeCall({ uid, call }: ForwardedCall): Uint8Array {
   const { verb, version, cid, needsReceipt } = call;
   // Decoding a text drops a byte order mark, and the receipt is for every byte.
   const body = needsReceipt && call.body.startsWith('\uFEFF') ? Buffer.from(call.body) : call.body;
@@ -71,7 +102,7 @@ export function encodeCall(uid: string, call: Call): Uint8Array {
 }
 
 /** @throws MalformedError */
-export function decodeCall(request: Uint8Array): { readonly uid: string; readonly call: Call } {
+function decodeCall(request: Uint8Array): ForwardedCall {
   const { v: _, model: uid, body, ...call } = decodeChecked(request, callSchema, CALL);
   return { uid, call: { ...call, body: typeof body === 'string' ? body : Buffer.from(body).toString() } };
 }

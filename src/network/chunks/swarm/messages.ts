@@ -1,13 +1,23 @@
 import { CID } from 'multiformats/cid';
 import { MalformedError, plain } from '../../../lib/codec/index.ts';
+import { type ChannelProtocol, MEMBERS_AND_SEATS } from '../../protocol/index.ts';
 import { isBlockCid } from '../cid.ts';
 import { MAX_BASE_CHUNK_BYTES, MAX_CHUNKS } from '../manifest.ts';
 
-/** One long-lived direct channel for each pair of peers. Both say which versions they follow and which chunks they hold, and request chunks. */
-export const CHUNKS_PROTOCOL = '/murmuration/chunks/1.0.0';
 /** Before the bytes of a chunk: the kind of frame, the receiver's number for the version, and the chunk's index. */
 const BLOCK_HEADER_BYTES = 9;
-export const MAX_CHUNKS_FRAME_BYTES = MAX_BASE_CHUNK_BYTES + BLOCK_HEADER_BYTES;
+
+/** One long-lived direct channel for each pair of peers. Both say which versions they follow and which chunks they hold, and request chunks. */
+export const CHUNKS_PROTOCOL: ChannelProtocol = {
+  id: '/murmuration/chunks/1.0.0',
+  callers: MEMBERS_AND_SEATS,
+  maxFrameBytes: MAX_BASE_CHUNK_BYTES + BLOCK_HEADER_BYTES,
+  frameTimeoutMs: 60_000,
+  maxFramesPerSecond: 20_000,
+  // Three times this must exceed a chunk.
+  maxBufferedBytes: 3 * 1024 * 1024,
+};
+
 /** Maximum number of indexes in one message, and of messages in one frame. */
 export const MAX_INDEXES = 1_024;
 const MAX_MESSAGES = 64;

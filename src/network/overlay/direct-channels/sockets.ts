@@ -7,17 +7,21 @@ import type { Logger } from 'pino';
 import { z } from 'zod';
 import { listenHost } from '../../../api/index.ts';
 import { shortErrorMessage, toError } from '../../../lib/base/index.ts';
-import { bytesUpTo, decodeChecked, encodeChecked } from '../../../lib/codec/index.ts';
+import { bytesUpTo } from '../../../lib/codec/index.ts';
 import { errorCode } from '../../../lib/disk/index.ts';
-import { MAX_TICKET_MESSAGE_BYTES, TICKET_TIMEOUT_MS } from '../limits.ts';
+import {
+  ask,
+  checkedCborCodec,
+  declareProtocol,
+  MEMBERS,
+  type Requester,
+  versioned,
+  type WithoutVersion,
+} from '../../protocol/index.ts';
+import { TICKET_TIMEOUT_MS } from '../limits.ts';
 import { hostOf } from '../peers/membership.ts';
 import { Refusal } from '../requests/request-error.ts';
 
-/** Requests the ticket (port and pre-shared key) for a direct channel. */
-export const TICKET_PROTOCOL = '/murmuration/line/1.0.0';
-
-const REQUEST = { what: 'a ticket request', maxBytes: MAX_TICKET_MESSAGE_BYTES };
-const TICKET = { what: 'a ticket', maxBytes: MAX_TICKET_MESSAGE_BYTES };
 const requestSchema = z.object({ v: z.literal(1), protocol: z.string().max(128) });
 const KEY_BYTES = 32;
 const ticketSchema = z.object({
@@ -25,6 +29,17 @@ const ticketSchema = z.object({
   port: z.int().min(1).max(65_535),
   id: z.string().regex(/^[0-9a-f]{32}$/),
   key: bytesUpTo(KEY_BYTES).refine(({ byteLength }) => byteLength === KEY_BYTES, `does not have ${KEY_BYTES} bytes`),
+});
+
+/** Requests the ticket (port and pre-shared key) for a direct channel. */
+export const TICKET_PROTOCOL = declareProtocol({
+  id: '/murmuration/line/1.0.0',
+  callers: MEMBERS,
+  request: versioned(checkedCborCodec(requestSchema, { what: 'a ticket request', maxBytes: 1024 })),
+  reply: versioned(checkedCborCodec(ticketSchema, { what: 'a ticket', maxBytes: 1024 })),
+  timeoutMs: TICKET_TIMEOUT_MS,
+  maxConcurrentPerPeer: 16,
+  failsOnMalformed: true,
 });
 
 /** AES-128-GCM has hardware support. TLS 1.3 adds a key exchange to the shared key, which gives forward secrecy. */
@@ -43,8 +58,8 @@ interface Ticket {
 }
 
 export interface DirectSocketsOptions {
-  /** Sends a request of `TICKET_PROTOCOL` to a member. */
-  readonly request: (peer: string, request: Uint8Array, signal: AbortSignal) => Promise<Uint8Array>;
+  /** Carries the requests for tickets. */
+  readonly network: Requester;
   /** Hosts at which a member can be dialed, the most likely first. */
   readonly hostsOf: (peer: string) => readonly string[];
   /** Whether sockets are accepted for a protocol. */
@@ -124,9 +139,8 @@ export class DirectSockets {
     this.#tickets.clear();
   }
 
-  /** Answers `TICKET_PROTOCOL`. */
-  async answer(request: Uint8Array, peer: string): Promise<Uint8Array> {
-    const { protocol } = decodeChecked(request, requestSchema, REQUEST);
+  /** Answers {@link TICKET_PROTOCOL}. */
+  issueTicket(protocol: string, peer: string): WithoutVersion<z.output<typeof ticketSchema>> {
     if (this.#server === undefined || !this.#options.isServed(protocol))
       throw new Refusal('not-here', 'this peer accepts no direct channels for the protocol');
     const now = this.#options.now();
@@ -137,16 +151,14 @@ export class DirectSockets {
     const key = randomBytes(KEY_BYTES);
     this.#tickets.set(id, { peer, protocol, key, until: now + TICKET_TIMEOUT_MS });
     const { port } = this.#server.address() as AddressInfo;
-    return encodeChecked({ v: 1, port, id, key }, ticketSchema, TICKET);
+    return { port, id, key };
   }
 
   /** Open a socket to a connected member, for one protocol. @throws an Error with the reason */
   async open(peer: string, protocol: string, signal: AbortSignal): Promise<TLSSocket> {
     const hosts = this.#options.hostsOf(peer);
     if (hosts.length === 0) throw new Error('the peer has no address for a direct channel');
-    const request = encodeChecked({ v: 1, protocol }, requestSchema, REQUEST);
-    const reply = await this.#options.request(peer, request, signal);
-    const { port, id, key } = decodeChecked(reply, ticketSchema, TICKET);
+    const { port, id, key } = await ask(this.#options.network, peer, TICKET_PROTOCOL, { protocol }, { signal });
     const failures: string[] = [];
     for (const host of hosts) {
       signal.throwIfAborted();

@@ -1,16 +1,17 @@
 import type { Member } from '../../membership/index.ts';
+import { type ChannelProtocol, only } from '../../protocol/index.ts';
 import { MAX_GOSSIP_BYTES } from '../limits.ts';
 import { MAX_FULL_MESH_PEERS } from '../peers/choose-neighbours.ts';
-import type { ChannelEvents, ChannelOptions, Channels } from '../types.ts';
+import type { ChannelEvents, Channels } from '../types.ts';
 import { decodeReport, type Report } from './messages.ts';
-
-export const reportProtocol = '/murmuration/report/1.0.0';
 
 const kib = 1024;
 const second = 1000;
 
 /** Reports are small and sent every few seconds. One that cannot be sent soon is outdated. */
-export const reportChannel: ChannelOptions = {
+export const REPORT_PROTOCOL: ChannelProtocol = {
+  id: '/murmuration/report/1.0.0',
+  callers: only(['validator', 'server', 'operator'], 'users may not send reports'),
   maxFrameBytes: MAX_GOSSIP_BYTES,
   frameTimeoutMs: 10 * second,
   maxFramesPerSecond: 32,
@@ -27,7 +28,6 @@ export interface ReportsOptions {
   /** Connected members. */
   readonly peers: () => Iterable<string>;
   readonly members: () => readonly Member[];
-  readonly member: (peer: string) => Member | undefined;
   readonly onReport: (report: Report, from: string) => void;
 }
 
@@ -43,7 +43,7 @@ export class Reports {
   constructor(options: ReportsOptions) {
     this.#options = options;
     this.#channels = options.channels({
-      onFrame: (peer, frame) => this.#onFrame(peer, frame),
+      onFrame: (peer, frame) => options.onReport(decodeReport(frame), peer),
       onDrain: () => undefined,
       onClosed: () => undefined,
     });
@@ -62,11 +62,5 @@ export class Reports {
     const every = others.length > MAX_FULL_MESH_PEERS ? gossipEvery.large : gossipEvery.small;
     if (this.#published % every === 0) await gossip(bytes);
     this.#published += 1;
-  }
-
-  #onFrame(peer: string, frame: Uint8Array): void {
-    const { member, onReport } = this.#options;
-    const role = member(peer)?.role;
-    if (role !== undefined && role !== 'user') onReport(decodeReport(frame), peer);
   }
 }

@@ -4,10 +4,10 @@ import { shortErrorMessage } from '../../../lib/base/index.ts';
 import type { Charter } from '../../membership/index.ts';
 import { type Gossip, topicName, topics } from '../gossip/gossip.ts';
 import type { Report } from '../gossip/messages.ts';
-import { HELLO_LIMITS } from '../limits.ts';
 import { Connections } from '../peers/connections.ts';
-import { helloProtocol } from '../peers/greeter.ts';
+import { HELLO_PROTOCOL } from '../peers/hello.ts';
 import { Membership } from '../peers/membership.ts';
+import { handleOptionsOf } from '../serve.ts';
 import type {
   ChannelEvents,
   ChannelOptions,
@@ -101,7 +101,9 @@ export class JointPeer {
       onInteraction,
       log,
     });
-    this.#messaging.answer(helloProtocol, HELLO_LIMITS, (bytes, from) => this.#connections.answerHello(bytes, from));
+    this.#messaging.answer(HELLO_PROTOCOL.id, handleOptionsOf(HELLO_PROTOCOL), (bytes, from) =>
+      this.#connections.answerHello(bytes, from),
+    );
   }
 
   start(): Promise<void> {

@@ -1,26 +1,35 @@
 import type { Logger } from 'pino';
 import { shortErrorMessage } from '../../../lib/base/index.ts';
-import type { CharterKeeper } from '../../membership/index.ts';
 import {
+  type CharterKeeper,
   decodeSignedCharter,
   encodeSignedCharter,
   type Head,
   InvalidCharterError,
   MAX_CHARTER_BYTES,
   replaces,
+  type SignedCharter,
 } from '../../membership/index.ts';
-import { CHARTER_TIMEOUT_MS } from '../limits.ts';
+import { ask, declareProtocol, MEMBERS, NO_REQUEST, type Requester } from '../../protocol/index.ts';
 import { Refusal } from '../requests/request-error.ts';
-import type { RequestOptions } from '../types.ts';
 
-export const charterProtocol = '/murmuration/charter/1.0.0';
+/** Asks a peer for the charter that it uses. */
+export const CHARTER_PROTOCOL = declareProtocol({
+  id: '/murmuration/charter/1.0.0',
+  callers: MEMBERS,
+  request: NO_REQUEST,
+  reply: { maxBytes: MAX_CHARTER_BYTES, encode: encodeSignedCharter, decode: decodeSignedCharter },
+  // Enough for 1 MiB over a slow link.
+  timeoutMs: 20_000,
+  maxConcurrentPerPeer: 2,
+});
 
 /** Peers that are asked for a charter at a time. With several, one that stalls does not delay the removal of a member. */
 const MAX_PULLS = 3;
 
 export interface CharterSyncOptions {
   readonly charters: Pick<CharterKeeper, 'active' | 'adopt'>;
-  readonly request: (peer: string, protocol: string, bytes: Uint8Array, options: RequestOptions) => Promise<Uint8Array>;
+  readonly network: Requester;
   /** A peer sent a charter that is not valid. */
   readonly onInvalid: (peer: string) => void;
   readonly log: Logger;
@@ -50,11 +59,11 @@ export class CharterSync {
     this.#heads.delete(peer);
   }
 
-  /** Answers {@link charterProtocol}. */
-  async answer(): Promise<Uint8Array> {
+  /** Answers {@link CHARTER_PROTOCOL}. */
+  answer(): SignedCharter {
     const { active } = this.#options.charters;
     if (active === undefined) throw new Refusal('not-here', 'this peer has no charter yet');
-    return encodeSignedCharter(active.signed);
+    return active.signed;
   }
 
   #pullNewer(): void {
@@ -66,12 +75,10 @@ export class CharterSync {
   }
 
   async #pull(peer: string, head: Head): Promise<void> {
-    const { charters, request, onInvalid, log } = this.#options;
+    const { charters, network, onInvalid, log } = this.#options;
     this.#pulling.add(peer);
     try {
-      const options = { timeoutMs: CHARTER_TIMEOUT_MS, maxReplyBytes: MAX_CHARTER_BYTES };
-      const bytes = await request(peer, charterProtocol, new Uint8Array(), options);
-      await charters.adopt(decodeSignedCharter(bytes));
+      await charters.adopt(await ask(network, peer, CHARTER_PROTOCOL, undefined));
     } catch (error) {
       if (error instanceof InvalidCharterError) onInvalid(peer);
       log.info({ peer, seq: head.seq, reason: shortErrorMessage(error) }, 'could not get a newer charter from a peer');

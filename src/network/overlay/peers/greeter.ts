@@ -1,13 +1,12 @@
 import type { Connection } from '@libp2p/interface';
 import { shortErrorMessage, toError } from '../../../lib/base/index.ts';
 import { type Head, replaces } from '../../membership/index.ts';
-import { CLOCK_SKEW_WARNING_MS, HELLO_TIMEOUT_MS, MAX_HELLO_BYTES } from '../limits.ts';
-import { sendRequest, streamTransport } from '../requests/ask.ts';
+import { ask } from '../../protocol/index.ts';
+import { CLOCK_SKEW_WARNING_MS, HELLO_TIMEOUT_MS } from '../limits.ts';
+import { requesterOn } from '../requests/ask.ts';
 import { Refusal, RequestError } from '../requests/request-error.ts';
 import type { PeerLinks } from '../types.ts';
-import { decodeHello, encodeHello, type Hello, mismatch, wireVersions } from './hello.ts';
-
-export const helloProtocol = '/murmuration/hello/1.0.0';
+import { HELLO_PROTOCOL, type Hello, mismatch, wireVersions } from './hello.ts';
 
 /** Both sides may dial at the same time, and a restarted peer may connect before its old connections are closed. */
 const MAX_CONNECTIONS_PER_PEER = 4;
@@ -154,13 +153,13 @@ export class Greeter {
     return [...new Set(gone.map((c) => c.remotePeer.toString()))];
   }
 
-  /** Answers the hello protocol. */
+  /** Answers the hello protocol. It decodes the request itself, since a malformed hello also closes the connection. */
   async answer(request: Uint8Array, connection: Connection): Promise<Uint8Array> {
     const peer = connection.remotePeer.toString();
     const mine = this.#hello();
     let theirs: Hello;
     try {
-      theirs = decodeHello(request);
+      theirs = HELLO_PROTOCOL.request.decode(request);
     } catch (error) {
       this.#options.onInteraction(peer, 'malformed');
       this.#closeSoon(connection);
@@ -172,22 +171,15 @@ export class Greeter {
       throw new Refusal(why.code, why.message);
     }
     this.#greeted(connection, theirs);
-    return encodeHello(mine);
+    return HELLO_PROTOCOL.reply.encode(mine);
   }
 
   async #sayHello(connection: Connection): Promise<void> {
     const { head, onInteraction } = this.#options;
     const peer = connection.remotePeer.toString();
     const mine = this.#hello();
-    const reply = await sendRequest({
-      peer,
-      protocol: helloProtocol,
-      bytes: encodeHello(mine),
-      options: { timeoutMs: HELLO_TIMEOUT_MS, maxReplyBytes: MAX_HELLO_BYTES },
-      transport: streamTransport(helloProtocol, async () => connection),
-      onInteraction: (event) => onInteraction(peer, event),
-    });
-    const theirs = decodeHello(reply);
+    const network = requesterOn(connection, (event) => onInteraction(peer, event));
+    const theirs = await ask(network, peer, HELLO_PROTOCOL, mine);
     const why = mismatch(mine, theirs);
     if (why !== undefined) throw new Error(why.message);
     this.#greeted(connection, theirs);

@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { decodeChecked, encodeChecked } from '../../../lib/codec/index.ts';
 import { cidText, count } from '../../membership/index.ts';
-import { MAX_HELLO_BYTES } from '../limits.ts';
+import { type Codec, checkedCborCodec, declareProtocol, MEMBERS_AND_SEATS } from '../../protocol/index.ts';
+import { HELLO_TIMEOUT_MS } from '../limits.ts';
 
 /** The first message on a connection, and its reply. Sent again when the charter has changed. */
 export interface Hello {
@@ -27,16 +27,16 @@ const helloSchema = z.object({
   charter: cidText,
   clock: count,
 });
-const limit = { what: 'hello', maxBytes: MAX_HELLO_BYTES } as const;
+const hello: Codec<Hello> = checkedCborCodec(helloSchema, { what: 'hello', maxBytes: 4096 });
 
-export function encodeHello(hello: Hello): Uint8Array {
-  return encodeChecked(hello, helloSchema, limit);
-}
-
-/** @throws MalformedError */
-export function decodeHello(bytes: Uint8Array): Hello {
-  return decodeChecked(bytes, helloSchema, limit);
-}
+export const HELLO_PROTOCOL = declareProtocol({
+  id: '/murmuration/hello/1.0.0',
+  callers: MEMBERS_AND_SEATS,
+  request: hello,
+  reply: hello,
+  timeoutMs: HELLO_TIMEOUT_MS,
+  maxConcurrentPerPeer: 16,
+});
 
 /** Why two peers cannot work together; undefined when they can. */
 export function mismatch(mine: Hello, theirs: Hello): { readonly code: string; readonly message: string } | undefined {

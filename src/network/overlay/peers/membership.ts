@@ -1,6 +1,7 @@
 import type { ConnectionGater, PeerId } from '@libp2p/interface';
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr';
 import { type Charter, isCurrent, type Member } from '../../membership/index.ts';
+import type { PeerRole } from '../../protocol/index.ts';
 
 /**
  * Decides which peers may connect: the members of the charter whose membership has not ended. Without a charter, nobody may.
@@ -85,6 +86,11 @@ export class Membership {
   #isAddressOf(peer: string, address: Multiaddr): boolean {
     return this.current(peer) !== undefined && (this.#addresses.get(peer)?.has(withoutPeer(address)) ?? false);
   }
+}
+
+/** The role of a member of the own owner, as protocols name it. */
+export function roleOfMember({ role }: Pick<Member, 'role'>): PeerRole {
+  return role === 'observer' ? 'operator' : role;
 }
 
 /** The peer id at the end of an address, if there is one. */

@@ -1,5 +1,6 @@
 import type { Connection, Stream } from '@libp2p/interface';
 import { shortErrorMessage, toError } from '../../../lib/base/index.ts';
+import type { Requester } from '../../protocol/index.ts';
 import type { Interaction, RequestOptions } from '../types.ts';
 import { requestDeadline } from './deadline.ts';
 import { readFrame, writeFrame } from './frame.ts';
@@ -102,5 +103,15 @@ export function streamTransport(protocol: string, connection: (signal: AbortSign
       stream?.abort(toError(error));
       throw error;
     }
+  };
+}
+
+/** Sends requests over one connection, whichever peer they name. */
+export function requesterOn(connection: Connection, onInteraction: OutboundRequest['onInteraction']): Requester {
+  return {
+    request: (peer, protocol, bytes, options) => {
+      const transport = streamTransport(protocol, async () => connection);
+      return sendRequest({ peer, protocol, bytes, options, transport, onInteraction });
+    },
   };
 }

@@ -48,11 +48,7 @@ export class Refusal extends Error {
   }
 }
 
-/** Refuses a malformed request as such. Otherwise the peer would only hear that the handler has failed. */
-export async function refusingMalformed<T>(read: () => T | Promise<T>): Promise<T> {
-  try {
-    return await read();
-  } catch (error) {
-    throw error instanceof MalformedError ? new Refusal('malformed', error.message) : error;
-  }
+/** The refusal of a malformed request, or any other error unchanged. Otherwise the peer would only hear that the handler has failed. */
+export function refusalIfMalformed(error: unknown): unknown {
+  return error instanceof MalformedError ? new Refusal('malformed', error.message) : error;
 }

@@ -4,27 +4,23 @@ import { multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p } from 'libp2p';
 import type { CID } from 'multiformats/cid';
 import { type Clock, shortErrorMessage, systemClock } from '../../../lib/base/index.ts';
-import { decodeChecked, encode, MalformedError } from '../../../lib/codec/index.ts';
-import { encodeBlockRequest, MAX_BASE_CHUNK_BYTES, matches } from '../../chunks/index.ts';
+import { MalformedError } from '../../../lib/codec/index.ts';
+import { matches } from '../../chunks/index.ts';
 import { type Identity, parseIdentity } from '../../membership/index.ts';
+import { ask } from '../../protocol/index.ts';
 import { isEndpoint } from '../joint/buyer-node.ts';
 import { encryption } from '../peers/encryption.ts';
 import { connectionSettings, NODE_INFO } from '../peers/libp2p-node.ts';
-import { sendRequest, streamTransport } from '../requests/ask.ts';
+import { requesterOn } from '../requests/ask.ts';
 import { RequestError } from '../requests/request-error.ts';
 import {
   type Assignment,
-  assignment,
   JOIN_TIMEOUT_MS,
   type JoinReply,
   type JoinRequest,
-  joinReply,
   type ResultOutcome,
-  resultReply,
-  SMALL_MESSAGE,
   setupDigest,
   signWork,
-  TRANSFER_TIMEOUT_MS,
   WORKER_PROTOCOLS,
   workDigest,
   workerMuxer,
@@ -82,7 +78,7 @@ export async function connectToHost(options: HostLinkOptions): Promise<HostLink>
   });
   try {
     const connection = await dial(node, options);
-    const at = { peer: connection.remotePeer.toString(), protocol: WORKER_PROTOCOLS.join, code: 'unknown-host' };
+    const at = { peer: connection.remotePeer.toString(), protocol: WORKER_PROTOCOLS.join.id, code: 'unknown-host' };
     if (!options.hosts.includes(at.peer))
       throw new RequestError('unreachable', at, 'a peer answers that the invitation does not name');
     const link = await join(connection, identity, options);
@@ -102,7 +98,7 @@ async function dial(node: Libp2p, { address, signal }: HostLinkOptions): Promise
   } catch (error) {
     throw new RequestError(
       'unreachable',
-      { peer: address, protocol: WORKER_PROTOCOLS.join },
+      { peer: address, protocol: WORKER_PROTOCOLS.join.id },
       shortErrorMessage(error),
       error,
     );
@@ -117,23 +113,18 @@ async function join(
   const peer = connection.remotePeer.toString();
   const closed = new AbortController();
   connection.addEventListener('close', ({ error }) => closed.abort(error ?? new Error('the connection was closed')));
-  const ask = (name: keyof typeof WORKER_PROTOCOLS, bytes: Uint8Array, maxReplyBytes: number): Promise<Uint8Array> => {
-    const protocol = WORKER_PROTOCOLS[name];
-    const options = { timeoutMs: name === 'join' ? JOIN_TIMEOUT_MS : TRANSFER_TIMEOUT_MS, maxReplyBytes, signal };
-    const transport = streamTransport(protocol, async () => connection);
-    return sendRequest({ peer, protocol, bytes, options, transport, onInteraction: () => undefined });
-  };
+  const host = requesterOn(connection, () => undefined);
   // A rest after a result counts as computing. The host would take it for a slow link, and make its rounds ever longer.
   let [startedAt, submittedAt] = [clock.monotonic(), Number.POSITIVE_INFINITY];
-  const joined = await ask('join', encode({ release, session }), SMALL_MESSAGE.maxBytes);
+  const joined = await ask(host, peer, WORKER_PROTOCOLS.join, { release, session }, { signal });
   return {
-    ...decodeChecked(joined, joinReply, SMALL_MESSAGE),
+    ...joined,
     closed: closed.signal,
     async next(setup, maxBytes) {
       const restMs = Math.max(0, clock.monotonic() - submittedAt);
       submittedAt = Number.POSITIVE_INFINITY;
-      const reply = await ask('task', encode(setup === undefined ? {} : { setup }), maxBytes);
-      const next = decodeChecked(reply, assignment, { what: 'a task', maxBytes });
+      const request = setup === undefined ? {} : { setup };
+      const next = await ask(host, peer, WORKER_PROTOCOLS.task, request, { maxReplyBytes: maxBytes, signal });
       if (next.kind === 'setup' && next.digest !== setupDigest(next))
         throw new MalformedError('a setup', 'it does not match its digest');
       if (next.kind === 'setup' && (next.release ?? release) !== release)
@@ -147,12 +138,18 @@ async function join(
         { host: peer, id, setup, start: workDigest(start), batches: workDigest(batches), result: workDigest(bytes) },
         identity,
       );
-      const reply = await ask('result', encode({ id, bytes, computeMs, signature }), SMALL_MESSAGE.maxBytes);
+      const { outcome } = await ask(
+        host,
+        peer,
+        WORKER_PROTOCOLS.result,
+        { id, bytes, computeMs, signature },
+        { signal },
+      );
       submittedAt = clock.monotonic();
-      return decodeChecked(reply, resultReply, SMALL_MESSAGE).outcome;
+      return outcome;
     },
     async chunk(cid) {
-      const bytes = await ask('chunk', encodeBlockRequest(cid), MAX_BASE_CHUNK_BYTES);
+      const bytes = await ask(host, peer, WORKER_PROTOCOLS.chunk, cid, { signal });
       if (!matches(cid, bytes)) throw new MalformedError('a chunk of the base', 'it does not match its CID');
       return bytes;
     },

@@ -1,37 +1,29 @@
-import type { Connection, ConnectionGater, Libp2p } from '@libp2p/interface';
+import type { Connection, ConnectionGater, Libp2p, StreamHandler } from '@libp2p/interface';
 import { tcp } from '@libp2p/tcp';
 import { createLibp2p } from 'libp2p';
 import type { CID } from 'multiformats/cid';
 import type { Logger } from 'pino';
 import type { Clock } from '../../../lib/base/index.ts';
-import { decodeChecked, encode } from '../../../lib/codec/index.ts';
-import { decodeBlockRequest } from '../../chunks/index.ts';
 import { parseIdentity } from '../../membership/index.ts';
+import type { RequestProtocol } from '../../protocol/index.ts';
 import { HandshakeGate, MAX_PENDING_HANDSHAKES } from '../joint/handshake-gate.ts';
 import { encryption } from '../peers/encryption.ts';
 import { connectionSettings, everyFamily, NODE_INFO } from '../peers/libp2p-node.ts';
 import { answerStreams, Responder } from '../requests/answer.ts';
 import type { Answer } from '../requests/protocols.ts';
-import { Refusal, refusingMalformed } from '../requests/request-error.ts';
+import { refusalIfMalformed } from '../requests/request-error.ts';
+import { bytesHandler, type ProtocolHandler, refusalOf } from '../serve.ts';
 import { WorkerConnections } from './connections.ts';
 import {
   type Assignment,
-  JOIN_TIMEOUT_MS,
   type JoinReply,
   type JoinRequest,
-  joinRequest,
   type ResultOutcome,
-  resultRequest,
   type SignedResult,
-  SMALL_MESSAGE,
-  TRANSFER_TIMEOUT_MS,
-  taskRequest,
   WORKER_PROTOCOLS,
   workerMuxer,
 } from './protocol.ts';
 
-/** Open requests of one connection. Twice what a worker needs, since its next request can overtake the end of a stream. */
-const MAX_STREAMS = { join: 2, task: 2, result: 2, chunk: 8 } as const;
 const MAX_STREAMS_PER_CONNECTION = 16;
 
 /** A worker that has joined, as its host sees it. The requests throw Refusal. */
@@ -96,52 +88,62 @@ export async function listenForWorkers(options: WorkerListenerOptions): Promise<
   return { addresses: node.getMultiaddrs().map(String), [Symbol.asyncDispose]: async () => node.stop() };
 }
 
+interface ServeWorkersOptions {
+  /** Default: true. If false, the worker must not have joined yet. */
+  readonly mustHaveJoined?: boolean;
+  /** By how much a request of this connection may exceed the declared limit. */
+  readonly extraBytes?: (connection: Connection) => number;
+}
+
 async function answerWorkers(
   node: Libp2p,
   connections: WorkerConnections<WorkerSession>,
   { join, log }: WorkerListenerOptions,
 ): Promise<void> {
+  /** Each stream has its own responder, since the size limit depends on the session. libp2p limits the streams of a connection. */
+  const serveWorkers = <Request, Reply>(
+    protocol: RequestProtocol<Request, Reply>,
+    handler: ProtocolHandler<Request, NoInfer<Reply>, Connection>,
+    { mustHaveJoined = true, extraBytes }: ServeWorkersOptions = {},
+  ): Promise<void> => {
+    const hasRole = (connection: Connection): boolean =>
+      (connections.sessionOf(connection) !== undefined) === mustHaveJoined;
+    const answer = bytesHandler(protocol, handler, { hasRole });
+    const links = { isMember: () => true, onInteraction: () => undefined, log };
+    const onStream: StreamHandler = (stream, connection) => {
+      const maxRequestBytes = protocol.request.maxBytes + (extraBytes?.(connection) ?? 0);
+      const options = { maxRequestBytes, timeoutMs: protocol.timeoutMs };
+      const responder = new Responder({ ...links, protocol: protocol.id, options });
+      // A session decodes the tensors inside a request, which can be malformed too.
+      const checked: Answer = (...request) =>
+        answer(...request).catch((error: unknown) => Promise.reject(refusalIfMalformed(error)));
+      return answerStreams(responder, options, checked)(stream, connection);
+    };
+    return node.handle(protocol.id, onStream, { maxInboundStreams: protocol.maxConcurrentPerPeer });
+  };
   const sessionOf = (connection: Connection): WorkerSession => {
     const session = connections.sessionOf(connection);
-    if (session === undefined) throw new Refusal('not-allowed', 'A worker must join first.');
+    if (session === undefined) throw refusalOf(WORKER_PROTOCOLS.task.callers);
     return session;
   };
-  const handle = (name: keyof typeof WORKER_PROTOCOLS, answer: Answer): Promise<void> =>
-    node.handle(
-      WORKER_PROTOCOLS[name],
-      (stream, connection) => {
-        const resultBytes = name === 'result' ? (connections.sessionOf(connection)?.maxResultBytes() ?? 0) : 0;
-        const timeoutMs = name === 'join' ? JOIN_TIMEOUT_MS : TRANSFER_TIMEOUT_MS;
-        const options = { maxRequestBytes: SMALL_MESSAGE.maxBytes + resultBytes, timeoutMs };
-        const links = { isMember: () => true, onInteraction: () => undefined, log };
-        const responder = new Responder({ ...links, protocol: WORKER_PROTOCOLS[name], options });
-        const checked: Answer = (...request) => refusingMalformed(() => answer(...request));
-        return answerStreams(responder, options, checked)(stream, connection);
-      },
-      { maxInboundStreams: MAX_STREAMS[name] },
-    );
 
-  await handle('join', async (bytes, connection) => {
-    if (connections.sessionOf(connection) !== undefined) throw new Refusal('not-allowed', 'A worker joins only once.');
+  const onJoin = (request: JoinRequest, connection: Connection): JoinReply => {
     const disconnect = (): void => connection.abort(new Error('the host has ended the session'));
-    const session = join(
-      connection.remotePeer.toString(),
-      decodeChecked(bytes, joinRequest, SMALL_MESSAGE),
-      disconnect,
-    );
+    const session = join(connection.remotePeer.toString(), request, disconnect);
     connections.joined(connection, session);
-    return encode(session.names);
-  });
-  await handle('task', async (bytes, connection, signal) => {
+    return session.names;
+  };
+  await serveWorkers(WORKER_PROTOCOLS.join, onJoin, { mustHaveJoined: false });
+  await serveWorkers(WORKER_PROTOCOLS.task, async ({ setup }, connection, signal) => {
     const session = sessionOf(connection);
-    const next = await session.next(decodeChecked(bytes, taskRequest, SMALL_MESSAGE).setup, signal);
+    const next = await session.next(setup, signal);
     if (next.kind === 'task') connections.expect(connection, session.maxResultBytes());
-    return encode(next);
+    return next;
   });
-  await handle('result', async (bytes, connection) => {
-    const session = sessionOf(connection);
-    const result = decodeChecked(bytes, resultRequest, { what: 'a result', maxBytes: bytes.byteLength });
-    return encode({ outcome: await session.submit(result) });
-  });
-  await handle('chunk', (bytes, connection, signal) => sessionOf(connection).chunk(decodeBlockRequest(bytes), signal));
+  await serveWorkers(
+    WORKER_PROTOCOLS.result,
+    async (result, connection) => ({ outcome: await sessionOf(connection).submit(result) }),
+    { extraBytes: (connection) => connections.sessionOf(connection)?.maxResultBytes() ?? 0 },
+  );
+  await serveWorkers(WORKER_PROTOCOLS.chunk, (cid, connection, signal) => sessionOf(connection).chunk(cid, signal));
 }

@@ -1,22 +1,17 @@
 /** What a worker and its host say to each other. Setups, tasks and results are bytes here: the module `learning` reads them. */
+
 import { createHash } from 'node:crypto';
 import { yamux } from '@libp2p/yamux';
 import { z } from 'zod';
 import { BaseVersion, PretrainedPin } from '../../../api/index.ts';
 import { bytesUpTo, encode } from '../../../lib/codec/index.ts';
 import { identitySignature, signAsIdentity, verifyAsIdentity } from '../../audit/index.ts';
+import { BLOCK_PROTOCOL, MAX_BASE_CHUNK_BYTES } from '../../chunks/index.ts';
 import { count, type Identity, nameText } from '../../membership/index.ts';
+import { bytesCodec, cborCodec, declareProtocol, MAX_FRAME_BYTES, only } from '../../protocol/index.ts';
 
 const second = 1000;
 const mib = 1024 * 1024;
-
-export const WORKER_PROTOCOLS = {
-  /** Never change this one: it tells a worker of another release which one it needs. */
-  join: '/murmuration/worker/join/1.0.0',
-  task: '/murmuration/worker/task/1.0.0',
-  result: '/murmuration/worker/result/1.0.0',
-  chunk: '/murmuration/worker/chunk/1.0.0',
-} as const;
 
 /**
  * The `code` of a refusal.
@@ -30,12 +25,12 @@ export type WorkerRefusal = 'not-invited' | 'expired' | 'dropped' | 'duplicate' 
 
 /** A frame has less than 256 MiB. */
 export const MAX_WORK_BYTES = 255 * mib;
-export const SMALL_MESSAGE = { what: 'a message between a worker and its host', maxBytes: 1024 } as const;
+const SMALL_MESSAGE = { what: 'a message between a worker and its host', maxBytes: 1024 } as const;
 /** Both ends send pings, and close a connection on which nothing has arrived for this long. */
 export const WORKER_SILENCE_MS = 40 * second;
 export const JOIN_TIMEOUT_MS = 10 * second;
 /** Long, since silence ends a transfer earlier. */
-export const TRANSFER_TIMEOUT_MS = 1800 * second;
+const TRANSFER_TIMEOUT_MS = 1800 * second;
 export const STREAM_WINDOW_BYTES = 2 * mib;
 
 /** Each request has a new stream. With the default window of 256 KiB, a task would take several round trips. */
@@ -53,7 +48,7 @@ export const workerMuxer = (maxInboundStreams: number): ReturnType<typeof yamux>
 const digest = z.string().regex(/^[0-9a-f]{64}$/);
 const work = bytesUpTo(MAX_WORK_BYTES);
 
-export const joinRequest = z.object({
+const joinRequest = z.object({
   release: z.string().regex(/^[\w.+-]{1,64}$/),
   /** Random for each process. It tells a worker that comes back from a copy of its invitation. */
   session: z.string().regex(/^[\w-]{1,64}$/),
@@ -61,13 +56,13 @@ export const joinRequest = z.object({
 export type JoinRequest = z.output<typeof joinRequest>;
 
 /** The names of the validator and the Model. */
-export const joinReply = z.object({ host: nameText, model: nameText });
+const joinReply = z.object({ host: nameText, model: nameText });
 export type JoinReply = z.output<typeof joinReply>;
 
 /** Names the setup that the worker has loaded. */
-export const taskRequest = z.object({ setup: digest.exactOptional() });
+const taskRequest = z.object({ setup: digest.exactOptional() });
 
-export const assignment = z.discriminatedUnion('kind', [
+const assignment = z.discriminatedUnion('kind', [
   /** To be loaded before the next request, which names `digest`. The time for that does not count. */
   z.object({
     kind: z.literal('setup'),
@@ -88,12 +83,56 @@ export const assignment = z.discriminatedUnion('kind', [
 export type Assignment = z.output<typeof assignment>;
 
 /** `computeMs` lets the host tell a slow computer from a slow link. */
-export const resultRequest = z.object({ id: count, bytes: work, computeMs: count, signature: identitySignature });
+const resultRequest = z.object({ id: count, bytes: work, computeMs: count, signature: identitySignature });
 export type SignedResult = z.output<typeof resultRequest>;
 
 /** `accepted`: it takes part in its round. `probation`: it is only replayed. */
-export const resultReply = z.object({ outcome: z.enum(['accepted', 'probation', 'late']) });
+const resultReply = z.object({ outcome: z.enum(['accepted', 'probation', 'late']) });
 export type ResultOutcome = z.output<typeof resultReply>['outcome'];
+
+const JOINED_WORKERS = only(['worker'], 'A worker must join first.');
+
+/** The limits on concurrent requests are twice what a worker needs, since its next request can overtake the end of a stream. */
+export const WORKER_PROTOCOLS = {
+  /** Never change this one: it tells a worker of another release which one it needs. */
+  join: declareProtocol({
+    id: '/murmuration/worker/join/1.0.0',
+    callers: only(['worker'], 'A worker joins only once.'),
+    request: cborCodec(joinRequest, SMALL_MESSAGE),
+    reply: cborCodec(joinReply, SMALL_MESSAGE),
+    timeoutMs: JOIN_TIMEOUT_MS,
+    maxConcurrentPerPeer: 2,
+  }),
+  /** The worker limits the reply to what its memory allows. */
+  task: declareProtocol({
+    id: '/murmuration/worker/task/1.0.0',
+    callers: JOINED_WORKERS,
+    request: cborCodec(taskRequest, SMALL_MESSAGE),
+    reply: cborCodec(assignment, { what: 'a task', maxBytes: MAX_FRAME_BYTES }),
+    timeoutMs: TRANSFER_TIMEOUT_MS,
+    maxConcurrentPerPeer: 2,
+  }),
+  /** The host raises the limit of the request by the size of the result that it expects from this worker. */
+  result: declareProtocol({
+    id: '/murmuration/worker/result/1.0.0',
+    callers: JOINED_WORKERS,
+    request: {
+      ...cborCodec(resultRequest, { what: 'a result', maxBytes: MAX_FRAME_BYTES }),
+      maxBytes: SMALL_MESSAGE.maxBytes,
+    },
+    reply: cborCodec(resultReply, SMALL_MESSAGE),
+    timeoutMs: TRANSFER_TIMEOUT_MS,
+    maxConcurrentPerPeer: 2,
+  }),
+  chunk: declareProtocol({
+    id: '/murmuration/worker/chunk/1.0.0',
+    callers: JOINED_WORKERS,
+    request: { ...BLOCK_PROTOCOL.request, maxBytes: SMALL_MESSAGE.maxBytes },
+    reply: bytesCodec(MAX_BASE_CHUNK_BYTES),
+    timeoutMs: TRANSFER_TIMEOUT_MS,
+    maxConcurrentPerPeer: 8,
+  }),
+} as const;
 
 /** SHA-256 in hex. */
 export const workDigest = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');

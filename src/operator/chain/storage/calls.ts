@@ -1,21 +1,15 @@
 import { randomInt } from 'node:crypto';
 import { errorMessage } from '../../../lib/base/index.ts';
 import type { Address, Call, Chain, JobResult } from '../../../market/chain/index.ts';
-import {
-  decodePieceReply,
-  encodePieceRequest,
-  MAX_PIECE_REPLY_BYTES,
-  PIECE_PROTOCOL,
-  type PieceProof,
-  provesPiece,
-} from '../../../network/chunks/index.ts';
+import { PIECE_PROTOCOL, type PieceProof, provesPiece } from '../../../network/chunks/index.ts';
 import type { RequestOptions } from '../../../network/overlay/index.ts';
+import { ask, type Requester } from '../../../network/protocol/index.ts';
 import { type Round, spareTokens } from '../follower.ts';
 import { holdCalls, planStorage, type StorageWorld } from './plan.ts';
 
 /** A proof reads the whole version, so few are asked for at the same time. */
 const MAX_REQUESTS = 4;
-const TIMEOUT_MS = 300_000;
+const TIMEOUT_MS = PIECE_PROTOCOL.timeoutMs;
 
 /** One of our validators that reports. */
 export interface Keeper {
@@ -125,10 +119,9 @@ export class StorageCalls {
     this.#attempts.set(id, attempt);
     this.#requests += 1;
     const timeoutMs = Math.min(TIMEOUT_MS, Math.max(5000, view.periodSeconds * 250));
-    const options = { timeoutMs, maxReplyBytes: MAX_PIECE_REPLY_BYTES, signal };
-    void this.#ask(keeper, PIECE_PROTOCOL, encodePieceRequest(job, index), options)
-      .then((reply) => {
-        const proof = decodePieceReply(reply);
+    const network: Requester = { request: (_peer, ...request) => this.#ask(keeper, ...request) };
+    void ask(network, keeper.peerId, PIECE_PROTOCOL, { job, index }, { timeoutMs, signal })
+      .then((proof) => {
         if (!provesPiece(proof, index, result)) throw new Error('its proof does not fit the root on the chain');
         attempt.outcome = proof;
       })

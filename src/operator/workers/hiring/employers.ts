@@ -8,17 +8,11 @@ import {
   workersServiceName,
 } from '../../../api/index.ts';
 import { deepEqual } from '../../../lib/base/index.ts';
-import { decodeChecked, encode } from '../../../lib/codec/index.ts';
 import { keyOf, keyText, type ObjectKey, Service, type Stores } from '../../../lib/kube/index.ts';
 import { deploymentOf, modelDigest } from '../../../market/chain/index.ts';
 import { MAX_WORKER_HOSTS } from '../../../network/membership/index.ts';
-import {
-  PAYROLL_MESSAGE,
-  PAYROLL_PROTOCOL,
-  PAYROLL_TIMEOUT_MS,
-  payrollReply,
-  payrollRequest,
-} from '../../../network/overlay/index.ts';
+import { PAYROLL_PROTOCOL } from '../../../network/overlay/index.ts';
+import { ask } from '../../../network/protocol/index.ts';
 import type { FollowerTools, Round } from '../../chain/follower.ts';
 import type { ChainDependencies, FeatureCalls } from '../../chain/followers.ts';
 import { ChainRecord } from '../../chain/record.ts';
@@ -138,13 +132,11 @@ export class Employers {
   }
 
   #host(network: string, { name, peerId, address }: Reporting, signal: AbortSignal): PayingHost {
-    const limits = { timeoutMs: PAYROLL_TIMEOUT_MS, maxReplyBytes: PAYROLL_MESSAGE.maxBytes, signal };
     return {
       name,
       ask: async (request) => {
         const overlay = await this.#deps.overlays.reach(network, peerId, address);
-        const reply = await overlay.request(peerId, PAYROLL_PROTOCOL, encode(payrollRequest.encode(request)), limits);
-        return decodeChecked(reply, payrollReply, PAYROLL_MESSAGE);
+        return ask(overlay, peerId, PAYROLL_PROTOCOL, request, { signal });
       },
     };
   }

@@ -27,11 +27,11 @@ export type EmbeddingsComponents = Pick<
 
 /** Connects the embeddings on the volume with the other validators, and deletes those that no model of the charter uses. */
 export function buildEmbeddings(components: EmbeddingsComponents): Embeddings {
-  const { state, overlay, roster, problems, log } = components;
+  const { state, overlay, problems, log } = components;
   /** Models that have found the volume full. */
   const starved = new Set<string>();
   const room = new EmbeddingRoom(state.volume);
-  answerEmbeddings(overlay, state.embeddings, roster.isValidator);
+  answerEmbeddings(overlay, state.embeddings);
   const onCharter = ({ models, unreadable = [] }: Charter): void => {
     const uids = new Set([...models.filter(hasFrozenEmbeddings), ...unreadable].map(({ uid }) => uid));
     for (const uid of starved) if (!uids.has(uid) && starved.delete(uid)) problems.clear(placeOf(uid));

@@ -125,7 +125,7 @@ export async function buildForgeries(components: ForgeriesComponents): Promise<F
     },
   });
 
-  answerForgeries(overlay, async (id, peer) => (roster.isValidator(peer) ? store.read(id) : undefined));
+  answerForgeries(overlay, async (id) => store.read(id));
   overlay.subscribe('reports', ({ forgeries = [] }, from) => {
     if (roster.isValidator(from)) inbox.onReport(from, forgeries);
   });

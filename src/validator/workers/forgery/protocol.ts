@@ -1,21 +1,32 @@
 import { z } from 'zod';
-import { decodeChecked, encode, MalformedError } from '../../../lib/codec/index.ts';
+import { MalformedError } from '../../../lib/codec/index.ts';
 import { count } from '../../../network/membership/index.ts';
 import {
   type ForgeryReport,
   type Overlay,
-  Refusal,
-  refusingMalformed,
+  type ProtocolServer,
+  refusalOf,
+  serve,
   workDigest,
 } from '../../../network/overlay/index.ts';
+import { ask, bytesCodec, cborCodec, declareProtocol, versioned } from '../../../network/protocol/index.ts';
 
-/** Asks for a part of announced evidence against a worker: `{v, id, offset}` in, its bytes back. */
-const FORGERIES_PROTOCOL = '/murmuration/forgeries/1.0.0';
 const PART_BYTES = 4 * 2 ** 20;
-const TIMEOUT_MS = 30_000;
-
-const REQUEST = { what: 'a request for evidence against a worker', maxBytes: 128 } as const;
 const requestSchema = z.object({ v: z.literal(1), id: z.string().max(64), offset: count });
+
+/** Asks for a part of announced evidence against a worker. */
+export const FORGERIES_PROTOCOL = declareProtocol({
+  id: '/murmuration/forgeries/1.0.0',
+  callers: {
+    roles: ['validator'],
+    refusal: { code: 'not-here', message: 'this validator has no such evidence' },
+    isCheckedLast: true,
+  },
+  request: versioned(cborCodec(requestSchema, { what: 'a request for evidence against a worker', maxBytes: 128 })),
+  reply: bytesCodec(PART_BYTES),
+  timeoutMs: 30_000,
+  maxConcurrentPerPeer: 2,
+});
 
 /** The caller has checked the size. @throws RequestError, MalformedError */
 export async function fetchForgery(
@@ -26,23 +37,18 @@ export async function fetchForgery(
 ): Promise<Uint8Array> {
   const whole = new Uint8Array(bytes);
   for (let offset = 0; offset < bytes; offset += PART_BYTES) {
-    const limits = { timeoutMs: TIMEOUT_MS, maxReplyBytes: Math.min(PART_BYTES, bytes - offset), signal };
-    whole.set(await overlay.request(peer, FORGERIES_PROTOCOL, encode({ v: 1, id, offset }), limits), offset);
+    const limits = { maxReplyBytes: Math.min(PART_BYTES, bytes - offset), signal };
+    whole.set(await ask(overlay, peer, FORGERIES_PROTOCOL, { id, offset }, limits), offset);
   }
   if (workDigest(whole) !== id) throw new MalformedError('evidence against a worker', 'it does not match its id');
   return whole;
 }
 
-/** @param read gives the evidence that a peer may get */
-export function answerForgeries(
-  overlay: Pick<Overlay, 'handle'>,
-  read: (id: string, peer: string) => Promise<Uint8Array | undefined>,
-): void {
-  const limits = { maxRequestBytes: REQUEST.maxBytes, timeoutMs: TIMEOUT_MS, maxConcurrentPerPeer: 2 };
-  overlay.handle(FORGERIES_PROTOCOL, limits, async (request, from) => {
-    const { id, offset } = await refusingMalformed(() => decodeChecked(request, requestSchema, REQUEST));
-    const bytes = await read(id, from);
-    if (bytes === undefined) throw new Refusal('not-here', 'this validator has no such evidence');
+/** @param read gives the evidence with an id */
+export function answerForgeries(overlay: ProtocolServer, read: (id: string) => Promise<Uint8Array | undefined>): void {
+  serve(overlay, FORGERIES_PROTOCOL, async ({ id, offset }) => {
+    const bytes = await read(id);
+    if (bytes === undefined) throw refusalOf(FORGERIES_PROTOCOL.callers);
     return bytes.subarray(offset, offset + PART_BYTES);
   });
 }

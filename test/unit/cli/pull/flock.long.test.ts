@@ -430,7 +430,7 @@ describe('the data market', () => {
     // A record is a claim: whoever answers proves it.
     const [first] = await user.findProviders(providerKey.version(version), AbortSignal.timeout(patient(5_000)));
     const cid = CID.parse(version);
-    const reply = await user.request(first!, BLOCK_PROTOCOL, encodeBlockRequest(cid), {
+    const reply = await user.request(first!, BLOCK_PROTOCOL.id, encodeBlockRequest(cid), {
       timeoutMs: 5_000,
       maxReplyBytes: 100_000,
     });

@@ -70,7 +70,7 @@ describe('the result of a job', () => {
     await using node = await startBuyerNode(market.buyerKey.key);
     const limits = { timeoutMs: 20_000, maxReplyBytes: 1e6 };
     const ask = (job: number, cid: CID) =>
-      node.request(market.endpointOf(market.a), RESULT_PROTOCOL, encodeResultRequest(job, cid), limits);
+      node.request(market.endpointOf(market.a), RESULT_PROTOCOL.id, encodeResultRequest(job, cid), limits);
     expect(decodeBlockReply(await ask(1, parent!))).toEqual(await market.block('a', parent!));
     await expect(ask(1, newer!)).rejects.toMatchObject({ code: 'not-here' });
     await expect(ask(2, result!)).rejects.toMatchObject({ code: 'not-allowed' });
@@ -88,7 +88,7 @@ describe('the result of a job', () => {
     await using owners = new Owners();
     let lies = 0;
     const liar = await owners.peer('x', 'exposed', (overlay) =>
-      overlay.handle(RESULT_PROTOCOL, { maxRequestBytes: 256, timeoutMs: 20_000, isForBuyers: true }, async () =>
+      overlay.handle(RESULT_PROTOCOL.id, { maxRequestBytes: 256, timeoutMs: 20_000, isForBuyers: true }, async () =>
         encodeBlockReply(Uint8Array.of(++lies)),
       ),
     );

@@ -18,6 +18,7 @@ import { type CharterModel, generateIdentity } from '../../../../src/network/mem
 import { Refusal, RequestError } from '../../../../src/network/overlay/index.ts';
 import { UserRequests, type UserRequestsOptions } from '../../../../src/validator/users/user-requests.ts';
 import { png, zip } from '../../ml/data/data-files.ts';
+import { rolesIn } from '../../network/overlay/handlers.ts';
 
 const network = 'test/default';
 const signal = new AbortController().signal;
@@ -82,7 +83,10 @@ async function stage(file: string | Uint8Array, ways: readonly Way[] = ['today']
     const learner = { input, frame: async () => new Uint8Array(1), blend: async () => ({ accepted: true, age: 1 }) };
     new UserRequests({
       charter: () => charter,
-      overlay: { handle: (_: string, __: object, f: never) => handlers.set(peerId, f) },
+      overlay: {
+        roleOf: rolesIn(charter as never),
+        handle: (_: string, __: object, f: never) => handlers.set(peerId, f),
+      },
       opener,
       rows: {
         capacity: () => 10,

@@ -51,7 +51,7 @@ it('the activations reach the thread of a holder, and come back', async () => {
     onComputed: ignore,
   });
   await host.sync(plan);
-  const [driver, holder] = await fleet.flock(2, (overlay) => answerStageCalls(overlay, host, () => true));
+  const [driver, holder] = await fleet.flock(2, (overlay) => answerStageCalls(overlay, host));
   const [input, adapter] = [new Float32Array(NUMBERS).fill(3), new Float32Array(5e6)];
   const call = { kind: 'forward', isTraining: true, sequences: 1, input, adapter } as const;
   // The first call takes a stream, and opens the direct channel for the second.

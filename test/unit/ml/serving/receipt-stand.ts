@@ -110,13 +110,16 @@ export class SigningStand {
       },
     });
     streamForwarded(
-      { handleStreamed: (_protocol, _options, handler) => void this.#streamed.push(handler) },
-      { isValidator: () => true, answer: (uid, call) => this.server.streamForwarded(uid, call) },
+      {
+        roleOf: () => 'validator',
+        handleStreamed: (_protocol, _options, handler) => void this.#streamed.push(handler),
+      },
+      (uid, call) => this.server.streamForwarded(uid, call),
       new Drain(systemClock),
     );
     answerForwarded(
-      { handle: (_protocol, _options, handler) => void this.#handlers.push(handler) },
-      { isValidator: () => true, answer: (uid, call) => this.server.answerForwarded(uid, call) },
+      { roleOf: () => 'validator', handle: (_protocol, _options, handler) => void this.#handlers.push(handler) },
+      (uid, call) => this.server.answerForwarded(uid, call),
       new Drain(systemClock),
     );
   }

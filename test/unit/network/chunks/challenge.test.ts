@@ -1,5 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { answerChallenge, ChunkStore, challenge, challengeProof, cidOf } from '../../../../src/network/chunks/index.ts';
+import {
+  answerChallenge,
+  CHALLENGE_PROTOCOL,
+  ChunkStore,
+  challenge,
+  challengeProof,
+  cidOf,
+} from '../../../../src/network/chunks/index.ts';
 import { fastClock, folder, inProcessNetwork } from './fixtures.ts';
 
 const bytes = new TextEncoder().encode('held by everybody');
@@ -9,7 +16,8 @@ const cid = cidOf(bytes);
 async function responder(self: string, holds: boolean): Promise<(request: Uint8Array) => Promise<Uint8Array>> {
   const store = await ChunkStore.open(await folder());
   if (holds) await store.put(bytes);
-  return (request) => answerChallenge(store, self, request);
+  const { request, reply } = CHALLENGE_PROTOCOL;
+  return async (bytes) => reply.encode(await answerChallenge(store, self, request.decode(bytes)));
 }
 
 describe('a storage challenge', () => {

@@ -5,6 +5,7 @@ import { onTestFinished } from 'vitest';
 import { type Clock, sleep, systemClock } from '../../../../src/lib/base/index.ts';
 import { seeded } from '../../../../src/lib/base/random.ts';
 import {
+  BLOCK_PROTOCOL,
   type BuiltVersion,
   buildVersion,
   type ChunkNetwork,
@@ -65,4 +66,9 @@ export function fastClock(): Clock {
   const start = performance.now();
   const elapsed = () => (performance.now() - start) * 100;
   return { now: elapsed, monotonic: elapsed, after: (ms, run) => systemClock.after(ms / 100, run) };
+}
+
+/** Answers a request of the block protocol from a store. */
+export async function answerBlock(store: Pick<ChunkStore, 'get'>, bytes: Uint8Array): Promise<Uint8Array> {
+  return BLOCK_PROTOCOL.reply.encode(await store.get(BLOCK_PROTOCOL.request.decode(bytes)));
 }

@@ -5,7 +5,7 @@ import { MalformedError } from '../../../../src/lib/codec/index.ts';
 import { replaces } from '../../../../src/network/membership/charter.ts';
 import { generateIdentity } from '../../../../src/network/membership/index.ts';
 import { decodeReport, encodeReport, type Report, reportLimits } from '../../../../src/network/overlay/index.ts';
-import { decodeHello, encodeHello, mismatch } from '../../../../src/network/overlay/peers/hello.ts';
+import { HELLO_PROTOCOL, mismatch } from '../../../../src/network/overlay/peers/hello.ts';
 import { decodeReply, encodeReply } from '../../../../src/network/overlay/requests/reply.ts';
 import { report } from './fleet.ts';
 
@@ -99,7 +99,7 @@ describe('invalid bytes', () => {
 
   it.each<[string, (b: Uint8Array) => unknown]>([
     ['report', decodeReport],
-    ['hello', decodeHello],
+    ['hello', HELLO_PROTOCOL.request.decode],
     ['reply', decodeReply],
   ])('are decoded as a %s or refused', (_what, decode) => {
     fc.assert(
@@ -125,7 +125,7 @@ describe('a hello', () => {
   const mine = { versions: [1], network: 'birds/flock', seq: 3, charter: cid, clock: 5 };
 
   it('can be decoded', () => {
-    expect(decodeHello(encodeHello(mine))).toEqual(mine);
+    expect(HELLO_PROTOCOL.request.decode(HELLO_PROTOCOL.request.encode(mine))).toEqual(mine);
   });
 
   it('of another network or without a common version is refused with a reason', () => {

@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { API_VERSION, findCondition } from '../../../../src/api/index.ts';
 import { Event } from '../../../../src/lib/kube/index.ts';
 import { toHex } from '../../../../src/market/chain/index.ts';
-import { encodePieceReply, pieceProof } from '../../../../src/network/chunks/index.ts';
+import { PIECE_PROTOCOL, pieceProof } from '../../../../src/network/chunks/index.ts';
 import { Network } from '../../../../src/operator/kinds.ts';
 import { startEmbeddedPlane } from '../../../apiserver/embedded-plane.ts';
 import { connect, installKinds } from '../../../apiserver/harness.ts';
@@ -33,7 +33,7 @@ it.each([...OLD, undefined])(
     await installKinds(plane);
     const stage = await setStage({}, connect(plane));
     onTestFinished(stage.end);
-    const reply = encodePieceReply(await pieceProof([market.bytes], 3));
+    const reply = PIECE_PROTOCOL.reply.encode(await pieceProof([market.bytes], 3));
     stage.kubelet.onRunning = ({ metadata }) => {
       const overlay = stage.overlays.of(`${stage.namespace}/default`);
       if (overlay === undefined) return;

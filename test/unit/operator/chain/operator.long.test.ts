@@ -8,7 +8,7 @@ import { API_VERSION, findCondition, KEY_FILE } from '../../../../src/api/index.
 import { systemClock } from '../../../../src/lib/base/index.ts';
 import { ConfigMap, Secret } from '../../../../src/lib/kube/index.ts';
 import { addressOfKey, toHex, wantedLimits } from '../../../../src/market/chain/index.ts';
-import { encodeStatements } from '../../../../src/market/settlement/fetch-statements.ts';
+import { STATEMENTS_PROTOCOL } from '../../../../src/market/settlement/fetch-statements.ts';
 import { type Agreement, agreementDigest, encodeAgreements, seatsOf } from '../../../../src/network/joint/index.ts';
 import { encodeEvidence, evidenceOf, parseStakeKey, StakeKey } from '../../../../src/network/trust/index.ts';
 import { Network, ValidatorNode } from '../../../../src/operator/kinds.ts';
@@ -129,7 +129,7 @@ it('turns deposits into weights, sends each transaction once, and changes nothin
   await stage.until('the new operator has published the charter', async () => overlay()?.running && charter());
   const period = (await market.skipPeriods(2)) - 1;
   const certified = await market.certify(keys, { period });
-  overlay()!.answer = () => encodeStatements([certified]);
+  overlay()!.answer = () => STATEMENTS_PROTOCOL.reply.encode([certified]);
   said = { ...said, statement: { period }, payRules: 2 };
   await stage.until('the statement is settled, and the reward for the evidence paid', async () => {
     await market.finalize();

@@ -7,6 +7,7 @@ import type { CharterModel } from '../../../../src/network/membership/index.ts';
 import { configMapsFeature } from '../../../../src/operator/config-maps/feature.ts';
 import type { CharterPart } from '../../../../src/operator/network/part.ts';
 import { dataVolumes } from '../../../../src/operator/node/children/data-volumes.ts';
+import { rolesIn } from '../../network/overlay/handlers.ts';
 
 const source = { configMap: { name: 'rows', key: 'data.csv' } };
 const spec = ModelSpec.parse({ data: { source, labels: { file: 'labels.gz' } } });
@@ -23,7 +24,7 @@ function operator({ isMounted = false } = {}) {
   let now = 0;
   const find = vi.fn(async (): Promise<Partial<ConfigMap> | undefined> => ROWS);
   const handle = vi.fn();
-  const overlay = { handle, charter: { members, joint: { owner: 'we' } } as never };
+  const overlay = { handle, roleOf: rolesIn({ members, joint: { owner: 'we' } } as never) };
   const feature = configMapsFeature(
     { onJoin: (listener) => void listener('ns/net', overlay) },
     { client: { find: find as never }, clock: { monotonic: () => now }, log: { warn() {} } },

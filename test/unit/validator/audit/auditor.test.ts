@@ -16,7 +16,8 @@ import { audited } from '../../../../src/validator/audit/audited-task.ts';
 import { Auditor } from '../../../../src/validator/audit/auditor.ts';
 import { Claimant } from '../../../../src/validator/audit/claimant.ts';
 import { checkFalseClaim, type ExamineOptions, examine } from '../../../../src/validator/audit/examine.ts';
-import { decodeDrawn, encodeDrawn } from '../../../../src/validator/audit/protocol.ts';
+import { AUDIT_PROTOCOL } from '../../../../src/validator/audit/protocol.ts';
+import { handlers } from '../../network/overlay/handlers.ts';
 import { peer, silent } from '../fixtures.ts';
 import {
   CHARTER,
@@ -49,11 +50,13 @@ function pair(overrides: Partial<ExamineOptions> = {}) {
     monotonic,
     onAnswer: () => undefined,
   });
+  const served = handlers();
+  claimant.answerAuditors(served, { track: (answer) => answer });
   const accused: FalseClaim[] = [];
   const outcomes: string[] = [];
   const examining: ExamineOptions = {
     request: (to, protocol, bytes) =>
-      claimant.answer(bytes, peer(1)).catch((error: Refusal) => {
+      served.call(AUDIT_PROTOCOL, bytes, peer(1)).catch((error: Refusal) => {
         throw new RequestError('refused', { peer: to, protocol, code: error.code }, error.message);
       }),
     mayTrainOn: (_, { of }) => of === 2,
@@ -89,7 +92,7 @@ function pair(overrides: Partial<ExamineOptions> = {}) {
       charterSeq,
       models: [{ uid: MODEL.uid, age: 0, loss: null, accuracy: null, divergence: null, commitment }],
     });
-  return { clock, sender, own, claimant, accused, outcomes, commit, hear, found: () => book.findings(subject) };
+  return { clock, sender, own, claimant, served, accused, outcomes, commit, hear, found: () => book.findings(subject) };
 }
 
 const signedWith = (bytes: Uint8Array, change: Partial<Commitment>): Uint8Array =>
@@ -199,8 +202,12 @@ describe('an auditor', () => {
   it('does not accept another claim than the one that it has drawn', async () => {
     const parts: ReturnType<typeof pair> = pair({
       request: (_to, _protocol, bytes) => {
-        const drawn = decodeDrawn(bytes);
-        return parts.claimant.answer(encodeDrawn({ ...drawn, counter: drawn.counter ^ 1 }), peer(1));
+        const drawn = AUDIT_PROTOCOL.request.decode(bytes);
+        return parts.served.call(
+          AUDIT_PROTOCOL,
+          AUDIT_PROTOCOL.request.encode({ ...drawn, counter: drawn.counter ^ 1 }),
+          peer(1),
+        );
       },
     });
     await parts.hear(await parts.commit(2));
@@ -219,8 +226,8 @@ describe('a validator that is audited', () => {
   async function asked() {
     const parts = pair();
     const { root } = decodeCommitment(await parts.commit(3)).commitment;
-    const ask = (from: string, request = encodeDrawn({ model: MODEL.uid, root, counter: 1 })) =>
-      parts.claimant.answer(request, from).then(
+    const ask = (from: string, request = AUDIT_PROTOCOL.request.encode({ model: MODEL.uid, root, counter: 1 })) =>
+      parts.served.call(AUDIT_PROTOCOL, request, from).then(
         () => 'opened',
         (error: unknown) => (error instanceof Refusal ? error.code : error),
       );
@@ -231,7 +238,7 @@ describe('a validator that is audited', () => {
     const { ask, root, sender } = await asked();
     expect(await ask(peer(9))).toBe('not-allowed');
     expect(await ask(peer(1), Uint8Array.of(0xff))).toBe('malformed');
-    expect(await ask(peer(1), encodeDrawn({ model: MODEL.uid, root, counter: 3 }))).toBe('not-here');
+    expect(await ask(peer(1), AUDIT_PROTOCOL.request.encode({ model: MODEL.uid, root, counter: 3 }))).toBe('not-here');
     expect(sender.calls.opened).toBe(0);
   });
 

@@ -22,6 +22,7 @@ import { Roster } from '../../../../src/validator/roster.ts';
 import { type AnswerMembersOptions, answerMembers } from '../../../../src/validator/start/answer-members.ts';
 import { oneOwner, type Resource } from '../../../../src/validator/topology.ts';
 import { VoteFloor } from '../../../../src/validator/versions/vote-floor.ts';
+import { rolesIn } from '../../network/overlay/handlers.ts';
 import { member, peer, report, silent, version } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 
@@ -192,12 +193,15 @@ describe('reports of a seat', () => {
 
 describe('the mailbox', () => {
   function mailbox() {
-    const { overlay, charter, roster } = seat();
+    const { charter, roster } = seat();
     const clock = { now: 0 };
     let handler: RequestHandler;
     const made = new SeatMailbox({
-      overlay: { ...overlay, handle: (_protocol, _options, f) => (handler = f), request: () => Promise.reject() },
-      charter,
+      overlay: {
+        roleOf: rolesIn(charter()),
+        handle: (_protocol, _options, f) => (handler = f),
+        request: () => Promise.reject(),
+      },
       roster,
       onMail: () => undefined,
       monotonic: () => clock.now,
@@ -269,7 +273,7 @@ describe('blocks for other owners', () => {
 
   it('are manifests of joint versions; other blocks look missing', async () => {
     const handlers: RequestHandler[] = [];
-    answerMembers({ handle: (_protocol, _options, f) => void handlers.push(f) }, {
+    answerMembers({ roleOf: () => 'seat', handle: (_protocol, _options, f) => void handlers.push(f) }, {
       store: { get: async () => Uint8Array.of(1) },
       mayGet: (_peer: string, cid: Holding['cid']) => blocks.isSharedManifest(cid),
     } as unknown as AnswerMembersOptions);

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { RequestHandler } from '../../../../src/network/overlay/types.ts';
-import { encodeLearn, LEARN_PROTOCOL } from '../../../../src/validator/member-protocols.ts';
+import { LEARN_PROTOCOL } from '../../../../src/validator/member-protocols.ts';
 import { type AnswerMembersOptions, answerMembers } from '../../../../src/validator/start/answer-members.ts';
 
 const uid = 'b9c1a2f0-0000-4000-8000-000000000001';
-const message = encodeLearn(uid, new Uint8Array(3));
+const message = LEARN_PROTOCOL.request.encode({ model: uid, frame: new Uint8Array(3) });
 
 /** A validator that begins to train the model after a while. */
 function validator(startsAfterMs: number) {
@@ -16,14 +16,13 @@ function validator(startsAfterMs: number) {
     receive: (from: string) => taken.push(from),
   };
   const handlers = new Map<string, RequestHandler>();
-  answerMembers({ handle: (protocol, _, handler) => void handlers.set(protocol, handler) }, {
+  answerMembers({ roleOf: () => 'validator', handle: (protocol, _, handler) => void handlers.set(protocol, handler) }, {
     task: () => (now >= startsAfterMs ? learning : { learner: undefined }),
-    isValidator: () => true,
     sleep: async (ms: number) => {
       now += ms;
     },
   } as unknown as AnswerMembersOptions);
-  const send = (from: string) => handlers.get(LEARN_PROTOCOL)!(message, from, new AbortController().signal);
+  const send = (from: string) => handlers.get(LEARN_PROTOCOL.id)!(message, from, new AbortController().signal);
   return { taken, send };
 }
 

@@ -7,13 +7,14 @@ import { setImmediate } from 'node:timers/promises';
 import { onTestFinished } from 'vitest';
 import { type PackedUpload, type PackOptions, packUpload } from '../../../../src/client/upload/pack.ts';
 import { realDisk } from '../../../../src/lib/disk/index.ts';
-import { answerBlock, ChunkStore, UPLOAD_CHUNK_BYTES } from '../../../../src/network/chunks/index.ts';
+import { ChunkStore, UPLOAD_CHUNK_BYTES } from '../../../../src/network/chunks/index.ts';
 import { uploadOpener } from '../../../../src/validator/uploads/open-upload.ts';
 import { Replication } from '../../../../src/validator/uploads/replication.ts';
 import { Retention } from '../../../../src/validator/uploads/retention.ts';
 import { UploadStore } from '../../../../src/validator/uploads/upload-store.ts';
 import type { WantedUpload } from '../../../../src/validator/uploads/wanted.ts';
 import { Volume } from '../../../../src/validator/volume/volume.ts';
+import { answerBlock } from '../../network/chunks/fixtures.ts';
 import { silent } from '../fixtures.ts';
 
 export const { signal } = new AbortController();

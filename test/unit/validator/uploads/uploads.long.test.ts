@@ -68,8 +68,8 @@ test('data that one validator was sent reach a later one, but neither a user nor
   for (const cid of blocks) {
     const ask = (protocol: string) =>
       user.request(peerId, protocol, encodeBlockRequest(cid), { timeoutMs: 30_000, maxReplyBytes: 2 ** 21 });
-    await expect(ask(DATA_PROTOCOL)).rejects.toThrow(/only validators of this owner/);
-    expect(decodeBlockReply(await ask(BLOCK_PROTOCOL))).toBeUndefined();
+    await expect(ask(DATA_PROTOCOL.id)).rejects.toThrow(/only validators of this owner/);
+    expect(decodeBlockReply(await ask(BLOCK_PROTOCOL.id))).toBeUndefined();
   }
 });
 

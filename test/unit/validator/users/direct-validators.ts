@@ -11,6 +11,7 @@ import { loadFiles } from '../../../../src/validator/learn/load-files.ts';
 import { startLearner } from '../../../../src/validator/learn/start-learner.ts';
 import { UserRequests } from '../../../../src/validator/users/user-requests.ts';
 import { UserRows } from '../../../../src/validator/users/user-rows.ts';
+import { rolesIn } from '../../network/overlay/handlers.ts';
 import { charterOf, member, silent } from '../fixtures.ts';
 import { modelFor, network, type Person, signal, type Watched, withoutNines } from './fixtures.ts';
 
@@ -59,7 +60,10 @@ export async function directValidators(
     const requests = new UserRequests({
       ...common,
       charter: () => charter,
-      overlay: { handle: (_protocol, _limits, handler) => void handlers.set(peerId, handler) },
+      overlay: {
+        roleOf: rolesIn(charter),
+        handle: (_protocol, _limits, handler) => void handlers.set(peerId, handler),
+      },
       rows,
       task: () => ({ model, learner, progress: { age: AGE }, withLearner: async (change) => change(learner) }),
       onAnswered: () => undefined,

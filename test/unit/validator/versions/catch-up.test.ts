@@ -11,7 +11,7 @@ import {
   voteDigest,
   votingSetOf,
 } from '../../../../src/network/trust/index.ts';
-import { encodeLatestReply } from '../../../../src/validator/member-protocols.ts';
+import { VERSIONS_PROTOCOL } from '../../../../src/validator/member-protocols.ts';
 import { type CatchUpOptions, catchUp } from '../../../../src/validator/versions/catch-up.ts';
 import { certify, keptLog, peer, staker, version } from '../fixtures.ts';
 import { digits } from '../flock.ts';
@@ -49,7 +49,7 @@ describe('catching up', () => {
           asked.push(who);
           const known = know[who];
           if (known === 'silent') throw new Error('no answer');
-          return encodeLatestReply(known && encodeCertificate(known));
+          return VERSIONS_PROTOCOL.reply.encode(known ? { certificate: encodeCertificate(known) } : {});
         },
       },
       latest: () => undefined,

@@ -5,11 +5,10 @@ import { realDisk } from '../../../../src/lib/disk/index.ts';
 import type { Charter } from '../../../../src/network/membership/index.ts';
 import type { RequestHandler } from '../../../../src/network/overlay/index.ts';
 import {
-  answerVotingSet,
   encodeVotingSet,
-  encodeVotingSetRequest,
   generateStakeKey,
   publicKeyOf,
+  VOTING_SET_PROTOCOL,
   type VotingSet,
   votingSetOf,
 } from '../../../../src/network/trust/index.ts';
@@ -60,6 +59,7 @@ async function peerWith({
         if (other === undefined) throw new Error('there is no such peer');
         return other(bytes, 'me', new AbortController().signal);
       },
+      roleOf: () => 'validator',
       handle: (_protocol, _options, f) => {
         answer = f;
       },
@@ -89,7 +89,7 @@ describe('the voting sets of a validator', () => {
   it('are fetched from peers, also when the first ones do not have them or send another one', async () => {
     const { answer } = await peerWith();
     const other = votingSetOf(stakes.slice(2)) as VotingSet;
-    const liar = async () => answerVotingSet(() => other, encodeVotingSetRequest(other.digest));
+    const liar = async () => VOTING_SET_PROTOCOL.reply.encode(other);
     const knowing = await peerWith({ members: stakes });
     await found(knowing);
     const peer = await peerWith({ others: [answer, liar, knowing.answer] });

@@ -126,7 +126,7 @@ describe('evidence', () => {
   it('is fetched in parts, and checked against its id', async () => {
     const bytes = Buffer.alloc(5 * 2 ** 20, 'abc');
     const handle = vi.fn();
-    answerForgeries({ handle }, async () => bytes);
+    answerForgeries({ handle, roleOf: () => 'validator' }, async () => bytes);
     const request: Overlay['request'] = (peer, _, asked) => handle.mock.calls[0]![2](asked, peer);
     const fetch = (id: string) =>
       fetchForgery({ request }, 'host', { id, key: address(1), model: '', bytes: bytes.length }, signal);

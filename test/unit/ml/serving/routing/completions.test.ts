@@ -28,8 +28,11 @@ function setUp(events: () => Answer['events'] = () => [{ n: 1 }]) {
     return { status: 200, body: '', served, events: events() };
   };
   streamForwarded(
-    { handleStreamed: (_protocol, _options, handler) => Object.assign(neighbour, { handler }) },
-    { isValidator: (peer) => peer === 'self', answer },
+    {
+      roleOf: (peer) => (peer === 'self' ? 'validator' : 'user'),
+      handleStreamed: (_protocol, _options, handler) => Object.assign(neighbour, { handler }),
+    },
+    answer,
     drain,
   );
   const forwarder = new Forwarder({

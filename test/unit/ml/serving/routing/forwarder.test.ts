@@ -17,8 +17,11 @@ function handlerOf(
 ): RequestHandler {
   const handlers: RequestHandler[] = [];
   answerForwarded(
-    { handle: (_protocol, _options, given) => void handlers.push(given) },
-    { isValidator: (peer) => peer === 'validator', answer: async (uid, asked) => answer(uid, asked) },
+    {
+      roleOf: (peer) => (peer === 'validator' ? 'validator' : 'user'),
+      handle: (_protocol, _options, given) => void handlers.push(given),
+    },
+    async (uid, asked) => answer(uid, asked),
     drain,
   );
   return handlers[0]!;

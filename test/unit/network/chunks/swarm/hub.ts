@@ -1,6 +1,5 @@
 import { systemClock } from '../../../../../src/lib/base/index.ts';
 import {
-  answerBlock,
   ChunkFetcher,
   type ChunkFetcherOptions,
   type ChunkNetwork,
@@ -10,6 +9,7 @@ import {
   type SwarmEvents,
   type SwarmOptions,
 } from '../../../../../src/network/chunks/index.ts';
+import { answerBlock } from '../fixtures.ts';
 
 type Answer = (request: Uint8Array) => Promise<Uint8Array>;
 

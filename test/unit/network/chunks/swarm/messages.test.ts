@@ -3,7 +3,6 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedError } from '../../../../../src/lib/codec/index.ts';
 import {
-  answerBlock,
   buildVersion,
   ChunkStore,
   decodeBlockReply,
@@ -19,7 +18,7 @@ import {
   encodeMessages,
   type Message,
 } from '../../../../../src/network/chunks/swarm/messages.ts';
-import { fill, folder, version } from '../fixtures.ts';
+import { answerBlock, fill, folder, version } from '../fixtures.ts';
 
 const built = version(4);
 const words = whole([

@@ -2,8 +2,10 @@ import { connect, type TLSSocket } from 'node:tls';
 import { decode, encode } from '@ipld/dag-cbor';
 import { multiaddr } from '@multiformats/multiaddr';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
-import { DirectSockets } from '../../../../../src/network/overlay/direct-channels/sockets.ts';
+import { DirectSockets, TICKET_PROTOCOL } from '../../../../../src/network/overlay/direct-channels/sockets.ts';
+import { serve } from '../../../../../src/network/overlay/index.ts';
 import { eventually, log } from '../fleet.ts';
+import { handlers } from '../handlers.ts';
 
 const PROTOCOL = '/murmuration/echo/1.0.0';
 const signal = AbortSignal.timeout(60_000);
@@ -19,13 +21,15 @@ async function ends({ through = (bytes: Uint8Array) => bytes, now = (): number =
   const init = { log, isServed: (protocol: string) => protocol === PROTOCOL, hostsOf: () => ['127.0.0.1'], now };
   const b = new DirectSockets({
     ...init,
-    request: () => Promise.reject(new Error('b asks nobody')),
+    network: { request: () => Promise.reject(new Error('b asks nobody')) },
     onSocket: (_protocol, peer, socket) => arrived.push({ peer, socket: socket.on('error', () => undefined) }),
   });
   await b.listen(multiaddr('/ip4/127.0.0.1/tcp/0'));
+  const ofB = handlers();
+  serve(ofB, TICKET_PROTOCOL, ({ protocol }, peer) => b.issueTicket(protocol, peer));
   const a = new DirectSockets({
     ...init,
-    request: async (_peer, bytes) => through(await b.answer(bytes, 'a')),
+    network: { request: async (_peer, _protocol, bytes) => through(await ofB.call(TICKET_PROTOCOL, bytes, 'a')) },
     onSocket: () => undefined,
   });
   opened.push(a, b);

@@ -1,9 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Member } from '../../../../../src/network/membership/index.ts';
-import { Reports } from '../../../../../src/network/overlay/gossip/reports.ts';
-import { encodeReport } from '../../../../../src/network/overlay/index.ts';
+import { REPORT_PROTOCOL, Reports } from '../../../../../src/network/overlay/gossip/reports.ts';
+import { encodeReport, type Overlay, serveChannels } from '../../../../../src/network/overlay/index.ts';
 import type { ChannelEvents } from '../../../../../src/network/overlay/types.ts';
 import { eventually, Fleet, memberOf, report } from '../fleet.ts';
+import { rolesIn } from '../handlers.ts';
 
 /** The reports of `self` in a network where some members are connected, with or without a direct channel. */
 function reports(others: readonly Member[], connected: readonly string[], direct = connected) {
@@ -12,16 +13,19 @@ function reports(others: readonly Member[], connected: readonly string[], direct
   const hear = vi.fn();
   let events: ChannelEvents | undefined;
   const all = [memberOf('self', 'self', []), ...others];
-  const reporter = new Reports({
-    self: 'self',
-    channels: (given) => {
+  const overlay: Pick<Overlay, 'channels' | 'roleOf'> = {
+    roleOf: rolesIn({ members: all }),
+    channels: (_protocol, _options, given) => {
       events = given;
       return { send, open: () => undefined, isOpen: (peer) => direct.includes(peer), close: () => undefined };
     },
+  };
+  const reporter = new Reports({
+    self: 'self',
+    channels: (given) => serveChannels(overlay, REPORT_PROTOCOL, given),
     gossip,
     peers: () => connected,
     members: () => all,
-    member: (peer) => all.find(({ peerId }) => peerId === peer),
     onReport: hear,
   });
   return { reporter, send, gossip, hear, events: events! };

@@ -4,7 +4,7 @@ import { CID } from 'multiformats/cid';
 import { expect, it, vi } from 'vitest';
 import { generateIdentity } from '../../../../../src/network/membership/index.ts';
 import { Greeter } from '../../../../../src/network/overlay/peers/greeter.ts';
-import { encodeHello } from '../../../../../src/network/overlay/peers/hello.ts';
+import { HELLO_PROTOCOL } from '../../../../../src/network/overlay/peers/hello.ts';
 import { Liveness } from '../../../../../src/network/overlay/peers/liveness.ts';
 import { eventually, log, network } from '../fleet.ts';
 
@@ -42,7 +42,10 @@ it('disconnects a peer that does not answer, but not one that is busy', async ()
   const remotePeer = peerIdFromString(peerId);
   const connection = { remotePeer, direction: 'inbound', status: 'open', abort, newStream } as unknown as Connection;
   greeter.opened(connection);
-  await greeter.answer(encodeHello({ versions: [1], network, seq: 1, charter, clock: 0 }), connection);
+  await greeter.answer(
+    HELLO_PROTOCOL.request.encode({ versions: [1], network, seq: 1, charter, clock: 0 }),
+    connection,
+  );
   greeter.probe(peerId);
   greeter.probe(peerId); // Only one probe is in flight at a time.
   await eventually('it is hung up on', 1_000, () => abort.mock.calls.length > 0);

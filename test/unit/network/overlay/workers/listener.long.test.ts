@@ -175,9 +175,8 @@ it('answers nothing before a valid join, and has no protocol of members', async 
       onInteraction: () => undefined,
     });
   const { join, ...others } = WORKER_PROTOCOLS;
-  await expect(ask(join)).rejects.toMatchObject({ code: 'malformed' });
-  for (const protocol of Object.values(others))
-    await expect(ask(protocol)).rejects.toMatchObject({ code: 'not-allowed' });
+  await expect(ask(join.id)).rejects.toMatchObject({ code: 'malformed' });
+  for (const { id } of Object.values(others)) await expect(ask(id)).rejects.toMatchObject({ code: 'not-allowed' });
   for (const protocol of ['/ipfs/id/1.0.0', '/meshsub/1.1.0', '/murmuration/block/1.0.0'])
     await expect(ask(protocol)).rejects.toThrow('could not negotiate');
 });

@@ -10,12 +10,7 @@ import {
   keptSeconds,
   ZERO_HASH,
 } from '../../../../../src/market/chain/index.ts';
-import {
-  decodePieceRequest,
-  encodePieceReply,
-  pieceProof,
-  pieceRootOf,
-} from '../../../../../src/network/chunks/index.ts';
+import { PIECE_PROTOCOL, pieceProof, pieceRootOf } from '../../../../../src/network/chunks/index.ts';
 import { StorageCalls, type StorageRound } from '../../../../../src/operator/chain/storage/calls.ts';
 import { aJob, aKey, anAddress, aView, TOKEN } from '../../../market/chain/views.ts';
 
@@ -43,7 +38,9 @@ async function callsOf({ offer, job, has = { a: BYTES, b: BYTES }, tokens = 9n *
     ...{ registerUntil: time + 100, holdings: [], challenges: [], ...offer },
   };
   const calls = new StorageCalls(async ({ name }, _, request) =>
-    encodePieceReply(await pieceProof([has[name] ?? new Uint8Array()], decodePieceRequest(request).index)),
+    PIECE_PROTOCOL.reply.encode(
+      await pieceProof([has[name] ?? new Uint8Array()], PIECE_PROTOCOL.request.decode(request).index),
+    ),
   );
   const round: StorageRound = {
     view: aView({
