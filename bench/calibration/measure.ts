@@ -4,7 +4,7 @@ import type { Snapshot } from '../../src/ml/learning/index.ts';
 import { fromTensors } from '../../src/ml/learning/model/weight-layout.ts';
 import { loadBackend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
 import { argMax, softmax } from '../../src/ml/learning/task/logits.ts';
-import { Engine, type EngineOptions } from '../../src/ml/learning/thread/engine.ts';
+import { createEngine, type EngineOptions } from '../../src/ml/learning/thread/engine.ts';
 import { engineRowsOf } from '../../src/ml/learning/thread/engine-rows.ts';
 import { Evaluator } from '../../src/ml/learning/thread/evaluator.ts';
 import { prepare } from '../../src/ml/learning/thread/prepare.ts';
@@ -38,7 +38,7 @@ export async function measure(
   };
   const load = () => loadBackend('wasm', () => undefined);
   const prepared = await prepare(load, options);
-  const engine = await Engine.create(load, options, async () => prepared);
+  const engine = await createEngine(load, options, async () => prepared);
   let plain = { weights: engine.snapshot(), loss: Number.POSITIVE_INFINITY };
   while (engine.age < steps) {
     engine.update(spec.learning.localSteps);

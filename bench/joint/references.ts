@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stepSizeOf, TrainingSpec } from '../../src/api/index.ts';
 import { loadBackend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
-import { Engine } from '../../src/ml/learning/thread/engine.ts';
+import { createEngine, type Engine } from '../../src/ml/learning/thread/engine.ts';
 import { evaluationPoints, type Point } from '../learning/processes/curve.ts';
 import { runFlower } from '../learning/processes/flower.ts';
 import { MODEL, SPEC } from './manifests.ts';
@@ -14,7 +14,7 @@ import type { RunOptions } from './together.ts';
 const spec = TrainingSpec.parse({ ...SPEC, serving: { version: 'best' } });
 
 const engineOf = (uid: string, rows: readonly Digit[]): Promise<Engine> =>
-  Engine.create(() => loadBackend('wasm', () => undefined), {
+  createEngine(() => loadBackend('wasm', () => undefined), {
     model: { uid, name: MODEL, spec, probeSeed: 1 },
     partition: { index: 0, of: 1 },
     data: Buffer.from(csvOf(rows)),

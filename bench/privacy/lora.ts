@@ -6,7 +6,7 @@ import { loraSettingsOf, TrainingSpec } from '../../src/api/index.ts';
 import { seeded, shuffle } from '../../src/lib/base/index.ts';
 import { budgetOf } from '../../src/ml/learning/privacy/budget.ts';
 import { loadBackend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
-import { Engine } from '../../src/ml/learning/thread/engine.ts';
+import { createEngine } from '../../src/ml/learning/thread/engine.ts';
 import { tokenize } from '../../src/ml/learning/thread/lora/sequences.ts';
 import { openCheckpoint, openDecoder } from '../../src/ml/pretrained/index.ts';
 import { download } from '../../test/models/download.ts';
@@ -56,7 +56,7 @@ const spec = TrainingSpec.parse({
 using cache = mkdtempDisposableSync(join(tmpdir(), 'murmuration-'));
 const fileOf = (rows: readonly string[]): Buffer =>
   Buffer.from(rows.map((text) => JSON.stringify({ text })).join('\n'));
-const engine = await Engine.create(() => loadBackend('wasm', () => undefined), {
+const engine = await createEngine(() => loadBackend('wasm', () => undefined), {
   model: { uid: 'privacy', name: 'docs', spec, probeSeed: 1 },
   partition: { index: 0, of: 1 },
   data: fileOf(shared),

@@ -1,6 +1,6 @@
 import { TrainingSpec } from '../../src/api/index.ts';
 import type { Backend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
-import { Engine } from '../../src/ml/learning/thread/engine.ts';
+import { createEngine, type Engine } from '../../src/ml/learning/thread/engine.ts';
 import { csvOf, labelOf, type Parts, type Row } from './rows.ts';
 
 export const specOf = (learning: object): TrainingSpec =>
@@ -12,7 +12,7 @@ export const specOf = (learning: object): TrainingSpec =>
 
 /** One validator with the members as its own rows. */
 export const engineOf = (backend: Backend, spec: TrainingSpec, { shared, members }: Parts, seed: number) =>
-  Engine.create(async () => backend, {
+  createEngine(async () => backend, {
     model: { uid: `privacy-${seed}`, name: 'mail', spec, probeSeed: seed },
     partition: { index: 0, of: 1 },
     data: csvOf(shared),

@@ -2,7 +2,7 @@ import { TrainingSpec } from '../../src/api/index.ts';
 import { seeded } from '../../src/lib/base/index.ts';
 import type { Evaluation } from '../../src/ml/learning/index.ts';
 import type { Backend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
-import { Engine } from '../../src/ml/learning/thread/engine.ts';
+import { createEngine, type Engine } from '../../src/ml/learning/thread/engine.ts';
 import { contentOf } from '../../src/validator/versions/propose-version.ts';
 
 const VALIDATORS = 4;
@@ -47,7 +47,7 @@ export async function runFleet(
   const engines: Engine[] = [];
   for (let index = 0; index < VALIDATORS; index++)
     engines.push(
-      await Engine.create(async () => backend, { model, partition: { index, of: VALIDATORS }, data: table.bytes }),
+      await createEngine(async () => backend, { model, partition: { index, of: VALIDATORS }, data: table.bytes }),
     );
   const random = seeded(seed);
   const engineAt = (at: number): Engine => engines[Math.floor(at) % VALIDATORS] as Engine;

@@ -2,7 +2,7 @@ import { TrainingSpec } from '../../src/api/index.ts';
 import { type Random, seeded } from '../../src/lib/base/index.ts';
 import type { Snapshot } from '../../src/ml/learning/index.ts';
 import type { Backend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
-import { Engine } from '../../src/ml/learning/thread/engine.ts';
+import { createEngine, type Engine } from '../../src/ml/learning/thread/engine.ts';
 import { BestOffers } from '../../src/validator/versions/best-offers.ts';
 import { type Candidate, chooseBest } from '../../src/validator/versions/choose-best.ts';
 
@@ -74,7 +74,7 @@ export async function runOwners(
     TrainingSpec.parse({ data: { partition: 'own', label: 'label', schema, split }, serving: { version: 'best' } });
   const open = async (data: Buffer, index: number, spec = specOf()): Promise<Engine> => {
     const model = { uid: `coins-${seed}`, name: 'coins', spec, probeSeed: seed };
-    const engine = await Engine.create(async () => backend, {
+    const engine = await createEngine(async () => backend, {
       model,
       partition: { index, of: OWNERS },
       data,

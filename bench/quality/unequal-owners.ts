@@ -3,7 +3,7 @@ import type { Metrics, TrainingSpec } from '../../src/api/index.ts';
 import { seeded, shuffle } from '../../src/lib/base/index.ts';
 import type { Snapshot } from '../../src/ml/learning/index.ts';
 import type { Backend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
-import { Engine } from '../../src/ml/learning/thread/engine.ts';
+import { createEngine, type Engine } from '../../src/ml/learning/thread/engine.ts';
 import { ReputationBook, trustInModels } from '../../src/network/trust/index.ts';
 import { RowWeights } from '../../src/validator/learn/row-weights.ts';
 import { BestOffers } from '../../src/validator/versions/best-offers.ts';
@@ -29,7 +29,7 @@ export async function runUnequal(options: UnequalOptions, train: typeof alone | 
   using opened = new DisposableStack();
   const open = async (part: readonly unknown[], testRows: number): Promise<Engine> => {
     const data = { ...spec.data, split: { ...spec.data.split, testRows } };
-    const engine = await Engine.create(async () => backend, {
+    const engine = await createEngine(async () => backend, {
       model: { uid: `unequal-${seed}`, name: 'unequal', spec: { ...spec, data }, probeSeed: seed },
       partition: { index: 0, of: 1 },
       data: Buffer.from([lines[0], ...part].join('\n')),

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { TrainingSpec } from '../../src/api/index.ts';
 import { loadBackend } from '../../src/ml/learning/compute.ts';
 import type { BaseModel } from '../../src/ml/learning/index.ts';
-import { Engine } from '../../src/ml/learning/thread/engine.ts';
+import { createEngine, type Engine } from '../../src/ml/learning/thread/engine.ts';
 
 export interface Workload {
   readonly spec: object;
@@ -54,7 +54,7 @@ export const engineOf = (
   seed: number,
   partition = { index: 0, of: 1 },
 ): Promise<Engine> =>
-  Engine.create(() => loadBackend('wasm', log), {
+  createEngine(() => loadBackend('wasm', log), {
     model: { uid: `seed-${seed}`, name: 'bench', probeSeed: 1, spec: TrainingSpec.parse(spec) },
     ...{ partition, data, base },
   });

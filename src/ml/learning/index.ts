@@ -39,8 +39,9 @@ export { maxLossOf } from './spec.ts';
 export { checkData } from './thread/check-data.ts';
 export { CheckpointStore } from './thread/checkpoint.ts';
 export { repeatOffline } from './thread/features/audits/repeat-offline.ts';
+export type { RoundHost } from './thread/features/workers/operations.ts';
 export { freeSnapshot } from './thread/free-memory.ts';
-export { createLearner } from './thread/learner.ts';
+export { createLearner, type Learner } from './thread/learner.ts';
 export { memoryOf } from './thread/protocol.ts';
 export { TrainingThreads } from './thread/sharing.ts';
 export { LEARNING_ERRORS } from './thread-errors.ts';
@@ -49,7 +50,6 @@ export type {
   BaseModel,
   BlendTerms,
   Evaluation,
-  Learner,
   LearnerInit,
   LearnerLog,
   LentRows,

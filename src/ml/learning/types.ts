@@ -1,12 +1,10 @@
 import type { Architecture, Metrics, ModelEvaluation, OwnReading, PinnedFile, TrainedRows } from '../../api/index.ts';
 import type { NamedTensor } from '../../lib/codec/index.ts';
-import type { Claim } from '../../network/audit/index.ts';
 import type {
   DataFile,
   DataLimits,
   Encoding,
   InputScaling,
-  Instance,
   Labels,
   OnDataProgress,
   PartitionSlot,
@@ -15,10 +13,9 @@ import type {
   TableSchema,
 } from '../data/index.ts';
 import type { Pipeline } from '../pipeline/index.ts';
-import type { Auditability, Claimant, ClaimedUpdate, Committed, Repeated } from './audit/types.ts';
-import type { Relation, Way } from './exchange/strategy.ts';
+import type { Auditability, Claimant } from './audit/types.ts';
+import type { Relation } from './exchange/strategy.ts';
 import type { EmbeddingKeeper } from './head/embedding-keeper.ts';
-import type { RoundHost } from './rounds/types.ts';
 import type { LearnableModelSpec } from './spec.ts';
 import type { TargetScaling } from './task/task-options.ts';
 import type { PulledModel } from './version-types.ts';
@@ -49,11 +46,6 @@ export interface ValidatedSnapshot extends Snapshot {
   readonly validationLoss: number;
   /** With `data.probe: own`: restored weights that the spec pins. They are returned whatever the limit. */
   readonly isPinned?: true;
-}
-
-/** An evaluation, and how long it took the worker. */
-export interface TimedEvaluation extends Evaluation {
-  readonly milliseconds: number;
 }
 
 /** The outcome of a received message. A refused message changes nothing. */
@@ -237,11 +229,8 @@ export interface LearnerInit {
   readonly spent?: ((operation: string, cpuSeconds: number) => void) | undefined;
 }
 
-/**
- * One model in training, in a worker thread. Calls run one at a time, in order. After `close`, or when the
- * worker has crashed, every call rejects with LearnerStoppedError.
- */
-export interface Learner extends RoundHost {
+/** What is known of a model in training once it is ready. They are fields of its Learner, and do not change afterwards. */
+export interface LearnerFacts {
   /** The backend in use; 'cpu' before `ready` has resolved. */
   readonly backend: TrainingBackend;
   /** Size of the largest message that `merge` can accept: nothing longer needs to be read. 0 before `ready` has resolved. */
@@ -256,64 +245,6 @@ export interface Learner extends RoundHost {
   readonly split?: SplitSummary | undefined;
   /** Size of the start state of an update: nothing longer needs to be read. 0 unless `audit` has terms. */
   readonly maxStateBytes: number;
-  /** Resolves when data and model are loaded; rejects with DataError or ModelError. */
-  ready(): Promise<void>;
-  /**
-   * Trains `localSteps` mini-batches on this validator's part of the data, unless the strategy has nothing to train now. The age
-   * grows by `localSteps`; the loss is their mean.
-   * @param leased with `learning.privacy`, the most steps to take instead. Default: none
-   */
-  update(leased?: number): Promise<Updated>;
-  /** The strategy's compressed message in this direction (default: to an equal peer); undefined if it has nothing to send. */
-  message(way?: Way): Promise<Uint8Array | undefined>;
-  /**
-   * Checks and merges a message of the given sender (default: an equal peer). Never rejects because of its content. The bytes are moved to
-   * the worker: they cannot be used afterwards. The same holds for the weights that `load`, `score`, `validate` and `evaluate` are given.
-   */
-  merge(bytes: Uint8Array, sender?: Sender): Promise<MergeOutcome>;
-  /** The local weights and age, compressed, but complete with every strategy. For users, who do not take part in the strategy. */
-  frame(): Promise<Uint8Array>;
-  /** Merges the weights of such a frame; age and strategy do not change. Never rejects because of its content. */
-  blend(bytes: Uint8Array, terms: BlendTerms): Promise<MergeOutcome>;
-  /** Replaces the local weights and age with those of such a frame, without checking how good they are; rejects with ModelError. */
-  adopt(bytes: Uint8Array): Promise<void>;
-  /** Metrics of other weights, or of the local ones, on the test rows. */
-  evaluate(snapshot?: Snapshot): Promise<TimedEvaluation>;
-  /** What these weights get wrong on the test rows, and how a trivial model does there. They are moved to the worker. */
-  analyze(snapshot: Snapshot): Promise<ErrorAnalysis>;
-  /** Loss of other weights, or of the local ones, on the validation rows; undefined if no rows are held out for validation. */
-  validate(snapshot?: Snapshot): Promise<number | undefined>;
-  /** The local weights with the lowest validation loss since the start, if it is below `limit`. */
-  best(limit: number): Promise<ValidatedSnapshot | undefined>;
-  snapshot(): Promise<Snapshot>;
-  /** Loads the weights and age of `snapshot`; rejects with ModelError if it belongs to another model. */
-  load(snapshot: Snapshot): Promise<void>;
-  /** Loss and accuracy of other weights, or of the local ones, on the reference set. The local model does not change. */
-  score(snapshot?: Snapshot): Promise<Evaluation>;
-  /**
-   * Class probabilities, or one quantity, for each row as in the data file. Rejects with BadInputError, or with TrainingDivergedError if the
-   * model is at fault.
-   */
-  predict(instances: readonly Instance[]): Promise<number[][]>;
-  /**
-   * The unscaled features of a validation row; undefined if there is none, if the validator has private rows, and for a pretrained model.
-   * @param at 0..1
-   */
-  validationRow(at: number): Promise<Float32Array | undefined>;
-  /** Trains on another part of the rows, for example after the fleet has grown. Weights and age do not change. */
-  repartition(partition: TrainingSlot): Promise<void>;
-  /** Trains on these rows too, instead of the previous user rows. If it rejects with BadInputError, the previous rows are kept. */
-  lend(rows: LentRows | undefined): Promise<void>;
-  /** The claims of the updates since the last call, with consecutive counters. Their start states are kept for 10 s or more from now. */
-  takeClaims(): Promise<Claim[]>;
-  /**
-   * The start state of an own claim, if it is still kept and repeating the update gives exactly this claim.
-   * @param committed the signed commitment. It is checked too, in case it was damaged before it was signed
-   */
-  openClaim(claim: Claim, committed?: Committed): Promise<Uint8Array | undefined>;
-  /** Repeats the update of any validator. Training is not affected. Never rejects because of its content. The state is copied. */
-  repeat(update: ClaimedUpdate): Promise<Repeated>;
-  close(): Promise<void>;
 }
 
 /** A validator's part of the rows, and with `learning.epochs` what was trained before it got that part. */

@@ -6,7 +6,7 @@ import { bytesOf } from '../../../src/ml/learning/audit/start-state.ts';
 import type { ClaimedUpdate, Committed } from '../../../src/ml/learning/audit/types.ts';
 import type { Compiled } from '../../../src/ml/learning/runtime/compiled-model.ts';
 import type { LearnableModelSpec } from '../../../src/ml/learning/spec.ts';
-import { Engine, type EngineOptions } from '../../../src/ml/learning/thread/engine.ts';
+import { createEngine, type Engine, type EngineOptions } from '../../../src/ml/learning/thread/engine.ts';
 import { prepare } from '../../../src/ml/learning/thread/prepare.ts';
 import type { Claim } from '../../../src/network/audit/index.ts';
 import { wasm } from '../../unit/ml/learning/fleet.ts';
@@ -99,7 +99,7 @@ export async function machine(options: MachineOptions = {}): Promise<Machine> {
     weights = into;
     return read(into);
   };
-  const engine = await Engine.create(wasm, given, async () => ({ ...prepared, tables: { ...tables, shared: table } }));
+  const engine = await createEngine(wasm, given, async () => ({ ...prepared, tables: { ...tables, shared: table } }));
   if (engine.audit === undefined || !('terms' in engine.audit)) throw new Error(JSON.stringify(engine.audit));
   const committed = { validator, run, terms: engine.audit.terms };
   const open: Machine['open'] = (claim) => {

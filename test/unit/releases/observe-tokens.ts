@@ -1,7 +1,7 @@
 /** Training and signed answers that depend on tokens. record-tokens.ts runs them in a release, and the tests in this checkout. */
 import { TrainingSpec } from '../../../src/api/index.ts';
 import { localEngine, type PretrainedCache } from '../../../src/ml/inference/index.ts';
-import { Engine, type EngineOptions } from '../../../src/ml/learning/thread/engine.ts';
+import { createEngine, type EngineOptions } from '../../../src/ml/learning/thread/engine.ts';
 import { wasm } from '../ml/learning/fleet.ts';
 import { tickets } from '../ml/learning/head/tickets.ts';
 import { jsonLines, modelFolder } from '../ml/learning/lora/engines.ts';
@@ -39,7 +39,7 @@ export async function observeTraining(name: Training, cache: string, options: Pa
   });
   const keys: string[] = [];
   const nothing = async () => undefined;
-  const engine = await Engine.create(wasm, {
+  const engine = await createEngine(wasm, {
     model: { uid: 'uid', name: 'tokens', probeSeed: 1, spec },
     data: jsonLines(rows),
     base: { cid: family, folder: modelFolder(family), cache },

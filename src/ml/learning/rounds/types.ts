@@ -54,18 +54,6 @@ export interface Replay {
   readonly distance: number;
 }
 
-/** The methods of a Learner that hosts workers. A round is `openRound`, `Round.updates` calls of `update`, and `closeRound`. */
-export interface RoundHost {
-  /** Rejects with ModelError if workers cannot train this model. */
-  taskSetup(): Promise<TaskSetup>;
-  /** Draws tasks that start at the present weights, and forgets an open round. Undefined if no steps are left. */
-  openRound(plan: RoundPlan): Promise<Round | undefined>;
-  /** Takes the outer step. Merges during the round are kept. Never rejects because of the results, which are copied. */
-  closeRound(results: readonly TaskResult[]): Promise<RoundOutcome>;
-  /** Forgets the momentum of the outer step, after a merged result has failed its replay. */
-  clearMomentum(): Promise<void>;
-}
-
 export const MAX_TASK_SHARE = 4;
 export const MAX_SETUP_BYTES = 4 * 2 ** 20;
 export const MAX_BATCHES_BYTES = 64 * 2 ** 20;

@@ -44,7 +44,10 @@ export interface EngineRows {
 /** @throws DataError, ModelError */
 export function engineRowsOf({ options, tables, split, compiled, input }: Prepared): EngineRows {
   const { shared, scale } = tables;
+  // The functions below must not keep the options, which have the data files.
   const { spec, uid, name } = options.model;
+  const { index, of } = options.partition;
+  const isPulled = pulledOf(options) !== undefined;
   const vocabulary = vocabularyOf(spec.architecture);
   const given = options.scaling ?? tables.scaling;
   const scaling =
@@ -63,20 +66,15 @@ export function engineRowsOf({ options, tables, split, compiled, input }: Prepar
       "All rows of the validator's own data are test or validation rows of data.source, so nothing is left to train on. Add other rows.",
     );
   const trained = {
-    ...{ model: options.model, scaling, vocabulary, unseen },
+    model: options.model,
+    scaling,
+    unseen,
     table: own ?? shared,
     rows: own === undefined ? train : allRows(own),
-    targetScaling: compiled.task.output.scaling,
   };
   const described = (): ModelInput => {
     const { task, notes } = compiled;
-    const ofTables = modelInputOf(
-      tables,
-      spec.architecture,
-      scaling,
-      task.output.scaling,
-      pulledOf(options) !== undefined,
-    );
+    const ofTables = modelInputOf(tables, spec.architecture, scaling, task.output.scaling, isPulled);
     return notes.length === 0 ? ofTables : { ...ofTables, notes: [...notes, ...(ofTables.notes ?? [])] };
   };
   return {
@@ -88,12 +86,13 @@ export function engineRowsOf({ options, tables, split, compiled, input }: Prepar
         ? undefined
         : shared.read(Int32Array.of(row));
     },
-    trainingRows: (seed) =>
-      new TrainingRows(
-        { ...trained, random: seeded(seedOf(`${uid}/${seed}`)) },
-        { index: options.partition.index, of: options.partition.of },
-      ),
-    ...{ scaling, vocabulary, train, reference, sampleOf, own },
+    trainingRows: (seed) => new TrainingRows({ ...trained, random: seeded(seedOf(`${uid}/${seed}`)) }, { index, of }),
+    scaling,
+    vocabulary,
+    train,
+    reference,
+    sampleOf,
+    own,
     test: sampleOf(split.test),
     validation: validation.length > 0 ? sampleOf(validation) : undefined,
   };

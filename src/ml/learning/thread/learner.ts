@@ -3,14 +3,15 @@ import { batched, fromWire } from '../../../lib/threads/index.ts';
 import { ModelError } from '../../data/index.ts';
 import { LearnerMovedError, LearnerStoppedError } from '../errors.ts';
 import { LEARNING_ERRORS } from '../thread-errors.ts';
-import type { Learner, LearnerInit, TrainingBackend } from '../types.ts';
+import type { LearnerFacts, LearnerInit, TrainingBackend } from '../types.ts';
+import type { Client } from './core/operation.ts';
 import { servePipeline } from './lora/remote-pipeline.ts';
 import {
   type Answer,
   memoryOf,
   type Notice,
   OPERATIONS,
-  type Operation,
+  type Operations,
   type Request,
   type Started,
   type WorkerOptions,
@@ -29,8 +30,15 @@ const PRETRAINED_PATIENCE = 15;
 /** LoRA gives a sign of life between rows. Rows with more tokens than this get more time. */
 const PATIENCE_TOKENS = 256;
 
-/** Calls whose messages and snapshots are moved to the worker, because copies of a large model need much memory. */
-const MOVED: ReadonlySet<Operation> = new Set(['merge', 'load', 'score', 'validate', 'evaluate', 'analyze']);
+/**
+ * One model in training, in a worker thread. Calls run one at a time, in order. After `close`, or when the
+ * worker has crashed, every call rejects with LearnerStoppedError. Its other methods are the operations of the core and of the features.
+ */
+export interface Learner extends LearnerFacts, Client<Operations> {
+  /** Resolves when data and model are loaded; rejects with DataError or ModelError. */
+  ready(): Promise<void>;
+  close(): Promise<void>;
+}
 
 let nextId = 0;
 
@@ -40,15 +48,15 @@ let nextId = 0;
  */
 export function createLearner(init: LearnerInit, threads = new TrainingThreads()): Learner {
   const client = new WorkerClient(init, threads);
-  const methods = OPERATIONS.map((operation) => [
+  const methods = Object.keys(OPERATIONS).map((operation) => [
     operation,
     (...given: unknown[]) => client.call({ operation, arguments: given } as Request),
   ]);
-  return Object.assign(client, Object.fromEntries(methods) as Pick<Learner, Operation>);
+  return Object.assign(client, Object.fromEntries(methods) as Client<Operations>);
 }
 
 /** Finds a thread for the model, and sends its calls there. */
-class WorkerClient implements Omit<Learner, Operation>, Tenant {
+class WorkerClient implements Omit<Learner, keyof Operations>, Tenant {
   readonly id = nextId++;
   readonly name: string;
   backend: TrainingBackend = 'cpu';
@@ -112,8 +120,7 @@ class WorkerClient implements Omit<Learner, Operation>, Tenant {
   }
 
   async call(request: Request): Promise<unknown> {
-    // Other calls still work, so that the weights can be saved.
-    if (this.#mustMove && ['update', 'evaluate'].includes(request.operation))
+    if (this.#mustMove && OPERATIONS[request.operation].isRefusedWhenTooBusy)
       throw new LearnerMovedError(`Model ${this.name} is too busy to share a training thread, and gets its own.`);
     const answer = await this.#send(request);
     this.#init.spent?.(request.operation, answer.cpuSeconds);
@@ -194,7 +201,7 @@ class WorkerClient implements Omit<Learner, Operation>, Tenant {
   async #run(requests: readonly Request[]): Promise<readonly Answer[]> {
     const thread = await this.#started;
     this.#stopped.signal.throwIfAborted();
-    const moved = requests.filter(({ operation }) => MOVED.has(operation));
+    const moved = requests.filter(({ operation }) => OPERATIONS[operation].movesFirstArgument);
     return thread.call(
       { kind: 'run', learner: this.id, requests },
       {

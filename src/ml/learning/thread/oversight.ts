@@ -1,14 +1,14 @@
 import type { Random } from '../../../lib/base/index.ts';
 import { judgedRows, type Rows, type Sample } from '../../data/index.ts';
 import { Guard } from '../exchange/guard.ts';
-import type { ParticipantOptions } from '../exchange/participant.ts';
 import { guardOptionsOf, isDrifting, outliersOf } from '../exchange/strategies.ts';
 import type { Trainee } from '../exchange/trainee.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
 import type { LearnableModelSpec } from '../spec.ts';
+import type { Exchange } from './core/trainable.ts';
 import type { Evaluator } from './evaluator.ts';
 
-/** What an Engine offers for training a model and judging those of others. */
+/** What a BuiltInModel offers for training a model and judging those of others. */
 export interface OversightContext {
   readonly reference: Rows;
   readonly sampleOf: (rows: Rows) => Sample;
@@ -30,7 +30,7 @@ export interface Oversight {
   readonly repeating?: <T>(validators: number, compute: () => T) => T;
   /** With audits, updates that start below this age are not claimed. Default: 0. */
   readonly firstClaimedAge?: number;
-  exchange(context: OversightContext): Pick<ParticipantOptions, 'trainee' | 'guard' | 'outliers' | 'isDrifting'>;
+  exchange(context: OversightContext): Exchange;
 }
 
 /** Evaluates every received model. */

@@ -1,45 +1,21 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { WireError } from '../../../lib/threads/index.ts';
 import type { DataProgress } from '../../data/index.ts';
-import type { Evaluation, Learner, LearnerInit, LearnerLog, Snapshot } from '../types.ts';
+import type { LearnerFacts, LearnerInit, LearnerLog, Snapshot } from '../types.ts';
+import type { OperationsOf } from './core/feature.ts';
+import type { RequestOf } from './core/operation.ts';
+import { coreOperations } from './core/operations.ts';
+import { FEATURES } from './features/list.ts';
 import type { PipelinePort } from './lora/remote-pipeline.ts';
 
-/** The methods of Learner that the worker runs. Each calls the method of Engine with the same name. */
-export const OPERATIONS = [
-  'update',
-  'message',
-  'merge',
-  'frame',
-  'blend',
-  'adopt',
-  'evaluate',
-  'analyze',
-  'validate',
-  'best',
-  'snapshot',
-  'load',
-  'score',
-  'predict',
-  'validationRow',
-  'repartition',
-  'lend',
-  'takeClaims',
-  'openClaim',
-  'repeat',
-  'taskSetup',
-  'openRound',
-  'closeRound',
-  'clearMomentum',
-] as const satisfies readonly (keyof Learner)[];
-export type Operation = (typeof OPERATIONS)[number];
+export type Operations = typeof coreOperations & OperationsOf<typeof FEATURES>;
 
-type Arguments<O extends Operation> = Parameters<Learner[O]>;
-type Result<O extends Operation> = Awaited<ReturnType<Learner[O]>>;
-
-/** The operations as the worker implements them: synchronously. The worker adds the duration of `evaluate`. */
-export type Operations = {
-  readonly [O in Operation]: (...given: Arguments<O>) => O extends 'evaluate' ? Evaluation : Result<O>;
-};
+/** The declarations of the core and of all features. The client and the dispatch in the thread both follow them. */
+export const OPERATIONS: Operations = Object.assign(
+  {},
+  coreOperations,
+  ...FEATURES.map(({ operations }) => operations),
+);
 
 /** A LearnerInit without what stays on the main thread. */
 export type WorkerOptions = Omit<
@@ -54,9 +30,7 @@ export type WorkerOptions = Omit<
   readonly sharers?: Int32Array;
 };
 
-export type Request = {
-  readonly [O in Operation]: { readonly operation: O; readonly arguments: Arguments<O> };
-}[Operation];
+export type Request = RequestOf<Operations>;
 
 /** `start` is answered with Started, and `run` with one Answer for each request. */
 export type Command = { readonly learner: number } & (
@@ -66,7 +40,7 @@ export type Command = { readonly learner: number } & (
 );
 
 /** Undefined if the model was not started, because it is large and the worker has others. */
-export type Started = Omit<Learner, Operation | 'ready' | 'close'> | undefined;
+export type Started = LearnerFacts | undefined;
 
 export type Answer = { readonly cpuSeconds: number } & ({ readonly result: unknown } | { readonly error: WireError });
 

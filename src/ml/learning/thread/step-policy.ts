@@ -3,15 +3,10 @@ import type { Examples } from '../../data/index.ts';
 import { TrainingDivergedError } from '../errors.ts';
 import type { Trainee } from '../exchange/trainee.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
-import type { ModelInit, Updated } from '../types.ts';
+import type { ModelInit } from '../types.ts';
+import type { StepPolicy } from './core/trainable.ts';
 import { divergedMessage } from './diverged-message.ts';
 import type { TrainingRows } from './training-rows.ts';
-
-/** How the steps of an update are taken: plainly, with privacy, or with a claim for audits. */
-export interface StepPolicy extends Pick<Trainee, 'train'> {
-  /** Runs an update, in which the strategy may call `train`, and returns what the validator learns of it. See Learner.update. */
-  update(run: () => Updated, leased: number): Updated;
-}
 
 export interface StepContext {
   readonly model: ModelInit;

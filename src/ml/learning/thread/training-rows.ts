@@ -1,8 +1,7 @@
 import type { Random } from '../../../lib/base/index.ts';
 import type { Dataset, PartitionSlot } from '../../data/index.ts';
 import { Batches, concatTables, type Examples, partitionRows, type Rows, type Scaling } from '../../data/index.ts';
-import type { LentRows, ModelInit, TargetScaling } from '../types.ts';
-import { UserRowsChecker } from './features/users/user-rows.ts';
+import type { ModelInit } from '../types.ts';
 
 export interface TrainingRowsOptions {
   readonly model: ModelInit;
@@ -10,10 +9,6 @@ export interface TrainingRowsOptions {
   /** The rows of the table that may be trained on. */
   readonly rows: Rows;
   readonly scaling: Scaling;
-  /** For regression. */
-  readonly targetScaling: TargetScaling | undefined;
-  /** Number of tokens, where features are token ids. */
-  readonly vocabulary: number | undefined;
   /** Leaves out the rows that repeat held-out ones. */
   readonly unseen: (table: Dataset) => Dataset;
   readonly random: Random;
@@ -22,7 +17,6 @@ export interface TrainingRowsOptions {
 /** The rows that one validator trains on, its part of the data and those of users, in endless mini-batches. */
 export class TrainingRows {
   readonly #options: TrainingRowsOptions;
-  readonly #checker: UserRowsChecker;
   #partition: PartitionSlot;
   #userRows: Dataset | undefined;
   #batches: Batches;
@@ -30,9 +24,7 @@ export class TrainingRows {
 
   /** @throws DataError if the part has no rows */
   constructor(options: TrainingRowsOptions, partition: PartitionSlot) {
-    const { model, table, scaling, targetScaling, vocabulary } = options;
     this.#options = options;
-    this.#checker = new UserRowsChecker({ model: model.name, table, scaling, targetScaling, vocabulary });
     this.#partition = partition;
     this.#batches = this.#batchesOf(partition);
   }
@@ -60,10 +52,9 @@ export class TrainingRows {
     this.#partition = partition;
   }
 
-  /** See Learner.lend. */
-  lend(rows: LentRows | undefined): void {
-    this.#userRows =
-      rows === undefined || rows.labels.length === 0 ? undefined : this.#options.unseen(this.#checker.tableOf(rows));
+  /** Trains on these rows too, instead of the previous user rows. The caller has checked them. */
+  lend(rows: Dataset | undefined): void {
+    this.#userRows = rows && this.#options.unseen(rows);
     this.#batches = this.#batchesOf(this.#partition);
   }
 

@@ -1,19 +1,19 @@
-/** The training worker: runs an Engine for each of its learners. sharing.ts starts it; nothing imports it. */
+/** The entry of the training thread: runs an Engine for each of its learners. sharing.ts starts it; nothing imports it. */
 
 import { oneAtATime } from '../../../lib/base/index.ts';
 import { notify, serve, toWire } from '../../../lib/threads/index.ts';
 import type { DataProgress, OnDataProgress } from '../../data/index.ts';
 import { type Backend, loadBackend } from '../runtime/tensorflow/backend.ts';
-import type { Evaluation, LearnerLog, TimedEvaluation } from '../types.ts';
+import type { LearnerLog } from '../types.ts';
 import { cpuSeconds } from './cpu-time.ts';
-import { Engine } from './engine.ts';
+import { createEngine, type Engine } from './engine.ts';
 import { collectGarbage } from './free-memory.ts';
 import {
   type Answer,
   type Command,
   memoryOf,
   type Notice,
-  type Operations,
+  OPERATIONS,
   type Request,
   type Started,
   type WorkerOptions,
@@ -53,7 +53,7 @@ async function start(learner: number, init: WorkerOptions): Promise<Started> {
     if (isLarge) notify<Notice>({ learner, isLarge });
   };
   const load = () => (backend ??= trainingBackend(spec, init.backend, (name) => loadBackend(name, log)));
-  const engine = await Engine.create(load, {
+  const engine = await createEngine(load, {
     ...init,
     wantedBackend: init.backend,
     embeddings: init.keeperPort && remoteKeeper(init.keeperPort),
@@ -102,14 +102,10 @@ function exitIfTrapped(error: unknown, others = engines.size): void {
     if (one.name === 'RuntimeError') process.exit(1);
 }
 
-function perform(engine: Operations, request: Request): unknown {
-  if (request.operation === 'evaluate') return timed(() => engine.evaluate(...request.arguments));
-  return Reflect.apply(engine[request.operation], engine, request.arguments);
-}
-
-function timed(evaluate: () => Evaluation): TimedEvaluation {
+function perform(engine: Engine, request: Request): unknown {
   const started = performance.now();
-  return { ...evaluate(), milliseconds: performance.now() - started };
+  const result = Reflect.apply(engine[request.operation], engine, request.arguments);
+  return OPERATIONS[request.operation].isTimed ? { ...result, milliseconds: performance.now() - started } : result;
 }
 
 /** Reports progress once a second at most: bytes and rows of a file come one by one and are reported together. */

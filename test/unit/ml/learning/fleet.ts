@@ -10,7 +10,7 @@ import type { PartitionSlot } from '../../../../src/ml/data/split.ts';
 import { openCsv, readCells } from '../../../../src/ml/data/text/csv.ts';
 import { type Backend, loadBackend } from '../../../../src/ml/learning/runtime/tensorflow/backend.ts';
 import type { LearnableModelSpec } from '../../../../src/ml/learning/spec.ts';
-import { Engine } from '../../../../src/ml/learning/thread/engine.ts';
+import { createEngine, type Engine } from '../../../../src/ml/learning/thread/engine.ts';
 import type { BackendName, ModelInput, Snapshot, StartModel } from '../../../../src/ml/learning/types.ts';
 
 /** Bundled data sets, as stored. */
@@ -60,7 +60,7 @@ export interface EngineOptions {
 }
 
 export async function engine(options: EngineOptions = {}): Promise<Engine> {
-  return Engine.create(wasm, {
+  return createEngine(wasm, {
     model: { uid: options.uid ?? 'uid-1', name: 'digits', spec: options.spec ?? digitsSpec(), probeSeed: 7 },
     partition: options.partition ?? { index: 0, of: 4 },
     data: options.data ?? DIGITS,

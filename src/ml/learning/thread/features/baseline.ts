@@ -1,7 +1,9 @@
 import { DEFAULT_PATIENCE, type Metrics } from '../../../../api/index.ts';
 import type { PartitionSlot, Sample } from '../../../data/index.ts';
 import type { Compiled } from '../../runtime/compiled-model.ts';
+import type { FeatureContext } from '../built-in-model.ts';
 import { BestWeights, type Calibrate } from '../core/best-weights.ts';
+import type { Hooks } from '../core/hooks.ts';
 import { Evaluator } from '../evaluator.ts';
 import type { TrainingRows } from '../training-rows.ts';
 
@@ -9,6 +11,35 @@ import type { TrainingRows } from '../training-rows.ts';
 export const MAX_BASELINE_STEPS = 20_000;
 /** After a restart it catches up by this many steps for each step of the model. */
 const MAX_PACE = 2;
+
+/** With `learning.baseline`, trains a Baseline after each update, and adds its metrics to evaluations. */
+export function startBaseline({ model, prepared, start }: FeatureContext): Hooks {
+  if (prepared.copy === undefined) return {};
+  const baseline = new Baseline({
+    compiled: prepared.copy,
+    start,
+    rows: model.rows.trainingRows('baseline'),
+    test: model.rows.test,
+    validation: model.rows.validation,
+    calibrate: model.calibrate,
+    learning: model.init.spec.learning,
+  });
+  return {
+    steps: (inner) => ({
+      ...inner,
+      update(run, leased) {
+        const updated = inner.update(run, leased);
+        baseline.follow(updated.age);
+        return updated;
+      },
+    }),
+    describe(evaluation) {
+      const alone = baseline.metrics();
+      return alone === undefined ? evaluation : { ...evaluation, alone };
+    },
+    onRepartition: ({ index, of }) => baseline.repartition({ index, of }),
+  };
+}
 
 export interface BaselineOptions {
   /** A second instance of the model, since an optimizer has state. */
@@ -83,9 +114,5 @@ export class Baseline {
 
   repartition(slot: PartitionSlot): void {
     this.#options.rows.repartition(slot);
-  }
-
-  dispose(): void {
-    this.#options.compiled.dispose();
   }
 }

@@ -1,13 +1,23 @@
 import { DataError, type Scaling, type Tables } from '../../../data/index.ts';
 import { DpSgd } from '../../privacy/dp-sgd.ts';
 import { wholeRows } from '../../privacy/whole-rows.ts';
-import { type StepContext, type StepPolicy, takeSteps } from '../step-policy.ts';
+import type { FeatureContext } from '../built-in-model.ts';
+import type { Hooks } from '../core/hooks.ts';
+import type { StepPolicy } from '../core/trainable.ts';
+import { type StepContext, takeSteps } from '../step-policy.ts';
+
+/** With `learning.privacy`, replaces the steps of the model with private ones. */
+export function startPrivacy({ model }: FeatureContext): Hooks {
+  const { own, scaling } = model.rows;
+  const steps = privateSteps(model.stepContext, { ...model.tables, ...(own && { own }) }, scaling);
+  return steps === undefined ? {} : { steps: () => steps };
+}
 
 /**
  * DP-SGD on the validator's own rows, for as many steps as are leased; undefined without `learning.privacy`.
  * @throws DataError if one private row could change how others are encoded; RangeError if the spec was not validated
  */
-export function privateSteps(context: StepContext, { shared, own }: Tables, scaling: Scaling): StepPolicy | undefined {
+function privateSteps(context: StepContext, { shared, own }: Tables, scaling: Scaling): StepPolicy | undefined {
   const { privacy, batchSize: mostRows } = context.model.spec.learning;
   const { clipping: trainer, layout } = context.compiled;
   if (privacy === undefined) return undefined;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type BackendName, BackendUnavailableError } from '../../../../../src/ml/learning/index.ts';
-import { Engine } from '../../../../../src/ml/learning/thread/engine.ts';
+import { createEngine } from '../../../../../src/ml/learning/thread/engine.ts';
 import { prepare } from '../../../../../src/ml/learning/thread/prepare.ts';
 import type { Prepared } from '../../../../../src/ml/learning/thread/prepared.ts';
 import { joinStateBudget, stateBudget } from '../../../../../src/ml/learning/thread/state-budget.ts';
@@ -33,7 +33,7 @@ describe('the backend of an audited model', () => {
       ...{ partition: { index: 0, of: 1 }, data: tableOf(1), audit: { validator: 'a', run: 1 } },
       model: { uid: 'uid', name: 'rows', spec: auditedSpec(changes), probeSeed: 1 },
     };
-    const engine = await Engine.create(wasm, given, async (...of) => ({ ...(await prepare(...of)), ...differences }));
+    const engine = await createEngine(wasm, given, async (...of) => ({ ...(await prepare(...of)), ...differences }));
     expect(engine.update().age).toBe(3);
     expect(engine.audit).toEqual(reason && { unaudited: { reason, message: expect.any(String) } });
     expect([engine.takeClaims(), engine.maxStateBytes]).toEqual([[], 0]);

@@ -3,7 +3,7 @@ import { TrainingSpec } from '../../../../../src/api/index.ts';
 import { headSettings } from '../../../../../src/ml/learning/head/head-settings.ts';
 import { headOf } from '../../../../../src/ml/learning/head/predict-with-head.ts';
 import { describeModel, type EmbeddingKeeper, type EmbeddingPlan } from '../../../../../src/ml/learning/index.ts';
-import { Engine } from '../../../../../src/ml/learning/thread/engine.ts';
+import { createEngine, type Engine } from '../../../../../src/ml/learning/thread/engine.ts';
 import type { EngineOptions } from '../../../../../src/ml/learning/thread/prepared.ts';
 import { trainingRunOf } from '../../../../../src/validator/learn/training-run.ts';
 import { png, zip } from '../../data/data-files.ts';
@@ -20,7 +20,7 @@ const specOf = (data: object = { text: ['text'] }, more: object = {}) =>
   });
 
 async function head(spec = specOf(), options: Partial<EngineOptions> = {}, family: 'bert' | 'vit' = 'bert') {
-  const engine = await Engine.create(wasm, {
+  const engine = await createEngine(wasm, {
     model: { uid: 'uid-1', name: 'tickets', spec, probeSeed: 7 },
     partition: { index: 0, of: 1 },
     data: ticketsCsv(60),

@@ -7,7 +7,7 @@ import { verifyClaim } from '../../../../../src/client/evidence/verify-claim.ts'
 import { cidOfFiles } from '../../../../../src/ml/downloads/index.ts';
 import type { EmbeddingKeeper, EmbeddingPlan } from '../../../../../src/ml/learning/index.ts';
 import { CompiledModel } from '../../../../../src/ml/learning/runtime/compiled-model.ts';
-import { Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
+import { createEngine, type Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
 import { LoraModel } from '../../../../../src/ml/learning/thread/lora/lora-model.ts';
 import { filesInFolder } from '../../../../../src/ml/pretrained/index.ts';
 import { type AuditTerms, commitTo, type Opening } from '../../../../../src/network/audit/index.ts';
@@ -39,7 +39,7 @@ function filesOf(family: 'bert' | 'llama', pretrained: object, changes: { learni
 }
 
 async function start(files: ReturnType<typeof filesOf>, options: Partial<EngineOptions> = {}): Promise<Engine> {
-  const engine = await Engine.create(wasm, {
+  const engine = await createEngine(wasm, {
     ...files,
     partition: { index: 0, of: 2 },
     audit: claimant,

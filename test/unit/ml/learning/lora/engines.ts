@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { TrainingSpec } from '../../../../../src/api/index.ts';
-import { Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
+import { createEngine, type Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
 import { wasm } from '../fleet.ts';
 
 export const modelFolder = (name: string): string =>
@@ -39,7 +39,7 @@ export async function loraEngine(
   options: Partial<EngineOptions> = {},
   backend = wasm,
 ): Promise<Engine> {
-  return Engine.create(backend, {
+  return createEngine(backend, {
     model: { uid: 'uid', name: 'helper', probeSeed: 1, spec: loraSpec(changes) },
     partition: { index: 0, of: 1 },
     data: jsonLines(TEXTS),

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { requiredAfter } from '../../../../../src/api/index.ts';
 import { elementsOf, loadOnnxRuntime } from '../../../../../src/ml/graph/index.ts';
 import { budgetOf } from '../../../../../src/ml/learning/privacy/budget.ts';
-import { Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
+import { createEngine, type Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
 import { AdamW } from '../../../../../src/ml/learning/thread/lora/adamw.ts';
 import { LoraModel } from '../../../../../src/ml/learning/thread/lora/lora-model.ts';
 import type { LoraTables } from '../../../../../src/ml/learning/thread/lora/lora-tables.ts';
@@ -108,7 +108,7 @@ describe('LoRA with learning.privacy', () => {
   }
 
   async function start(name: string, rows: typeof TEXTS, options: Partial<EngineOptions> = {}): Promise<Engine> {
-    const engine = await Engine.create(wasm, { ...optionsOf(name, rows), ...options });
+    const engine = await createEngine(wasm, { ...optionsOf(name, rows), ...options });
     onTestFinished(() => engine.dispose());
     return engine;
   }
@@ -124,7 +124,7 @@ describe('LoRA with learning.privacy', () => {
       addClipped(features, labels, clip, sum);
       added.push({ pieces: labels.length, gradient: sum.map((x, at) => x - before[at]!) });
     };
-    const engine = await Engine.create(wasm, prepared.options, async () => prepared);
+    const engine = await createEngine(wasm, prepared.options, async () => prepared);
     const step = vi.spyOn(AdamW.prototype, 'step');
     engine.update(1);
     engine.dispose();

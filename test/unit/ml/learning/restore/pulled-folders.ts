@@ -13,7 +13,7 @@ import {
   MANIFEST_FILE,
   type ModelDescription,
 } from '../../../../../src/ml/learning/index.ts';
-import { Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
+import { createEngine, type Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
 import { buildVersion, cidOf } from '../../../../../src/network/chunks/index.ts';
 import { trainingRunOf } from '../../../../../src/validator/learn/training-run.ts';
 import { scratch } from '../../data/read-data.ts';
@@ -50,7 +50,7 @@ export async function started({ file, encoder, options, ...written }: Case, uid 
   });
   const base = encoder && { cid: String(cidOf(Buffer.from(encoder))), folder: tinyModel(encoder), cache: scratch };
   const model = { uid, name: 'loans', spec, probeSeed: 7 };
-  const engine = await Engine.create(wasm, { model, partition: { index: 0, of: 1 }, data: file, base, ...options });
+  const engine = await createEngine(wasm, { model, partition: { index: 0, of: 1 }, data: file, base, ...options });
   onTestFinished(() => engine.dispose());
   return { engine, spec, description: describeModel(spec, engine.input), base: base?.cid };
 }

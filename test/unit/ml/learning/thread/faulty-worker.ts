@@ -1,5 +1,5 @@
 /** The training worker, in which `predict([[name]])` runs one of these instead. */
-import { Engine } from '../../../../../src/ml/learning/thread/engine.ts';
+import { FEATURES } from '../../../../../src/ml/learning/thread/features/list.ts';
 
 const core = await import('@tensorflow/tfjs-core');
 const ACTS: Readonly<Record<string, () => unknown>> = {
@@ -17,5 +17,7 @@ const ACTS: Readonly<Record<string, () => unknown>> = {
     process.threadCpuUsage = () => ({ ...usage(), user: usage().user + 3e6 });
   },
 };
-Engine.prototype.predict = (instances) => [[Number(ACTS[String(instances)]?.())]];
+const predict = (instances: unknown) => [[Number(ACTS[String(instances)]?.())]];
+const predictions = FEATURES.find(({ operations }) => 'predict' in operations)!;
+Object.assign(predictions, { load: async () => () => ({ handlers: () => ({ predict }) }) });
 await import('../../../../../src/ml/learning/thread/worker.ts');

@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { TrainingSpec } from '../../../../../src/api/index.ts';
 import { allRows, readTable } from '../../../../../src/ml/data/index.ts';
-import { Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
+import { createEngine, type Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
 import { prepare } from '../../../../../src/ml/learning/thread/prepare.ts';
 import { closeTables } from '../../../../../src/ml/learning/thread/prepared.ts';
 import { scratch } from '../../data/read-data.ts';
@@ -20,7 +20,7 @@ const optionsOf = (spec: TrainingSpec, options: Partial<EngineOptions>): EngineO
 
 async function coins(options: Partial<EngineOptions> = {}, partition = 'iid'): Promise<Engine> {
   const data = { source: { configMap: { name: 'rows' } }, split: { testRows: 160 }, partition };
-  const engine = await Engine.create(
+  const engine = await createEngine(
     wasm,
     optionsOf(TrainingSpec.parse({ data, learning: { localSteps: 500 } }), options),
   );

@@ -2,7 +2,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { TrainingSpec } from '../../../../../src/api/index.ts';
 import { readTable, tableSpecOf } from '../../../../../src/ml/data/index.ts';
 import type { EmbeddingKeeper, EmbeddingPlan } from '../../../../../src/ml/learning/index.ts';
-import { Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
+import { createEngine, type Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
 import { heldOutRows } from '../../../../../src/ml/learning/thread/held-out-rows.ts';
 import { trainingRunOf } from '../../../../../src/validator/learn/training-run.ts';
 import { png, zip } from '../../data/data-files.ts';
@@ -20,7 +20,7 @@ const specOf = (data: object = {}, more: object = {}) =>
   });
 
 async function learner(file: string | Uint8Array, spec = specOf(), options: Partial<EngineOptions> = {}) {
-  const engine = await Engine.create(wasm, {
+  const engine = await createEngine(wasm, {
     model: { uid: 'uid-1', name: 'wards', spec, probeSeed: 7 },
     partition: { index: 0, of: 1 },
     data: Buffer.from(file),

@@ -1,5 +1,6 @@
 import type { Audits } from '../../../audit/audits.ts';
-import { plainSteps, type StepContext, type StepPolicy, trainOn } from '../../step-policy.ts';
+import type { StepPolicy } from '../../core/trainable.ts';
+import { plainSteps, type StepContext, trainOn } from '../../step-policy.ts';
 
 /** Trains on the rows that `audits` selects, and plainly if it cannot claim an update. @param firstClaimedAge see Oversight */
 export function auditedSteps(context: StepContext, audits: Audits, firstClaimedAge = 0): StepPolicy {

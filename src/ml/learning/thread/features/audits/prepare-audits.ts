@@ -1,29 +1,25 @@
 import { type Unaudited, unauditedBySpec } from '../../../../../api/index.ts';
-import { fileNameOf, type Rows, type Scaling, sha256OfData } from '../../../../data/index.ts';
+import { fileNameOf, sha256OfData } from '../../../../data/index.ts';
 import { AuditedRows } from '../../../audit/audited-rows.ts';
 import { Audits } from '../../../audit/audits.ts';
 import { Repeater } from '../../../audit/repeater.ts';
 import { Stepper } from '../../../audit/stepper.ts';
 import { termsOf } from '../../../audit/terms.ts';
+import type { Claimant } from '../../../audit/types.ts';
+import type { FeatureContext } from '../../built-in-model.ts';
 import { cpuSeconds } from '../../cpu-time.ts';
-import { type EngineOptions, type Prepared, withProgress } from '../../prepared.ts';
+import { type Prepared, withProgress } from '../../prepared.ts';
 import { stateBudget } from '../../state-budget.ts';
 
 const MAX_MESSAGE_LENGTH = 512;
 
-/** Builds the audits of an Engine, once its training rows and their scaling are known. */
-export type AuditsFactory = (rows: Rows, scaling: Scaling) => Audits;
-
 /**
- * How a prepared model is audited, or why it is not; undefined if nobody asks for it.
+ * The audits of a model, or why it has none.
  * @throws DataError
  */
-export async function prepareAudits(
-  given: EngineOptions,
-  prepared: Prepared,
-): Promise<AuditsFactory | Unaudited | undefined> {
-  const { model, audit: claimant, log = () => {}, now = () => performance.now() } = given;
-  if (model.spec.learning.audit === undefined || claimant === undefined) return undefined;
+export async function prepareAudits(context: FeatureContext, claimant: Claimant): Promise<Audits | Unaudited> {
+  const { given, prepared } = context;
+  const { model, log = () => {}, now = () => performance.now() } = given;
   const unaudited = unauditedBySpec(model.spec) ?? unauditedHere(prepared);
   if (unaudited !== undefined) return unaudited;
   const dataSha256 = await sha256OfData(
@@ -36,25 +32,46 @@ export async function prepareAudits(
   const { learning } = spec;
   const { batchSize, localSteps } = learning;
   const table = tables.shared;
-  return (train, scaling) => {
-    const rows = new AuditedRows({
-      ...{ model: uid, table, watched: withProgress(table, options), rows: train, scaling },
-      ...{ partition: spec.data.partition, batchSize, localSteps },
-    });
-    const stepper = new Stepper({ compiled, rows, repeating: oversight?.repeating ?? ((_, compute) => compute()) });
-    const began = now();
-    const repeater = new Repeater({ uid, learning, layout: compiled.layout, rows, stepper });
-    const updateMilliseconds = ((now() - began) * localSteps) / 2;
-    const terms = termsOf({
-      ...{ model, effective: spec, dataSha256, base: given.base?.cid, table, task: compiled.task },
-      ...{ rows: rows.digest, selfTest: repeater.selfTest },
-    });
-    return new Audits({
-      ...{ name, claimant, terms, localSteps, compiled, rows, stepper, repeater, updateMilliseconds, now, log },
-      budget: given.stateBudget ?? stateBudget(),
-      cpuMilliseconds: given.cpuMilliseconds ?? (() => cpuSeconds() * 1000),
-    });
-  };
+  const { train, scaling } = context.model.rows;
+  const rows = new AuditedRows({
+    model: uid,
+    table,
+    watched: withProgress(table, options),
+    rows: train,
+    scaling,
+    partition: spec.data.partition,
+    batchSize,
+    localSteps,
+  });
+  const stepper = new Stepper({ compiled, rows, repeating: oversight?.repeating ?? ((_, compute) => compute()) });
+  const began = now();
+  const repeater = new Repeater({ uid, learning, layout: compiled.layout, rows, stepper });
+  const updateMilliseconds = ((now() - began) * localSteps) / 2;
+  const terms = termsOf({
+    model,
+    effective: spec,
+    dataSha256,
+    base: given.base?.cid,
+    table,
+    task: compiled.task,
+    rows: rows.digest,
+    selfTest: repeater.selfTest,
+  });
+  return new Audits({
+    name,
+    claimant,
+    terms,
+    localSteps,
+    compiled,
+    rows,
+    stepper,
+    repeater,
+    updateMilliseconds,
+    now,
+    log,
+    budget: given.stateBudget ?? stateBudget(),
+    cpuMilliseconds: given.cpuMilliseconds ?? (() => cpuSeconds() * 1000),
+  });
 }
 
 function unauditedHere({ backend, compiled, inexact = compiled.inexact }: Prepared): Unaudited | undefined {

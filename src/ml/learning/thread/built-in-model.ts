@@ -1,0 +1,106 @@
+import { seeded, seedOf } from '../../../lib/base/index.ts';
+import type { Sample, Tables } from '../../data/index.ts';
+import type { Trainee } from '../exchange/trainee.ts';
+import type { Layout } from '../model/weight-layout.ts';
+import type { Compiled } from '../runtime/compiled-model.ts';
+import type { Evaluation, ModelInit, TrainingSlot } from '../types.ts';
+import { calibrationOf } from './calibrate.ts';
+import { BestWeights, type Calibrate } from './core/best-weights.ts';
+import type { Exchange, StepPolicy, Trainable } from './core/trainable.ts';
+import { type EngineRows, engineRowsOf } from './engine-rows.ts';
+import { Evaluator } from './evaluator.ts';
+import { fullOversight, type Oversight } from './oversight.ts';
+import type { EngineOptions, Prepared } from './prepared.ts';
+import { plainSteps, type StepContext } from './step-policy.ts';
+import type { TrainingRows } from './training-rows.ts';
+
+/** What a feature starts with. It should keep only `model`, since the rest holds the data files and a copy of the weights. */
+export interface FeatureContext {
+  readonly model: BuiltInModel;
+  /** The options as the validator gave them. Those of `prepared` have the spec that is in effect. */
+  readonly given: EngineOptions;
+  readonly prepared: Prepared;
+  /** The first weights, before a checkpoint is loaded. */
+  readonly start: Float32Array;
+}
+
+/** A model that this thread computes itself, on rows that it has read: layers, a head on frozen embeddings, or a LoRA adapter. */
+export class BuiltInModel implements Trainable {
+  readonly init: ModelInit;
+  readonly layout: Layout;
+  readonly steps: StepPolicy;
+  readonly validation: BestWeights | undefined;
+  readonly compiled: Compiled;
+  readonly evaluator: Evaluator;
+  readonly calibrate: Calibrate | undefined;
+  readonly tables: Tables;
+  readonly rows: EngineRows;
+  readonly trainingRows: TrainingRows;
+  readonly stepContext: StepContext;
+  readonly #oversight: Oversight;
+  readonly #epochs: Prepared['epochs'];
+  readonly #reference: Sample;
+  /** The index of this validator's part at the start. */
+  readonly #firstIndex: number;
+
+  /** @throws DataError, ModelError */
+  constructor(prepared: Prepared) {
+    const { compiled, options } = prepared;
+    const { spec } = options.model;
+    this.init = options.model;
+    this.layout = compiled.layout;
+    this.compiled = compiled;
+    this.tables = prepared.tables;
+    this.#oversight = prepared.oversight ?? fullOversight(compiled, spec);
+    this.#epochs = prepared.epochs;
+    this.#firstIndex = options.partition.index;
+    this.evaluator = new Evaluator(compiled);
+
+    this.rows = engineRowsOf(prepared);
+    const { reference, validation, sampleOf, trainingRows } = this.rows;
+    this.calibrate = calibrationOf(prepared, validation);
+    this.validation =
+      validation &&
+      new BestWeights({
+        lossOf: (weights) => this.evaluator.evaluate(weights, validation).loss,
+        calibrate: this.calibrate,
+        rows: validation.size,
+        batchSize: spec.learning.batchSize,
+        gap: this.#oversight.validationGap,
+      });
+    this.#reference = sampleOf(reference.subarray(0, this.#oversight.referenceRows));
+    // Validators of one model draw different mini-batches.
+    this.trainingRows = trainingRows(`${this.#firstIndex}/${options.resume?.age ?? 0}`);
+    this.stepContext = { model: this.init, compiled, rows: this.trainingRows };
+    this.steps = plainSteps(this.stepContext);
+  }
+
+  /** The size of the fleet. */
+  get validators(): number {
+    return this.trainingRows.partition.of;
+  }
+
+  exchange(train: Trainee['train']): Exchange {
+    return this.#oversight.exchange({
+      reference: this.rows.reference,
+      sampleOf: this.rows.sampleOf,
+      evaluator: this.evaluator,
+      random: seeded(seedOf(`${this.init.uid}/${this.#firstIndex}/judging`)),
+      train,
+      validators: () => this.validators,
+    });
+  }
+
+  test(weights: Float32Array): Evaluation {
+    return this.evaluator.evaluateFully(weights, this.rows.test);
+  }
+
+  score(weights: Float32Array): Evaluation {
+    return this.evaluator.evaluate(weights, this.#reference);
+  }
+
+  repartition({ trained, ...slot }: TrainingSlot): void {
+    this.#epochs?.follow(trained);
+    this.trainingRows.repartition(slot);
+  }
+}
