@@ -42,6 +42,10 @@ export async function answerAfterOneDownload(family: string, releases: readonly 
   await flock.charter([member], [{ ...model, pin, base }], placements);
   const text = await answer();
   const requests = hub.requests.length;
+  const blocks = () => readdir(join(bird.folder, 'state/chunks/blocks'));
+  // The weights must be on the volume once. Release 0.3.0 writes whole files, so only the manifest remains as a block. Later releases
+  // keep the chunks of weights that they convert, and write no such file.
+  const keptBlocks = releases.includes('0.3.0') ? [base.cid] : await blocks();
 
   for (const release of releases.slice(1)) {
     await flock.stop(name);
@@ -52,7 +56,7 @@ export async function answerAfterOneDownload(family: string, releases: readonly 
       60,
       async () => (await flock.status(name)).chunks.held === base.chunks || undefined,
     );
-    if (release === 'this') expect(await readdir(join(bird.folder, 'state/chunks/blocks'))).toEqual([base.cid]);
+    if (release === 'this') expect(await blocks()).toEqual(keptBlocks);
   }
   expect(hub.requests).toHaveLength(requests);
 }

@@ -65,5 +65,6 @@ test.runIf(hasHistory()).each([
   const old = createRequire(import.meta.url)(
     join(await unpack(release, await folder()), 'membership/charter-schemas.ts'),
   );
-  expect(old.membersSchema.parse(current.encodedMembers([server]))).toEqual([read]);
+  const entries = old.membersSchema.parse(current.encodedMembers([server]));
+  expect(release === '0.3.0' ? entries : old.decodedMembers(entries)).toEqual([read]);
 });
