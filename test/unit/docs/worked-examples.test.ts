@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { type Accepts, TrainingSpec } from '../../../src/api/index.ts';
 import type { ChainJob } from '../../../src/market/chain/index.ts';
-import { draftOf, quote, type Sheet } from '../../../src/market/settlement/index.ts';
+import { draftOf, Ledger, quote, type Sheet } from '../../../src/market/settlement/index.ts';
 import { fairParts, levelledParts } from '../../../src/market/settlement/shares.ts';
 import { keysOf, readTable, type SplitBasis, stableSplit, tableSpecOf } from '../../../src/ml/data/index.ts';
 import { rankOf } from '../../../src/ml/data/row-keys.ts';
@@ -79,6 +79,7 @@ describe('docs/market/pay.md', () => {
     ['D exaggerates', [1000, 1000, 1000, 5000]],
     ['A and B each doubt 100 steps', [800, 800, 1000, 1000]],
     ['C lies to harm D', [1000, 1000, 0, 1000]],
+    ['A doubts 100 steps, and B 200', [800, 600, 1000, 1000]],
   ])('has the credit if %s', (title, figures) => {
     const reports = figures.map((figure): Sheet => {
       const row = rowOf(0, [2000, 2000, 2000, Math.max(1000, figure)]);
@@ -102,7 +103,16 @@ describe('docs/market/pay.md', () => {
     const { earned } = quote({ ...terms, wanted: 100_000, price: 200n * TOKEN }, [40_000]);
     expect(page).toContain(`the loss falls by 0.04, the period costs ${inTokens(earned)} tokens`);
     const parts = levelledParts(effortsOf([9000, 3000, 2000, 1000], [1, 1, 1, 1]), 4);
-    expect(page).toContain(`divided as ${[...parts.values()].map((part) => part / 1000).join(' : ')} |`);
+    expect(page).toContain(`divided as ${[...parts.values()].map((part) => part / 1000).join(' : ')}.`);
+  });
+
+  it('has the gain of a sender that damages a model and repairs it', () => {
+    const ledger = new Ledger();
+    const entry = { job: 1, period: 0, key: address(1), pay: 'gain' } as const;
+    ledger.addMerge(entry, { before: 0.5, after: 0.6 });
+    ledger.addMerge(entry, { before: 0.6, after: 0.48 });
+    const gain = ledger.rows(0, 0)[0]!.tallies[0]!.claimed / 1_000_000;
+    expect(page).toContain(`from 0.50 to 0.60 and then lowers it to 0.48, its gain is ${gain}.`);
   });
 });
 
