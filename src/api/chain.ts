@@ -69,7 +69,6 @@ const Hiring = withRules(
       cel: `self.price.matches('[1-9]')`,
       says: 'chain.workers.price must be above 0, since it sets the deposit.',
       at: '.price',
-      holds: ({ price }) => /[1-9]/.test(price),
     },
   ],
 );

@@ -36,7 +36,6 @@ const grant = withRules(
         {
           cel: `!self.contains('*')`,
           says: 'grants.url covers all that is below it: remove the *.',
-          holds: (self) => !self.includes('*'),
         },
       ],
     ).describe(
@@ -67,17 +66,14 @@ const grant = withRules(
     {
       cel: `self.url.startsWith('s3:') || !(has(self.podIdentity) || has(self.region) || has(self.write))`,
       says: 'a grant takes podIdentity, region and write only for s3://: remove them.',
-      holds: (self) => self.url.startsWith('s3:') || (self.podIdentity ?? self.region ?? self.write) === undefined,
     },
     {
       cel: `!self.url.startsWith('http') || (has(self.secretRef) && !has(self.endpoint))`,
       says: 'a grant for a web server needs secretRef, and cannot have an endpoint.',
-      holds: (self) => !isWebUrl(self.url) || (self.secretRef !== undefined && self.endpoint === undefined),
     },
     {
       cel: '!(has(self.secretRef) && has(self.podIdentity) && self.podIdentity)',
       says: 'a grant takes secretRef or podIdentity, not both: remove one.',
-      holds: (self) => self.secretRef === undefined || self.podIdentity !== true,
     },
   ],
 );

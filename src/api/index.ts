@@ -1,7 +1,7 @@
 // The custom resources as zod schemas, from which TypeScript types, defaults, validation and crds/*.yaml are made.
 // A schema and its type have the same name: `ValidatorNode.parse(json)` returns a `ValidatorNode` with its defaults.
 // What a spec or a status means belongs here too, if several programs must agree on it: defaults, digests, names and conditions.
-// Code that reads or writes a cluster does not. This module imports only lib/base, and everything outside of lib may import it.
+// Code that reads or writes a cluster does not. Of our modules it imports only lib/base, and everything outside of lib may import it.
 // generate.ts writes crds/ and is not exported.
 export * from './chain.ts';
 export * from './conditions.ts';

@@ -30,10 +30,9 @@ export const localRef = (field: string, what: string) =>
 
 /** Prefix of the labels and annotations that only the operator sets. */
 const RESERVED = 'murmuration.dev/';
-const notReserved: Rule<Readonly<Record<string, string>>> = {
+const notReserved: Rule = {
   cel: `self.all(name, !name.startsWith('${RESERVED}'))`,
   says: `names must not begin with ${RESERVED}, which the operator alone sets: choose another name.`,
-  holds: (self) => Object.keys(self).every((name) => !name.startsWith(RESERVED)),
 };
 
 const labelValue = text(
@@ -86,7 +85,7 @@ export function object<K extends string, S extends z.ZodType, T extends z.ZodTyp
   kind: K,
   spec: S,
   status: T,
-  rules: readonly Rule<{ readonly metadata: ObjectMeta }>[],
+  rules: readonly Rule[],
   transitions: readonly Transition[] = [],
 ) {
   const whole = z.object({
@@ -97,14 +96,13 @@ export function object<K extends string, S extends z.ZodType, T extends z.ZodTyp
     status: status.optional(),
   });
   const onWhole = transitions.map((rule) => ({ ...rule, at: `.spec${rule.at ?? ''}` }));
-  return withRules(whole, rules as readonly Rule<z.output<typeof whole>>[], onWhole);
+  return withRules(whole, rules as readonly Rule[], onWhole);
 }
 
 /** Names become pod names, host names and label values, so the rules are stricter than those of Kubernetes. */
-export const plainName = (kind: string, max: number): Rule<{ readonly metadata: ObjectMeta }> => ({
+export const plainName = (kind: string, max: number): Rule => ({
   cel: `self.metadata.name.size() <= ${max} && self.metadata.name.matches(r'${LABEL.source}')`,
   says:
     `metadata.name of a ${kind} must be at most ${max} characters: lower-case letters, digits and "-", ` +
     'beginning with a letter.',
-  holds: ({ metadata }) => metadata.name.length <= max && LABEL.test(metadata.name),
 });

@@ -52,7 +52,6 @@ export const ModelShardSpec = withRules(
       cel: 'self.index < self.of',
       says: 'index must be less than of: parts are numbered from 0 to of - 1.',
       at: '.index',
-      holds: (self) => self.index < self.of,
     },
   ],
   shardTransitions,

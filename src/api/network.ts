@@ -4,7 +4,7 @@ import { ready, statusBase } from './conditions.ts';
 import { address, service } from './exposure.ts';
 import { label, object, objectName, plainName } from './metadata.ts';
 import { statusMetrics } from './model/model.ts';
-import { immutable, setCount, type Transition, text, withRules } from './rules.ts';
+import { immutable, type Transition, text, withRules } from './rules.ts';
 
 const MAX_OWNERS = 16;
 const MAX_SEATS = 3;
@@ -24,8 +24,6 @@ const seat = z.object({
   service: service.optional().describe('Service for port 4003 of the seat. Default: none.'),
 });
 
-const JOINT_FIELDS = ['agreements', 'approved', 'blocked', 'addresses'];
-
 /** Rules about changes of a Network's spec. */
 export const networkTransitions: readonly Transition[] = [
   immutable('owner', 'Delete the Network, and join again under the other name.'),
@@ -39,7 +37,6 @@ export const NetworkSpec = withRules(
       {
         cel: 'self.all(a, self.exists_one(b, a.node == b.node))',
         says: 'seats must name each ValidatorNode only once.',
-        holds: (self) => new Set(self.map(({ node }) => node)).size === self.length,
       },
     ])
       .optional()
@@ -79,24 +76,20 @@ export const NetworkSpec = withRules(
     {
       cel: 'has(self.owner) ? has(self.seats) : has(self.chain)',
       says: 'A Network must have owner and seats, or chain. A network of one owner without a chain needs no Network.',
-      holds: (self) => (self.owner === undefined ? self.chain : self.seats) !== undefined,
     },
     {
       cel: 'has(self.owner) || !(has(self.agreements) || has(self.approved) || has(self.blocked) || has(self.addresses))',
       says: 'agreements, approved, blocked and addresses are about other owners: remove them, or set owner.',
-      holds: (self) => self.owner !== undefined || setCount(self, JOINT_FIELDS) === 0,
     },
     {
       cel: '!has(self.owner) || !has(self.chain) || !has(self.chain.accepts)',
       says: 'chain.accepts is not allowed with owner: propose the policy in an agreement with murmur network propose --chain.',
       at: '.chain',
-      holds: (self) => self.owner === undefined || self.chain?.accepts === undefined,
     },
     {
       cel: '!has(self.blocked) || !has(self.owner) || !(self.owner in self.blocked)',
       says: 'blocked must not contain our own name: remove it.',
       at: '.blocked',
-      holds: (self) => self.owner === undefined || self.blocked?.includes(self.owner) !== true,
     },
   ],
   networkTransitions,

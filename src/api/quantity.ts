@@ -1,5 +1,4 @@
 import { z } from 'zod';
-import { isQuantity, parseQuantity } from '../lib/base/index.ts';
 import { withRules } from './rules.ts';
 
 /**
@@ -10,7 +9,6 @@ export const size = withRules(z.string().max(32), [
   {
     cel: `isQuantity(self) && !quantity(self).isLessThan(quantity('1Mi')) && !quantity(self).isGreaterThan(quantity('1Pi'))`,
     says: 'must be a size from 1Mi to 1Pi such as "128Mi" or "1Gi".',
-    holds: (self) => isQuantity(self) && parseQuantity(self) >= 2 ** 20 && parseQuantity(self) <= 2 ** 50,
   },
 ]);
 
@@ -19,7 +17,6 @@ export const amount = withRules(z.union([z.int(), z.string().max(32)]).meta({ 'x
   {
     cel: `type(self) == string ? isQuantity(self) && !quantity(self).isLessThan(quantity('0')) : int(self) >= 0`,
     says: 'must be a quantity of zero or more such as 1, "500m" or "256Mi".',
-    holds: (self) => (typeof self === 'string' ? isQuantity(self) && parseQuantity(self) >= 0 : self >= 0),
   },
 ]);
 
@@ -37,7 +34,6 @@ export const decimal = (field: string, example: string) =>
     {
       cel: `self.matches(r'${DECIMAL.source}')`,
       says: `${field} must be a decimal number in quotes such as "${example}".`,
-      holds: (self) => DECIMAL.test(self),
     },
   ]);
 
@@ -47,6 +43,5 @@ export const positiveDecimal = (field: string, example: string) =>
     {
       cel: `!self.matches(r'^0([.]0*)?$')`,
       says: `${field} must be more than zero such as "${example}".`,
-      holds: (self) => Number(self) !== 0,
     },
   ]);

@@ -1,29 +1,23 @@
 import { z } from 'zod';
-import { deepEqual, isRecord } from '../lib/base/index.ts';
+import { isRecord } from '../lib/base/index.ts';
+import { violatedRules } from './cel.ts';
 
 /**
- * A validation rule that both zod and the API server check: the same condition in TypeScript and in CEL, with one message.
- * test/apiserver/api/verdict.table.ts has documents on which both must agree.
+ * A validation rule in CEL. The API server checks it as part of the CRD, and zod checks the same expression when it parses.
+ * zod has filled in all defaults by then, while the API server leaves out those marked `UNSTORED_DEFAULT`. A rule must give the same
+ * result on both, which test/apiserver/api/verdict.test.ts checks.
  */
-export interface Rule<T> {
+export interface Rule {
   /** CEL expression over `self`. It must compile for the field's OpenAPI type and stay within the API server's cost limit. */
   readonly cel: string;
   /** Message that names the field and says what to do. */
   readonly says: string;
-  /** The same condition in TypeScript, on the value with its defaults. */
-  readonly holds: (self: T) => boolean;
   /** Field to which the error is attached, relative to `self`: `.classes`. */
   readonly at?: string;
 }
 
 /** A rule about changes: CEL over `self` and `oldSelf`, checked only on updates. */
-export interface Transition {
-  readonly cel: string;
-  readonly says: string;
-  /** @param status that of the object before the change, for rules of the whole object */
-  readonly holds: (self: unknown, before: unknown, status?: unknown) => boolean;
-  readonly at?: string;
-}
+export type Transition = Rule;
 
 /** A rule as an entry of `x-kubernetes-validations`. */
 export interface CelValidation {
@@ -32,7 +26,7 @@ export interface CelValidation {
   readonly fieldPath?: string;
 }
 
-const toCel = (rule: { readonly cel: string; readonly says: string; readonly at?: string }): CelValidation => ({
+const toCel = (rule: Rule): CelValidation => ({
   rule: rule.cel,
   message: rule.says,
   ...(rule.at === undefined ? {} : { fieldPath: rule.at }),
@@ -41,15 +35,14 @@ const toCel = (rule: { readonly cel: string; readonly says: string; readonly at?
 /** Adds rules to a schema. zod checks them when it parses, and the API server as `x-kubernetes-validations`. */
 export function withRules<S extends z.ZodType>(
   schema: S,
-  rules: readonly Rule<z.output<S>>[],
+  rules: readonly Rule[],
   transitions: readonly Transition[] = [],
 ): S {
   const checked =
     rules.length === 0
       ? schema
       : schema.superRefine((value, context) => {
-          for (const rule of rules) {
-            if (rule.holds(value)) continue;
+          for (const rule of violatedRules(rules, value)) {
             const path = rule.at === undefined ? [] : rule.at.split('.').slice(1);
             context.addIssue({ code: 'custom', message: rule.says, path });
           }
@@ -62,33 +55,25 @@ export function withRules<S extends z.ZodType>(
 
 /** Text that must match a pattern (valid in both RE2 and JavaScript). The error is a sentence instead of the pattern. */
 export const text = (pattern: RegExp, max: number, says: string) =>
-  withRules(z.string().max(max), [
-    { cel: `self.matches(r'${pattern.source}')`, says, holds: (self) => pattern.test(self) },
-  ]);
+  withRules(z.string().max(max), [{ cel: `self.matches(r'${pattern.source}')`, says }]);
 
 /** An integer within bounds. */
 export const integer = (min: number, max: number) => z.int().min(min).max(max);
-
-/** How many of the named fields are set. */
-export const setCount = (self: object, fields: readonly string[]): number =>
-  fields.filter((field) => (self as Readonly<Record<string, unknown>>)[field] !== undefined).length;
 
 /** CEL expression for how many of the named fields are set. */
 export const celSetCount = (fields: readonly string[]): string =>
   fields.map((field) => `(has(self.${field}) ? 1 : 0)`).join(' + ');
 
 /** Exactly one of the fields is set. Structural schemas have no unions, so a choice is written like this. */
-export const exactlyOne = (fields: readonly string[], says: string): Rule<object> => ({
+export const exactlyOne = (fields: readonly string[], says: string): Rule => ({
   cel: `${celSetCount(fields)} == 1`,
   says,
-  holds: (self) => setCount(self, fields) === 1,
 });
 
 /** At most one of the fields is set. */
-export const atMostOne = (fields: readonly string[], says: string): Rule<object> => ({
+export const atMostOne = (fields: readonly string[], says: string): Rule => ({
   cel: `${celSetCount(fields)} <= 1`,
   says,
-  holds: (self) => setCount(self, fields) <= 1,
 });
 
 /**
@@ -98,12 +83,10 @@ export const atMostOne = (fields: readonly string[], says: string): Rule<object>
  * @param instead what to do to get another value
  */
 export function immutable(path: string, instead: string): Transition {
-  const steps = path.split('.');
   return {
     cel: `has(self.${path}) == has(oldSelf.${path}) && (!has(self.${path}) || self.${path} == oldSelf.${path})`,
     at: `.${path}`,
     says: `${path} cannot be changed once set. ${instead}`,
-    holds: (self, before) => deepEqual(pick(self, steps), pick(before, steps)),
   };
 }
 

@@ -46,7 +46,6 @@ export const StakeKeyReservation = object('StakeKeyReservation', StakeKeyReserva
   {
     cel: `self.metadata.name.matches(r'${DIGEST.source}')`,
     says: 'metadata.name of a StakeKeyReservation must be the sha256 of the public key in lower-case hex.',
-    holds: ({ metadata }) => DIGEST.test(metadata.name),
   },
 ]);
 export type StakeKeyReservation = z.output<typeof StakeKeyReservation>;

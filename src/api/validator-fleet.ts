@@ -11,7 +11,6 @@ const maxUnavailable = withRules(z.union([z.int(), z.string().max(4)]).meta({ 'x
   {
     cel: `type(self) == string ? self.matches(r'${PERCENT.source}') : int(self) >= 1 && int(self) <= 1000`,
     says: 'updateStrategy.maxUnavailable must be a number from 1 to 1000 or a percentage from "1%" to "100%".',
-    holds: (self) => (typeof self === 'string' ? PERCENT.test(self) : self >= 1 && self <= 1000),
   },
 ]);
 
@@ -90,7 +89,6 @@ export const ValidatorFleetSpec = withRules(
       cel: '!has(self.updateStrategy.followRecommendedRelease) || !self.updateStrategy.followRecommendedRelease || !has(self.template.spec.image)',
       says: 'updateStrategy.followRecommendedRelease chooses the image: remove it, or template.spec.image.',
       at: '.updateStrategy.followRecommendedRelease',
-      holds: (self) => self.updateStrategy.followRecommendedRelease !== true || self.template.spec.image === undefined,
     },
   ],
   fleetTransitions,

@@ -1,5 +1,4 @@
 import { z } from 'zod';
-import { isQuantity, parseQuantity } from '../lib/base/index.ts';
 import { stakeOnChain } from './chain.ts';
 import { ready, statusBase } from './conditions.ts';
 import { GrantList } from './grants.ts';
@@ -14,7 +13,6 @@ import {
   has,
   immutable,
   integer,
-  pick,
   type Rule,
   type Transition,
   text,
@@ -57,7 +55,6 @@ const gpu = withRules(
       {
         cel: 'self.all(one, self.exists_one(other, other.name == one.name))',
         says: 'gpu.resourceClaims must not name a claim twice: give each a name of its own.',
-        holds: (self) => new Set(self.map(({ name }) => name)).size === self.length,
       },
     ])
       .optional()
@@ -66,17 +63,7 @@ const gpu = withRules(
   [atMostOne(['resourceName', 'resourceClaims'], 'gpu takes resourceName or resourceClaims, not both: remove one.')],
 );
 
-const PLAIN_RESOURCES: ReadonlySet<string> = new Set(['cpu', 'memory', 'ephemeral-storage']);
-
 const DEFAULT_REQUESTS = { cpu: '50m', memory: '256Mi' } as const;
-
-/** A default request may be more than the limit that a user sets: the pod then requests the limit. */
-const isDefaultRequest = (name: string, amount: string | number): boolean =>
-  (DEFAULT_REQUESTS as Readonly<Record<string, string>>)[name] === amount;
-
-/** True also for text that is not a quantity: another rule refuses that. */
-const isWithin = (amount: string | number, limit: string | number = amount): boolean =>
-  ![amount, limit].every((one) => isQuantity(String(one))) || parseQuantity(amount) <= parseQuantity(limit);
 
 const resources = withRules(
   z.object({
@@ -87,6 +74,7 @@ const resources = withRules(
   [
     {
       cel:
+        // A default request may be more than the limit that a user sets: the pod then requests the limit.
         // Only these three: a loop over every possible name would exceed the cost limit of CEL.
         "!has(self.requests) || !has(self.limits) || ['cpu', 'memory', 'ephemeral-storage'].all(name, " +
         '!(name in self.requests) || !(name in self.limits) || ' +
@@ -94,10 +82,6 @@ const resources = withRules(
         'quantity(string(self.requests[name])).compareTo(quantity(string(self.limits[name]))) <= 0)',
       says: 'resources.requests must not be more than resources.limits: raise the limit, or request less.',
       at: '.requests',
-      holds: ({ requests, limits }) =>
-        Object.entries(requests)
-          .filter(([name]) => PLAIN_RESOURCES.has(name))
-          .every(([name, amount]) => isDefaultRequest(name, amount) || isWithin(amount, limits[name])),
     },
   ],
 );
@@ -126,7 +110,6 @@ const vllm = withRules(
     {
       cel: `has(self.image) || (${has('resources.gpu')})`,
       says: 'vllm must have a GPU: set vllm.resources.gpu, or set vllm.image to a build for CPUs.',
-      holds: (self) => (self.image ?? self.resources.gpu) !== undefined,
     },
   ],
 );
@@ -137,18 +120,12 @@ const vllm = withRules(
  */
 export const storageGrows = (below: '' | 'template.spec.' = ''): Transition => {
   const path = `${below}storage.size`;
-  const bytes = (value: unknown): number => (typeof value === 'string' ? parseQuantity(value) : 0);
-  const sizeOf = (spec: unknown): number => bytes(pick(spec, path.split('.')));
   return {
     cel:
       `quantity(self.spec.${path}).compareTo(quantity(oldSelf.spec.${path})) >= 0 || (has(oldSelf.status) && ` +
       `has(oldSelf.status.volumeSize) && quantity(self.spec.${path}).compareTo(quantity(oldSelf.status.volumeSize)) >= 0)`,
     says: `${path} can grow but not shrink: keep the present size or ask for more.`,
     at: `.${path}`,
-    holds: (self, before, status) => {
-      const has = pick(status, ['volumeSize']);
-      return sizeOf(self) >= sizeOf(before) || (has !== undefined && sizeOf(self) >= bytes(has));
-    },
   };
 };
 
@@ -159,9 +136,7 @@ const keySecretRefStays: Transition = {
     'stake.keySecretRef can name another Secret, but cannot be added or removed once the ValidatorNode exists. ' +
     'Create a new ValidatorNode to use the other key.',
   at: '.stake',
-  holds: (self, before) => hasKeySecretRef(self) === hasKeySecretRef(before),
 };
-const hasKeySecretRef = (spec: unknown): boolean => pick(spec, ['stake', 'keySecretRef']) !== undefined;
 
 const storage = z.object({
   size: size
@@ -286,14 +261,12 @@ const nodeFields = z.object({
   podTemplate: podTemplate.optional().describe('Changes to the generated pod: scheduling, labels, env, volumes.'),
 });
 
-const serverRule: Rule<z.output<typeof nodeFields>> = {
+const serverRule: Rule = {
   cel:
     "!has(self.role) || self.role != 'server' || !(has(self.data) || " +
     `${has('stake.keySecretRef')} || (${has('stake.amount')} && self.stake.amount != 1))`,
   says: 'role server cannot be used with stake or data, since a server neither votes nor trains: remove them.',
   at: '.role',
-  holds: ({ role, stake, data }) =>
-    role !== 'server' || ((data ?? stake.keySecretRef) === undefined && stake.amount === 1),
 };
 
 /** Spec of a ValidatorNode, also the template of a fleet. */
@@ -307,7 +280,6 @@ export const TemplateSpec = withRules(nodeFields, [
     says:
       'template.spec must not name identity.secretRef or stake.keySecretRef: every validator needs keys of its own. ' +
       'Remove them, or create ValidatorNodes one by one.',
-    holds: (self) => self.identity.secretRef === undefined && self.stake.keySecretRef === undefined,
   },
 ]);
 export type ValidatorNodeSpec = z.output<typeof ValidatorNodeSpec>;

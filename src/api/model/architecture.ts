@@ -135,31 +135,26 @@ export const architecture = withRules(
       cel: '!has(self.keras) || !(has(self.preset) || has(self.layers) || has(self.from))',
       says: 'architecture.keras cannot be used with preset, layers or from: remove one of them.',
       at: '.keras',
-      holds: (self) => self.keras === undefined || (self.preset ?? self.layers ?? self.from) === undefined,
     },
     {
       cel: '!has(self.pretrained) || !(has(self.preset) || has(self.layers) || has(self.keras))',
       says: 'architecture.pretrained cannot be used with preset, layers or keras: remove one of them.',
       at: '.pretrained',
-      holds: (self) => self.pretrained === undefined || (self.preset ?? self.layers ?? self.keras) === undefined,
     },
     {
       cel: '!has(self.from) || !has(self.pretrained) || !has(self.pretrained.lora)',
       says: 'architecture.from cannot be used with architecture.pretrained.lora, since adapters cannot be restored from it: set architecture.pretrained.adapter instead.',
       at: '.from',
-      holds: (self) => self.from === undefined || self.pretrained?.lora === undefined,
     },
     {
       cel: `has(self.vocabulary) == (has(self.preset) && self.preset == 'text')`,
       says: 'architecture.vocabulary is required with preset: text and must not be set otherwise: set it to the number of tokens.',
       at: '.vocabulary',
-      holds: (self) => (self.vocabulary !== undefined) === (self.preset === 'text'),
     },
     {
       cel: `!has(self.lambda) || (has(self.preset) && self.preset == 'pegasos')`,
       says: 'architecture.lambda can only be used with preset: pegasos: remove it.',
       at: '.lambda',
-      holds: (self) => self.lambda === undefined || self.preset === 'pegasos',
     },
   ],
 );

@@ -46,12 +46,11 @@ export function whyUnaudited(model: Conditioned): Pick<Condition, 'reason' | 'me
 }
 
 /** Rules of a Model's spec about audits. */
-export const auditRules: readonly Rule<AuditedSpec>[] = [
+export const auditRules: readonly Rule[] = [
   {
     cel: '!has(self.learning) || !has(self.learning.audit) || has(self.data)',
     says: 'learning.audit needs data, since it audits training: set data, or remove learning.audit.',
     at: '.learning.audit',
-    holds: (self) => self.learning.audit === undefined || self.data !== undefined,
   },
 ];
 

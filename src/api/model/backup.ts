@@ -14,7 +14,6 @@ export const backupRules = refuse(
   ['backup'],
   {
     cel: has('architecture.pretrained.lora'),
-    applies: ({ architecture }) => architecture.pretrained?.lora !== undefined,
     words: 'with architecture.pretrained.lora',
   },
   ', since adapters cannot be restored from it: remove it, and save them with murmur pull.',

@@ -1,8 +1,8 @@
 import { z } from 'zod';
-import { dataUrl, isWebUrl } from '../grants.ts';
+import { dataUrl } from '../grants.ts';
 import { fileDigest, filePath, objectName } from '../metadata.ts';
 import { decimal } from '../quantity.ts';
-import { atMostOne, integer, setCount, text, withRules } from '../rules.ts';
+import { atMostOne, fieldAt, integer, text, withRules } from '../rules.ts';
 import { UNSTORED_DEFAULT } from '../structural.ts';
 import { chosen, explicit, GENERAL_DEFAULTS } from './explicit.ts';
 import { fieldsWhere } from './fields.ts';
@@ -25,7 +25,7 @@ const IS_ON_WEB = `(has(self.source.url) && self.source.url.startsWith('http'))`
 
 /** Where the rows for validation, testing and judging models come from: the shared file, or each validator's own data. */
 export const probeOf = ({ source }: { readonly source?: object | undefined }): 'source' | 'own' =>
-  source !== undefined && setCount(source, SOURCES) === 0 ? 'own' : 'source';
+  source !== undefined && SOURCES.every((name) => fieldAt(source, name) === undefined) ? 'own' : 'source';
 
 /** Whether each validator has only its own data, and holds its test rows and its probe out of them. */
 export const hasOwnProbe = (
@@ -210,7 +210,6 @@ export const data = withRules(
       {
         cel: `!self.matches(r'^0([.]0*)?$')`,
         says: 'data.scale must be more than zero, because features are divided by it.',
-        holds: (self) => Number(self) !== 0,
       },
     ])
       .optional()
@@ -272,56 +271,46 @@ export const data = withRules(
       cel: `${HAS_SOURCE} || (has(self.partition) && self.partition == 'own')`,
       says: `${ONE_SOURCE} Without shared data, set data.partition: own and data.schema.`,
       at: '.source',
-      holds: (self) => probeOf(self) === 'source' || self.partition === 'own',
     },
     {
       cel: `!has(self.ownFiles) || (has(self.partition) && self.partition == 'own')`,
       says: 'data.ownFiles requires data.partition: own. Set it, or remove data.ownFiles.',
       at: '.ownFiles',
-      holds: (self) => self.ownFiles === undefined || self.partition === 'own',
     },
     {
       cel: `!has(self.probe) || (self.probe == 'source') == ${HAS_SOURCE}`,
       says: 'data.probe must be source with data.source, and own without it: remove data.probe, or change data.source.',
       at: '.probe',
-      holds: (self) => self.probe === undefined || self.probe === probeOf(self),
     },
     {
       cel: `${HAS_SOURCE} || !(has(self.sha256) || (has(self.labels) && has(self.labels.sha256)))`,
       says: 'data.sha256 and data.labels.sha256 cannot be used without data.source, since each validator has other files: remove them.',
       at: '.sha256',
-      holds: (self) => probeOf(self) === 'source' || (self.sha256 ?? self.labels?.sha256) === undefined,
     },
     {
       cel: `!${IS_ON_WEB} || has(self.sha256)`,
       says: 'data.sha256 is required with data.source.url: run sha256sum on the file and set it.',
       at: '.sha256',
-      holds: (self) => !isWebUrl(self.source.url ?? '') || self.sha256 !== undefined,
     },
     {
       cel: `!${IS_ON_WEB} || !has(self.labels) || has(self.labels.sha256)`,
       says: 'data.labels.sha256 is required with data.source.url: run sha256sum on the file with the labels and set it.',
       at: '.labels',
-      holds: (self) =>
-        !isWebUrl(self.source.url ?? '') || self.labels === undefined || self.labels.sha256 !== undefined,
     },
     {
       cel: `!has(self.labels) || !has(self.format) || self.format != 'npz'`,
       says: 'data.labels cannot be used with data.format npz: remove data.labels, or change data.format.',
       at: '.labels',
-      holds: (self) => self.labels === undefined || self.format !== 'npz',
     },
     {
       cel: `!has(self.format) || self.format != 'idx' || has(self.labels)`,
       says: 'data.labels is required with data.format idx: set data.labels.file to the name of the file with the labels.',
       at: '.format',
-      holds: (self) => self.format !== 'idx' || self.labels !== undefined,
     },
     {
       cel: `!has(self.source.builtin) || !has(self.format) || self.format in ['auto', 'csv']`,
       says: 'data.format must be auto or csv with data.source.builtin: remove it.',
       at: '.format',
-      holds: (self) => self.source.builtin === undefined || self.format === 'auto' || self.format === 'csv',
     },
   ],
 );

@@ -184,12 +184,11 @@ export const conflictsOf = (feature: FeatureName, spec: object): readonly Pair[]
   REFUSED.filter(({ of }) => of.includes(feature) && of.some((other) => other !== feature && isUsed(other, spec)));
 
 /** The refusals that follow from the spec alone. */
-export const featureRules: readonly Rule<object>[] = REFUSED.flatMap(({ of, says }) => {
+export const featureRules: readonly Rule[] = REFUSED.flatMap(({ of, says }) => {
   const tests = of.map((name) => {
     const { path, value } = FEATURES[name];
     return path && (value === undefined ? has(path) : `${has(path)} && self.${path} == '${value}'`);
   });
   if (tests.includes(undefined)) return [];
-  const holds = (spec: object): boolean => !of.every((name) => isUsed(name, spec));
-  return { cel: `!(${tests.join(' && ')})`, says, at: `.${FEATURES[of[0]].path}`, holds };
+  return { cel: `!(${tests.join(' && ')})`, says, at: `.${FEATURES[of[0]].path}` };
 });

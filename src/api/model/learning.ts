@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { selector } from '../metadata.ts';
 import { decimal } from '../quantity.ts';
-import { atMostOne, fieldAt, integer, type Rule, withRules } from '../rules.ts';
+import { atMostOne, integer, type Rule, withRules } from '../rules.ts';
 import { UNSTORED_DEFAULT } from '../structural.ts';
 import { audit } from './audit.ts';
 import { classWeights } from './class-weights.ts';
@@ -29,13 +29,11 @@ const target = withRules(
       cel: `self.metric != 'accuracy' || self.value.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.value.matches(r'^[0-9.]+$')`,
       says: 'learning.target.value is an accuracy and must be from "0" to "1": write "0.95" for 95 %.',
       at: '.value',
-      holds: (self) => self.metric !== 'accuracy' || !(Number(self.value) > 1),
     },
     {
       cel: `!(${SCORES.map((name) => `self.metric == '${name}'`).join(' || ')}) || self.value.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.value.matches(r'^[0-9.]+$')`,
       says: `learning.target.value must be from "0" to "1" for the metrics ${SCORES.join(', ')}: write "0.95" for 95 %.`,
       at: '.value',
-      holds: (self) => !SCORES.some((name) => name === self.metric) || !(Number(self.value) > 1),
     },
   ],
 );
@@ -53,7 +51,7 @@ export const STRATEGY_NAMES = ['gossip', 'outer', 'federated', 'grouped'] as con
 type StrategyName = (typeof STRATEGY_NAMES)[number];
 
 /** A field that only some strategies read. With another strategy it is refused, since it would have no effect. */
-const onlyWith = (field: string, strategies: readonly StrategyName[], instead: string): Rule<Set> => {
+const onlyWith = (field: string, strategies: readonly StrategyName[], instead: string): Rule => {
   const [set, of] = field.includes('.') ? [field.split('.')[0] ?? '', field] : ['', field];
   const has = set === '' ? `has(self.${of})` : `has(self.${set}) && has(self.${of})`;
   const choice = strategies.map((name) => `self.strategy == '${name}'`).join(' || ');
@@ -62,17 +60,14 @@ const onlyWith = (field: string, strategies: readonly StrategyName[], instead: s
     cel: `!(${has}) || ${isGossip}(${choice})`,
     says: `learning.${field} can only be used with strategy: ${strategies.join(' or ')}: ${instead}`,
     at: `.${set === '' ? of : set}`,
-    holds: (self) => strategies.includes(self.strategy) || fieldAt(self, field) === undefined,
   };
 };
-type Set = Readonly<Record<string, unknown>> & { readonly strategy: StrategyName };
 
 const fraction = (field: string, example: string) =>
   withRules(decimal(field, example), [
     {
       cel: `self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')`,
       says: `${field} must be from "0" to "1" such as "${example}".`,
-      holds: (self) => !(Number(self) > 1),
     },
   ]);
 
@@ -89,7 +84,6 @@ const compression = withRules(
       {
         cel: `!self.matches(r'^0([.]0*)?$')`,
         says: 'learning.compression.topK must be more than zero such as "0.03".',
-        holds: (self) => Number(self) !== 0,
       },
     ])
       .optional()
@@ -117,7 +111,6 @@ const tokens = withRules(
       cel: `(has(self.reserve) ? self.reserve : 10) <= (has(self.capacity) ? self.capacity : 20)`,
       says: 'learning.tokens.reserve must not be above learning.tokens.capacity, or nothing would ever be sent: lower it.',
       at: '.reserve',
-      holds: (self) => self.reserve <= self.capacity,
     },
   ],
 );
@@ -297,7 +290,6 @@ export const learning = withRules(
       cel: `(has(self.merge) && self.merge == 'limited') == has(self.mergeLimit)`,
       says: 'learning.mergeLimit is required with merge: limited and must not be set otherwise: set both or neither.',
       at: '.mergeLimit',
-      holds: (self) => (self.merge === 'limited') === (self.mergeLimit !== undefined),
     },
     onlyWith('compression.partitions', ['gossip'], 'remove it, or use compression.topK.'),
     onlyWith('compression.topK', ['outer', 'federated', 'grouped'], 'remove it, or use compression.partitions.'),
@@ -309,13 +301,11 @@ export const learning = withRules(
       cel: `!has(self.aggregator) || !has(self.aggregator.groups) || (has(self.strategy) && self.strategy == 'grouped')`,
       says: 'learning.aggregator.groups can only be used with strategy: grouped: remove it, or set strategy: grouped.',
       at: '.aggregator',
-      holds: (self) => self.strategy === 'grouped' || self.aggregator?.groups === undefined,
     },
     {
       cel: '!has(self.stopAtTarget) || !self.stopAtTarget || has(self.target)',
       says: 'learning.stopAtTarget needs a learning.target to stop at: set one, or remove stopAtTarget.',
       at: '.stopAtTarget',
-      holds: (self) => self.stopAtTarget !== true || self.target !== undefined,
     },
   ],
 );

@@ -1,6 +1,6 @@
 /** Rules for the settings of fine-tuning: lengths, epochs, schedules and existing adapters. */
-import { fieldAt, has, type Rule } from '../rules.ts';
-import { type Circumstance, isTask, type PretrainedFields, refuse } from './pretrained-rules.ts';
+import { has, type Rule } from '../rules.ts';
+import { type Circumstance, isTask, refuse } from './pretrained-rules.ts';
 
 const LORA = 'architecture.pretrained.lora';
 const ADAPTER = 'architecture.pretrained.adapter';
@@ -11,46 +11,38 @@ const SCHEDULE = 'learning.optimizer.schedule';
 
 const WITHOUT_LORA: Circumstance = {
   cel: `(!${has(LORA)})`,
-  applies: ({ architecture }) => architecture.pretrained?.lora === undefined,
   words: `without ${LORA}`,
 };
 const WITHOUT_GENERATION: Circumstance = {
   cel: `(!${isTask('generation')})`,
-  applies: ({ task }) => task !== 'generation',
   words: 'without task: generation',
 };
 const WITH_PRIVACY: Circumstance = {
   cel: has('learning.privacy'),
-  applies: ({ learning }) => learning.privacy !== undefined,
   words: 'with learning.privacy',
 };
 const WITHOUT_GOSSIP: Circumstance = {
   cel: `(${has('learning.strategy')} && self.learning.strategy != 'gossip')`,
-  applies: ({ learning }) => learning.strategy !== 'gossip',
   words: 'with another strategy than gossip',
 };
 const WITH_OWN_ROWS: Circumstance = {
   cel: `(${has('data.partition')} && self.data.partition == 'own')`,
-  applies: ({ data }) => data?.partition === 'own',
   words: 'with data.partition: own',
 };
 const WITHOUT_END: Circumstance = {
   cel: `(!${has(EPOCHS)} && !${WITH_PRIVACY.cel})`,
-  applies: ({ learning }) => (learning.epochs ?? learning.privacy) === undefined,
   words: 'without a last step',
 };
 const WITH_QUANTIZED_BASE: Circumstance = {
   cel: `(${has(QUANTIZED)} && self.${QUANTIZED})`,
-  applies: ({ architecture }) => architecture.pretrained?.lora?.quantizedBase === true,
   words: `with ${QUANTIZED}`,
 };
 const WITH_SCHEDULE: Circumstance = {
   cel: has(SCHEDULE),
-  applies: ({ learning }) => learning.optimizer.schedule !== undefined,
   words: `with ${SCHEDULE}`,
 };
 
-export const loraRules: readonly Rule<PretrainedFields>[] = [
+export const loraRules: readonly Rule[] = [
   ...refuse(
     [EPOCHS, ACCUMULATION, SCHEDULE, 'learning.optimizer.warmupSteps', 'learning.optimizer.nesterov'],
     WITHOUT_LORA,
@@ -67,23 +59,15 @@ export const loraRules: readonly Rule<PretrainedFields>[] = [
     cel: `!${WITH_QUANTIZED_BASE.cel} || ${has('architecture.pretrained.quantize')}`,
     says: `${QUANTIZED} needs architecture.pretrained.quantize: set it to int8 or int4.`,
     at: '.architecture',
-    holds: ({ architecture: { pretrained } }) => !pretrained?.lora?.quantizedBase || pretrained.quantize !== undefined,
   },
   {
     cel: `!${has(ADAPTER)} || !has(self.pipeline) || ${isTask('generation')}`,
     says: `pipeline runs ${ADAPTER} only with task: generation: remove one of them.`,
     at: '.pipeline',
-    holds: (spec) =>
-      spec.task === 'generation' || [ADAPTER, 'pipeline'].some((path) => fieldAt(spec, path) === undefined),
   },
   {
     cel: `!${has(ADAPTER)} || ${has(LORA)} || ${isTask('generation')} || ${isTask('embedding')}`,
     says: `${ADAPTER} brings no head for labels: set data and ${LORA} to train one, or set task to generation or embedding.`,
     at: '.architecture',
-    holds: ({ task, architecture: { pretrained } }) =>
-      pretrained?.adapter === undefined ||
-      pretrained.lora !== undefined ||
-      task === 'generation' ||
-      task === 'embedding',
   },
 ];

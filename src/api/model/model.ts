@@ -24,19 +24,11 @@ import { taskRules } from './task-rules.ts';
 import { workerRules, workersStatus } from './workers.ts';
 
 const QUORUM = /^[1-9][0-9]{0,2}\/[1-9][0-9]{0,2}$/;
-const fraction = (value: string): readonly [number, number] => {
-  const [over = 0, under = 1] = value.split('/').map(Number);
-  return [over, under];
-};
 
 const quorum = withRules(text(QUORUM, 7, 'versions.quorum must be a fraction in quotes such as "2/3".'), [
   {
     cel: `!self.matches(r'${QUORUM.source}') || (int(self.split('/')[0]) * 2 > int(self.split('/')[1]) && int(self.split('/')[0]) <= int(self.split('/')[1]))`,
     says: 'versions.quorum must be more than 1/2 and at most 1/1, or two versions could be certified at once: use "2/3".',
-    holds: (self) => {
-      const [over, under] = fraction(self);
-      return !QUORUM.test(self) || (over * 2 > under && over <= under);
-    },
   },
 ]);
 
@@ -98,19 +90,16 @@ export const ModelSpec = withRules(
       cel: `!has(self.architecture) || !has(self.architecture.preset) || self.architecture.preset != 'pegasos' || (has(self.data) && has(self.data.classes) && self.data.classes == 2)`,
       says: 'architecture.preset pegasos supports two classes only: set data.classes to 2, or use preset: logistic.',
       at: '.architecture',
-      holds: (self) => self.architecture.preset !== 'pegasos' || self.data?.classes === 2,
     },
     {
       cel: `!has(self.task) || self.task != 'regression' || !has(self.data) || !has(self.data.classes)`,
       says: 'data.classes cannot be used with task: regression: remove it.',
       at: '.data.classes',
-      holds: (self) => self.task !== 'regression' || self.data?.classes === undefined,
     },
     {
       cel: '!has(self.learning) || !has(self.learning.validatorSelector) || has(self.data)',
       says: 'learning.validatorSelector needs data to train on: remove it, or use serving.validatorSelector.',
       at: '.learning.validatorSelector',
-      holds: (self) => self.learning.validatorSelector === undefined || self.data !== undefined,
     },
     ...taskRules,
     ...pretrainedRules,

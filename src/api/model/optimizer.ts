@@ -23,7 +23,6 @@ const fields = z.object({
     {
       cel: `self.matches(r'^0([.][0-9]*)?$') || !self.matches(r'^[0-9.]+$')`,
       says: 'learning.optimizer.momentum must be below "1" such as "0.9".',
-      holds: (self) => !(Number(self) >= 1),
     },
   ])
     .optional()
@@ -71,7 +70,6 @@ export const optimizer = withRules(fields, [
     cel: `!has(self.weightDecay) || !${isNumber('weightDecay')} || (has(self.learningRate) && !${isNumber('learningRate')}) || (has(self.learningRate) ? double(self.learningRate) : ${GENERAL_DEFAULTS.learningRate}) * double(self.weightDecay) < 1.0`,
     says: 'learning.optimizer.weightDecay times learningRate must be below 1, or each step would erase the weights: lower it.',
     at: '.weightDecay',
-    holds: ({ learningRate, weightDecay = '0' }) => !(Number(learningRate) * Number(weightDecay) >= 1),
   },
 ]);
 

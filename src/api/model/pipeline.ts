@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { type Rule, withRules } from '../rules.ts';
-import { IS_PRETRAINED, isTask, type PretrainedFields } from './pretrained-rules.ts';
+import { IS_PRETRAINED, isTask } from './pretrained-rules.ts';
 
 export const MAX_STAGES = 64;
 
@@ -8,7 +8,6 @@ const stages = withRules(z.union([z.int(), z.string().max(4)]).meta({ 'x-kuberne
   {
     cel: `type(self) == string ? self == 'auto' : int(self) >= 1 && int(self) <= ${MAX_STAGES}`,
     says: `pipeline.stages must be a number from 1 to ${MAX_STAGES}, or auto.`,
-    holds: (self) => (typeof self === 'string' ? self === 'auto' : self >= 1 && self <= MAX_STAGES),
   },
 ]);
 
@@ -24,22 +23,16 @@ export const pipeline = z.object({
     ),
 });
 
-interface PipelineFields extends PretrainedFields {
-  readonly pipeline?: z.output<typeof pipeline> | undefined;
-}
-
-export const pipelineRules: readonly Rule<PipelineFields>[] = [
+export const pipelineRules: readonly Rule[] = [
   {
     cel: `!has(self.pipeline) || ${IS_PRETRAINED}`,
     says: 'pipeline needs a transformer: set architecture.pretrained, or remove pipeline.',
     at: '.pipeline',
-    holds: (spec) => spec.pipeline === undefined || spec.architecture.pretrained !== undefined,
   },
   {
     cel: `!has(self.pipeline) || !has(self.data) || ${isTask('generation')}`,
     says: 'pipeline trains only task: generation. Remove data to serve an encoder as it is, or remove pipeline.',
     at: '.pipeline',
-    holds: (spec) => spec.pipeline === undefined || spec.data === undefined || spec.task === 'generation',
   },
 ];
 

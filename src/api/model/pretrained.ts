@@ -72,7 +72,6 @@ const adapter = withRules(
     {
       cel: 'has(self.hub) || !has(self.revision)',
       says: 'architecture.pretrained.adapter takes revision only with hub: remove it.',
-      holds: (self) => self.hub !== undefined || self.revision === undefined,
     },
   ],
 );
@@ -88,7 +87,6 @@ const tokenKey = withRules(
     {
       cel: `!self.endsWith('.key')`,
       says: 'architecture.pretrained.tokenSecretRef.key must not end in .key, as private keys do: store the token under another key.',
-      holds: (self) => !self.endsWith('.key'),
     },
   ],
 );
@@ -148,7 +146,6 @@ export const pretrained = withRules(
     {
       cel: 'has(self.hub) || !(has(self.revision) || has(self.endpoint) || has(self.tokenSecretRef))',
       says: 'architecture.pretrained takes revision, endpoint and tokenSecretRef only with hub: remove them.',
-      holds: (self) => self.hub !== undefined || (self.revision ?? self.endpoint ?? self.tokenSecretRef) === undefined,
     },
   ],
 );

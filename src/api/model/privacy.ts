@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { decimal, positiveDecimal } from '../quantity.ts';
-import { integer, pick, type Rule, type Transition, withRules } from '../rules.ts';
-import { hasSource, type ModelData, probeOf } from './data.ts';
+import { integer, type Rule, type Transition, withRules } from '../rules.ts';
+import { hasSource } from './data.ts';
 
 /** A decimal number from `min` to `max`. Texts that are no numbers get only the message of `decimal`. */
 const between = (field: string, example: string, min: string, max: string) =>
@@ -9,7 +9,6 @@ const between = (field: string, example: string, min: string, max: string) =>
     {
       cel: `!self.matches(r'^[0-9]+([.][0-9]+)?$') || (double(self) >= double('${min}') && double(self) <= double('${max}'))`,
       says: `learning.privacy.${field} must be from "${min}" to "${max}" such as "${example}".`,
-      holds: (self) => !/^[0-9]+([.][0-9]+)?$/.test(self) || (+self >= +min && +self <= +max),
     },
   ]);
 
@@ -42,29 +41,13 @@ export const privacyStatus = z.object({
   noiseMultiplier: z.string().max(32).describe('Standard deviation of the noise, as a multiple of clip.'),
 });
 
-/** The fields of a Model's spec that must fit `learning.privacy`. */
-interface PrivacyFields {
-  readonly architecture: {
-    readonly layers?: readonly { readonly class_name: string }[] | undefined;
-    readonly keras?: string | undefined;
-  };
-  readonly data?: ModelData | undefined;
-  readonly learning: {
-    readonly privacy?: Privacy | undefined;
-    readonly strategy: string;
-    readonly batchSize: number;
-    readonly baseline?: boolean | undefined;
-  };
-}
-
 const isPrivate = (of: string): string => `(has(${of}.learning) && has(${of}.learning.privacy))`;
 
 /** Refuses a spec with privacy for which the condition is true. */
-const refuse = (at: string, cel: string, is: (spec: PrivacyFields) => boolean, says: string): Rule<PrivacyFields> => ({
+const refuse = (at: string, cel: string, says: string): Rule => ({
   cel: `!${isPrivate('self')} || !(${cel})`,
   says,
   at,
-  holds: (spec) => spec.learning.privacy === undefined || !is(spec),
 });
 
 /** Why a layer cannot be trained with DP-SGD. */
@@ -72,57 +55,47 @@ export const BATCH_NORMALIZATION_REFUSED =
   'BatchNormalization cannot be used with learning.privacy, since it mixes the rows of a batch: use LayerNormalization.';
 
 /** Refuses what would break the guarantee of `learning.privacy`, or would have no effect with it. */
-export const privacyRules: readonly Rule<PrivacyFields>[] = [
+export const privacyRules: readonly Rule[] = [
   refuse(
     '.learning.privacy',
     `!has(self.data) || !has(self.data.partition) || self.data.partition != 'own'`,
-    ({ data }) => data?.partition !== 'own',
     'learning.privacy needs data.partition: own, since the rows of data.source are public: set it, and give validators ' +
       'the private rows in spec.data.',
   ),
   refuse(
     '.data.source',
     `has(self.data) && !${hasSource('self.data')}`,
-    ({ data }) => data !== undefined && probeOf(data) === 'own',
     'data.probe: own cannot be used with learning.privacy, since merges, votes and metrics would reveal those rows: set ' +
       'data.source to public rows.',
   ),
   refuse(
     '.learning.baseline',
     'has(self.learning.baseline) && self.learning.baseline',
-    ({ learning }) => learning.baseline === true,
     'learning.baseline cannot be used with learning.privacy, since its metrics come from training without noise: remove it.',
   ),
   refuse(
     '.data.users',
     'has(self.data) && has(self.data.users)',
-    ({ data }) => data?.users !== undefined,
     'data.users cannot be used with learning.privacy, since users train without noise: remove it.',
   ),
   refuse(
     '.architecture',
     `has(self.architecture) && ((has(self.architecture.layers) && self.architecture.layers.exists(l, l.class_name == 'BatchNormalization')) || ` +
       `(has(self.architecture.keras) && self.architecture.keras.contains('"BatchNormalization"')))`,
-    ({ architecture: { layers = [], keras = '' } }) =>
-      layers.some(({ class_name }) => class_name === 'BatchNormalization') || keras.includes('"BatchNormalization"'),
     BATCH_NORMALIZATION_REFUSED,
   ),
   refuse(
     '.learning.strategy',
     `has(self.learning.strategy) && self.learning.strategy != 'gossip'`,
-    ({ learning }) => learning.strategy !== 'gossip',
     'learning.strategy must be gossip with learning.privacy, since the others need steps in every round: remove it.',
   ),
   refuse(
     '.learning.batchSize',
     'has(self.learning.batchSize) && self.learning.batchSize != 32',
-    ({ learning }) => learning.batchSize !== 32,
     'learning.batchSize cannot be used with learning.privacy: remove it, and set learning.privacy.samplingRate.',
   ),
 ];
 
-const budgetOf = (spec: unknown): string =>
-  BUDGET_FIELDS.map((field) => pick(spec, ['learning', 'privacy', field])).join();
 const IS_SAME_BUDGET = BUDGET_FIELDS.map(
   (field) => `self.learning.privacy.${field} == oldSelf.learning.privacy.${field}`,
 ).join(' && ');
@@ -134,5 +107,4 @@ export const privacyTransition: Transition = {
     'learning.privacy cannot be added, removed or changed later, except for its clip. Create a new Model: its epsilon adds to ' +
     'what this one has spent on the same rows.',
   at: '.learning.privacy',
-  holds: (spec, before) => budgetOf(spec) === budgetOf(before),
 };

@@ -17,11 +17,10 @@ const canWeigh = ({ data, learning }: WeighedSpec): boolean =>
 export const weighsByRows = (spec: WeighedSpec): boolean =>
   canWeigh(spec) && (spec.learning.weighByRows ?? isTabular(spec));
 
-export const rowWeightsRule: Rule<WeighedSpec> = {
+export const rowWeightsRule: Rule = {
   cel:
     `!(${has('learning.weighByRows')} && self.learning.weighByRows) || (${has('data.partition')} && self.data.partition == 'own' && ` +
     `(!has(self.learning.strategy) || self.learning.strategy == 'gossip') && !has(self.learning.privacy))`,
   says: 'learning.weighByRows needs data.partition: own and strategy: gossip, and cannot be used with learning.privacy, which hides the number of rows: remove it.',
   at: '.learning.weighByRows',
-  holds: (spec) => spec.learning.weighByRows !== true || canWeigh(spec),
 };

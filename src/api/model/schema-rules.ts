@@ -1,7 +1,6 @@
 import { has, type Rule } from '../rules.ts';
-import { hasSource, probeOf } from './data.ts';
-import { type Circumstance, IS_PRETRAINED, isTask, type PretrainedFields, refuse } from './pretrained-rules.ts';
-import { isTabular } from './tabular.ts';
+import { hasSource } from './data.ts';
+import { type Circumstance, IS_PRETRAINED, isTask, refuse } from './pretrained-rules.ts';
 
 const HAS_SCHEMA = has('data.schema');
 const IS_OWN_PROBE = `(has(self.data) && !${hasSource('self.data')})`;
@@ -10,78 +9,54 @@ const IS_CLASSIFICATION = `(!has(self.task) || self.task == 'classification')`;
 
 const WITH_SCHEMA: Circumstance = {
   cel: HAS_SCHEMA,
-  applies: ({ data }) => data?.schema !== undefined,
   words: 'with data.schema',
 };
 const WITH_COLUMNS: Circumstance = {
   cel: has('data.schema.columns'),
-  applies: ({ data }) => data?.schema?.columns !== undefined,
   words: 'with data.schema.columns',
 };
 
 /** Refuses a schema that leaves a part of the encoding open, and fields that it would override. */
-export const schemaRules: readonly Rule<PretrainedFields>[] = [
+export const schemaRules: readonly Rule[] = [
   {
     cel: `!${IS_OWN_PROBE} || !${has('data.partition')} || self.data.partition != 'own' || ${HAS_SCHEMA} || ${isTask('generation')}`,
     says: 'data.schema is required without data.source, so that all validators encode their rows alike: murmur data FILE --schema suggests one.',
     at: '.data.schema',
-    holds: ({ data, task }) =>
-      data?.partition !== 'own' || probeOf(data) !== 'own' || data.schema !== undefined || task === 'generation',
   },
   {
     cel: `!${HAS_SCHEMA} || ${IS_CLASSIFICATION} == has(self.data.schema.classes)`,
     says: 'data.schema.classes is required with task: classification and must not be set otherwise: list the classes, or change task.',
     at: '.data.schema',
-    holds: ({ data, task = 'classification' }) =>
-      data?.schema === undefined || (task === 'classification') === (data.schema.classes !== undefined),
   },
   {
     cel: `!${HAS_SCHEMA} || ${isTask('regression')} == has(self.data.schema.target)`,
     says: 'data.schema.target is required with task: regression and must not be set otherwise: set its offset and factor, or change task.',
     at: '.data.schema',
-    holds: ({ data, task }) =>
-      data?.schema === undefined || (task === 'regression') === (data.schema.target !== undefined),
   },
   {
     cel: `!${HAS_SCHEMA} || ${IS_PRETRAINED} || has(self.data.schema.columns) || has(self.data.shape)`,
     says: 'data.schema.columns is required for a table: list the columns. For images and arrays, set data.shape.',
     at: '.data.schema',
-    holds: ({ data, architecture }) =>
-      data?.schema === undefined || (architecture.pretrained ?? data.schema.columns ?? data.shape) !== undefined,
   },
   {
     cel: `!${has('data.schema.classes')} || !has(self.data.classes) || self.data.classes == size(self.data.schema.classes)`,
     says: 'data.classes must be the number of data.schema.classes: correct or remove it.',
     at: '.data.classes',
-    holds: ({ data }) =>
-      data?.schema?.classes === undefined || data.classes === undefined || data.classes === data.schema.classes.length,
   },
   {
     cel: `!${WITH_COLUMNS.cel} || (has(self.data.missing) && self.data.missing == 'fill') || self.data.schema.columns.all(c, !has(c.fill))`,
     says: 'data.schema.columns.fill has no effect without data.missing: fill: set that, or remove the fill values.',
     at: '.data.missing',
-    holds: ({ data }) =>
-      data?.missing === 'fill' || (data?.schema?.columns ?? []).every(({ fill }) => fill === undefined),
   },
   {
     cel: `!${WITH_COLUMNS.cel} || ${IS_TABULAR} || ${has('architecture.from')} || self.data.schema.columns.all(c, !has(c.bins))`,
     says: 'data.schema.columns.bins has no effect without architecture.preset: tabular: set that, or remove the bins.',
     at: '.data.schema',
-    holds: (spec) =>
-      isTabular(spec) ||
-      spec.architecture.from !== undefined ||
-      (spec.data?.schema?.columns ?? []).every(({ bins }) => bins === undefined),
   },
   {
     cel: `!${HAS_SCHEMA} || !${IS_TABULAR} || (has(self.data.schema.columns) && self.data.schema.columns.all(c, has(c.bins) || has(c.factor) || has(c.categories) || (has(c.kind) && c.kind == 'boolean')))`,
     says: 'data.schema.columns needs bins or a factor for each number and date with preset: tabular: murmur data FILE --schema suggests them.',
     at: '.data.schema',
-    holds: (spec) =>
-      spec.data?.schema === undefined ||
-      !isTabular(spec) ||
-      spec.data.schema.columns?.every(
-        ({ bins, factor, categories, kind }) => (bins ?? factor ?? categories) !== undefined || kind === 'boolean',
-      ) === true,
   },
   ...refuse(['data.scale', 'data.categories', 'data.ignore'], WITH_COLUMNS, ', which replaces it: remove it.'),
   ...refuse(['architecture.pretrained'], WITH_COLUMNS, ', since it reads texts or images: remove the columns.'),
@@ -89,12 +64,10 @@ export const schemaRules: readonly Rule<PretrainedFields>[] = [
     cel: `!${WITH_SCHEMA.cel} || !${isTask('generation')}`,
     says: 'data.schema cannot be used with task: generation, which has neither columns nor labels: remove it.',
     at: '.data.schema',
-    holds: (spec) => !WITH_SCHEMA.applies(spec) || spec.task !== 'generation',
   },
   {
     cel: `!${has('architecture.pretrained.lora')} || !${has('learning.baseline')} || !self.learning.baseline`,
     says: 'learning.baseline cannot be used with architecture.pretrained.lora, since a second adapter would double the cost: remove it.',
     at: '.learning.baseline',
-    holds: ({ architecture, learning }) => architecture.pretrained?.lora === undefined || learning.baseline !== true,
   },
 ];

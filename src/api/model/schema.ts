@@ -54,17 +54,14 @@ const column = withRules(
     {
       cel: `!has(self.kind) || (self.kind == 'category') == has(self.categories)`,
       says: 'data.schema.columns.categories is required with kind: category and must not be set otherwise: remove kind.',
-      holds: (self) => self.kind === undefined || (self.kind === 'category') === (self.categories !== undefined),
     },
     {
       cel: '!has(self.categories) || !(has(self.offset) || has(self.factor) || has(self.unit))',
       says: 'data.schema.columns.categories cannot be used with offset, factor or unit: remove them.',
-      holds: (self) => self.categories === undefined || (self.offset ?? self.factor ?? self.unit) === undefined,
     },
     {
       cel: '!has(self.categories) || !has(self.bins)',
       says: 'data.schema.columns.categories cannot be used with bins: remove the bins.',
-      holds: (self) => self.categories === undefined || self.bins === undefined,
     },
   ],
 );

@@ -55,12 +55,11 @@ export const serving = z.object({
 const ALWAYS = "(has(self.serving) && has(self.serving.receipts) && self.serving.receipts == 'always')";
 
 /** Rules of a Model's spec about receipts. */
-export const receiptRules: readonly Rule<{ readonly serving?: z.output<typeof serving> | undefined }>[] = [
+export const receiptRules: readonly Rule[] = [
   {
     cel: `!${ALWAYS} || !has(self.serving.version) || self.serving.version != 'latest'`,
     says: 'serving.receipts always cannot be used with serving.version latest, since only certified versions give receipts: set serving.version to best.',
     at: '.serving.receipts',
-    holds: (self) => self.serving?.receipts !== 'always' || self.serving.version !== 'latest',
   },
 ];
 

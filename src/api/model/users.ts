@@ -21,7 +21,6 @@ export const users = withRules(
       cel: 'self.maxRowsPerUser <= self.maxRows',
       says: 'data.users.maxRowsPerUser must not be more than data.users.maxRows: lower it, or raise maxRows.',
       at: '.maxRowsPerUser',
-      holds: (self) => self.maxRowsPerUser <= self.maxRows,
     },
   ],
 );

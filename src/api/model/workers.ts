@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { address, service } from '../exposure.ts';
-import { fieldAt, has, integer, type Rule } from '../rules.ts';
+import { has, integer, type Rule } from '../rules.ts';
 import { ROWS_PER_PRICE } from '../worker-pay.ts';
 
 /** Maximum number of workers of all Models of a network, since the size of a charter is limited. */
@@ -21,65 +21,49 @@ export const workers = z.object({
 });
 export type ModelWorkers = z.output<typeof workers>;
 
-const needs = (cel: string, holds: (spec: object) => boolean, says: string): Rule<object> => ({
+const needs = (cel: string, says: string): Rule => ({
   cel: `!${has('learning.workers')} || ${cel}`,
   says: `learning.workers ${says}`,
   at: '.learning.workers',
-  holds: (spec) => fieldAt(spec, 'learning.workers') === undefined || holds(spec),
 });
 
-const isSet = (spec: object, path: string): boolean => fieldAt(spec, path) !== undefined;
+const excludes = (path: string, why: string): Rule =>
+  needs(`!${has(path)}`, `cannot be used with ${path}, ${why}: remove one of them.`);
 
-const excludes = (path: string, why: string): Rule<object> =>
-  needs(`!${has(path)}`, (spec) => !isSet(spec, path), `cannot be used with ${path}, ${why}: remove one of them.`);
-
-const enlistedNeed = (cel: string, holds: (spec: object) => boolean, says: string): Rule<object> =>
-  needs(
-    `self.learning.workers.admit != 'Enlisted' || ${cel}`,
-    (spec) => fieldAt(spec, 'learning.workers.admit') !== 'Enlisted' || holds(spec),
-    `cannot be Enlisted with ${says}`,
-  );
+const enlistedNeed = (cel: string, says: string): Rule =>
+  needs(`self.learning.workers.admit != 'Enlisted' || ${cel}`, `cannot be Enlisted with ${says}`);
 
 const QUANTIZED = 'architecture.pretrained.lora.quantizedBase';
 /** The smallest task has a quarter of a batch, and must not pay more than one price. */
 const MAX_PAID_BATCH = 4 * ROWS_PER_PRICE;
 
 /** Rules of a Model's spec about workers. features.ts has the features that exclude them. */
-export const workerRules: readonly Rule<object>[] = [
-  needs(has('data'), (spec) => isSet(spec, 'data'), 'needs data, since workers only train: set data, or remove it.'),
+export const workerRules: readonly Rule[] = [
+  needs(has('data'), 'needs data, since workers only train: set data, or remove it.'),
   needs(
     `!has(self.learning.strategy) || self.learning.strategy == 'gossip'`,
-    (spec) => fieldAt(spec, 'learning.strategy') === 'gossip',
     'cannot be used with this strategy: set learning.strategy to gossip.',
   ),
   needs(
     `!${has('data.partition')} || self.data.partition != 'own'`,
-    (spec) => fieldAt(spec, 'data.partition') !== 'own',
     'cannot be used with data.partition: own, whose rows never leave their validator: remove one of them.',
   ),
   excludes('data.users', 'since workers would see the rows of users'),
   excludes('architecture.pretrained.tokenSecretRef', 'since workers would get a base that is not public'),
   needs(
     `!${has('serving.version')} || self.serving.version != 'latest' || has(self.learning.earlyStopping) || ${has('data.split.validationRows')}`,
-    (spec) =>
-      fieldAt(spec, 'serving.version') !== 'latest' ||
-      isSet(spec, 'learning.earlyStopping') ||
-      isSet(spec, 'data.split.validationRows'),
     'needs validation rows to check results: set serving.version to best, or set data.split.validationRows.',
   ),
   enlistedNeed(
     `!${has('learning.validatorSelector')}`,
-    (spec) => !isSet(spec, 'learning.validatorSelector'),
     'learning.validatorSelector, since a quorum must be able to replay a forgery: remove it, or set admit to Invited.',
   ),
   enlistedNeed(
     `!${has(QUANTIZED)} || !self.${QUANTIZED}`,
-    (spec) => fieldAt(spec, QUANTIZED) !== true,
     'lora.quantizedBase, on which honest results differ too much: remove it, or set admit to Invited.',
   ),
   enlistedNeed(
     `!${has('learning.batchSize')} || self.learning.batchSize <= ${MAX_PAID_BATCH}`,
-    (spec) => Number(fieldAt(spec, 'learning.batchSize') ?? 0) <= MAX_PAID_BATCH,
     `batches that are too large for a deposit: set learning.batchSize to at most ${MAX_PAID_BATCH}.`,
   ),
 ];

@@ -5,8 +5,8 @@ import {
   fieldsWhere,
   hasValidationRows,
   isWebUrl,
+  KINDS,
   ModelSpec,
-  modelTransitions,
   readSpec,
   servingPolicyOf,
   unknownFields,
@@ -83,7 +83,7 @@ export function changeProblems({ uid, name, spec }: AgreedModel, predecessor: Ag
   if (earlier.name !== name) return [`it has the uid of model ${earlier.name}: give it a new one.`];
   const [now, before] = [spec, earlier.spec].map((one) => ModelSpec.safeParse(one).data);
   if (now === undefined || before === undefined) return [];
-  return modelTransitions.filter(({ holds }) => !holds(now, before)).map(({ says }) => says);
+  return KINDS.Model.violatedTransitions({ spec: now }, { spec: before }).map(({ says }) => says);
 }
 
 /**

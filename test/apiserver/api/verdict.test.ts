@@ -40,7 +40,7 @@ function byZod(of: Case, index: number): Verdict {
   const parsed = after.data as { readonly spec: unknown };
   if (of.before !== undefined) {
     const before = kind.schema.parse(document(of, index, of.before)) as { readonly spec: unknown };
-    const broken = kind.transitions.filter((rule) => !rule.holds(parsed.spec, before.spec, undefined));
+    const broken = kind.violatedTransitions(parsed, before);
     if (broken.length > 0) return { valid: false, messages: broken.map(({ says }) => says).join('; ') };
   }
   return { valid: true, spec: parsed.spec };

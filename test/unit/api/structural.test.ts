@@ -45,9 +45,7 @@ describe('the structural schema', () => {
   });
 
   test('keeps the rules of a schema that gets more rules', () => {
-    const twice = withRules(text(/^a+$/, 9, 'one.'), [
-      { cel: 'self.size() > 1', says: 'two.', holds: (a) => a.length > 1 },
-    ]);
+    const twice = withRules(text(/^a+$/, 9, 'one.'), [{ cel: 'self.size() > 1', says: 'two.' }]);
     expect(field(twice)?.['x-kubernetes-validations']).toMatchObject([{ message: 'one.' }, { message: 'two.' }]);
     expect(twice.safeParse('a').success).toBe(false);
     expect(twice.safeParse('bb').success).toBe(false);

@@ -16,13 +16,13 @@ export interface Written {
 
 /** The spec with its defaults, as the API server stores it. Undefined if it is refused. */
 export function storedSpec({ kind, name, spec, before }: Written): unknown {
-  const { schema, transitions }: Kind = KINDS[kind];
+  const { schema, violatedTransitions }: Kind = KINDS[kind];
   const metadata = { name: name ?? (kind === 'StakeKeyReservation' ? 'a'.repeat(64) : 'one') };
   const parsed = (spec: unknown): unknown =>
     (schema.safeParse({ apiVersion: API_VERSION, kind, metadata, spec }).data as { spec: unknown } | undefined)?.spec;
   const stored = parsed(spec);
   if (stored === undefined || before === undefined) return stored;
-  return transitions.every(({ holds }) => holds(stored, parsed(before), undefined)) ? stored : undefined;
+  return violatedTransitions({ spec: stored }, { spec: parsed(before) }).length === 0 ? stored : undefined;
 }
 
 /** The digests by which validators and owners recognise a Model. Undefined if it is not trained. */

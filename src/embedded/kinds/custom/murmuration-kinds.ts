@@ -45,8 +45,8 @@ export function murmurationValidator(group: string, version: string, name: strin
 const specOf = (object: unknown): unknown => (isRecord(object) ? object.spec : undefined);
 
 const changeCauses = (kind: Kind, after: unknown, before: unknown, status: unknown): readonly Cause[] =>
-  kind.transitions
-    .filter((rule) => !rule.holds(after, before, status))
+  kind
+    .violatedTransitions({ spec: after }, { spec: before, status })
     .map(({ at = '', says }) => invalidPart(`spec${at}`, says));
 
 /**
