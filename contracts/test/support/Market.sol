@@ -88,7 +88,7 @@ abstract contract Market {
 
     /// @dev Deploys the bytecode that the program ships. Returns 0 if the constructor reverts.
     function create(string memory name, bytes memory arguments) internal returns (address) {
-        string memory module = vm.readFile(string.concat("../src/chain/compiled/", name, ".ts"));
+        string memory module = vm.readFile(string.concat("../src/market/chain/compiled/", name, ".ts"));
         return create(bytes.concat(vm.parseBytes(vm.split(module, "'")[1]), arguments));
     }
 

@@ -177,7 +177,7 @@ def record_real(argument):
     repository, _, folder = argument.partition("=")
     model = hf.AutoModelForCausalLM.from_pretrained(folder or repository, dtype=torch.float32)
     record = completions(model, hf.AutoTokenizer.from_pretrained(folder or repository), 24)
-    write(HERE.parents[1] / "models" / "recorded" / f"{repository.split('/')[-1]}.json", {"hub": repository} | record)
+    write(HERE.parents[2] / "models" / "recorded" / f"{repository.split('/')[-1]}.json", {"hub": repository} | record)
 
 
 if __name__ == "__main__":

@@ -198,7 +198,7 @@ def record_real(parent):
     for hub in REAL:
         name = hub.split("/")[1]
         result = record(parent / name, [png(301, 270, "RGB"), png(60, 83, "RGBA")])
-        write(HERE.parents[1] / "models" / "recorded" / f"{name}.json", {"hub": hub} | result)
+        write(HERE.parents[2] / "models" / "recorded" / f"{name}.json", {"hub": hub} | result)
 
 
 if __name__ == "__main__":
