@@ -1,7 +1,8 @@
 /** Gets an accusation from validators, and gives evidence to them. */
 import { z } from 'zod';
 import { jsonIfValid, unlessMalformed } from '../../lib/codec/index.ts';
-import { MAX_ACCUSATION_BYTES } from '../../network/audit/index.ts';
+import { accusationId, MAX_ACCUSATION_BYTES } from '../../network/audit/index.ts';
+import { type FetchSource, fetchFromAny, type Wanted } from '../../network/chunks/index.ts';
 import { failed, reasonOf, withSource } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import { exchange, keyHeaders, type Pod, type PodRequest, printable, refusalOf } from '../pod/exchange.ts';
@@ -11,11 +12,16 @@ import { type AnyEvidence, evidenceJson, type SignedAccusation, signedAccusation
 const TIMEOUT_MS = 6 * 60_000;
 /** A busy validator is asked again so often, a second apart. */
 const TRIES = 5;
+const SOMETHING_ELSE = 'it has sent something else';
 
 type Where = Omit<Pod, 'pod'>;
 
 /** The body of an answer with status 200, or why there is none. */
-async function ask(pod: Pod, request: Omit<PodRequest, 'signal'>, io: ClientIo): Promise<Buffer | string> {
+async function ask(
+  pod: Pod,
+  request: Omit<PodRequest, 'signal'>,
+  io: Pick<ClientIo, 'signal' | 'wait'>,
+): Promise<Buffer | string> {
   const { signal } = io;
   try {
     for (let tried = 1; ; tried++) {
@@ -36,15 +42,27 @@ export async function fetchAccusation(
   { id, pods, apiKey }: { readonly id: string; readonly pods: readonly string[]; readonly apiKey: string | undefined },
   io: ClientIo,
 ): Promise<SignedAccusation> {
-  const path = `/v1/evidence/${id}`;
-  const request = { path, accept: '*/*', headers: keyHeaders(apiKey), maxBytes: MAX_ACCUSATION_BYTES };
-  const refusals: string[] = [];
-  for (const pod of pods) {
-    const answer = await ask({ ...where, pod }, request, io);
-    const found = typeof answer === 'string' ? undefined : unlessMalformed(() => signedAccusation(answer));
-    if (found?.id === id) return found;
-    refusals.push(withSource(pod, typeof answer === 'string' ? answer : 'it has sent something else'));
-  }
+  const source: FetchSource<Wanted> = {
+    what: 'an accusation',
+    timeoutMs: TIMEOUT_MS,
+    maxBytes: MAX_ACCUSATION_BYTES,
+    async request(pod, _wanted, { maxBytes, signal }) {
+      const request = { path: `/v1/evidence/${id}`, accept: '*/*', headers: keyHeaders(apiKey), maxBytes };
+      const answer = await ask({ ...where, pod }, request, { wait: io.wait, signal });
+      if (typeof answer === 'string') throw new Error(answer);
+      return answer;
+    },
+  };
+  const fetched = await fetchFromAny(source, { id, idOf: accusationId }, { peers: () => pods, signal: io.signal });
+  const found = fetched.kind === 'verified' ? unlessMalformed(() => signedAccusation(fetched.bytes)) : undefined;
+  if (found !== undefined) return found;
+  // If the bytes with this id are no signed accusation, no other pod can have better ones.
+  const refusals =
+    fetched.kind === 'verified'
+      ? [withSource(fetched.peer, SOMETHING_ELSE)]
+      : fetched.failures.map(({ kind, peer, error }) =>
+          withSource(peer, kind === 'unanswered' ? error.message : SOMETHING_ELSE),
+        );
   throw failed(
     `No validator has sent evidence ${id}: ${refusals.join('; ') || 'none keeps it, since it is too large'}.`,
     'See what else they have: murmur evidence list',

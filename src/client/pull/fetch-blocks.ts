@@ -1,14 +1,13 @@
-/** Downloads blocks from several validators at once. Checks each against its CID, and tries other validators if one fails. */
+/** Downloads blocks from several validators at once. It spreads the requests, and the verified fetch checks and retries each one. */
 import type { CID } from 'multiformats/cid';
-import { matches } from '../../network/chunks/index.ts';
+import { type FetchFailure, type FetchSource, fetchFromAny, type Verified } from '../../network/chunks/index.ts';
 import { reasonOf, withSource } from '../errors.ts';
 
 /** Parallel requests: per validator, and in total. */
 const MAX_REQUESTS_PER_SOURCE = 4;
 const MAX_REQUESTS = 16;
 /** How often all validators are tried, with a pause in between. One that was busy may answer later. */
-const MAX_ROUNDS = 3;
-const RETRY_MS = 1_000;
+const RETRY = { rounds: 3, pauseMs: 1_000 } as const;
 
 /** A validator that may have blocks. */
 export interface Source {
@@ -28,8 +27,8 @@ export interface WantedBlock {
 }
 
 export interface BlockOptions {
-  /** Requests a block from a source. Rejects if the source does not have it, cannot answer, or sends too much. */
-  readonly ask: (source: string, block: WantedBlock, signal: AbortSignal) => Promise<Uint8Array>;
+  /** How a validator is asked for a block. */
+  readonly protocol: FetchSource<WantedBlock>;
   /** Called with each block after its CID was checked. If it throws, the download ends. */
   readonly onBlock: (block: WantedBlock, bytes: Uint8Array, source: string) => Promise<void>;
   readonly wait: (milliseconds: number, signal: AbortSignal) => Promise<void>;
@@ -55,7 +54,9 @@ export async function fetchBlocks(
   sources: readonly Source[],
   options: BlockOptions,
 ): Promise<void> {
-  const states = sources.map((source) => ({ ...source, inFlight: 0, served: 0, failures: 0, lied: false }));
+  const states = new Map<string, SourceState>(
+    sources.map((source) => [source.name, { ...source, inFlight: 0, served: 0, failures: 0, lied: false }]),
+  );
   const stop = new AbortController();
   const signal = AbortSignal.any([options.signal, stop.signal]);
   const rest = wanted[Symbol.iterator]();
@@ -65,7 +66,7 @@ export async function fetchBlocks(
       await fetchOne(next.value, states, { ...options, signal });
     }
   };
-  const workers = Math.max(1, Math.min(MAX_REQUESTS, MAX_REQUESTS_PER_SOURCE * states.length, wanted.length));
+  const workers = Math.max(1, Math.min(MAX_REQUESTS, MAX_REQUESTS_PER_SOURCE * states.size, wanted.length));
   try {
     await Promise.all(Array.from({ length: workers }, worker));
   } catch (error) {
@@ -74,66 +75,51 @@ export async function fetchBlocks(
   }
 }
 
-async function fetchOne(block: WantedBlock, states: readonly SourceState[], options: BlockOptions): Promise<void> {
-  const { onBlock, wait, signal } = options;
-  const reasons = new Map<string, string>();
-  for (let round = 0; round < MAX_ROUNDS; round++) {
-    if (round > 0) await wait(RETRY_MS, signal);
-    const tried = new Set<SourceState>();
-    for (
-      let source = pickSource(block, states, tried);
-      source !== undefined;
-      source = pickSource(block, states, tried)
-    ) {
-      tried.add(source);
-      const taken = await requestBlock(block, source, options);
-      if (typeof taken !== 'string') return onBlock(block, taken, source.name);
-      reasons.set(source.name, taken);
-    }
-  }
-  const details = [...reasons].slice(0, 4).map(([source, reason]) => withSource(source, reason));
+async function fetchOne(
+  block: WantedBlock,
+  states: ReadonlyMap<string, SourceState>,
+  { protocol, onBlock, wait, signal }: BlockOptions,
+): Promise<void> {
+  const fetched = await fetchFromAny(protocol, block, {
+    peers: () => rankSources(block, [...states.values()]),
+    retry: RETRY,
+    onRequest(peer) {
+      const state = states.get(peer);
+      if (state !== undefined) state.inFlight += 1;
+    },
+    onAttempt: (attempt) => record(attempt, states.get(attempt.peer)),
+    wait,
+    signal,
+  });
+  if (fetched.kind === 'verified') return onBlock(block, fetched.bytes, fetched.peer);
+  const details = fetched.failures
+    .slice(0, 4)
+    .map(({ kind, peer, error }) =>
+      withSource(peer, kind === 'wrong-bytes' ? 'sent data that does not match the CID' : reasonOf(error)),
+    );
   throw new BlockMissing(
     `Block ${block.cid} could not be downloaded. ${details.length === 0 ? 'No validator is running' : details.join('; ')}.`,
   );
 }
 
-/** Requests a block from one source. Returns the checked bytes, or the reason why it failed. */
-async function requestBlock(
-  block: WantedBlock,
-  source: SourceState,
-  { ask, signal }: BlockOptions,
-): Promise<Uint8Array | string> {
-  source.inFlight += 1;
-  try {
-    const bytes = await ask(source.name, block, signal);
-    const isRight = (block.bytes === undefined || bytes.byteLength === block.bytes) && matches(block.cid, bytes);
-    source.lied ||= !isRight;
-    if (!isRight) return 'sent data that does not match the CID';
-    source.served += 1;
-    return bytes;
-  } catch (error) {
-    signal.throwIfAborted();
-    source.failures += 1;
-    return reasonOf(error);
-  } finally {
-    source.inFlight -= 1;
-  }
+function record({ kind }: Verified | FetchFailure, state: SourceState | undefined): void {
+  if (state === undefined) return;
+  state.inFlight -= 1;
+  if (kind === 'verified') state.served += 1;
+  else if (kind === 'wrong-bytes') state.lied = true;
+  else state.failures += 1;
 }
 
-/** Picks the next source: first those reported to hold the block, then the least busy one. */
-function pickSource(
-  { index }: WantedBlock,
-  states: readonly SourceState[],
-  tried: ReadonlySet<SourceState>,
-): SourceState | undefined {
+/** The names of the sources to ask: first those reported to hold the block, and among them the least busy one. */
+function rankSources({ index }: WantedBlock, states: readonly SourceState[]): readonly string[] {
   const unlikely = ({ ranges }: SourceState): number => {
     if (ranges === undefined || index === undefined) return 1;
     return ranges.some(([from, to]) => from <= index && index < to) ? 0 : 2;
   };
-  const [first] = states
-    .filter((source) => !source.lied && !tried.has(source))
+  return states
+    .filter((source) => !source.lied)
     .sort(
       (a, b) => unlikely(a) - unlikely(b) || a.inFlight - b.inFlight || a.failures - b.failures || a.served - b.served,
-    );
-  return first;
+    )
+    .map(({ name }) => name);
 }

@@ -5,6 +5,7 @@ import { MalformedError } from '../../lib/codec/index.ts';
 import {
   chunkLength,
   decodeManifest,
+  type FetchSource,
   MAX_MANIFEST_BYTES,
   type Manifest,
   parseBlockCid,
@@ -43,7 +44,7 @@ export interface PullContext {
 /** How blocks are requested: from the pods of a cluster, or in another way, with the fix for a block that nobody has. */
 export type FetchContext =
   | PullContext
-  | (Omit<PullContext, 'connection'> & Pick<BlockOptions, 'ask'> & { readonly fix: string });
+  | (Omit<PullContext, 'connection'> & Pick<BlockOptions, 'protocol'> & { readonly fix: string });
 
 /** The manifest of a version, decoded and as the block it came in. */
 export interface FetchedManifest {
@@ -204,28 +205,31 @@ async function checkPulled(
 }
 
 const optionsOf = (context: FetchContext): Omit<BlockOptions, 'onBlock'> => ({
-  ask: 'ask' in context ? context.ask : (pod, block, until) => fetchBlock(pod, block, context.connection, until),
+  protocol: 'protocol' in context ? context.protocol : gatewaySource(context.connection),
   wait: context.io.wait,
   signal: context.signal,
 });
 
-async function fetchBlock(
-  pod: string,
-  block: WantedBlock,
-  { tunnels }: Connection,
-  signal: AbortSignal,
-): Promise<Uint8Array> {
-  const port = await tunnels.to(pod, PORTS.blocks);
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(BLOCK_TIMEOUT_MS)]);
-  const answer = await fetch(`http://127.0.0.1:${port}/ipfs/${block.cid}?format=raw`, { signal: limit }).catch(
-    (error: unknown) => {
-      throw new Error(tunnels.refusal(pod) ?? reasonOf(error), { cause: error });
+/** Blocks from the HTTP gateways of pods. */
+function gatewaySource({ tunnels }: Connection): FetchSource<WantedBlock> {
+  return {
+    what: 'a block',
+    timeoutMs: BLOCK_TIMEOUT_MS,
+    maxBytes: MAX_MANIFEST_BYTES,
+    async request(pod, { cid }, { maxBytes, timeoutMs, signal }) {
+      const port = await tunnels.to(pod, PORTS.blocks);
+      const limit = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
+      const answer = await fetch(`http://127.0.0.1:${port}/ipfs/${cid}?format=raw`, { signal: limit }).catch(
+        (error: unknown) => {
+          throw new Error(tunnels.refusal(pod) ?? reasonOf(error), { cause: error });
+        },
+      );
+      const longest = Math.max(maxBytes, minAnswerBytes);
+      const bytes = answer.body === null ? Buffer.alloc(0) : await readBytes(answer.body, longest);
+      if (answer.status === 200) return bytes;
+      throw new Error(refusalOf(answer.status, bytes));
     },
-  );
-  const longest = Math.max(block.bytes ?? MAX_MANIFEST_BYTES, minAnswerBytes);
-  const bytes = answer.body === null ? Buffer.alloc(0) : await readBytes(answer.body, longest);
-  if (answer.status === 200) return bytes;
-  throw new Error(refusalOf(answer.status, bytes));
+  };
 }
 
 function missing(error: unknown, model: string, context: FetchContext): unknown {

@@ -1,19 +1,13 @@
 /** Gets the blocks of a job's result from the endpoints of a network. */
 import type { CID } from 'multiformats/cid';
 import { MalformedError } from '../../lib/codec/index.ts';
-import {
-  decodeBlockReply,
-  encodeResultRequest,
-  MAX_BLOCK_REPLY_BYTES,
-  RESULT_PROTOCOL,
-} from '../../network/chunks/index.ts';
+import { type FetchSource, RESULT_PROTOCOL, type WantedByCid } from '../../network/chunks/index.ts';
 import { shown } from '../../network/joint/index.ts';
 import { type BuyerNode, RequestError } from '../../network/overlay/index.ts';
+import { ask } from '../../network/protocol/index.ts';
 import { decodeCertificate, MAX_CERTIFICATE_BYTES } from '../../network/trust/index.ts';
 import { reasonOf } from '../errors.ts';
-import type { BlockOptions } from '../pull/fetch-blocks.ts';
 
-const TIMEOUT_MS = 30_000;
 /** Bytes of a reply besides its block. */
 const OVERHEAD_BYTES = 64;
 
@@ -28,11 +22,12 @@ export class ResultDownload {
     this.#job = job;
   }
 
-  /** The bytes are not checked yet. */
-  readonly ask: BlockOptions['ask'] = async (endpoint, { cid, bytes }, signal) => {
-    const block = await this.#request(endpoint, cid, bytes ?? MAX_BLOCK_REPLY_BYTES, signal);
-    if (block === undefined) throw new Error('it does not have the block');
-    return block;
+  /** Its peers are the endpoints. */
+  readonly source: FetchSource<WantedByCid> = {
+    what: 'a block of the result',
+    timeoutMs: RESULT_PROTOCOL.timeoutMs,
+    maxBytes: RESULT_PROTOCOL.reply.maxBytes,
+    request: (endpoint, { cid }, { maxBytes, signal }) => this.#request(endpoint, cid, maxBytes, signal),
   };
 
   /** The certificate of a version, if a validator still has it. Its signatures cannot be weighed without the charter. */
@@ -55,16 +50,11 @@ export class ResultDownload {
     maxBytes: number,
     signal: AbortSignal,
   ): Promise<Uint8Array | undefined> {
-    const options = { timeoutMs: TIMEOUT_MS, maxReplyBytes: maxBytes + OVERHEAD_BYTES, signal };
+    const options = { maxReplyBytes: maxBytes + OVERHEAD_BYTES, signal };
     try {
-      const reply = await this.#node.request(
-        endpoint,
-        RESULT_PROTOCOL.id,
-        encodeResultRequest(this.#job, cid),
-        options,
-      );
+      const bytes = await ask(this.#node, endpoint, RESULT_PROTOCOL, { job: this.#job, ...(cid && { cid }) }, options);
       this.#answered.add(endpoint);
-      return decodeBlockReply(reply);
+      return bytes;
     } catch (error) {
       throw new Error(shown(whyNot(error)));
     }

@@ -29,3 +29,8 @@ export function shuffle(values: Int32Array, random: Random): Int32Array {
   }
   return values;
 }
+
+/** A copy of a list in a random order. */
+export function shuffled<T>(values: readonly T[], random: Random): readonly T[] {
+  return Array.from(shuffle(Int32Array.from(values.keys()), random), (index) => values[index] as T);
+}

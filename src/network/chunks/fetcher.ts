@@ -1,12 +1,14 @@
 import type { CID } from 'multiformats/cid';
-import { type Clock, errorMessage, sleep, systemClock, untilAborted } from '../../lib/base/index.ts';
+import { type Clock, shuffled, systemClock, untilAborted } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
-import { BLOCK_PROTOCOL, decodeBlockReply, encodeBlockRequest, MAX_BLOCK_REPLY_BYTES } from './block-protocol.ts';
+import { BLOCK_PROTOCOL } from './block-protocol.ts';
 import { DAG_CBOR } from './cid.ts';
-import { FetchStalledError, WrongBytesError } from './errors.ts';
+import { FetchStalledError } from './errors.ts';
+import { type FromAnyOptions, fetchFromAny } from './fetch/from-any.ts';
+import { blockSource } from './fetch/source.ts';
 import type { Holdings } from './holdings.ts';
 import { chunkLength, decodeManifest, type Manifest } from './manifest.ts';
-import { type ChunkNetwork, isOversize, type Misbehaviour } from './network.ts';
+import type { ChunkNetwork } from './network.ts';
 import type { ChunkStore } from './store.ts';
 import type { Unit } from './swarm/chunk-requests.ts';
 import type { Swarm } from './swarm/swarm.ts';
@@ -50,12 +52,10 @@ export interface FetchResult {
   readonly duplicateBytes: number;
 }
 
-/** Another peer is asked when the last one has not answered for this long. */
-const HEDGE_DELAY_MS = 500;
-/** Peers that are asked at the same time. */
-const MAX_CONCURRENT_REQUESTS = 3;
-/** Pause before the same peers are asked again when none had the manifest. */
-const RETRY_MS = 250;
+/** Another peer is asked for a manifest when the last one has not answered for half a second. */
+const HEDGE = { afterMs: 500, maxRequests: 3 } as const;
+/** When no peer has the manifest, they are asked again until the fetch has stalled. */
+const RETRY = { rounds: Number.POSITIVE_INFINITY, pauseMs: 250 } as const;
 
 /** Fetches versions: the manifest from one peer, then the chunks through the swarm. */
 export class ChunkFetcher {
@@ -121,7 +121,7 @@ export class ChunkFetcher {
     if (cid.code !== DAG_CBOR)
       throw new MalformedError(`version ${cid.toString()}`, 'its CID does not name a manifest (dag-cbor)');
     const { store } = this.#options;
-    if (!(await store.check(cid))) await this.#block(cid, request);
+    if (!(await store.check(cid))) await this.#storeManifest(cid, request);
     const block = await store.get(cid);
     if (block === undefined)
       throw new MalformedError(`version ${cid.toString()}`, 'its manifest was damaged on disk; fetch it again');
@@ -142,69 +142,29 @@ export class ChunkFetcher {
     return working;
   }
 
-  /** Requests a block from several peers, one after another with a short pause, until one sends it. */
-  async #block(cid: CID, { sources, signal }: Pick<FetchRequest, 'sources' | 'signal'>): Promise<void> {
-    const { clock, random, stallMs, store, swarm } = this.#options;
+  /** Asks peers in a random order until the manifest is in the store. */
+  async #storeManifest(cid: CID, { sources, signal }: Pick<FetchRequest, 'sources' | 'signal'>): Promise<void> {
+    const { clock, network, random, stallMs, store, swarm, timeoutMs } = this.#options;
     const begun = clock.monotonic();
-    const over = new AbortController();
-    const until = signal === undefined ? over.signal : AbortSignal.any([signal, over.signal]);
-    const asking = new Map<string, Promise<void>>();
-    const asked = new Set<string>();
-    let round = new Set<string>();
-    let failure: unknown;
-    try {
-      while (!store.has(cid)) {
-        signal?.throwIfAborted();
-        if (failure !== undefined) throw failure;
-        const ms = clock.monotonic() - begun;
-        if (ms >= stallMs) throw new FetchStalledError(cid.toString(), 1, ms, [...asked]);
-        const left = sources().filter((peer) => !round.has(peer) && !swarm.isAvoided(peer));
-        const peer = asking.size < MAX_CONCURRENT_REQUESTS ? left[Math.floor(random() * left.length)] : undefined;
-        if (peer !== undefined) {
-          round.add(peer);
-          asked.add(peer);
-          const answer = this.#ask(peer, cid, until)
-            .catch((error: unknown) => {
-              failure = error;
-            })
-            .finally(() => asking.delete(peer));
-          asking.set(peer, answer);
-        } else if (asking.size === 0) round = new Set();
-        const pause = new AbortController();
-        const wait = sleep(
-          clock,
-          asking.size === 0 ? RETRY_MS : HEDGE_DELAY_MS,
-          AbortSignal.any([until, pause.signal]),
-        );
-        await Promise.race([wait.catch(() => undefined), ...asking.values()]);
-        pause.abort();
-      }
-    } finally {
-      over.abort();
-      await Promise.allSettled(asking.values());
-    }
-  }
-
-  /** Requests a block from one peer. Rejects only when the store cannot keep valid bytes. */
-  async #ask(peer: string, cid: CID, signal: AbortSignal): Promise<void> {
-    const { network, store, swarm, timeoutMs } = this.#options;
-    const report = (why: Misbehaviour, detail: string): void => swarm.report(peer, why, detail);
-    let answer: Uint8Array;
-    try {
-      const options = { timeoutMs, maxReplyBytes: MAX_BLOCK_REPLY_BYTES, signal };
-      answer = await network.request(peer, BLOCK_PROTOCOL.id, encodeBlockRequest(cid), options);
-    } catch (error) {
-      const detail = errorMessage(error);
-      if (!signal.aborted && isOversize(error)) report('oversize', detail);
-      return; // the network has reported the outcome already
-    }
-    try {
-      const bytes = decodeBlockReply(answer);
-      if (bytes !== undefined) await store.putVerified(cid, bytes);
-    } catch (error) {
-      if (error instanceof MalformedError) report('malformed', error.message);
-      else if (error instanceof WrongBytesError) report('wrong-bytes', error.message);
-      else throw error;
-    }
+    const source = { ...blockSource(network, BLOCK_PROTOCOL, `manifest ${cid}`), timeoutMs };
+    const options: FromAnyOptions = {
+      peers: () =>
+        shuffled(
+          sources().filter((peer) => !swarm.isAvoided(peer)),
+          random,
+        ),
+      hedge: HEDGE,
+      retry: RETRY,
+      // Another fetch of the same version may be faster.
+      shouldStop: () => store.has(cid) || clock.monotonic() - begun >= stallMs,
+      onMisbehaviour: (peer, why, detail) => swarm.report(peer, why, detail),
+      clock,
+      signal,
+    };
+    const fetched = await fetchFromAny(source, { cid }, options);
+    if (fetched.kind === 'verified') return store.putVerified(cid, fetched.bytes);
+    if (store.has(cid)) return;
+    const asked = fetched.failures.map(({ peer }) => peer);
+    throw new FetchStalledError(cid.toString(), 1, clock.monotonic() - begun, asked);
   }
 }

@@ -1,5 +1,6 @@
-// Versions of models in chunks: the store on disk, manifests, the swarm that exchanges chunks, storage challenges, and the choice of
-// blocks to delete. It imports base, codec, disk, protocol and threads; the network is passed in.
+// Versions of models in chunks: the store on disk, manifests, the swarm that exchanges chunks, the verified fetch of single blocks,
+// storage challenges, and the choice of blocks to delete.
+// It imports base, codec, disk, protocol and threads; the network is passed in.
 // Other modules import this file only.
 
 export * from './block-protocol.ts';
@@ -7,6 +8,9 @@ export * from './buffer-map.ts';
 export * from './challenge.ts';
 export { cidOf, cidSchema, DAG_CBOR, isBlockCid, matches, parseBlockCid, RAW } from './cid.ts';
 export * from './errors.ts';
+export * from './fetch/from-any.ts';
+export * from './fetch/from-peer.ts';
+export * from './fetch/source.ts';
 export * from './fetcher.ts';
 export * from './holdings.ts';
 export * from './manifest.ts';

@@ -4,6 +4,7 @@ import { open } from 'node:fs/promises';
 import { z } from 'zod';
 import type { AdapterPin } from '../../api/index.ts';
 import type { PretrainedSource } from '../../ml/pretrained/index.ts';
+import { type FetchSource, type Sized, unverifiedParts } from '../../network/chunks/index.ts';
 import { type Overlay, type ProtocolServer, refusalOf, serve } from '../../network/overlay/index.ts';
 import { ask, bytesCodec, cborCodec, declareProtocol, only, versioned } from '../../network/protocol/index.ts';
 
@@ -20,16 +21,25 @@ export const ADAPTERS_PROTOCOL = declareProtocol({
   maxConcurrentPerPeer: 16,
 });
 
-/** Its bytes are as unchecked as those of a hub. Reading throws RequestError. */
-export const peerSource = (overlay: Pick<Overlay, 'request'>, peer: string, pin: AdapterPin): PretrainedSource => ({
-  name: `validator ${peer}`,
-  pin: async () => pin,
-  async *read(_pin, path, start, signal) {
-    const { digest = '', bytes = 0 } = pin.files.find((file) => file.path === path) ?? {};
-    for (let from = start; from < bytes; from += PIECE_BYTES)
-      yield await ask(overlay, peer, ADAPTERS_PROTOCOL, { digest, from }, { signal });
-  },
-});
+/** `downloadFiles` checks the digest of what is read here, as it does for a hub. Reading throws RequestError or MalformedError. */
+export function peerSource(overlay: Pick<Overlay, 'request'>, peer: string, pin: AdapterPin): PretrainedSource {
+  return {
+    name: `validator ${peer}`,
+    pin: async () => pin,
+    read(_pin, path, start, signal) {
+      const { digest = '', bytes = 0 } = pin.files.find((file) => file.path === path) ?? {};
+      const source: FetchSource<Sized> = {
+        what: `${path} of an adapter`,
+        timeoutMs: ADAPTERS_PROTOCOL.timeoutMs,
+        maxBytes: PIECE_BYTES,
+        hasParts: true,
+        request: (from, _wanted, { offset, timeoutMs, signal: until }) =>
+          ask(overlay, from, ADAPTERS_PROTOCOL, { digest, from: offset }, { timeoutMs, signal: until }),
+      };
+      return unverifiedParts(source, peer, { bytes }, start, { signal });
+    },
+  };
+}
 
 /** @param fileOf the path of a verified file with this digest */
 export function answerAdapters(overlay: ProtocolServer, fileOf: (digest: string) => string | undefined): void {

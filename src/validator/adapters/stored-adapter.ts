@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { Logger } from 'pino';
 import type { AdapterPin, Lora } from '../../api/index.ts';
+import { MalformedError } from '../../lib/codec/index.ts';
 import {
   checkAdapter,
   downloadFiles,
@@ -94,7 +95,9 @@ export class StoredAdapter {
       try {
         return await downloadFiles(source, pin, { ...places, signal: this.#stop.signal, onProgress: () => undefined });
       } catch (error) {
-        if (!(error instanceof PretrainedError || error instanceof RequestError)) throw error;
+        const isOfSource =
+          error instanceof PretrainedError || error instanceof RequestError || error instanceof MalformedError;
+        if (!isOfSource) throw error;
         first ??= error;
       }
     }

@@ -1,6 +1,7 @@
 import type { Logger } from 'pino';
 import { dropOldest } from '../../lib/base/index.ts';
 import { accusationId } from '../../network/audit/index.ts';
+import { bytesOrThrow, type FetchSource, fetchFromPeer, type WantedById } from '../../network/chunks/index.ts';
 import { type ConvictionReport, RequestError } from '../../network/overlay/index.ts';
 import type { ReputationBook } from '../../network/trust/index.ts';
 import type { Accusations, Judgement } from './accusations.ts';
@@ -20,8 +21,7 @@ export interface AccusationInboxOptions {
   readonly isValidator: (peer: string) => boolean;
   /** Size of the largest accusation that could be true; 0 while none of this kind can be checked for the model. */
   readonly maxBytes: (announced: ConvictionReport) => number;
-  /** @throws RequestError */
-  readonly fetch: (peer: string, announced: ConvictionReport, signal: AbortSignal) => Promise<Uint8Array>;
+  readonly sourceOf: (announced: ConvictionReport) => FetchSource<WantedById>;
   readonly reputation: Pick<ReputationBook, 'interaction' | 'isConvicted'>;
   readonly monotonic: () => number;
   readonly log: Logger;
@@ -56,7 +56,7 @@ export class AccusationInbox {
 
   /** Fetches and checks the next accusation, if the budget allows one. */
   async checkNext(signal: AbortSignal): Promise<void> {
-    const { monotonic, reputation } = this.#options;
+    const { monotonic, reputation, sourceOf } = this.#options;
     const offers = [...this.#offers.values()].flatMap((ofSender) => [...ofSender.values()]);
     const offer = this.#budget.choose(
       offers.filter((one) => this.#isWanted(one)),
@@ -69,9 +69,10 @@ export class AccusationInbox {
     let outcome: Outcome = 'failed';
     this.#isChecking = true;
     try {
-      const bytes = await this.#options.fetch(sender, offer, signal);
+      const fetched = await fetchFromPeer(sourceOf(offer), sender, { id, idOf: accusationId }, { signal });
       const arrived = monotonic();
-      outcome = accusationId(bytes) === id ? (await this.#judge(bytes, signal, offer)).finding : 'refuted';
+      outcome =
+        fetched.kind === 'wrong-bytes' ? 'refuted' : (await this.#judge(bytesOrThrow(fetched), signal, offer)).finding;
       checkMs = monotonic() - arrived;
       if (outcome === 'refuted') reputation.interaction(sender, 'wrong-bytes');
       this.#options.log[outcome === 'refuted' ? 'warn' : 'debug'](
@@ -79,6 +80,7 @@ export class AccusationInbox {
         'checked an accusation',
       );
     } catch (error) {
+      if (signal.aborted) return;
       if (!(error instanceof RequestError)) throw error;
       if (error.code === 'busy') outcome = 'answered';
     } finally {

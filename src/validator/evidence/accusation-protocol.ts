@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { type RateLimit, RateLimiter } from '../../lib/base/index.ts';
+import type { FetchSource, WantedById } from '../../network/chunks/index.ts';
 import {
   type ConvictionReport,
   type Overlay,
@@ -39,20 +40,16 @@ export const ACCUSATIONS_PROTOCOL = declareProtocol({
   maxConcurrentPerPeer: 1,
 });
 
-/** @throws RequestError */
-export const askAccusation = (
-  overlay: Pick<Overlay, 'request'>,
-  peer: string,
-  { id, bytes }: Pick<ConvictionReport, 'id' | 'bytes'>,
-  signal: AbortSignal,
-): Promise<Uint8Array> =>
-  ask(
-    overlay,
-    peer,
-    ACCUSATIONS_PROTOCOL,
-    { id },
-    { timeoutMs: MIN_TIMEOUT_MS + Math.ceil(bytes / SLOWEST_BYTES_PER_MS), maxReplyBytes: bytes, signal },
-  );
+/** The source for an accusation whose size was announced. A larger one gets more time. */
+export function accusationSource(overlay: Pick<Overlay, 'request'>, announcedBytes: number): FetchSource<WantedById> {
+  return {
+    what: 'an accusation',
+    timeoutMs: MIN_TIMEOUT_MS + Math.ceil(announcedBytes / SLOWEST_BYTES_PER_MS),
+    maxBytes: announcedBytes,
+    request: (peer, { id }, { maxBytes, timeoutMs, signal }) =>
+      ask(overlay, peer, ACCUSATIONS_PROTOCOL, { id }, { timeoutMs, maxReplyBytes: maxBytes, signal }),
+  };
+}
 
 /** Limits the bytes per second that are sent to each peer, and to all. */
 export class SendingPace {

@@ -11,7 +11,7 @@ import type { Tasks } from '../learn/model-tasks.ts';
 import type { Service } from '../service.ts';
 import { reservedBytes } from '../volume/budget.ts';
 import { AccusationInbox } from './accusation-inbox.ts';
-import { answerAccusations, askAccusation, SendingPace } from './accusation-protocol.ts';
+import { accusationSource, answerAccusations, SendingPace } from './accusation-protocol.ts';
 import { Accusations } from './accusations.ts';
 import { type Audience, announce, convictionsFor } from './announcements.ts';
 import { ConvictionStore } from './conviction-store.ts';
@@ -72,7 +72,7 @@ export async function buildEvidence(components: EvidenceComponents): Promise<Evi
     accusations,
     isValidator,
     maxBytes,
-    fetch: (peer, announced, signal) => askAccusation(overlay, peer, announced, signal),
+    sourceOf: ({ bytes }) => accusationSource(overlay, bytes),
     reputation,
     monotonic: world.monotonic,
     log,

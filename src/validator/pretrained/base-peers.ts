@@ -4,7 +4,13 @@ import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
 import { MalformedError } from '../../lib/codec/index.ts';
 import { noteGarbage } from '../../ml/pretrained/index.ts';
-import { BLOCK_PROTOCOL, type ChunkStore, MAX_BASE_CHUNK_BYTES, matches } from '../../network/chunks/index.ts';
+import {
+  BLOCK_PROTOCOL,
+  type ChunkStore,
+  type FetchSource,
+  MAX_BASE_CHUNK_BYTES,
+  type WantedByCid,
+} from '../../network/chunks/index.ts';
 import { count } from '../../network/membership/index.ts';
 import { type Overlay, type ProtocolServer, RequestError, serve } from '../../network/overlay/index.ts';
 import { ask, bytesCodec, cborCodec, declareProtocol, only, versioned } from '../../network/protocol/index.ts';
@@ -52,8 +58,8 @@ export interface BasePeers {
     after: ShareCursor,
     signal: AbortSignal,
   ): Promise<SharePage | 'unsupported' | undefined>;
-  /** A chunk that matches its CID, without storing it; undefined if the peer does not send that. */
-  chunk(peer: string, cid: CID, signal: AbortSignal): Promise<Uint8Array | undefined>;
+  /** For fetching single chunks without storing them. */
+  readonly chunks: FetchSource<WantedByCid>;
 }
 
 export interface AnswerBasePeersOptions {
@@ -77,13 +83,19 @@ export function basePeers(overlay: Pick<Overlay, 'request'>): BasePeers {
   return {
     share: (peer, key, { id, count }, signal) =>
       answerOf(() => ask(overlay, peer, BASE_SHARE_PROTOCOL, { key, id, count }, { signal })),
-    async chunk(peer, cid, signal) {
-      const limits = { timeoutMs: TIMEOUT_MS, maxReplyBytes: MAX_BASE_CHUNK_BYTES, signal };
-      let bytes = await answerOf(() => ask(overlay, peer, BASE_CHUNK_PROTOCOL, cid, { signal }));
-      if (bytes === 'unsupported') bytes = await answerOf(() => ask(overlay, peer, BLOCK_PROTOCOL, cid, limits));
-      if (!(bytes instanceof Uint8Array)) return undefined;
-      noteGarbage(bytes.length);
-      return matches(cid, bytes) ? bytes : undefined;
+    chunks: {
+      what: 'a chunk of a base',
+      timeoutMs: TIMEOUT_MS,
+      maxBytes: MAX_BASE_CHUNK_BYTES,
+      async request(peer, { cid }, { maxBytes, timeoutMs, signal }) {
+        const options = { timeoutMs, maxReplyBytes: maxBytes, signal };
+        const bytes = await ask(overlay, peer, BASE_CHUNK_PROTOCOL, cid, options).catch((error: unknown) => {
+          if (!isUnsupported(error)) throw error;
+          return ask(overlay, peer, BLOCK_PROTOCOL, cid, options);
+        });
+        noteGarbage(bytes?.length ?? 0);
+        return bytes?.length === 0 ? undefined : bytes;
+      },
     },
   };
 }
@@ -93,6 +105,13 @@ async function answerOf<T>(request: () => Promise<T>): Promise<T | 'unsupported'
     return await request();
   } catch (error) {
     if (!(error instanceof RequestError || error instanceof MalformedError)) throw error;
-    return error.cause instanceof Error && error.cause.name === 'UnsupportedProtocolError' ? 'unsupported' : undefined;
+    return isUnsupported(error) ? 'unsupported' : undefined;
   }
+}
+
+/** Whether the peer has a release without this protocol. */
+function isUnsupported(error: unknown): boolean {
+  return (
+    error instanceof RequestError && error.cause instanceof Error && error.cause.name === 'UnsupportedProtocolError'
+  );
 }

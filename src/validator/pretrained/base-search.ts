@@ -9,7 +9,14 @@ import {
   type Mismatch,
 } from '../../ml/downloads/index.ts';
 import { filesBytes, readSourceHeader } from '../../ml/pretrained/index.ts';
-import { DAG_CBOR, decodeManifest, FetchStalledError, manifestCid, parseBlockCid } from '../../network/chunks/index.ts';
+import {
+  DAG_CBOR,
+  decodeManifest,
+  FetchStalledError,
+  fetchFromAny,
+  manifestCid,
+  parseBlockCid,
+} from '../../network/chunks/index.ts';
 import { type Attempts, type BaseContext, type Origin, POLL_MS } from './base-context.ts';
 import { awaitsReports } from './download-shares.ts';
 import { fetchChunks } from './get-chunks.ts';
@@ -205,16 +212,18 @@ export class BaseSearch {
         signal.throwIfAborted();
         const own = await store.getInto(cid, memory);
         if (own !== undefined) return own;
-        for (const peer of new Set([listed[index]?.peer, lastSender, ...peers()])) {
-          const bytes = peer === undefined || peer === self ? undefined : await ask.chunk(peer, cid, signal);
-          if (bytes === undefined) continue;
-          lastSender = peer;
-          this.#attempts.received('peers', bytes.length);
-          if (bytes.length > memory.length) return bytes;
-          // A buffer that waits for its turn would get old, and be freed only with the whole heap.
-          memory.set(bytes);
-          return memory.subarray(0, bytes.length);
-        }
+        const candidates = [listed[index]?.peer ?? [], lastSender ?? [], peers()]
+          .flat()
+          .filter((peer) => peer !== self);
+        const fetched = await fetchFromAny(ask.chunks, { cid }, { peers: () => candidates, signal });
+        if (fetched.kind !== 'verified') continue;
+        const { peer, bytes } = fetched;
+        lastSender = peer;
+        this.#attempts.received('peers', bytes.length);
+        if (bytes.length > memory.length) return bytes;
+        // A buffer that waits for its turn would get old, and be freed only with the whole heap.
+        memory.set(bytes);
+        return memory.subarray(0, bytes.length);
       }
       throw new ChunkMissingError(index);
     };

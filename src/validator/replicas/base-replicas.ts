@@ -4,6 +4,7 @@ import {
   type ChunkFetcher,
   type ChunkStore,
   FetchStalledError,
+  fetchFromAny,
   type Holdings,
   parseBlockCid,
 } from '../../network/chunks/index.ts';
@@ -25,7 +26,7 @@ export interface BaseReplicasOptions {
   readonly fetcher: Pick<ChunkFetcher, 'fetch' | 'manifest'>;
   readonly neighbours: Neighbours;
   readonly charter: () => Charter | undefined;
-  readonly ask: Pick<BasePeers, 'chunk'>;
+  readonly ask: Pick<BasePeers, 'chunks'>;
   /** Connected validators. */
   readonly peers: () => readonly string[];
   readonly problems: Problems;
@@ -79,11 +80,11 @@ export class BaseReplicas {
     const { bases, neighbours, peers, ask } = this.#options;
     for (const { cid: version, manifest } of bases.list().flatMap(({ stored }) => stored.saved ?? [])) {
       const index = manifest.chunks.findIndex((chunk) => chunk.equals(cid));
-      for (const peer of index < 0 ? [] : peers()) {
-        if (neighbours.map(peer, version.toString(), manifest.chunks.length)?.has(index) !== true) continue;
-        const bytes = await ask.chunk(peer, cid, AbortSignal.timeout(RELAY_MS));
-        if (bytes !== undefined) return bytes;
-      }
+      if (index < 0) continue;
+      const holders = (): readonly string[] =>
+        peers().filter((peer) => neighbours.map(peer, version.toString(), manifest.chunks.length)?.has(index) === true);
+      const fetched = await fetchFromAny(ask.chunks, { cid }, { peers: holders, giveUpMs: RELAY_MS });
+      if (fetched.kind === 'verified') return fetched.bytes;
     }
     return undefined;
   }

@@ -1,20 +1,18 @@
 import { CID } from 'multiformats/cid';
 import type { Logger } from 'pino';
-import { backoffMs, errorMessage, oneAtATime, shuffle, toError } from '../../lib/base/index.ts';
+import { backoffMs, oneAtATime, shuffled, toError } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
 import {
+  blockSource,
   type ChunkNetwork,
   DATA_PROTOCOL,
-  decodeBlockReply,
-  encodeBlockRequest,
-  MAX_BLOCK_REPLY_BYTES,
-  WrongBytesError,
+  fetchFromPeer,
+  isMisbehaviour,
 } from '../../network/chunks/index.ts';
 import type { World } from '../world.ts';
 import type { UploadStore } from './upload-store.ts';
 import type { WantedUpload } from './wanted.ts';
 
-const BLOCK_TIMEOUT_MS = DATA_PROTOCOL.timeoutMs;
 const PARALLEL_REQUESTS = 4;
 /** Data that nobody has sent must not make all validators ask all others. */
 const PEERS_PER_ROUND = 4;
@@ -83,8 +81,7 @@ export class Replication {
     await store.manifest(upload);
     await store.reserve(upload);
     const all = store.wanted.flatMap(({ cid, from }) => (cid === upload && from !== 'client' ? sources(from) : []));
-    const peers = [...new Set(all)];
-    const chosen = [...shuffle(Int32Array.from(peers.keys()), random)].flatMap((at) => peers[at] ?? []);
+    const chosen = shuffled([...new Set(all)], random);
     for (const peer of chosen.slice(0, PEERS_PER_ROUND)) await this.#fetchAll(upload, peer);
   }
 
@@ -107,16 +104,20 @@ export class Replication {
   /** Whether the peer has sent the block. Rejects if it cannot be stored. */
   async #fetch(upload: string, name: string, peer: string): Promise<boolean> {
     const { store, network, log } = this.#options;
-    const limits = { timeoutMs: BLOCK_TIMEOUT_MS, maxReplyBytes: MAX_BLOCK_REPLY_BYTES, signal: this.#stop.signal };
-    const reply = await network
-      .request(peer, DATA_PROTOCOL.id, encodeBlockRequest(CID.parse(name)), limits)
-      .catch((error: unknown) => void log.debug({ peer, why: errorMessage(error) }, 'could not ask for data'));
+    const source = blockSource(network, DATA_PROTOCOL, `block ${name}`);
+    const fetched = await fetchFromPeer(source, peer, { cid: CID.parse(name) }, { signal: this.#stop.signal });
+    if (fetched.kind !== 'verified') {
+      const why = fetched.error.message;
+      if (isMisbehaviour(fetched.kind)) log.warn({ peer, why }, 'a peer has sent wrong data');
+      if (fetched.kind === 'unanswered') log.debug({ peer, why }, 'could not ask for data');
+      return false;
+    }
     try {
-      const bytes = reply && decodeBlockReply(reply);
-      if (bytes !== undefined) await store.put(upload, name, bytes);
-      return bytes !== undefined;
+      await store.put(upload, name, fetched.bytes);
+      return true;
     } catch (error) {
-      if (!(error instanceof WrongBytesError || error instanceof MalformedError)) throw error;
+      // A block can match its CID, and still be no manifest or differ from the length in its manifest.
+      if (!(error instanceof MalformedError)) throw error;
       log.warn({ peer, why: error.message }, 'a peer has sent wrong data');
       return false;
     }

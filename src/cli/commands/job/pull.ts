@@ -51,7 +51,7 @@ export async function jobPull(id: number, flags: JobPullFlags, io: Io): Promise<
   const fix =
     'Try again in a moment, or name another validator with --from. ' +
     `Validators keep a result only for a while after its job has ended: murmur job status ${id} ${where}`;
-  const context: FetchContext = { ask: download.ask, fix, io, signal };
+  const context: FetchContext = { protocol: download.source, fix, io, signal };
   const described = once(async () => {
     const found = describedManifest(version, await fetchManifestBlock(version, sources, name, context));
     checkFormat(format, found.description);

@@ -5,7 +5,7 @@ import { createLibp2p } from 'libp2p';
 import type { CID } from 'multiformats/cid';
 import { type Clock, shortErrorMessage, systemClock } from '../../../lib/base/index.ts';
 import { MalformedError } from '../../../lib/codec/index.ts';
-import { matches } from '../../chunks/index.ts';
+import { blockSource, bytesOrThrow, fetchFromPeer } from '../../chunks/index.ts';
 import { type Identity, parseIdentity } from '../../membership/index.ts';
 import { ask } from '../../protocol/index.ts';
 import { isEndpoint } from '../joint/buyer-node.ts';
@@ -114,6 +114,7 @@ async function join(
   const closed = new AbortController();
   connection.addEventListener('close', ({ error }) => closed.abort(error ?? new Error('the connection was closed')));
   const host = requesterOn(connection, () => undefined);
+  const chunks = blockSource(host, WORKER_PROTOCOLS.chunk, 'a chunk of the base');
   // A rest after a result counts as computing. The host would take it for a slow link, and make its rounds ever longer.
   let [startedAt, submittedAt] = [clock.monotonic(), Number.POSITIVE_INFINITY];
   const joined = await ask(host, peer, WORKER_PROTOCOLS.join, { release, session }, { signal });
@@ -149,9 +150,7 @@ async function join(
       return outcome;
     },
     async chunk(cid) {
-      const bytes = await ask(host, peer, WORKER_PROTOCOLS.chunk, cid, { signal });
-      if (!matches(cid, bytes)) throw new MalformedError('a chunk of the base', 'it does not match its CID');
-      return bytes;
+      return bytesOrThrow(await fetchFromPeer(chunks, peer, { cid }, { signal }));
     },
   };
 }

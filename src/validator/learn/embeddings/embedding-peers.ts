@@ -1,7 +1,6 @@
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
-import { MalformedError } from '../../../lib/codec/index.ts';
-import { BLOCK_PROTOCOL, cidSchema, matches } from '../../../network/chunks/index.ts';
+import { BLOCK_PROTOCOL, blockSource, cidSchema, fetchFromPeer } from '../../../network/chunks/index.ts';
 import { type Overlay, type ProtocolServer, providerKey, RequestError, serve } from '../../../network/overlay/index.ts';
 import { ask, cborCodec, declareProtocol, MAX_FRAME_BYTES, only, versioned } from '../../../network/protocol/index.ts';
 import type { EmbeddingStore } from '../../volume/embedding-store.ts';
@@ -38,6 +37,7 @@ export function embeddingPeers(
   overlay: Pick<Overlay, 'request' | 'findProviders'>,
   isValidator: (peer: string) => boolean,
 ): EmbeddingPeers {
+  const blocks = blockSource(overlay, BLOCK_PROTOCOL, 'a block of embeddings');
   return {
     async providers(set, signal) {
       const until = AbortSignal.any([signal, AbortSignal.timeout(FIND_MS)]);
@@ -49,9 +49,9 @@ export function embeddingPeers(
       return offer?.parts ?? [];
     },
     async block(peer, cid, signal) {
-      const bytes = await ask(overlay, peer, BLOCK_PROTOCOL, cid, { signal }).catch(unanswered);
-      if (bytes === undefined || matches(cid, bytes)) return bytes;
-      throw new MalformedError('a block of embeddings', 'it does not match its CID');
+      const fetched = await fetchFromPeer(blocks, peer, { cid }, { signal });
+      if (fetched.kind === 'verified') return fetched.bytes;
+      return fetched.kind === 'absent' ? undefined : unanswered(fetched.error);
     },
   };
 }

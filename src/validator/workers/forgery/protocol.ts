@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { MalformedError } from '../../../lib/codec/index.ts';
+import { bytesOrThrow, type FetchSource, fetchFromPeer, type Wanted } from '../../../network/chunks/index.ts';
 import { count } from '../../../network/membership/index.ts';
 import {
   type ForgeryReport,
@@ -35,13 +35,15 @@ export async function fetchForgery(
   { id, bytes }: ForgeryReport,
   signal: AbortSignal,
 ): Promise<Uint8Array> {
-  const whole = new Uint8Array(bytes);
-  for (let offset = 0; offset < bytes; offset += PART_BYTES) {
-    const limits = { maxReplyBytes: Math.min(PART_BYTES, bytes - offset), signal };
-    whole.set(await ask(overlay, peer, FORGERIES_PROTOCOL, { id, offset }, limits), offset);
-  }
-  if (workDigest(whole) !== id) throw new MalformedError('evidence against a worker', 'it does not match its id');
-  return whole;
+  const source: FetchSource<Wanted> = {
+    what: 'evidence against a worker',
+    timeoutMs: FORGERIES_PROTOCOL.timeoutMs,
+    maxBytes: PART_BYTES,
+    hasParts: true,
+    request: (from, _wanted, { offset, maxBytes, ...options }) =>
+      ask(overlay, from, FORGERIES_PROTOCOL, { id, offset }, { ...options, maxReplyBytes: maxBytes }),
+  };
+  return bytesOrThrow(await fetchFromPeer(source, peer, { id, idOf: workDigest, bytes }, { signal }));
 }
 
 /** @param read gives the evidence with an id */

@@ -18,16 +18,21 @@ const bytesOf = ({ index = 0 }: WantedBlock): Uint8Array => built.chunks[index]!
 async function fetched(
   blocks: readonly WantedBlock[],
   sources: readonly Source[],
-  ask: BlockOptions['ask'],
+  ask: (source: string, block: WantedBlock) => Promise<Uint8Array>,
   options: Partial<BlockOptions> = {},
 ) {
   const got: [index: number, from: string][] = [];
   const asked: string[] = [];
   let waited = 0;
   const done = fetchBlocks(blocks, sources, {
-    ask: async (source, block, signal) => {
-      asked.push(source);
-      return ask(source, block, signal);
+    protocol: {
+      what: 'a block',
+      timeoutMs: 30_000,
+      maxBytes: 2 ** 20,
+      async request(source, block) {
+        asked.push(source);
+        return ask(source, block);
+      },
     },
     onBlock: async ({ index = -1 }, bytes, from) => {
       expect(Buffer.compare(bytes, built.chunks[index]!.bytes)).toBe(0);

@@ -21,12 +21,17 @@ async function scene(finding: Finding) {
     accusations,
     isValidator: (one) => one !== 'user',
     maxBytes: () => 10_000,
-    async fetch(sender) {
-      world.asked.push(sender);
-      const bytes = world.sent.get(sender);
-      if (bytes === undefined) throw new RequestError('timeout', { peer: sender, protocol: '' }, 'no answer');
-      return bytes;
-    },
+    sourceOf: () => ({
+      what: 'an accusation',
+      timeoutMs: MINUTE,
+      maxBytes: 10_000,
+      async request(sender) {
+        world.asked.push(sender);
+        const bytes = world.sent.get(sender);
+        if (bytes === undefined) throw new RequestError('timeout', { peer: sender, protocol: '' }, 'no answer');
+        return bytes;
+      },
+    }),
     reputation,
     monotonic: () => world.now,
     log: silent,

@@ -91,7 +91,12 @@ export class BaseFleet {
       room: new BaseRoom(KEY, budget, []),
       ask: {
         share: async (name, _key, cursor) => this.#peers.get(name)?.share.after(cursor),
-        chunk: async (name, cid) => this.#peers.get(name)?.store.get(cid),
+        chunks: {
+          what: 'a chunk',
+          timeoutMs: 20_000,
+          maxBytes: 2 ** 23,
+          request: async (name, { cid }) => this.#peers.get(name)?.store.get(cid),
+        },
       },
       peers: () => [...this.#peers.keys()].filter((name) => name !== self),
       origins: () => [{ from: 'hub', open: () => this.#open() }],
