@@ -1,7 +1,7 @@
 import { CID } from 'multiformats/cid';
 import { create as multihash } from 'multiformats/hashes/digest';
 import { z } from 'zod';
-import { bytesUpTo, encode } from '../../lib/codec/index.ts';
+import { bytesUpTo } from '../../lib/codec/index.ts';
 import { cborCodec, declareProtocol, only, versioned } from '../protocol/index.ts';
 import { BLOCK_PROTOCOL } from './block-protocol.ts';
 import { cidSchema, DAG_CBOR, SHA2_256 } from './cid.ts';
@@ -17,8 +17,6 @@ const pieceReply: z.ZodType<PieceProof & { readonly v: 1 }> = z.object({
   piece: bytesUpTo(PIECE_BYTES),
   path: z.array(z.custom<`0x${string}`>((text) => typeof text === 'string' && /^0x[0-9a-f]{64}$/.test(text))).max(32),
 });
-
-export const encodeResultRequest = (job: number, cid?: CID): Uint8Array => encode({ v: 1, job, ...(cid && { cid }) });
 
 /** A buyer asks for a block of its job's result, or without `cid` for the certificate. The reply is that of the block protocol. */
 export const RESULT_PROTOCOL = declareProtocol({

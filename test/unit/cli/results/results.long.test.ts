@@ -8,7 +8,6 @@ import {
   decodeManifest,
   encodeBlockReply,
   encodeManifest,
-  encodeResultRequest,
   manifestCid,
   RESULT_PROTOCOL,
 } from '../../../../src/network/chunks/index.ts';
@@ -70,7 +69,12 @@ describe('the result of a job', () => {
     await using node = await startBuyerNode(market.buyerKey.key);
     const limits = { timeoutMs: 20_000, maxReplyBytes: 1e6 };
     const ask = (job: number, cid: CID) =>
-      node.request(market.endpointOf(market.a), RESULT_PROTOCOL.id, encodeResultRequest(job, cid), limits);
+      node.request(
+        market.endpointOf(market.a),
+        RESULT_PROTOCOL.id,
+        RESULT_PROTOCOL.request.encode({ job, ...(cid && { cid }) }),
+        limits,
+      );
     expect(decodeBlockReply(await ask(1, parent!))).toEqual(await market.block('a', parent!));
     await expect(ask(1, newer!)).rejects.toMatchObject({ code: 'not-here' });
     await expect(ask(2, result!)).rejects.toMatchObject({ code: 'not-allowed' });
