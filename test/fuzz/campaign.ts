@@ -14,13 +14,7 @@ import { multiaddr } from '@multiformats/multiaddr';
 import { CID } from 'multiformats/cid';
 import { pino } from 'pino';
 import { USER_PROTOCOL } from '../../src/ml/user-protocol/index.ts';
-import {
-  BLOCK_PROTOCOL,
-  CHALLENGE_PROTOCOL,
-  CHUNKS_PROTOCOL,
-  cidOf,
-  encodeBlockRequest,
-} from '../../src/network/chunks/index.ts';
+import { BLOCK_PROTOCOL, CHALLENGE_PROTOCOL, CHUNKS_PROTOCOL, cidOf } from '../../src/network/chunks/index.ts';
 import { encodeMessages as encodeWords, type Message } from '../../src/network/chunks/swarm/messages.ts';
 import { decodeSignedCharter, type Member, openCharter } from '../../src/network/membership/index.ts';
 import { DirectSockets, TICKET_PROTOCOL } from '../../src/network/overlay/direct-channels/sockets.ts';
@@ -337,7 +331,7 @@ function weapons(
           stream.send(
             framed(
               protocol === BLOCK_PROTOCOL.id
-                ? encodeBlockRequest(CID.parse(stranger()))
+                ? BLOCK_PROTOCOL.request.encode(CID.parse(stranger()))
                 : VERSIONS_PROTOCOL.request.encode({ model: 'x' }),
             ),
           );

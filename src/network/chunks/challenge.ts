@@ -7,11 +7,11 @@ import {
   cborCodec,
   declareProtocol,
   MEMBERS,
+  type Requester,
   versioned,
   type WithoutVersion,
 } from '../protocol/index.ts';
 import { cidSchema, matches } from './cid.ts';
-import type { ChunkNetwork } from './network.ts';
 import type { ChunkStore } from './store.ts';
 
 export const NONCE_BYTES = 32;
@@ -51,7 +51,7 @@ export function challengeProof(nonce: Uint8Array, answerer: string, bytes: Uint8
 }
 
 export interface ChallengeQuestion {
-  readonly network: ChunkNetwork;
+  readonly network: Requester;
   readonly peer: string;
   readonly cid: CID;
   /** Our own copy of the chunk. */

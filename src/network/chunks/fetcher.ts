@@ -1,6 +1,7 @@
 import type { CID } from 'multiformats/cid';
 import { type Clock, shuffled, systemClock, untilAborted } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
+import type { Requester } from '../protocol/index.ts';
 import { BLOCK_PROTOCOL } from './block-protocol.ts';
 import { DAG_CBOR } from './cid.ts';
 import { FetchStalledError } from './errors.ts';
@@ -8,7 +9,6 @@ import { type FromAnyOptions, fetchFromAny } from './fetch/from-any.ts';
 import { blockSource } from './fetch/source.ts';
 import type { Holdings } from './holdings.ts';
 import { chunkLength, decodeManifest, type Manifest } from './manifest.ts';
-import type { ChunkNetwork } from './network.ts';
 import type { ChunkStore } from './store.ts';
 import type { Unit } from './swarm/chunk-requests.ts';
 import type { Swarm } from './swarm/swarm.ts';
@@ -18,7 +18,7 @@ export interface ChunkFetcherOptions {
   readonly holdings: Holdings;
   readonly swarm: Pick<Swarm, 'download' | 'isAvoided' | 'report'>;
   /** Used for manifests. Chunks come through the swarm. */
-  readonly network: ChunkNetwork;
+  readonly network: Requester;
   /** Called when all requested chunks were fetched and synced to disk. */
   readonly onFetched?: () => void;
   readonly clock?: Clock;

@@ -15,7 +15,6 @@ export * from './fetcher.ts';
 export * from './holdings.ts';
 export * from './manifest.ts';
 export { merkleRoot } from './merkle.ts';
-export type { ChunkNetwork } from './network.ts';
 export * from './pieces.ts';
 export * from './result-protocol.ts';
 export * from './retention.ts';

@@ -1,13 +1,3 @@
-/** Sends requests to peers. The overlay implements it. Rejects when the peer cannot be reached, is late, or sends too much. */
-export interface ChunkNetwork {
-  request(
-    peer: string,
-    protocol: string,
-    bytes: Uint8Array,
-    options: { readonly timeoutMs: number; readonly maxReplyBytes: number; readonly signal?: AbortSignal },
-  ): Promise<Uint8Array>;
-}
-
 /** A violation of the protocol, which an honest peer never commits. */
 export type Misbehaviour = 'malformed' | 'wrong-bytes' | 'oversize';
 /** How a request to a peer ended. */

@@ -2,13 +2,8 @@ import { CID } from 'multiformats/cid';
 import type { Logger } from 'pino';
 import { backoffMs, oneAtATime, shuffled, toError } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
-import {
-  blockSource,
-  type ChunkNetwork,
-  DATA_PROTOCOL,
-  fetchFromPeer,
-  isMisbehaviour,
-} from '../../network/chunks/index.ts';
+import { blockSource, DATA_PROTOCOL, fetchFromPeer, isMisbehaviour } from '../../network/chunks/index.ts';
+import type { Requester } from '../../network/protocol/index.ts';
 import type { World } from '../world.ts';
 import type { UploadStore } from './upload-store.ts';
 import type { WantedUpload } from './wanted.ts';
@@ -21,7 +16,7 @@ const MAX_PAUSE_MS = 2000;
 
 export interface ReplicationOptions extends Pick<World, 'sleep' | 'random'> {
   readonly store: UploadStore;
-  readonly network: ChunkNetwork;
+  readonly network: Requester;
   /** The connected peers that may have such an upload. */
   readonly sources: (from: Exclude<WantedUpload['from'], 'client'>) => readonly string[];
   readonly log: Logger;

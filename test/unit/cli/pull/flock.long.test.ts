@@ -6,13 +6,7 @@ import { CID } from 'multiformats/cid';
 import { pino } from 'pino';
 import { PNG } from 'pngjs';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import {
-  BLOCK_PROTOCOL,
-  decodeBlockReply,
-  decodeManifest,
-  encodeBlockRequest,
-  matches,
-} from '../../../../src/network/chunks/index.ts';
+import { BLOCK_PROTOCOL, decodeManifest, matches } from '../../../../src/network/chunks/index.ts';
 import { fileCharterStore, generateIdentity, type Member } from '../../../../src/network/membership/index.ts';
 import { createOverlay, type Overlay, providerKey } from '../../../../src/network/overlay/index.ts';
 import { patient } from '../../../time-limits.ts';
@@ -430,10 +424,10 @@ describe('the data market', () => {
     // A record is a claim: whoever answers proves it.
     const [first] = await user.findProviders(providerKey.version(version), AbortSignal.timeout(patient(5_000)));
     const cid = CID.parse(version);
-    const reply = await user.request(first!, BLOCK_PROTOCOL.id, encodeBlockRequest(cid), {
+    const reply = await user.request(first!, BLOCK_PROTOCOL.id, BLOCK_PROTOCOL.request.encode(cid), {
       timeoutMs: 5_000,
       maxReplyBytes: 100_000,
     });
-    expect(decodeManifest(decodeBlockReply(reply)!).chunks.length).toBeGreaterThan(0);
+    expect(decodeManifest(BLOCK_PROTOCOL.reply.decode(reply)!).chunks.length).toBeGreaterThan(0);
   });
 });

@@ -4,9 +4,8 @@ import type { CID } from 'multiformats/cid';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CHALLENGES_PER_PERIOD } from '../../../../src/market/chain/index.ts';
 import {
-  decodeBlockReply,
+  BLOCK_PROTOCOL,
   decodeManifest,
-  encodeBlockReply,
   encodeManifest,
   manifestCid,
   RESULT_PROTOCOL,
@@ -75,7 +74,7 @@ describe('the result of a job', () => {
         RESULT_PROTOCOL.request.encode({ job, ...(cid && { cid }) }),
         limits,
       );
-    expect(decodeBlockReply(await ask(1, parent!))).toEqual(await market.block('a', parent!));
+    expect(BLOCK_PROTOCOL.reply.decode(await ask(1, parent!))).toEqual(await market.block('a', parent!));
     await expect(ask(1, newer!)).rejects.toMatchObject({ code: 'not-here' });
     await expect(ask(2, result!)).rejects.toMatchObject({ code: 'not-allowed' });
   });
@@ -93,7 +92,7 @@ describe('the result of a job', () => {
     let lies = 0;
     const liar = await owners.peer('x', 'exposed', (overlay) =>
       overlay.handle(RESULT_PROTOCOL.id, { maxRequestBytes: 256, timeoutMs: 20_000, isForBuyers: true }, async () =>
-        encodeBlockReply(Uint8Array.of(++lies)),
+        BLOCK_PROTOCOL.reply.encode(Uint8Array.of(++lies)),
       ),
     );
     await owners.charter([liar], [], {}, aChainCharter({ work: [aCharterJob({ peerId: market.buyerKey.peerId })] }));

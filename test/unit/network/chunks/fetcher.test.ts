@@ -2,12 +2,12 @@ import { describe, expect, it, vi } from 'vitest';
 import { MalformedError } from '../../../../src/lib/codec/index.ts';
 import { VolumeFullError } from '../../../../src/lib/disk/index.ts';
 import {
+  BLOCK_PROTOCOL,
   type BuiltVersion,
   type ChunkFetcherOptions,
   ChunkStore,
   cidOf,
   DAG_CBOR,
-  encodeBlockReply,
   FetchStalledError,
   type SwarmOptions,
 } from '../../../../src/network/chunks/index.ts';
@@ -94,7 +94,7 @@ describe('fetching a version', () => {
     const hub = new Hub();
     await peer(hub, 'good', built);
     await peer(hub, 'empty');
-    hub.answers('liar', async () => encodeBlockReply(new Uint8Array(99)));
+    hub.answers('liar', async () => BLOCK_PROTOCOL.reply.encode(new Uint8Array(99)));
     hub.answers('broken', async () => new Uint8Array([1, 2, 3]));
     const onMisbehaviour = vi.fn();
     const { fetcher, swarm } = await asker(hub, { onMisbehaviour, stallMs: 20_000 });
@@ -164,7 +164,7 @@ describe('fetching a version', () => {
     const hub = new Hub();
     const block = new TextEncoder().encode('no manifest');
     const cid = cidOf(block, DAG_CBOR);
-    hub.answers('a', async () => encodeBlockReply(block));
+    hub.answers('a', async () => BLOCK_PROTOCOL.reply.encode(block));
     const { fetcher } = await asker(hub, { onMisbehaviour });
     await expect(fetcher.fetch(cid, { chunks: 'all', sources: sources('a') })).rejects.toThrow(MalformedError);
     expect(onMisbehaviour).not.toHaveBeenCalled();

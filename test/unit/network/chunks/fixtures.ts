@@ -8,9 +8,9 @@ import {
   BLOCK_PROTOCOL,
   type BuiltVersion,
   buildVersion,
-  type ChunkNetwork,
   type ChunkStore,
 } from '../../../../src/network/chunks/index.ts';
+import type { Requester } from '../../../../src/network/protocol/index.ts';
 
 export { seeded };
 
@@ -47,7 +47,7 @@ export async function fill(store: ChunkStore, built: BuiltVersion, indexes?: rea
 export function inProcessNetwork(
   peers: Readonly<Record<string, (request: Uint8Array, protocol: string) => Promise<Uint8Array>>>,
   clock: Clock,
-): ChunkNetwork & { readonly asked: string[] } {
+): Requester & { readonly asked: string[] } {
   const asked: string[] = [];
   return {
     asked,

@@ -2,7 +2,7 @@ import { CID } from 'multiformats/cid';
 import { describe, expect, it, vi } from 'vitest';
 import { ModelSpec } from '../../../../src/api/index.ts';
 import { type ConfigMap, ConnectionFailed, type Stores } from '../../../../src/lib/kube/index.ts';
-import { cidOf, decodeBlockReply, decodeUpload, encodeBlockRequest } from '../../../../src/network/chunks/index.ts';
+import { BLOCK_PROTOCOL, cidOf, decodeUpload } from '../../../../src/network/chunks/index.ts';
 import type { CharterModel } from '../../../../src/network/membership/index.ts';
 import { configMapsFeature } from '../../../../src/operator/config-maps/feature.ts';
 import type { CharterPart } from '../../../../src/operator/network/part.ts';
@@ -47,7 +47,9 @@ function operator({ isMounted = false } = {}) {
       return { cid: models[0]!.configMapCid, againMs: part!.requeueAfterMs };
     },
     block: async (cid: unknown, from = 'ours') =>
-      decodeBlockReply(await handle.mock.lastCall![2](encodeBlockRequest(CID.parse(`${cid}`)), from)),
+      BLOCK_PROTOCOL.reply.decode(
+        await handle.mock.lastCall![2](BLOCK_PROTOCOL.request.encode(CID.parse(`${cid}`)), from),
+      ),
   };
 }
 

@@ -1,10 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import {
-  buildVersion,
-  decodeBlockReply,
-  encodeBlockRequest,
-  type Holding,
-} from '../../../../src/network/chunks/index.ts';
+import { BLOCK_PROTOCOL, buildVersion, type Holding } from '../../../../src/network/chunks/index.ts';
 import { exchangeAgreements } from '../../../../src/network/joint/index.ts';
 import type { Charter, Member } from '../../../../src/network/membership/index.ts';
 import { decodeReport, type ModelReport, type RequestHandler } from '../../../../src/network/overlay/index.ts';
@@ -278,8 +273,12 @@ describe('blocks for other owners', () => {
       mayGet: (_peer: string, cid: Holding['cid']) => blocks.isSharedManifest(cid),
     } as unknown as AnswerMembersOptions);
     const replies = [together.cid, alone.cid, embedded!].map((cid) =>
-      handlers[0]!(encodeBlockRequest(cid), peer(3), signal),
+      handlers[0]!(BLOCK_PROTOCOL.request.encode(cid), peer(3), signal),
     );
-    expect((await Promise.all(replies)).map(decodeBlockReply)).toEqual([Uint8Array.of(1), undefined, undefined]);
+    expect((await Promise.all(replies)).map(BLOCK_PROTOCOL.reply.decode)).toEqual([
+      Uint8Array.of(1),
+      undefined,
+      undefined,
+    ]);
   });
 });

@@ -3,12 +3,7 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import { type PackedUpload, packUpload } from '../../../../src/client/upload/pack.ts';
 import { transfer, UploadRefusedError } from '../../../../src/client/upload/transfer.ts';
-import {
-  BLOCK_PROTOCOL,
-  DATA_PROTOCOL,
-  decodeBlockReply,
-  encodeBlockRequest,
-} from '../../../../src/network/chunks/index.ts';
+import { BLOCK_PROTOCOL, DATA_PROTOCOL } from '../../../../src/network/chunks/index.ts';
 import { decodeSignedCharter, memoryCharterStore } from '../../../../src/network/membership/index.ts';
 import { createOverlay } from '../../../../src/network/overlay/index.ts';
 import { hasHistory, validatorOf } from '../../releases/sources.ts';
@@ -67,9 +62,9 @@ test('data that one validator was sent reach a later one, but neither a user nor
   await eventually('a connection', 30, async () => user.peers().find((peer) => peer === peerId));
   for (const cid of blocks) {
     const ask = (protocol: string) =>
-      user.request(peerId, protocol, encodeBlockRequest(cid), { timeoutMs: 30_000, maxReplyBytes: 2 ** 21 });
+      user.request(peerId, protocol, BLOCK_PROTOCOL.request.encode(cid), { timeoutMs: 30_000, maxReplyBytes: 2 ** 21 });
     await expect(ask(DATA_PROTOCOL.id)).rejects.toThrow(/only validators of this owner/);
-    expect(decodeBlockReply(await ask(BLOCK_PROTOCOL.id))).toBeUndefined();
+    expect(BLOCK_PROTOCOL.reply.decode(await ask(BLOCK_PROTOCOL.id))).toBeUndefined();
   }
 });
 

@@ -2,13 +2,13 @@ import { systemClock } from '../../../../../src/lib/base/index.ts';
 import {
   ChunkFetcher,
   type ChunkFetcherOptions,
-  type ChunkNetwork,
   type ChunkStore,
   Holdings,
   Swarm,
   type SwarmEvents,
   type SwarmOptions,
 } from '../../../../../src/network/chunks/index.ts';
+import type { Requester } from '../../../../../src/network/protocol/index.ts';
 import { answerBlock } from '../fixtures.ts';
 
 type Answer = (request: Uint8Array) => Promise<Uint8Array>;
@@ -54,7 +54,7 @@ export class Hub {
     this.#answers.set(name, answer);
   }
 
-  readonly network: ChunkNetwork = {
+  readonly network: Requester = {
     request: async (peer, _protocol, bytes, { signal }) => {
       this.asked.push(peer);
       const answer = this.#answers.get(peer);

@@ -3,12 +3,10 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedError } from '../../../../../src/lib/codec/index.ts';
 import {
+  BLOCK_PROTOCOL,
   buildVersion,
   ChunkStore,
-  decodeBlockReply,
-  decodeBlockRequest,
   decodeManifest,
-  encodeBlockRequest,
   Holdings,
   MAX_CHUNKS,
 } from '../../../../../src/network/chunks/index.ts';
@@ -36,8 +34,8 @@ function whole(parts: readonly Uint8Array[]): Uint8Array {
 describe('decoders', () => {
   it.each<[string, (bytes: Uint8Array) => unknown, Uint8Array]>([
     ['a manifest', decodeManifest, built.manifestBlock],
-    ['a block request', decodeBlockRequest, encodeBlockRequest(built.cid)],
-    ['a block reply', decodeBlockReply, new Uint8Array([0xa1])],
+    ['a block request', BLOCK_PROTOCOL.request.decode, BLOCK_PROTOCOL.request.encode(built.cid)],
+    ['a block reply', BLOCK_PROTOCOL.reply.decode, new Uint8Array([0xa1])],
     ['messages or a chunk', decodeFrame, words],
     ['messages', (bytes) => decodeFrame(Buffer.concat([Buffer.of(0), bytes])), words.subarray(1)],
   ])('return %s or throw a MalformedError for any bytes', (_what, decode, good) => {
@@ -101,7 +99,8 @@ describe('a block', () => {
     const dir = await folder();
     const store = await ChunkStore.open(dir);
     await fill(store, built, [0, 2]);
-    const ask = async (cid = built.cid) => decodeBlockReply(await answerBlock(store, encodeBlockRequest(cid)));
+    const ask = async (cid = built.cid) =>
+      BLOCK_PROTOCOL.reply.decode(await answerBlock(store, BLOCK_PROTOCOL.request.encode(cid)));
     expect(Buffer.compare((await ask())!, built.manifestBlock)).toBe(0);
     expect(Buffer.compare((await ask(built.chunks[2]!.cid))!, built.chunks[2]!.bytes)).toBe(0);
     expect(await ask(built.chunks[1]!.cid)).toBeUndefined();
