@@ -70,6 +70,7 @@ export default defineConfig({
           ...shared,
           name: 'unit-long',
           include: ['test/unit/**/*.long.test.ts'],
+          setupFiles: ['test/seed.ts'],
           isolate: false,
         },
       },

@@ -38,6 +38,15 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'scenario/life.long',
       'unit/validator/evidence/framing.long',
       'unit/operator/jobs/room.long',
+      'unit/network/{overlay/peers/membership,trust/signer/protection}.long',
+      'unit/operator/shard/life.long',
+      // Unit tests of the core that take too long for `make test`, but only seconds.
+      'unit/network/{chunks/swarm/swarm,trust/votes/certifier,overlay/requests/requests}.long',
+      'unit/ml/data/{tables,fuzz}.long',
+      'unit/ml/learning/{model/presets,model/start-model,thread/engine,thread/learner}.long',
+      'unit/ml/pipeline/{failures,same-results}.long',
+      'unit/validator/{flock,quota,pretrained/stored-base}.long',
+      'unit/{lib/kube/cache/reflector,cli/pull/pull,embedded/kubelet/lifetime}.long',
       // The shortest real run of each feature.
       'unit/validator/{lora,pipeline,privacy,adapters}.long',
       'unit/validator/audit/audits.long',
