@@ -58,7 +58,7 @@ export default defineConfig({
           ...shared,
           name: 'unit',
           include: ['test/unit/**/*.test.ts'],
-          exclude: ['**/*.long.test.ts'],
+          exclude: ['**/*.{medium,long}.test.ts'],
           setupFiles: ['test/seed.ts'],
           testTimeout: patient(300_000),
           // Loading libp2p, TensorFlow.js and the Kubernetes client again for each file took half of the time.
@@ -69,7 +69,7 @@ export default defineConfig({
         test: {
           ...shared,
           name: 'unit-long',
-          include: ['test/unit/**/*.long.test.ts'],
+          include: ['test/unit/**/*.{medium,long}.test.ts'],
           setupFiles: ['test/seed.ts'],
           isolate: false,
         },

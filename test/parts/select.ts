@@ -14,7 +14,7 @@ export const isTestFile = (file: string): boolean => /^test\/.*\.test\.ts$/.test
 export const matches = (file: string, pattern: string): boolean => matchesGlob(file, `test/${pattern}.test.ts`);
 
 export const isQuick = (file: string): boolean =>
-  !file.endsWith('.long.test.ts') && QUICK.some((pattern) => matches(file, pattern));
+  !/\.(medium|long)\.test\.ts$/.test(file) && QUICK.some((pattern) => matches(file, pattern));
 
 /** Undefined for a quick test, and for a file that no command would run. */
 export function partOf(file: string): string | undefined {

@@ -17,7 +17,7 @@ export interface Part {
   readonly forgeProfile?: 'default' | 'full';
 }
 
-/** Glob patterns of the quick tests, in the same form. Files that end in `.long.test.ts` are never quick. */
+/** Glob patterns of the quick tests, in the same form. Files that end in `.medium.test.ts` or `.long.test.ts` are never quick. */
 export const QUICK: readonly string[] = ['unit/**/*', 'scenario/*'];
 
 /** The part that CI runs after the quick tests. */
@@ -38,15 +38,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'scenario/life.long',
       'unit/validator/evidence/framing.long',
       'unit/operator/jobs/room.long',
-      'unit/network/{overlay/peers/membership,trust/signer/protection}.long',
-      'unit/operator/shard/life.long',
-      // Unit tests of the core that take too long for `make test`, but only seconds.
-      'unit/network/{chunks/swarm/swarm,trust/votes/certifier,overlay/requests/requests}.long',
-      'unit/ml/data/{tables,fuzz}.long',
-      'unit/ml/learning/{model/presets,model/start-model,thread/engine,thread/learner}.long',
-      'unit/ml/pipeline/{failures,same-results}.long',
-      'unit/validator/{flock,quota,pretrained/stored-base}.long',
-      'unit/{lib/kube/cache/reflector,cli/pull/pull,embedded/kubelet/lifetime}.long',
+      // Unit tests that take too long for `make test`, but only seconds.
+      'unit/**/*.medium',
       // The shortest real run of each feature.
       'unit/validator/{lora,pipeline,privacy,adapters}.long',
       'unit/validator/audit/audits.long',

@@ -1,9 +1,6 @@
 import { expect, it } from 'vitest';
 import { Replay } from './replay.ts';
 
-/** The operator is killed after every so many writes. */
-const STRIDE = 1;
-
 it('after an operator was killed at any write, the next one reaches the same state', async () => {
   /** The scenario as it stood after each write. */
   const forks: Replay[] = [];
@@ -11,7 +8,6 @@ it('after an operator was killed at any write, the next one reaches the same sta
   await undisturbed.play();
   expect(forks.length).toBeGreaterThan(100);
   for (const [index, fork] of forks.entries()) {
-    if (index % STRIDE !== 0) continue;
     await fork.play(true);
     expect(fork.problems(undisturbed), `killed after write ${index + 1}`).toEqual([]);
   }
