@@ -1438,6 +1438,13 @@ spec:
                         - rule: "!(self.metric == 'balancedAccuracy' || self.metric == 'f1' || self.metric == 'auc' || self.metric == 'r2') || self.value.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.value.matches(r'^[0-9.]+$')"
                           message: 'learning.target.value must be from "0" to "1" for the metrics balancedAccuracy, f1, auc, r2: write "0.95" for 95 %.'
                           fieldPath: .value
+                    resumeFrom:
+                      description: Number or CID of a stored version. Training goes on from its weights when this is set, and again after each change of data or spec.
+                      type: string
+                      maxLength: 64
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^([1-9][0-9]{0,14}|bafy[a-z2-7]{55})$')
+                          message: learning.resumeFrom must be the number of a stored version in quotes, or its CID, as murmur versions lists them.
                     earlyStopping:
                       description: "Stop training when it no longer lowers the loss on the validation rows. Default: training goes on."
                       type: object
@@ -1526,6 +1533,12 @@ spec:
                       minimum: 1
                       maximum: 100
                       format: int32
+                    history:
+                      description: "Number of versions to keep that answered before a change of data or spec, besides those of keep. Default: 3."
+                      type: integer
+                      minimum: 0
+                      maximum: 10
+                      format: int32
                     quorum:
                       default: 2/3
                       description: Share of the stake that must vote for a version to certify it.
@@ -1591,12 +1604,36 @@ spec:
                   type: object
                   properties:
                     version:
-                      description: "best: the certified version with the lowest loss on the validation rows. latest: the weights in training. A CID: that certified version, to roll back. Default: best; latest for Models that were created with release 0.2.0 or earlier."
+                      description: "best: the certified version with the lowest loss on the validation rows. latest: the weights in training. A number or CID: that stored version, to roll back. Default: best; latest for Models that were created with release 0.2.0 or earlier."
                       type: string
                       maxLength: 64
                       x-kubernetes-validations:
-                        - rule: self.matches(r'^(best|latest|bafy[a-z2-7]{55})$')
-                          message: serving.version must be best, latest or the CID of a certified version, as in status.servedVersion.cid.
+                        - rule: self.matches(r'^(best|latest|[1-9][0-9]{0,14}|bafy[a-z2-7]{55})$')
+                          message: serving.version must be best, latest, or the number in quotes or the CID of a stored version, as murmur versions lists them.
+                    gate:
+                      description: "After a change of data or spec, the earlier version answers until the new one is good enough. {} has the defaults. Default: no gate."
+                      type: object
+                      properties:
+                        promotion:
+                          description: "Automatic (default): the new version answers as soon as it keeps minLead. Manual: it waits for murmur promote after every change."
+                          type: string
+                          enum:
+                            - Automatic
+                            - Manual
+                        minLead:
+                          description: "Share of the served version's lead over the trivial baseline that a new version must keep, as decimal text. Default: 0.5."
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: serving.gate.minLead must be a decimal number in quotes such as "0.5".
+                            - rule: self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')
+                              message: serving.gate.minLead must be a share from 0 to 1 such as "0.5".
+                        promoted:
+                          description: Number of a held-back version that may answer anyway, as may the better ones from the same data and spec. murmur promote sets it.
+                          type: integer
+                          minimum: 1
+                          format: int64
                     validatorSelector:
                       description: "Labels of the ValidatorNodes that compute answers. The others forward requests to them. Default: all."
                       type: object
@@ -1924,6 +1961,12 @@ spec:
                 - rule: "!(has(self.serving) && has(self.serving.receipts) && self.serving.receipts == 'always') || !has(self.serving.version) || self.serving.version != 'latest'"
                   message: "serving.receipts always cannot be used with serving.version latest, since only certified versions give receipts: set serving.version to best."
                   fieldPath: .serving.receipts
+                - rule: "!(has(self.serving) && has(self.serving.gate)) || !has(self.serving.version) || self.serving.version != 'latest'"
+                  message: "serving.gate cannot be used with serving.version latest, since the weights in training pass no gate: remove one of them."
+                  fieldPath: .serving.gate
+                - rule: "!(has(self.serving) && has(self.serving.gate)) || has(self.data)"
+                  message: "serving.gate needs data, since a Model without data has only one version: remove it."
+                  fieldPath: .serving.gate
                 - rule: "!(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora)) || !(has(self.backup))"
                   message: "backup cannot be used with architecture.pretrained.lora, since adapters cannot be restored from it: remove it, and save them with murmur pull."
                   fieldPath: .backup
@@ -2410,6 +2453,251 @@ spec:
                     - short
                     - age
                     - updates
+                servedMetrics:
+                  description: "Metrics of the weights that answer: those of servedVersion, or else those of the weights in training."
+                  type: object
+                  properties:
+                    accuracy:
+                      type: string
+                      maxLength: 32
+                    loss:
+                      type: string
+                      maxLength: 32
+                    balancedAccuracy:
+                      type: string
+                      maxLength: 32
+                    f1:
+                      type: string
+                      maxLength: 32
+                    auc:
+                      type: string
+                      maxLength: 32
+                    rmse:
+                      type: string
+                      maxLength: 32
+                    mae:
+                      type: string
+                      maxLength: 32
+                    r2:
+                      type: string
+                      maxLength: 32
+                    perplexity:
+                      type: string
+                      maxLength: 32
+                versions:
+                  description: The stored versions, newest first. murmur versions shows them.
+                  maxItems: 24
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      cid:
+                        type: string
+                        maxLength: 128
+                        description: CID of the version.
+                      short:
+                        type: string
+                        maxLength: 16
+                        description: The CID, shortened.
+                      age:
+                        type: integer
+                        minimum: 0
+                        description: "Its number, as in /versions/<number>: the age at which it was certified."
+                        format: int64
+                      updates:
+                        type: integer
+                        minimum: 0
+                        description: Number of training updates in its weights. Less than age if earlier weights were better.
+                        format: int64
+                      metrics:
+                        description: Its metrics on the test rows.
+                        type: object
+                        properties:
+                          accuracy:
+                            type: string
+                            maxLength: 32
+                          loss:
+                            type: string
+                            maxLength: 32
+                          balancedAccuracy:
+                            type: string
+                            maxLength: 32
+                          f1:
+                            type: string
+                            maxLength: 32
+                          auc:
+                            type: string
+                            maxLength: 32
+                          rmse:
+                            type: string
+                            maxLength: 32
+                          mae:
+                            type: string
+                            maxLength: 32
+                          r2:
+                            type: string
+                            maxLength: 32
+                          perplexity:
+                            type: string
+                            maxLength: 32
+                      roles:
+                        description: "What it is kept for. earlier: it answered before a change of data or spec, or before a rollback."
+                        maxItems: 5
+                        type: array
+                        items:
+                          type: string
+                          enum:
+                            - served
+                            - heldBack
+                            - best
+                            - newest
+                            - earlier
+                      certifiedAt:
+                        description: When it was certified.
+                        type: string
+                        format: date-time
+                      voters:
+                        description: Number of validators that signed its certificate.
+                        type: integer
+                        minimum: 0
+                        format: int64
+                      data:
+                        description: The data that it was trained on.
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the file or data set.
+                            type: string
+                            maxLength: 128
+                          digest:
+                            type: string
+                            maxLength: 64
+                            description: The start of the digest of the data. It differs between exports.
+                        required:
+                          - digest
+                      lead:
+                        description: How far it is ahead of the trivial baseline.
+                        type: object
+                        properties:
+                          metric:
+                            type: string
+                            enum:
+                              - accuracy
+                              - loss
+                              - balancedAccuracy
+                              - f1
+                              - auc
+                              - rmse
+                              - mae
+                              - r2
+                              - perplexity
+                            description: The metric that the gate compares.
+                          value:
+                            type: string
+                            maxLength: 32
+                            description: Its value for the version, on the test rows of its own data.
+                          baseline:
+                            type: string
+                            maxLength: 32
+                            description: Its value for the trivial baseline, on the same rows.
+                        required:
+                          - metric
+                          - value
+                          - baseline
+                      servedUntil:
+                        description: "For an earlier version: when it stopped answering."
+                        type: string
+                        format: date-time
+                    required:
+                      - cid
+                      - short
+                      - age
+                      - updates
+                heldBack:
+                  description: The best version since the last change, while serving.gate keeps it from answering. See condition Promoted.
+                  type: object
+                  properties:
+                    cid:
+                      type: string
+                      maxLength: 128
+                      description: CID of the version.
+                    short:
+                      type: string
+                      maxLength: 16
+                      description: The CID, shortened.
+                    age:
+                      type: integer
+                      minimum: 0
+                      description: Its number, which serving.gate.promoted takes.
+                      format: int64
+                    comparison:
+                      description: Its figures beside those of the served version. Absent until both are measured.
+                      type: object
+                      properties:
+                        metric:
+                          type: string
+                          enum:
+                            - accuracy
+                            - loss
+                            - balancedAccuracy
+                            - f1
+                            - auc
+                            - rmse
+                            - mae
+                            - r2
+                            - perplexity
+                          description: The metric that the gate compares.
+                        value:
+                          type: string
+                          maxLength: 32
+                          description: Its value for the version, on the test rows of its own data.
+                        baseline:
+                          type: string
+                          maxLength: 32
+                          description: Its value for the trivial baseline, on the same rows.
+                        needed:
+                          type: string
+                          maxLength: 32
+                          description: The value from which it would pass.
+                        served:
+                          type: object
+                          properties:
+                            metric:
+                              type: string
+                              enum:
+                                - accuracy
+                                - loss
+                                - balancedAccuracy
+                                - f1
+                                - auc
+                                - rmse
+                                - mae
+                                - r2
+                                - perplexity
+                              description: The metric that the gate compares.
+                            value:
+                              type: string
+                              maxLength: 32
+                              description: Its value for the version, on the test rows of its own data.
+                            baseline:
+                              type: string
+                              maxLength: 32
+                              description: Its value for the trivial baseline, on the same rows.
+                          required:
+                            - metric
+                            - value
+                            - baseline
+                          description: The lead of the served version.
+                      required:
+                        - metric
+                        - value
+                        - baseline
+                        - needed
+                        - served
+                  required:
+                    - cid
+                    - short
+                    - age
                 serving:
                   description: How the model is served.
                   type: object
@@ -2422,6 +2710,23 @@ spec:
                       description: "What an unset spec.serving.version means for this Model: best or latest."
                       type: string
                       maxLength: 16
+                    validators:
+                      description: The validators and servers that are to answer.
+                      type: object
+                      properties:
+                        ready:
+                          type: integer
+                          minimum: 0
+                          description: Number of those that have loaded servedVersion and answer with it.
+                          format: int64
+                        total:
+                          type: integer
+                          minimum: 0
+                          description: Number of all, without those that are stopped or leaving.
+                          format: int64
+                      required:
+                        - ready
+                        - total
                     service:
                       description: Name of the Service of the model.
                       type: string

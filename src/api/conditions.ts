@@ -81,6 +81,8 @@ export const MODEL_CONDITIONS = {
   Replicated: 'Replicated',
   /** The Service of the model exists, and validators answer requests as spec.serving says. */
   Serving: 'Serving',
+  /** The best version since the last change of data or spec has passed serving.gate. Only models with a gate have this condition. */
+  Promoted: 'Promoted',
   /** Training still finds better versions. Only models with validation rows have this condition. */
   Improving: 'Improving',
   /** The work of every validator is audited. Only models with learning.audit have this condition. */
@@ -303,6 +305,10 @@ export const REASONS = {
   NoRecord: 'NoRecord',
   /** Release 0.3.0 or earlier has trained the model, and kept no record of the rows. */
   EarlierRelease: 'EarlierRelease',
+  /** The best version since the last change has lost too much of the served version's lead over the trivial baseline. */
+  HeldBack: 'HeldBack',
+  /** The best version since the last change waits for murmur promote. */
+  PromotionRequired: 'PromotionRequired',
   /** No validator can write to backup.url. */
   BackupFailed: 'BackupFailed',
   /** backup.url has the backup of another Model, from which this one was not restored. */

@@ -30,7 +30,15 @@ export * from './model/evaluation.ts';
 export { chosen } from './model/explicit.ts';
 export { conflictsOf } from './model/features.ts';
 export { fieldsWhere, type Release } from './model/fields.ts';
+export { Comparison, compareLeads, type Gate, isGoodEnough, Lead, leadOf, type Score } from './model/gate.ts';
 export * from './model/held-out.ts';
+export {
+  historyLengthOf,
+  MAX_HISTORY,
+  MAX_LISTED_VERSIONS,
+  type StoredVersionStatus,
+  type VersionRole,
+} from './model/history.ts';
 export { DEFAULT_PATIENCE, hasAdaptivePace, type Learning, type Target } from './model/learning.ts';
 export { everyAgeOf, type LoraSettings, loraSettingsOf } from './model/lora-defaults.ts';
 export * from './model/metrics.ts';

@@ -92,6 +92,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'uploads',
     'learn',
     'versions',
+    'history',
     'serving',
     'evaluation',
     'report',

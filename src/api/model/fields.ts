@@ -4,7 +4,7 @@ import { fieldAt } from '../rules.ts';
 import { ALL_LINEAR } from './pretrained.ts';
 
 /** Oldest first. */
-export const RELEASES = ['0.1.0', '0.2.0', '0.3.0', '0.4.0'] as const;
+export const RELEASES = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0'] as const;
 export type Release = (typeof RELEASES)[number];
 
 /**
@@ -174,6 +174,8 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'learning.target.metric': agreed('0.1.0', {
     newValues: { '0.3.0': oneOf(['balancedAccuracy', 'f1', 'auc', 'rmse', 'mae', 'r2', 'perplexity']) },
   }),
+  // Losses are compared anew, or the versions that were given up would stay the best. Other owners need not have the version.
+  'learning.resumeFrom': { since: '0.5.0', views: ['training', 'validation'], instead: 'use architecture.from' },
   'learning.earlyStopping': agreed('0.3.0', { fields: ['patience'] }),
   'learning.earlyStopping.minDelta': agreed('0.4.0'),
   // features.ts refuses it in agreements and jobs.
@@ -184,6 +186,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   versions: agreed('0.1.0', { views: ['evidence'], fields: ['everyAge', 'minimumVoters'] }),
   'versions.explicit': agreed('0.4.0'),
   'versions.keep': local('0.1.0'),
+  'versions.history': local('0.5.0', { views: [], olderReaders: 'ignore' }),
   'versions.quorum': { since: '0.1.0', sharing: 'derived' },
 
   shards: agreed('0.1.0', { views: [], fields: ['chunkBytes'] }),
@@ -198,6 +201,8 @@ const TABLE: Readonly<Record<string, SpecField>> = {
     olderReaders: 'ignore',
     newValues: { '0.3.0': (value) => value !== 'best' && value !== 'latest' },
   }),
+  // A validator that ignored it would answer with a version that is held back.
+  'serving.gate': local('0.5.0', { fields: ['promotion', 'minLead', 'promoted'] }),
   'serving.receipts': local('0.3.0', { olderReaders: 'ignore', newValues: { '0.3.0': oneOf(['always']) } }),
   'serving.apiKeySecretRef': local('0.3.0', { ...SECRET, sentTo: [] }),
   'serving.validatorSelector': local('0.4.0'),

@@ -6,6 +6,7 @@ import { UNSTORED_DEFAULT } from '../structural.ts';
 import { audit } from './audit.ts';
 import { classWeights } from './class-weights.ts';
 import { explicit, GENERAL_DEFAULTS } from './explicit.ts';
+import { versionName } from './history.ts';
 import { isHigherBetter, METRIC_NAMES } from './metrics.ts';
 import { DEFAULT_OPTIMIZER, optimizer } from './optimizer.ts';
 import { privacy } from './privacy.ts';
@@ -255,6 +256,11 @@ export const learning = withRules(
     target: target
       .optional()
       .describe('Metric that every validator is to reach. Condition Converged is True once all have.'),
+    resumeFrom: versionName('learning.resumeFrom')
+      .optional()
+      .describe(
+        'Number or CID of a stored version. Training goes on from its weights when this is set, and again after each change of data or spec.',
+      ),
     earlyStopping: z
       .object({
         patience: integer(1, 1_000_000_000)

@@ -10,9 +10,18 @@ import { backup, backupRules } from './backup.ts';
 import { data, type ModelData } from './data.ts';
 import { explicit, GENERAL_DEFAULTS } from './explicit.ts';
 import { featureRules } from './features.ts';
+import { gateRules } from './gate.ts';
+import {
+  heldBackVersion,
+  MAX_HISTORY,
+  MAX_LISTED_VERSIONS,
+  measuredVersion,
+  statusMetrics as metrics,
+  storedVersion,
+} from './history.ts';
 import { learning } from './learning.ts';
 import { loraRules } from './lora-rules.ts';
-import { METRIC_NAMES, type MetricName, TASK_NAMES } from './metrics.ts';
+import { TASK_NAMES } from './metrics.ts';
 import { pipeline, pipelineRules } from './pipeline.ts';
 import { pretrainedStatus } from './pretrained.ts';
 import { architectureTransitions, pretrainedRules } from './pretrained-rules.ts';
@@ -39,6 +48,11 @@ const versions = z.object({
     .describe('A new version is proposed after this many training updates. Default: 500; 100 with LoRA.'),
   explicit: explicit('everyAge'),
   keep: integer(1, 100).default(3).describe('Number of certified versions to keep.'),
+  history: integer(0, MAX_HISTORY)
+    .optional()
+    .describe(
+      'Number of versions to keep that answered before a change of data or spec, besides those of keep. Default: 3.',
+    ),
   quorum: quorum.default('2/3').describe('Share of the stake that must vote for a version to certify it.'),
   minimumVoters: integer(1, 1000).default(1).describe('Minimum number of validators needed to certify a version.'),
 });
@@ -110,6 +124,7 @@ export const ModelSpec = withRules(
     ...auditRules,
     ...workerRules,
     ...receiptRules,
+    ...gateRules,
     ...backupRules,
     ...pipelineRules,
     ...featureRules,
@@ -127,24 +142,7 @@ const count = z.int().min(0);
 /** A measured number as text, such as "0.957". */
 const measured = z.string().max(32);
 
-/** Measured values by the name of the metric. */
-const metrics = z.object(
-  Object.fromEntries(METRIC_NAMES.map((name) => [name, measured.optional()])) as Record<
-    MetricName,
-    z.ZodOptional<typeof measured>
-  >,
-);
-
 export { metrics as statusMetrics };
-
-/** A certified version with its metrics. */
-const measuredVersion = z.object({
-  cid: z.string().max(128).describe('CID of the version.'),
-  short: z.string().max(16).describe('The CID, shortened.'),
-  age: count.describe('Its number, as in /versions/<number>: the age at which it was certified.'),
-  updates: count.describe('Number of training updates in its weights. Less than age if earlier weights were better.'),
-  metrics: metrics.optional().describe('Its metrics on the test rows.'),
-});
 
 const modelStatus = z.object({
   ...statusBase,
@@ -179,6 +177,19 @@ const modelStatus = z.object({
     .describe(
       'The certified version with the lowest loss on the validation rows. Absent if versions are not compared.',
     ),
+  servedMetrics: metrics
+    .optional()
+    .describe('Metrics of the weights that answer: those of servedVersion, or else those of the weights in training.'),
+  versions: z
+    .array(storedVersion)
+    .max(MAX_LISTED_VERSIONS)
+    .optional()
+    .describe('The stored versions, newest first. murmur versions shows them.'),
+  heldBack: heldBackVersion
+    .optional()
+    .describe(
+      'The best version since the last change, while serving.gate keeps it from answering. See condition Promoted.',
+    ),
   serving: z
     .object({
       policy: z.string().max(16).describe('Which weights answer: best, latest or pinned.'),
@@ -187,6 +198,13 @@ const modelStatus = z.object({
         .max(16)
         .optional()
         .describe('What an unset spec.serving.version means for this Model: best or latest.'),
+      validators: z
+        .object({
+          ready: count.describe('Number of those that have loaded servedVersion and answer with it.'),
+          total: count.describe('Number of all, without those that are stopped or leaving.'),
+        })
+        .optional()
+        .describe('The validators and servers that are to answer.'),
       service: z.string().max(63).optional().describe('Name of the Service of the model.'),
       url: z.string().max(512).optional().describe('URL for predictions inside the cluster.'),
     })

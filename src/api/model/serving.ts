@@ -1,18 +1,25 @@
 import { z } from 'zod';
 import { annotations, objectName, selector } from '../metadata.ts';
 import { type Rule, text } from '../rules.ts';
+import { gate } from './gate.ts';
+import { VERSION_NAME } from './history.ts';
 
 /** Which version of a model answers, and who may ask. */
 export const serving = z.object({
   version: text(
-    /^(best|latest|bafy[a-z2-7]{55})$/,
+    new RegExp(`^(best|latest|${VERSION_NAME})$`),
     64,
-    'serving.version must be best, latest or the CID of a certified version, as in status.servedVersion.cid.',
+    'serving.version must be best, latest, or the number in quotes or the CID of a stored version, as murmur versions lists them.',
   )
     .optional()
     .describe(
-      'best: the certified version with the lowest loss on the validation rows. latest: the weights in training. A CID: that ' +
-        'certified version, to roll back. Default: best; latest for Models that were created with release 0.2.0 or earlier.',
+      'best: the certified version with the lowest loss on the validation rows. latest: the weights in training. A number or CID: that ' +
+        'stored version, to roll back. Default: best; latest for Models that were created with release 0.2.0 or earlier.',
+    ),
+  gate: gate
+    .optional()
+    .describe(
+      'After a change of data or spec, the earlier version answers until the new one is good enough. {} has the defaults. Default: no gate.',
     ),
   validatorSelector: selector
     .optional()
@@ -63,7 +70,7 @@ export const receiptRules: readonly Rule[] = [
   },
 ];
 
-/** Which weights answer requests that name no version. */
+/** Which weights answer requests that name no version. In a charter, the operator has replaced the number of a stored version by its CID. */
 export type ServingPolicy = { readonly kind: 'best' | 'latest' } | { readonly kind: 'pinned'; readonly cid: string };
 
 /**

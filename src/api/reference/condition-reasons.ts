@@ -186,6 +186,7 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
       REASONS.VolumeFull,
     ],
   },
+  Promoted: { reasons: [REASONS.InProgress, REASONS.HeldBack, REASONS.PromotionRequired] },
   Improving: { reasons: [REASONS.NoVersion, REASONS.Plateau] },
   HeldOut: { reasons: [REASONS.NeverTrainedOn, REASONS.SplitKept, ...LEAKS] },
   BackedUp: { reasons: [REASONS.Pending, REASONS.BackupFailed, REASONS.BackupExists] },

@@ -4,6 +4,8 @@ import {
   BaseVersion,
   isAfter,
   LayerRange,
+  Lead,
+  MAX_HISTORY,
   MAX_WORKERS,
   PretrainedPin,
   readSpec,
@@ -115,6 +117,14 @@ const worker = z.object({
 
 const keyDigest = z.string().regex(/^[0-9a-f]{64}$/);
 
+const charteredVersion = z.object({ version: cidText, age: count, lead: Lead.exactOptional() });
+
+const history = z.object({
+  approved: charteredVersion.exactOptional(),
+  isHeld: z.literal(true).exactOptional(),
+  earlier: z.array(charteredVersion).max(MAX_HISTORY).readonly(),
+});
+
 export const modelsSchema = z
   .array(
     z.object({
@@ -132,6 +142,7 @@ export const modelsSchema = z
         .refine((labels) => Object.keys(labels).length <= MAX_MODEL_LABELS, 'has too many labels')
         .exactOptional(),
       certified: z.object({ version: cidText, age: count }).exactOptional(),
+      history: history.exactOptional(),
       apiKeyDigest: keyDigest.exactOptional(),
       previousApiKeyDigest: keyDigest.exactOptional(),
       configMapCid: cidText.exactOptional(),

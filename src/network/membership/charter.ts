@@ -3,6 +3,7 @@ import {
   type BaseVersion,
   isTraining,
   type LayerRange,
+  type Lead,
   type ModelSpec,
   type PretrainedPin,
   type TrainingSpec,
@@ -82,6 +83,8 @@ export interface CharterModel {
    * be able to check the certificate, since its signers may have left.
    */
   readonly certified?: { readonly version: string; readonly age: number };
+  /** The versions that have answered, as the operator has recorded them. The authority vouches for them as for `certified`. */
+  readonly history?: CharterHistory;
   /** SHA-256 of the model's uid, a zero byte and the API key, in hex. Absent if the spec names no key, or if it cannot be read. */
   readonly apiKeyDigest?: string;
   /** That of a second key, during a rotation. Releases before 0.4.0 ignore it. */
@@ -102,6 +105,23 @@ export interface CharterModel {
   readonly workers?: readonly CharterWorker[];
   /** The name of the only validator that admits them. Absent: all do. */
   readonly workersHost?: string;
+}
+
+/** A version of a model's history. */
+export interface CharteredVersion {
+  readonly version: string;
+  readonly age: number;
+  readonly lead?: Lead;
+}
+
+/** What validators that are new, or were away, need to know about the versions that have answered. */
+export interface CharterHistory {
+  /** Only with `serving.gate`: the version that answered when the charter was issued. Better ones may have replaced it since. */
+  readonly approved?: CharteredVersion;
+  /** Present while the gate holds a later version back. */
+  readonly isHeld?: true;
+  /** Those that answered before a change or a rollback. They are kept and replicated. The one that answered last comes first. */
+  readonly earlier: readonly CharteredVersion[];
 }
 
 /** A peer that may compute tasks of one model. It is no member. */

@@ -7,6 +7,7 @@ export type { AuditReport } from './gossip/audit-reports.ts';
 export * from './gossip/convictions.ts';
 export * from './gossip/messages.ts';
 export * from './gossip/models-in-turn.ts';
+export * from './gossip/version-reports.ts';
 export * from './joint/buyer-node.ts';
 export { jointAddress } from './joint/seats.ts';
 export * from './overlay.ts';

@@ -20,7 +20,8 @@ export function defaultVersionOf({ status }: Model, remembered?: string): Defaul
 /** The complete spec that validators get. There, no `serving.version` means latest, so an upgrade does not change the specs of older Models. */
 export function effectiveSpec(model: Model, defaultVersion: DefaultVersion = defaultVersionOf(model)): ModelSpec {
   const spec = completeSpec(model.spec, originOf(model));
-  if (spec.serving?.version !== undefined || defaultVersion === 'latest') return spec;
+  // Whoever sets a gate wants certified versions to answer.
+  if (spec.serving?.version !== undefined || (defaultVersion === 'latest' && !spec.serving?.gate)) return spec;
   return { ...spec, serving: { ...spec.serving, version: 'best' } };
 }
 

@@ -8,6 +8,7 @@ import { reservedBytes } from '../volume/budget.ts';
 import { CertificateStore } from '../volume/certificates.ts';
 import { CertifiedTimes } from '../volume/certified-times.ts';
 import { EmbeddingStore } from '../volume/embedding-store.ts';
+import { HistoryStore } from '../volume/history-store.ts';
 import { loadReputation } from '../volume/reputation-file.ts';
 import { Volume } from '../volume/volume.ts';
 import type { World } from '../world.ts';
@@ -22,6 +23,7 @@ export interface ValidatorState {
   readonly embeddings: EmbeddingStore;
   readonly certificates: CertificateStore;
   readonly times: CertifiedTimes;
+  readonly history: HistoryStore;
   readonly evidence: EvidenceStore;
   readonly charters: CharterStore;
   readonly reputation: ReputationBook;
@@ -88,6 +90,7 @@ export async function openState(
       embeddings,
       certificates: await CertificateStore.open(path.join(stateDir, 'certificates'), onUnreadable),
       times: await CertifiedTimes.open(path.join(stateDir, 'certified-at.json'), onUnreadable),
+      history: await HistoryStore.open(path.join(stateDir, 'models'), onUnreadable),
       evidence: await EvidenceStore.open(path.join(stateDir, 'evidence')),
       charters: fileCharterStore(path.join(stateDir, 'charter.bin')),
       reputation: await loadReputation(reputationFile, world.monotonic, log),

@@ -13,6 +13,7 @@ export function buildStoredVersions(components: StoredVersionsComponents): Store
   return new StoredVersions({
     charter,
     certificates: state.certificates,
+    history: state.history,
     store: state.chunks,
     holdings: chunks.holdings,
     fetcher: chunks.fetcher,

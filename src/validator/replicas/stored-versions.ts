@@ -1,5 +1,6 @@
 import type { CID } from 'multiformats/cid';
 import { hasOwnProbe, servingPolicyOf } from '../../api/index.ts';
+import { dropOldest } from '../../lib/base/index.ts';
 import type { NamedTensor } from '../../lib/codec/index.ts';
 import {
   assemble,
@@ -14,11 +15,16 @@ import {
 } from '../../network/chunks/index.ts';
 import type { Charter, CharterModel } from '../../network/membership/index.ts';
 import type { CertificateStore } from '../volume/certificates.ts';
+import type { HistoryStore } from '../volume/history-store.ts';
 import type { CertifiedVersion } from './replicas.ts';
+
+/** This many lost versions are remembered. */
+const MAX_LOST = 1024;
 
 export interface StoredVersionsOptions {
   readonly charter: () => Charter | undefined;
   readonly certificates: Pick<CertificateStore, 'list'>;
+  readonly history: Pick<HistoryStore, 'of'>;
   readonly store: Pick<ChunkStore, 'get'>;
   readonly holdings: Pick<Holdings, 'get'>;
   readonly fetcher: Pick<ChunkFetcher, 'fetch' | 'manifest'>;
@@ -38,8 +44,8 @@ export interface KnownVersion {
 }
 
 /**
- * The certified versions that are kept: the newest ones, the best, and the one that the spec pins. Which is the best is written in the
- * manifest of the newest, so all validators agree on it without the operator; see docs/adr/0024. With `data.probe: own`, it is chosen
+ * The certified versions that are kept: the newest ones, the best, those that the spec names, and those of the history. Which is the best
+ * is written in the manifest of the newest, so all validators agree on it without the operator; see docs/adr/0024. With `data.probe: own`, it is chosen
  * by the owner's validators instead; see own-best.ts.
  */
 export class StoredVersions {
@@ -49,7 +55,7 @@ export class StoredVersions {
   /** By uid of the model: the best version by the owner's own rows. */
   readonly #chosen = new Map<string, Best>();
   /** Versions that could not be fetched although all validators were there. */
-  readonly #lost = new Set<string>();
+  readonly #lost = new Map<string, true>();
   /** Blocks of the versions that are being read. */
   readonly #reading = new Set<readonly string[]>();
 
@@ -74,7 +80,7 @@ export class StoredVersions {
     return this.#uids().flatMap((uid) => this.list(uid));
   }
 
-  /** The best and the pinned versions of all models. They are replicated like the newest, whatever their age. */
+  /** The versions of all models that have a role. They are replicated like the newest, whatever their age. */
   selected(): readonly Pick<CertifiedVersion, 'cid' | 'model'>[] {
     return this.#uids().flatMap((model) => this.#selected(model).map((cid) => ({ cid, model })));
   }
@@ -113,17 +119,36 @@ export class StoredVersions {
     return cid !== undefined && manifest?.model === uid ? { cid, manifest } : undefined;
   }
 
-  /**
-   * The version that is to answer requests. Undefined with the policy `latest`, before the first certificate, and for a pinned
-   * version that no validator has sent. Where no version is known as the best, or the best is lost, it is the newest.
-   */
+  /** The version that is to answer requests. Undefined with the policy `latest`, before the first certificate, and while it is not known. */
   served(model: CharterModel): Pick<CertifiedVersion, 'cid' | 'age'> | undefined {
     const { kind } = servingPolicyOf(model.spec);
     if (kind === 'latest') return undefined;
-    const best = kind === 'best' ? this.best(model.uid) : undefined;
+    if (kind === 'best')
+      return model.spec.serving?.gate === undefined ? this.candidate(model.uid) : this.approved(model.uid);
+    const pinned = this.pinned(model);
+    return pinned && { cid: pinned.cid, age: pinned.manifest.age };
+  }
+
+  /** The version that answers unless a gate holds it back: the best one, or the newest if none is known as the best or that is lost. */
+  candidate(uid: string): Pick<CertifiedVersion, 'cid' | 'age'> | undefined {
+    const best = this.best(uid);
     if (best !== undefined && !this.isLost(best.cid)) return { cid: best.cid, age: best.age };
-    const known = kind === 'best' ? this.newest(model.uid) : this.pinned(model);
-    return known && { cid: known.cid, age: known.manifest.age };
+    const newest = this.newest(uid);
+    return newest && { cid: newest.cid, age: newest.manifest.age };
+  }
+
+  /** The version that has passed the gate, or the pinned one; see history/next-history.ts. */
+  approved(uid: string): Pick<CertifiedVersion, 'cid' | 'age'> | undefined {
+    const { approved } = this.#options.history.of(uid);
+    const cid = approved && parseBlockCid(approved.cid);
+    return approved && cid && { cid, age: approved.age };
+  }
+
+  /** The versions that answered before a change or a rollback, as this validator or the charter knows them. The last one comes first. */
+  earlier(uid: string): readonly CID[] {
+    const own = this.#options.history.of(uid).earlier.map(({ cid }) => cid);
+    const named = this.#model(uid)?.history?.earlier.map(({ version }) => version) ?? [];
+    return [...new Set([...own, ...named])].flatMap((text) => parseBlockCid(text) ?? []);
   }
 
   /** Whether the last attempt to read a version failed although all validators were there. */
@@ -160,7 +185,7 @@ export class StoredVersions {
     }
   }
 
-  /** Fetches blocks of a version. If it is the best or the pinned one, and no validator has them, it counts as lost. */
+  /** Fetches blocks of a version. If it has a role, and no validator has them, it counts as lost. */
   async #noticingLoss<T>(cid: CID, fetch: () => Promise<T>): Promise<T> {
     const { isFleetComplete } = this.#options;
     const wasComplete = isFleetComplete();
@@ -169,7 +194,7 @@ export class StoredVersions {
     } catch (error) {
       const isSelected = this.selected().some((version) => version.cid.equals(cid));
       if (error instanceof FetchStalledError && isSelected && wasComplete && isFleetComplete())
-        this.#lost.add(cid.toString());
+        dropOldest(this.#lost.set(cid.toString(), true), MAX_LOST);
       throw error;
     }
   }
@@ -179,13 +204,11 @@ export class StoredVersions {
     return [...this.#reading].flat();
   }
 
-  /** Forgets models that have left the charter, and lost versions that are no longer needed. */
+  /** Forgets models that have left the charter. */
   prune(): void {
     const uids = this.#uids();
     for (const uid of this.#newest.keys()) if (!uids.includes(uid)) this.#newest.delete(uid);
     for (const uid of this.#chosen.keys()) if (!uids.includes(uid)) this.#chosen.delete(uid);
-    const selected = this.selected().map(({ cid }) => cid.toString());
-    for (const cid of this.#lost) if (!selected.includes(cid)) this.#lost.delete(cid);
   }
 
   /** Versions that are known by a certificate or named in the charter, newest first. */
@@ -200,9 +223,12 @@ export class StoredVersions {
   }
 
   #selected(uid: string): readonly CID[] {
-    const [best, model] = [this.best(uid)?.cid, this.#model(uid)];
-    const pinned = model && pinnedCidOf(model.spec);
-    return [best, pinned?.equals(best) === true ? undefined : pinned].filter((cid) => cid !== undefined);
+    const spec = this.#model(uid)?.spec;
+    const resumeFrom = spec?.learning.resumeFrom;
+    const named = [spec && pinnedCidOf(spec), resumeFrom === undefined ? undefined : parseBlockCid(resumeFrom)];
+    const earlier = this.earlier(uid).filter((cid) => !this.isLost(cid));
+    const all = [this.best(uid)?.cid, ...named, this.approved(uid)?.cid, ...earlier].filter((cid) => cid !== undefined);
+    return all.filter((cid, at) => all.findIndex((other) => other.equals(cid)) === at);
   }
 
   #model(uid: string): CharterModel | undefined {

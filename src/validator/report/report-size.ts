@@ -5,13 +5,15 @@ import { encodeReport, type ModelReport, type Report } from '../../network/overl
 const MAX_SHORT_MESSAGE = 120;
 /** Pins that do not fit together take turns of this length. They go by the clock, since the operator needs the same one from most validators. */
 const PIN_TURN_MS = 20_000;
+/** The same for lists of stored versions. */
+const LIST_TURN_MS = 6_000;
 /** This many tallies and commitments are kept longer than reputation and metrics. */
 const MIN_AUDITS = 4;
 const MIN_COMMITMENTS = 8;
 
 /**
- * Encodes a report within the limit of gossip, 16 KiB. What does not fit is left out, the least important first: all pins but
- * one, single workers, buffer maps from the end of the list, most tallies, notes on data, the ends of long messages, some commitments, reputation from the end, metrics of other owners from the end, metrics, splits, the rest of audits, evidence, backups, the rest of workers, the state of bases. A missing map only means that others keep
+ * Encodes a report within the limit of gossip, 16 KiB. What does not fit is left out, the least important first: lists of versions,
+ * all pins but one, single workers, buffer maps from the end of the list, most tallies, notes on data, the ends of long messages, some commitments, reputation from the end, metrics of other owners from the end, metrics, splits, the rest of audits, evidence, backups, the rest of workers, the state of bases. A missing map only means that others keep
  * their copies longer, and the operator keeps the notes that it knows.
  * @throws MalformedError when the report is invalid for another reason than its size
  */
@@ -37,6 +39,7 @@ function smallerThan(report: Report): Report | undefined {
       [problem ?? [], unaudited ?? [], backup?.state === 'failed' ? backup : []].flat(),
     ),
   ].some(({ message }) => message.length > MAX_SHORT_MESSAGE);
+  if (models.filter(({ versions }) => versions !== undefined).length > 1) return withFewerLists(report);
   const pinned = models.filter(({ pretrained }) => pretrained?.pin !== undefined);
   if (pinned.length > 1) {
     const uids = pinned.map(({ uid }) => uid).sort();
@@ -52,6 +55,8 @@ function smallerThan(report: Report): Report | undefined {
     return { ...report, models: models.map(({ estimate, ...model }) => model) };
   if (models.some(({ workers }) => workers?.peers.length)) return { ...report, models: models.map(withFewerWorkers) };
   if (held.length > models.length) return { ...report, held: held.slice(0, -1) };
+  if (models.some(({ versions }) => versions !== undefined))
+    return { ...report, models: models.map(({ versions, ...model }) => model) };
   if (audits.length > MIN_AUDITS)
     return { ...report, audits: audits.slice(0, Math.max(MIN_AUDITS, audits.length >> 1)) };
   if (models.some(({ notes }) => notes !== undefined)) {
@@ -95,6 +100,18 @@ function smallerThan(report: Report): Report | undefined {
   if (last === undefined) return undefined;
   const { pretrained, ...plain } = last;
   return { ...report, models: models.map((model) => (model === last ? plain : model)) };
+}
+
+/** Keeps half of the lists of versions. Each model has its turn in which its list is the last to go. */
+function withFewerLists(report: Report): Report {
+  const { models, at } = report;
+  const uids = models.map(({ uid }) => uid).sort();
+  const first = Math.floor(at / LIST_TURN_MS) % uids.length;
+  const hasList = (uid: string): boolean => models.some((model) => model.uid === uid && model.versions !== undefined);
+  const listing = [...uids.slice(first), ...uids.slice(0, first)].filter(hasList);
+  const staying = listing.slice(0, listing.length >> 1);
+  const without = ({ versions, ...rest }: ModelReport): ModelReport => rest;
+  return { ...report, models: models.map((model) => (staying.includes(model.uid) ? model : without(model))) };
 }
 
 function withFewerWorkers(model: ModelReport): ModelReport {

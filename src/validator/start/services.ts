@@ -13,6 +13,7 @@ import { ServiceRegistry } from '../context/service-registry.ts';
 import { buildEstimates } from '../estimate/build-estimates.ts';
 import { evaluationService } from '../evaluation/evaluation-service.ts';
 import { buildEvidence } from '../evidence/build-evidence.ts';
+import { buildHistory } from '../history/build-history.ts';
 import { buildGateway, buildHttp } from '../http/build-servers.ts';
 import { buildJobs } from '../jobs/build-jobs.ts';
 import { jobLimitsOf } from '../jobs/job-limits.ts';
@@ -94,7 +95,8 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
   // Votes and training.
   const tasks = new ModelTasks(context.log);
   const voting = role.votes ? buildVoting(context, opened) : undefined;
-  const versions = buildVersions({ ...context, chunks, stored, tasks, voting, votingSets });
+  const isDone = (uid: string): boolean => learning?.isDone(uid) === true;
+  const versions = buildVersions({ ...context, chunks, stored, tasks, voting, votingSets, isDone });
   const uploads = role.trains ? await buildUploads(context, opened) : undefined;
   const embeddings = role.trains ? buildEmbeddings(context) : undefined;
   const learning =
@@ -108,7 +110,6 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
       uploads: uploads.open,
       embeddings: embeddings.keeperOf,
     });
-  const isDone = (uid: string): boolean => learning?.isDone(uid) === true;
   const pipelines = buildPipelines({ ...context, bases, tasks });
   const privacy = buildPrivacy({ ...context, tasks, versions });
   const users = await buildUsers({ ...context, tasks });
@@ -175,6 +176,8 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     volume: watchVolume(context),
     votingSets: votingSetsService(votingSets),
     joint,
+    // Before all that ask which version answers.
+    history: buildHistory({ ...context, chunks, versions, tasks }),
     replicas,
     uploads,
     announcer,

@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
 import type { Logger } from 'pino';
-import type { Metrics } from '../../api/index.ts';
+import { type Metrics, type Score, servingPolicyOf } from '../../api/index.ts';
 import { dropOldest } from '../../lib/base/index.ts';
 import { updatesOf } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
@@ -12,19 +12,25 @@ import type { OwnBest } from './own-best.ts';
 
 /** Metrics of this many versions are remembered. */
 const MAX_MEASURED = 1024;
+/** When training has stopped, this many of the newest versions are measured too, for the list of versions. */
+const MAX_OTHERS = 10;
 
 export interface VersionReportsOptions {
-  readonly stored: Pick<StoredVersions, 'best' | 'pinned' | 'manifest' | 'read'>;
+  readonly stored: Pick<StoredVersions, 'best' | 'pinned' | 'candidate' | 'certified' | 'manifest' | 'read'>;
   readonly ownBest?: Pick<OwnBest, 'losses' | 'update'>;
   readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'run'> | undefined;
+  /** Whether a model has stopped training, so that measuring its other versions slows nothing down. */
+  readonly isDone?: (uid: string) => boolean;
   readonly log: Logger;
 }
 
-/** What a validator reports of the best and the pinned version. Each is measured once in a run on the test rows, which decides nothing. */
+/** Measures versions on the test rows, each once in a run, and reports on the best and the pinned one. */
 export class VersionReports {
   readonly #options: VersionReportsOptions;
   /** By CID. A new run may have other test rows. A version that was trained on other data has no metrics. */
   readonly #metrics = new Map<string, { readonly run: TrainingRun; readonly metrics: Metrics | undefined }>();
+  /** The metrics of the trivial baseline on the test rows of each run. */
+  readonly #baselines = new WeakMap<TrainingRun, Metrics>();
 
   constructor(options: VersionReportsOptions) {
     this.#options = options;
@@ -41,18 +47,37 @@ export class VersionReports {
     };
   }
 
+  metricsOf(cid: string): Metrics | undefined {
+    return this.#metrics.get(cid)?.metrics;
+  }
+
+  /** The metrics of a version beside those of the baseline; undefined until both are measured. */
+  scoreOf(cid: string): Score | undefined {
+    const { run, metrics } = this.#metrics.get(cid) ?? {};
+    const baseline = run && this.#baselines.get(run);
+    return metrics && baseline && { metrics, baseline };
+  }
+
   /** Measures the versions that have no metrics yet. Never rejects; what fails is tried again in the next call. */
   async measure(models: readonly CharterModel[], signal: AbortSignal): Promise<void> {
-    const { stored, ownBest, task, log } = this.#options;
+    const { ownBest, task, log } = this.#options;
     for (const model of models) {
       await ownBest?.update(model, signal);
-      for (const { cid } of [stored.best(model.uid) ?? [], stored.pinned(model) ?? []].flat()) {
+      for (const { cid } of this.#wanted(model)) {
         if (this.#metrics.get(cid.toString())?.run === task(model.uid)?.run) continue;
         await this.#measure(model.uid, cid, signal).catch((error: unknown) =>
           log.debug({ err: error, version: cid.toString() }, 'a version cannot be measured yet'),
         );
       }
     }
+  }
+
+  #wanted(model: CharterModel): readonly { readonly cid: CID }[] {
+    const { stored, isDone } = this.#options;
+    const { uid, spec } = model;
+    const candidate = servingPolicyOf(spec).kind === 'latest' ? undefined : stored.candidate(uid);
+    const others = isDone?.(uid) ? stored.certified(uid).slice(0, MAX_OTHERS) : [];
+    return [stored.best(uid), stored.pinned(model), candidate, ...others].filter((version) => version !== undefined);
   }
 
   async #measure(uid: string, cid: CID, signal: AbortSignal): Promise<void> {
@@ -62,13 +87,18 @@ export class VersionReports {
     const manifest = await stored.manifest(cid, signal);
     const isMeasurable = manifest.v === 2 && isComparable(manifest, run);
     const tensors = isMeasurable ? (await stored.read(cid, signal)).tensors : undefined;
+    if (tensors !== undefined && !this.#baselines.has(run)) {
+      // A learner takes over the memory of the weights that it is given.
+      const { baseline } = await learner.analyze({ age: manifest.age, tensors: structuredClone(tensors) });
+      this.#baselines.set(run, baseline.metrics);
+    }
     const evaluation = tensors && (await learner.evaluate({ age: manifest.age, tensors }));
     this.#metrics.set(cid.toString(), { run, metrics: evaluation?.metrics });
     dropOldest(this.#metrics, MAX_MEASURED);
   }
 
   #report(cid: CID, age: number, updates: number): VersionReport {
-    const metrics = this.#metrics.get(cid.toString())?.metrics;
+    const metrics = this.metricsOf(cid.toString());
     return { cid: cid.toString(), age, updates, ...(metrics && { metrics }) };
   }
 }

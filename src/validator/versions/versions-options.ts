@@ -50,6 +50,8 @@ export interface VersionsOptions extends Pick<OwnBestOptions, 'colleagues'> {
   /** Penalises the authors of invalid vote messages. */
   readonly reputation: Pick<ReputationBook, 'interaction'>;
   readonly task: (uid: string) => ModelTask | undefined;
+  /** Whether a model has stopped training. */
+  readonly isDone?: (uid: string) => boolean;
   readonly checks: () => readonly WeightsCheck[];
   readonly keepers?: CatchUpOptions['keepers'];
   readonly topology: () => Topology;

@@ -4,8 +4,8 @@ import {
   BaseVersion,
   HeldOutReport,
   LayerRange,
+  MAX_LISTED_VERSIONS,
   MAX_STAGES,
-  METRIC_NAMES,
   PretrainedPin,
   SizeEstimate,
   SplitRecord,
@@ -19,6 +19,7 @@ import { forgeriesReport, workersReport } from '../workers/report.ts';
 import { auditReportSchema } from './audit-reports.ts';
 import { convictionsSchema } from './convictions.ts';
 import type { Report } from './report-types.ts';
+import { HeldBackReport, reportedMetrics as metrics, StoredVersionReport } from './version-reports.ts';
 
 export type * from './report-types.ts';
 
@@ -48,9 +49,6 @@ const problem = z.object({
   reason: z.string().regex(/^[A-Za-z][A-Za-z0-9]{0,63}$/, 'is not in CamelCase'),
   message: z.string().max(reportLimits.message),
 });
-
-/** Metrics of later releases are left out. */
-const metrics = z.object(Object.fromEntries(METRIC_NAMES.map((name) => [name, z.number().exactOptional()])));
 
 const version = z.object({ cid: cidText, age: count, updates: count, metrics: metrics.exactOptional() });
 
@@ -109,6 +107,9 @@ const report = z.object({
         isPaused: z.literal(true).exactOptional(),
         best: version.exactOptional(),
         pinned: version.exactOptional(),
+        versions: z.array(StoredVersionReport).max(MAX_LISTED_VERSIONS).exactOptional(),
+        approves: count.exactOptional(),
+        heldBack: HeldBackReport.exactOptional(),
         serves: z.union([cidText, z.literal('training')]).exactOptional(),
         load: z.object({ isLoaded: z.boolean(), open: count, isFull: z.boolean() }).exactOptional(),
         estimate: SizeEstimate.exactOptional(),

@@ -13,6 +13,7 @@ import type { Credit } from '../../audit/index.ts';
 import type { ForgeryReport, WorkersReport } from '../workers/report.ts';
 import type { AuditReport } from './audit-reports.ts';
 import type { ConvictionReport } from './convictions.ts';
+import type { HeldBackReport, StoredVersionReport } from './version-reports.ts';
 
 /** The newest certified version of a model on one validator. */
 export interface CertifiedReport {
@@ -101,6 +102,11 @@ export interface ModelReport {
   readonly best?: VersionReport;
   /** The version that the spec pins, if it is known to be certified. */
   readonly pinned?: VersionReport;
+  /** The versions that are kept here, newest first. Models take turns if their lists do not fit into one report. */
+  readonly versions?: readonly StoredVersionReport[];
+  /** From trainers of a model with `serving.gate`: the number of the version that the sender would let answer. */
+  readonly approves?: number;
+  readonly heldBack?: HeldBackReport;
   /** CID of the version that answers requests here, or `training` for the weights in training. Absent if none can. */
   readonly serves?: string;
   /** For routing the requests of a pretrained model. Absent before 0.4.0. */

@@ -8,6 +8,7 @@ import {
 } from '../../../../src/network/chunks/index.ts';
 import { showsPlateau } from '../../../../src/validator/learn/early-stopping.ts';
 import { StoredVersions } from '../../../../src/validator/replicas/stored-versions.ts';
+import { EMPTY_HISTORY } from '../../../../src/validator/volume/history-store.ts';
 import { charterOf, version } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 
@@ -35,6 +36,7 @@ function validator(serving: string, certified: readonly BuiltVersion[]) {
     certificates: {
       list: () => state.certified.map(({ cid, manifest }) => ({ version: `${cid}`, age: manifest.age }) as never),
     },
+    history: { of: () => EMPTY_HISTORY },
     store: { get: async () => undefined },
     holdings: { get: (cid) => state.manifests.find((built) => built.cid.equals(cid)) as never },
     fetcher: { manifest: stalled, fetch: stalled },

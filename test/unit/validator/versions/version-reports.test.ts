@@ -7,6 +7,8 @@ it('does not fetch the chunks of a version that cannot be measured', async () =>
   const { cid, manifest } = version(2);
   const stored = {
     best: () => undefined,
+    candidate: () => undefined,
+    certified: () => [],
     pinned: () => ({ cid, manifest }),
     manifest: vi.fn(async () => manifest),
     read: vi.fn(),
@@ -22,14 +24,17 @@ it('measures the best version again after new own data, which its digests do not
   const stored = {
     best: () => ({ cid: version(2).cid, age: 200, updates: 200 }),
     pinned: () => undefined,
+    candidate: () => undefined,
     manifest: async () => ({ v: 2, age: 200, ...run }),
     read: async () => ({ tensors: [] }),
   };
   let task: object;
   const reports = new VersionReports({ stored: stored as never, task: () => task as never, log: silent });
   for (const accuracy of [0.92, 0.06]) {
-    task = { run: { ...run }, learner: { evaluate: async () => ({ metrics: { accuracy } }) } };
+    const analyze = async () => ({ baseline: { metrics: { accuracy: accuracy / 2 } } });
+    task = { run: { ...run }, learner: { analyze, evaluate: async () => ({ metrics: { accuracy } }) } };
     await reports.measure([digits()], new AbortController().signal);
     expect(reports.of(digits()).best?.metrics).toEqual({ accuracy });
+    expect(reports.scoreOf(`${version(2).cid}`)?.baseline).toEqual({ accuracy: accuracy / 2 });
   }
 });

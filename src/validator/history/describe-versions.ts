@@ -1,0 +1,72 @@
+import type { CID } from 'multiformats/cid';
+import { leadOf, MAX_LISTED_VERSIONS } from '../../api/index.ts';
+import { dataSourceOf } from '../../ml/data/index.ts';
+import { type Holdings, updatesOf } from '../../network/chunks/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import { MAX_DATA_NAME, type StoredVersionReport } from '../../network/overlay/index.ts';
+import type { Tasks } from '../learn/model-tasks.ts';
+import type { StoredVersions } from '../replicas/stored-versions.ts';
+import type { VersionReports } from '../versions/version-reports.ts';
+import type { CertificateStore } from '../volume/certificates.ts';
+import type { CertifiedTimes } from '../volume/certified-times.ts';
+import type { History } from '../volume/history-store.ts';
+
+const SHOWN_DIGITS = 12;
+
+/** Where the facts about a version come from. */
+export interface VersionSources {
+  readonly holdings: Pick<Holdings, 'get'>;
+  readonly certificates: Pick<CertificateStore, 'list'>;
+  readonly times: Pick<CertifiedTimes, 'of'>;
+  readonly stored: Pick<StoredVersions, 'list' | 'selected'>;
+  readonly measured: Pick<VersionReports, 'metricsOf' | 'scoreOf'>;
+  readonly tasks: Pick<Tasks, 'get'>;
+}
+
+/** What this validator knows about a version now; undefined while its manifest is not here. */
+export function describeVersion(uid: string, cid: CID, sources: VersionSources): StoredVersionReport | undefined {
+  const manifest = sources.holdings.get(cid)?.manifest;
+  if (manifest === undefined) return undefined;
+  const text = cid.toString();
+  const at = sources.times.of(text);
+  const certificate = sources.certificates.list(uid).find(({ version }) => version === text);
+  const [metrics, score] = [sources.measured.metricsOf(text), sources.measured.scoreOf(text)];
+  const lead = score && leadOf(score);
+  return {
+    cid: text,
+    age: manifest.age,
+    updates: updatesOf(manifest),
+    ...(at > 0 && { at }),
+    ...(certificate && { voters: certificate.signatures.length }),
+    ...(manifest.v === 2 && { data: describeData(uid, manifest.sha256.data, sources) }),
+    ...(metrics && { metrics }),
+    ...(lead && { lead }),
+  };
+}
+
+/** A manifest has only the digest of its data. Their name is known while they are the ones in training. */
+function describeData(
+  uid: string,
+  digest: string,
+  { tasks }: VersionSources,
+): NonNullable<StoredVersionReport['data']> {
+  const task = tasks.get(uid);
+  const name = task?.run?.sha256.data === digest ? dataSourceOf(task.model.spec.data.source)?.describe().dataset : '';
+  return { digest: digest.slice(0, SHOWN_DIGITS), ...(name ? { name: name.slice(0, MAX_DATA_NAME) } : {}) };
+}
+
+/** The kept versions for a report, newest first. If there are too many, the oldest of those without a role are left out. */
+export function listVersions(
+  { uid }: CharterModel,
+  { approved, earlier }: History,
+  sources: VersionSources,
+): readonly StoredVersionReport[] {
+  const selected = new Set(sources.stored.selected().map(({ cid }) => cid.toString()));
+  const kept = sources.stored.list(uid).map(({ cid }) => ({ cid, hasRole: selected.has(cid.toString()) }));
+  return kept
+    .toSorted((a, b) => Number(b.hasRole) - Number(a.hasRole))
+    .slice(0, MAX_LISTED_VERSIONS)
+    .flatMap(({ cid }) => describeVersion(uid, cid, sources) ?? [])
+    .map((version) => ({ ...version, ...[approved, ...earlier].find((one) => one?.cid === version.cid) }))
+    .sort((a, b) => b.age - a.age);
+}

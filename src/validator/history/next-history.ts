@@ -1,0 +1,118 @@
+/**
+ * Decides which version is approved, and which earlier ones are kept. Pure. See ADR 97.
+ *
+ * A run is the training between two changes of data or spec. Within a run, each better version replaces the approved one at once. The first
+ * version of another run must pass the gate, and the version that it replaces becomes an earlier one.
+ */
+import { deepEqual } from '../../lib/base/index.ts';
+import type { CharteredVersion } from '../../network/membership/index.ts';
+import type { StoredVersionReport } from '../../network/overlay/index.ts';
+import type { History, Run } from '../volume/history-store.ts';
+import type { Candidate, HistoryWorld, Opinion } from './types.ts';
+import { verdictOn } from './verdict.ts';
+
+type Version = StoredVersionReport;
+
+/** The present run, and its best version. */
+interface Present {
+  readonly run: Run;
+  readonly candidate: Candidate;
+}
+
+export function nextHistory(history: History, world: HistoryWorld): History {
+  const { candidate, pinned } = world;
+  if (candidate === undefined) return history;
+  const present = { candidate, run: runOf(history.run, candidate, world) };
+  const before = history.approved;
+  const chosen = pinned ?? choose(before, present, world);
+  if (chosen === undefined) return history;
+  const isReplaced = before !== undefined && !areOfOneRun(before, chosen, present.run, world);
+  const known = { ...knownAbout(chosen.cid, history, world), ...chosen };
+  // If the data change before a better version is measured, the lead of the one before it stands for the run.
+  const lead = known.lead ?? (isReplaced ? undefined : before?.lead);
+  const { until: _until, ...approved } = { ...known, ...(lead && { lead }) };
+  const isHere = before !== undefined && world.runDigestOf(before.cid) !== undefined;
+  const earlier = [...(isReplaced && isHere ? [{ ...before, until: world.now }] : []), ...history.earlier]
+    .filter(({ cid }) => cid !== approved.cid && !world.isLost(cid))
+    .slice(0, world.length);
+  const next: History = { v: 1, approved, earlier, run: present.run };
+  return deepEqual(next, history) ? history : next;
+}
+
+/** Continues the known run, or begins a new one with the candidate. */
+function runOf(known: Run | undefined, candidate: Candidate, world: HistoryWorld): Run {
+  const { runDigest, validationLoss, version } = candidate;
+  // Manifests do not show a change of the validators' own data.
+  const hasNewOwnData = (from: number): boolean =>
+    [world, ...world.opinions].some(({ ownDataAge = 0 }) => from <= ownDataAge && ownDataAge < version.age);
+  // A higher loss means that the comparison has started again, for example with data that were replaced and sent once more.
+  const hasHigherLoss = (validationLoss ?? 0) > (known?.validationLoss ?? Number.POSITIVE_INFINITY);
+  const goesOn = known?.digest === runDigest && !hasHigherLoss && !hasNewOwnData(known.from);
+  const score = candidate.score ?? (goesOn ? known.score : undefined);
+  return {
+    digest: runDigest,
+    from: goesOn ? known.from : version.age,
+    ...(validationLoss !== undefined && { validationLoss }),
+    ...(score && { score }),
+  };
+}
+
+function areOfOneRun(a: Version, b: Version, run: Run, { runDigestOf }: HistoryWorld): boolean {
+  const isPresent = ({ age }: Version): boolean => age >= run.from;
+  return a.cid === b.cid || (runDigestOf(a.cid) === runDigestOf(b.cid) && isPresent(a) === isPresent(b));
+}
+
+/** The version to approve, if none is pinned; undefined while this validator cannot know it. */
+function choose(before: Version | undefined, present: Present, world: HistoryWorld): Version | undefined {
+  const { run, candidate } = present;
+  const { gate, newestAge } = world;
+  if (gate === undefined) return candidate.version;
+  if (before === undefined) return chooseFirst(candidate, world);
+  const approved = heldByMost(world.opinions, world.totalWeight, world) ?? before;
+  const isPromoted = gate.promoted !== undefined && run.from <= gate.promoted && gate.promoted <= newestAge;
+  const isOwnVote = verdictOn(run, approved, gate).state === 'passed';
+  const passing = world.opinions.filter(({ approves = 0 }) => run.from <= approves && approves <= newestAge);
+  const hasPassed = 2n * (weightOf(passing) + (isOwnVote ? world.ownWeight : 0n)) > world.totalWeight;
+  const goesOn = approved.age >= run.from && world.runDigestOf(approved.cid) === run.digest;
+  if (goesOn || isPromoted || hasPassed) return candidate.version;
+  return newerInCharter(approved, world) ?? approved;
+}
+
+/** A validator with an empty volume must not mistake a held-back version for the first version of the Model. */
+function chooseFirst(candidate: Candidate, world: HistoryWorld): Version | undefined {
+  const { opinions, chartered, newestAge, isListening } = world;
+  if (isListening) return undefined;
+  const informed = opinions.filter(({ approves }) => approves !== undefined);
+  const holding = informed.filter(({ heldBack }) => heldBack !== undefined);
+  if (2n * weightOf(holding) > weightOf(informed)) return heldByMost(holding, weightOf(holding), world);
+  if (informed.length > 0 || chartered?.isHeld !== true || chartered.approved === undefined) return candidate.version;
+  return chartered.approved.age <= newestAge ? fromCharter(chartered.approved) : undefined;
+}
+
+/** The version that trainers with more than half of a weight keep serving instead of a held-back one. */
+function heldByMost(opinions: readonly Opinion[], total: bigint, { newestAge }: HistoryWorld): Version | undefined {
+  // Those that let the candidate pass are about to serve it.
+  const holding = opinions.filter(({ heldBack }) => heldBack !== undefined && heldBack.state !== 'passed');
+  const groups = Map.groupBy(holding, ({ heldBack }) => `${heldBack?.approved.cid} ${heldBack?.approved.age}`);
+  const most = [...groups.values()].find((group) => 2n * weightOf(group) > total);
+  const approved = most?.[0]?.heldBack?.approved;
+  return approved !== undefined && approved.age <= newestAge ? approved : undefined;
+}
+
+/** A server that was away while a version passed the gate learns of it from the charter, if no trainer runs any more. */
+function newerInCharter(approved: Version, world: HistoryWorld): Version | undefined {
+  const named = world.chartered?.approved;
+  const isAlone = world.ownWeight === 0n && world.opinions.length === 0 && !world.isListening;
+  const isNewer = named !== undefined && approved.age < named.age && named.age <= world.newestAge;
+  return isAlone && isNewer ? fromCharter(named) : undefined;
+}
+
+/** What was recorded about a version. Its metrics cannot be measured again once its data are replaced. */
+function knownAbout(cid: string, { approved, earlier }: History, { chartered }: HistoryWorld): Version | undefined {
+  const named = [chartered?.approved ?? [], chartered?.earlier ?? []].flat().map(fromCharter);
+  return [...(approved === undefined ? [] : [approved]), ...earlier, ...named].find((one) => one.cid === cid);
+}
+
+const fromCharter = ({ version, ...rest }: CharteredVersion): Version => ({ cid: version, ...rest });
+
+const weightOf = (opinions: readonly Opinion[]): bigint => opinions.reduce((sum, { weight }) => sum + weight, 0n);

@@ -1,0 +1,45 @@
+import type { Gate, Score } from '../../api/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import type { ModelReport, StoredVersionReport } from '../../network/overlay/index.ts';
+
+/** The version that would answer without a gate: the best one, or else the newest. */
+export interface Candidate {
+  readonly version: StoredVersionReport;
+  /** Of its data and its spec. */
+  readonly runDigest: string;
+  readonly validationLoss: number | undefined;
+  /** Undefined until this validator has measured it. Only trainers can. */
+  readonly score: Score | undefined;
+}
+
+/** What another trainer of the same owner reports about the present generation of the spec. */
+export interface Opinion extends Pick<ModelReport, 'approves' | 'heldBack' | 'ownDataAge'> {
+  readonly weight: bigint;
+}
+
+/** All that the next history of one model follows from, besides the present one. */
+export interface HistoryWorld {
+  readonly gate: Gate | undefined;
+  /** Maximum number of earlier versions. */
+  readonly length: number;
+  readonly candidate: Candidate | undefined;
+  /** The version that the spec pins, once its manifest is here. */
+  readonly pinned: StoredVersionReport | undefined;
+  /** The number of the newest version whose manifest is here. */
+  readonly newestAge: number;
+  /** The age at which this validator first read its present own data. */
+  readonly ownDataAge: number | undefined;
+  readonly opinions: readonly Opinion[];
+  /** Of this validator among the trainers; 0 if it does not train the model. */
+  readonly ownWeight: bigint;
+  /** Of all trainers of the owner, also of those that are silent. */
+  readonly totalWeight: bigint;
+  /** Whether the process has just started, and has not heard the other trainers yet. */
+  readonly isListening: boolean;
+  readonly chartered: CharterModel['history'];
+  /** The digest of a version's data and spec; undefined if its manifest is not here. */
+  readonly runDigestOf: (cid: string) => string | undefined;
+  readonly isLost: (cid: string) => boolean;
+  /** Unix milliseconds. */
+  readonly now: number;
+}

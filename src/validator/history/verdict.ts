@@ -1,0 +1,37 @@
+/** What one validator thinks of the candidate. Pure. */
+import { compareLeads, type Gate, isGoodEnough } from '../../api/index.ts';
+import type { HeldBackReport, ModelReport, StoredVersionReport } from '../../network/overlay/index.ts';
+import type { History, Run } from '../volume/history-store.ts';
+import type { HistoryWorld } from './types.ts';
+
+type Verdict = Pick<HeldBackReport, 'state' | 'comparison'>;
+
+/** Compares the present run with the approved version. */
+export function verdictOn({ score }: Run, { lead }: StoredVersionReport, gate: Gate): Verdict {
+  if (score === undefined) return { state: 'measuring' };
+  const comparison = lead && compareLeads(lead, score, gate);
+  if (comparison === undefined) return { state: 'incomparable' };
+  if (!isGoodEnough(comparison)) return { state: 'worse', comparison };
+  return { state: gate.promotion === 'Manual' ? 'manual' : 'passed', comparison };
+}
+
+/** What a trainer tells the other members about the gate. */
+export function opinionOf(
+  { approved, run }: History,
+  { gate, candidate, pinned }: Pick<HistoryWorld, 'gate' | 'candidate' | 'pinned'>,
+): Pick<ModelReport, 'approves' | 'heldBack'> {
+  if (gate === undefined || approved === undefined) return {};
+  if (pinned !== undefined || run === undefined || candidate === undefined || candidate.version.cid === approved.cid)
+    return { approves: approved.age };
+  const { cid, age } = candidate.version;
+  const verdict = verdictOn(run, approved, gate);
+  return {
+    approves: verdict.state === 'passed' ? age : approved.age,
+    heldBack: {
+      cid,
+      age,
+      ...verdict,
+      approved: { cid: approved.cid, age: approved.age, ...(approved.lead && { lead: approved.lead }) },
+    },
+  };
+}

@@ -1,0 +1,209 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { EMPTY_HISTORY } from '../../../../src/validator/volume/history-store.ts';
+import { Fleet } from './fleet.ts';
+
+/** A fleet that serves version 100, and holds version 200 back. */
+function holding(): Fleet {
+  const fleet = new Fleet({});
+  fleet.certify('good', 0.86);
+  fleet.certify('shuffled', 0.44);
+  return fleet;
+}
+
+describe('without a gate', () => {
+  it('each best version answers, and the last one before each change is kept, three by default', () => {
+    const fleet = new Fleet(undefined);
+    for (const data of ['a', 'b', 'c', 'd', 'e']) for (const accuracy of [0.4, 0.5]) fleet.certify(data, accuracy);
+    expect([fleet.approved, fleet.earlier]).toEqual([[1000], [800, 600, 400]]);
+  });
+
+  it('a lost version leaves the history', () => {
+    const fleet = new Fleet(undefined);
+    for (const data of ['a', 'b', 'c']) fleet.certify(data, 0.8);
+    fleet.lost.add('v200');
+    fleet.settle();
+    expect(fleet.earlier).toEqual([100]);
+  });
+});
+
+describe('a gate', () => {
+  it('holds a worse version back on trainers and servers, and gives the figures', () => {
+    const fleet = holding();
+    expect(fleet.approved).toEqual([100]);
+    expect(fleet.heldBack).toMatchObject({
+      age: 200,
+      state: 'worse',
+      comparison: { value: 0.44, needed: expect.closeTo(0.68) },
+    });
+  });
+
+  it('lets the run pass once it is good enough, and then follows its better versions', () => {
+    const fleet = holding();
+    fleet.certify('shuffled', 0.7);
+    expect([fleet.approved, fleet.earlier]).toEqual([[300], [100]]);
+    fleet.certify('shuffled', 0.8, false);
+    expect([fleet.approved, fleet.earlier, fleet.heldBack]).toEqual([[400], [100], undefined]);
+  });
+
+  it('compares the next export with the served version, and not with the held-back one', () => {
+    const fleet = holding();
+    fleet.certify('also bad', 0.55);
+    expect(fleet.approved).toEqual([100]);
+  });
+
+  it('also applies when the data of the served version are sent again', () => {
+    const fleet = holding();
+    fleet.members[0]!.isUp = false;
+    fleet.certify('good', 0.6);
+    expect(fleet.approved).toEqual([100]);
+  });
+
+  it('applies on a validator that was away for all of the run between them', () => {
+    const fleet = new Fleet({});
+    fleet.certify('good', 0.86);
+    const away = fleet.members[0]!;
+    away.isUp = false;
+    fleet.certify('shuffled', 0.44);
+    fleet.certify('good', 0.6);
+    fleet.step(away, { opinions: [] });
+    expect(away.history.approved?.age).toBe(100);
+  });
+
+  it('applies to new own data, which manifests do not show', () => {
+    const fleet = new Fleet({});
+    fleet.certify('own', 0.86);
+    fleet.ownDataAge = 150;
+    for (const member of fleet.members) member.accuracy = 0.5;
+    fleet.certify('own', 0.9);
+    expect(fleet.approved).toEqual([100]);
+  });
+
+  it.each([
+    [[0.9, 0.5, 0.5], 100],
+    [[0.9, 0.9, 0.5], 200],
+  ])('follows most trainers if they measure %j', (measured, approved) => {
+    const fleet = new Fleet({});
+    fleet.certify('good', 0.86);
+    for (const [index, accuracy] of measured.entries()) fleet.members[index]!.accuracy = accuracy;
+    fleet.certify('next', 0.7);
+    expect(fleet.approved).toEqual([approved]);
+  });
+
+  it('uses the lead of the version before, if the served one was not measured in time', () => {
+    const fleet = new Fleet({});
+    fleet.certify('good', 0.86);
+    fleet.certify('good', 0.87, false);
+    fleet.certify('next', 0.85);
+    expect(fleet.approved).toEqual([300]);
+  });
+
+  it('holds everything back if no version of the served run was measured', () => {
+    const fleet = new Fleet({});
+    fleet.certify('good', 0.86, false);
+    fleet.certify('next', 0.99);
+    expect([fleet.approved, fleet.heldBack?.state]).toEqual([[100], 'incomparable']);
+  });
+});
+
+describe('a promotion', () => {
+  it('overrides the gate for one run only', () => {
+    const fleet = holding();
+    fleet.change({ gate: { promoted: 200 } });
+    expect([fleet.approved, fleet.earlier]).toEqual([[200], [100]]);
+    fleet.certify('worse still', 0.1);
+    expect(fleet.approved).toEqual([200]);
+  });
+
+  it('is needed after every change with Manual, but not for the first version', () => {
+    const fleet = new Fleet({ promotion: 'Manual' });
+    fleet.certify('good', 0.86);
+    fleet.certify('better', 0.95);
+    expect([fleet.approved, fleet.heldBack?.state]).toEqual([[100], 'manual']);
+    fleet.change({ gate: { promotion: 'Manual', promoted: 200 } });
+    expect(fleet.approved).toEqual([200]);
+  });
+
+  it('of a version that does not exist yet has no effect', () => {
+    const fleet = holding();
+    fleet.change({ gate: { promoted: 9999 } });
+    expect(fleet.approved).toEqual([100]);
+  });
+});
+
+it('after a rollback, the version that was replaced is kept, and the gate compares with the pinned one', () => {
+  const fleet = new Fleet(undefined);
+  fleet.certify('good', 0.86);
+  fleet.certify('shuffled', 0.44);
+  fleet.change({ pinned: 100 });
+  expect([fleet.approved, fleet.earlier]).toEqual([[100], [200]]);
+  fleet.change({ pinned: undefined, gate: {} });
+  expect([fleet.approved, fleet.heldBack?.state]).toEqual([[100], 'worse']);
+});
+
+describe('a validator with an empty volume never approves the held-back version', () => {
+  it('if the others tell it, even if most have lost theirs', () => {
+    const fleet = holding();
+    for (const member of fleet.members.slice(1)) Object.assign(member, { history: EMPTY_HISTORY, opinion: undefined });
+    for (const member of fleet.members) fleet.step(member);
+    expect(fleet.approved).toEqual([100]);
+  });
+
+  it('if only the charter tells it', () => {
+    const fleet = holding();
+    fleet.chartered = { approved: { version: 'v100', age: 100 }, isHeld: true, earlier: [] };
+    for (const member of fleet.members) Object.assign(member, { history: EMPTY_HISTORY, opinion: undefined });
+    fleet.settle(1);
+    expect(fleet.approved).toEqual([100]);
+  });
+
+  it('before it has heard the others', () => {
+    const fleet = holding();
+    const member = Object.assign(fleet.members[0]!, { history: EMPTY_HISTORY });
+    fleet.step(member, { opinions: [], isListening: true });
+    expect(member.history.approved).toBeUndefined();
+  });
+});
+
+it('a server that missed a change learns of it from the charter when no trainer runs', () => {
+  const fleet = new Fleet({});
+  fleet.certify('good', 0.86);
+  const server = fleet.members[3]!;
+  server.isUp = false;
+  fleet.certify('next', 0.85);
+  for (const member of fleet.members) member.isUp = member === server;
+  fleet.settle();
+  expect(fleet.approved).toEqual([100]);
+  fleet.chartered = { approved: { version: 'v200', age: 200 }, earlier: [] };
+  fleet.settle();
+  expect(fleet.approved).toEqual([200]);
+});
+
+it('all members agree after any exports, outages and lost volumes, and none ever approves a bad export', () => {
+  const step = fc.record({
+    isGood: fc.boolean(),
+    versions: fc.integer({ min: 1, max: 3 }),
+    member: fc.nat(3),
+    fault: fc.constantFrom('none', 'away', 'lost volume'),
+  });
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 8 }), (steps) => {
+      const fleet = new Fleet({});
+      const good = [fleet.certify('first', 0.86)];
+      for (const [index, { isGood, versions, member, fault }] of steps.entries()) {
+        const struck = fleet.members[member]!;
+        struck.isUp = fault === 'none';
+        for (let version = 0; version < versions; version++) {
+          const age = fleet.certify(`export ${index}`, (isGood ? 0.8 : 0.45) + version / 100);
+          if (isGood) good.push(age);
+        }
+        Object.assign(struck, { isUp: true }, fault === 'lost volume' && { history: EMPTY_HISTORY });
+        fleet.step(struck);
+        expect(good).toContain(struck.history.approved?.age);
+        fleet.settle();
+        expect(fleet.approved).toEqual([good.at(-1)]);
+      }
+    }),
+    { seed: 1, numRuns: 200 },
+  );
+});
