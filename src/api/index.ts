@@ -73,6 +73,7 @@ export { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type TargetState } fr
 export { TrainedRows } from './model/trained-rows.ts';
 export type { ModelUsers } from './model/users.ts';
 export { hasValidationRows, isPlateau, patienceOf } from './model/validation.ts';
+export * from './model/version-names.ts';
 export { specWarnings } from './model/warnings.ts';
 export { MAX_WORKERS, type ModelWorkers, type WorkerStatus, type WorkersStatus } from './model/workers.ts';
 export * from './model-shard.ts';

@@ -1,4 +1,11 @@
-import { ANNOTATIONS, agreedUidOf, completeSpec, type ModelSpec, type SpecOrigin } from '../../api/index.ts';
+import {
+  ANNOTATIONS,
+  agreedUidOf,
+  completeSpec,
+  type ModelSpec,
+  type SpecOrigin,
+  withVersionCids,
+} from '../../api/index.ts';
 import type { Model } from '../kinds.ts';
 
 /** What `serving.version` can mean if it is not set. */
@@ -17,9 +24,12 @@ export function defaultVersionOf({ status }: Model, remembered?: string): Defaul
   return parse(status.serving?.defaultVersion) ?? parse(remembered) ?? 'latest';
 }
 
-/** The complete spec that validators get. There, no `serving.version` means latest, so an upgrade does not change the specs of older Models. */
+/**
+ * The complete spec that validators get, with CIDs in place of the numbers of stored versions. There, no `serving.version` means latest,
+ * so an upgrade does not change the specs of older Models.
+ */
 export function effectiveSpec(model: Model, defaultVersion: DefaultVersion = defaultVersionOf(model)): ModelSpec {
-  const spec = completeSpec(model.spec, originOf(model));
+  const spec = withVersionCids(completeSpec(model.spec, originOf(model)), model.status);
   // Whoever sets a gate wants certified versions to answer.
   if (spec.serving?.version !== undefined || (defaultVersion === 'latest' && !spec.serving?.gate)) return spec;
   return { ...spec, serving: { ...spec.serving, version: 'best' } };

@@ -1,4 +1,4 @@
-import { servingPolicyOf } from '../../api/index.ts';
+import { servingPolicyOf, withVersionCids } from '../../api/index.ts';
 import { shardRange } from '../../network/chunks/index.ts';
 import type { Report } from '../../network/overlay/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
@@ -16,7 +16,7 @@ export interface Retained {
 
 /** CIDs of the best, the served and the pinned version, unless they are the newest or the base. */
 export function retainedCids({ spec, status }: Model): readonly string[] {
-  const policy = servingPolicyOf(spec);
+  const policy = servingPolicyOf(withVersionCids(spec, status));
   const cids = [
     status?.bestVersion?.cid,
     status?.servedVersion?.cid,

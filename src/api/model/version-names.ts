@@ -1,0 +1,32 @@
+/** Finds the stored version that a user names by its number or its CID. Pure. */
+import type { StoredVersionStatus } from './history.ts';
+import type { ModelSpec, ModelStatus } from './model.ts';
+
+type Listing = Pick<ModelStatus, 'versions'> | undefined;
+
+/** Whether a name is the number of a version, such as "700", and neither a CID nor a word such as best. */
+export const isVersionNumber = (name: string): boolean => /^[1-9][0-9]{0,14}$/.test(name);
+
+/** The entry of `status.versions` with this number or CID. */
+export const findVersion = (status: Listing, name: string): StoredVersionStatus | undefined =>
+  status?.versions?.find(({ cid, age }) => cid === name || String(age) === name);
+
+/** The CID of the stored version with this number. Any other name is returned as it is, also a number that is not stored. */
+export const resolveVersion = (status: Listing, name: string): string => findVersion(status, name)?.cid ?? name;
+
+/** The versions that a spec names in `serving.version` and `learning.resumeFrom`, each by its number or its CID. */
+export const namedVersions = ({ serving, learning }: ModelSpec): readonly string[] =>
+  [serving?.version, learning.resumeFrom].flatMap((name) =>
+    name === undefined || name === 'best' || name === 'latest' ? [] : [name],
+  );
+
+/** The spec with CIDs in place of the numbers of stored versions. */
+export function withVersionCids(spec: ModelSpec, status: Listing): ModelSpec {
+  if (!namedVersions(spec).some(isVersionNumber)) return spec;
+  const { serving, learning } = spec;
+  return {
+    ...spec,
+    ...(serving?.version && { serving: { ...serving, version: resolveVersion(status, serving.version) } }),
+    ...(learning.resumeFrom && { learning: { ...learning, resumeFrom: resolveVersion(status, learning.resumeFrom) } }),
+  };
+}
