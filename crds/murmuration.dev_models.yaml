@@ -2799,6 +2799,22 @@ spec:
                       maxLength: 64
                   required:
                     - specDigest
+                observedTraining:
+                  description: The spec that trainers run. A change of other fields, such as serving, does not restart them.
+                  type: object
+                  properties:
+                    specDigest:
+                      type: string
+                      maxLength: 64
+                      description: Digest of the fields that training reads.
+                    generation:
+                      type: integer
+                      minimum: 0
+                      description: The first generation that had these values.
+                      format: int64
+                  required:
+                    - specDigest
+                    - generation
                 heldOut:
                   description: "How many rows are held out: the fewest of all validators. See condition HeldOut."
                   type: object

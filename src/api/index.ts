@@ -71,6 +71,7 @@ export { mainMetricOf, parseMetrics, trainingMetricsOf } from './model/status-me
 export * from './model/tabular.ts';
 export { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type TargetState } from './model/target.ts';
 export { TrainedRows } from './model/trained-rows.ts';
+export { trainerSpecOf, trainsAlike } from './model/trainer-spec.ts';
 export type { ModelUsers } from './model/users.ts';
 export { hasValidationRows, isPlateau, patienceOf } from './model/validation.ts';
 export * from './model/version-names.ts';

@@ -29,6 +29,8 @@ export interface SpecField {
   readonly instead?: string;
   /** Default: those of its parent, all without a parent, and none for a Secret. */
   readonly views?: readonly View[];
+  /** Training reads neither it nor its fields, so a change does not restart the trainer. Default: it does. */
+  readonly keepsTrainer?: true;
   /** What it makes validators read. */
   readonly access?: 'url' | 'secret' | 'volume';
   /** For a Secret: the fields that decide who receives it. Default: its parent. */
@@ -185,18 +187,18 @@ const TABLE: Readonly<Record<string, SpecField>> = {
 
   versions: agreed('0.1.0', { views: ['evidence'], fields: ['everyAge', 'minimumVoters'] }),
   'versions.explicit': agreed('0.4.0'),
-  'versions.keep': local('0.1.0'),
-  'versions.history': local('0.5.0', { views: [], olderReaders: 'ignore' }),
+  'versions.keep': local('0.1.0', { keepsTrainer: true }),
+  'versions.history': local('0.5.0', { views: [], keepsTrainer: true, olderReaders: 'ignore' }),
   'versions.quorum': { since: '0.1.0', sharing: 'derived' },
 
-  shards: agreed('0.1.0', { views: [], fields: ['chunkBytes'] }),
+  shards: agreed('0.1.0', { views: [], keepsTrainer: true, fields: ['chunkBytes'] }),
   'shards.count': local('0.1.0'),
   'shards.replicas': local('0.1.0'),
 
   // features.ts refuses it in agreements and jobs.
   pipeline: agreed('0.3.0', { views: [], fields: ['stages', 'split'] }),
 
-  serving: local('0.3.0', { views: [], olderReaders: 'ignore', fields: [] }),
+  serving: local('0.3.0', { views: [], keepsTrainer: true, olderReaders: 'ignore', fields: [] }),
   'serving.version': local('0.3.0', {
     olderReaders: 'ignore',
     newValues: { '0.3.0': (value) => value !== 'best' && value !== 'latest' },
@@ -210,7 +212,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'serving.service': local('0.4.0', { olderReaders: 'ignore', fields: ['type', 'annotations'] }),
 
   // One validator that knows it is enough.
-  backup: local('0.4.0', { views: [], olderReaders: 'ignore', fields: [] }),
+  backup: local('0.4.0', { views: [], keepsTrainer: true, olderReaders: 'ignore', fields: [] }),
   'backup.url': local('0.4.0', { access: 'url', olderReaders: 'ignore' }),
 };
 

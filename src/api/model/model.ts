@@ -246,6 +246,13 @@ const modelStatus = z.object({
     })
     .optional()
     .describe('The data that accuracy, loss and target were measured on. These start again when the data change.'),
+  observedTraining: z
+    .object({
+      specDigest: z.string().max(64).describe('Digest of the fields that training reads.'),
+      generation: z.int().min(0).describe('The first generation that had these values.'),
+    })
+    .optional()
+    .describe('The spec that trainers run. A change of other fields, such as serving, does not restart them.'),
   heldOut: z
     .object({
       testRows: count.describe('Number of test rows.'),

@@ -1,6 +1,7 @@
 import { LABELS, type ModelStatus } from '../../api/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
+import { isPresentTraining } from './observed-training.ts';
 
 /** What one validator says of a model's data. */
 interface DataReport {
@@ -36,10 +37,10 @@ export function dataStatus(reports: readonly DataReport[], before: ModelStatus |
  * Says that validators have read different data, and what to do; undefined where all have read the same. Validators that have not loaded
  * the current spec yet do not count.
  */
-export function differingData({ metadata, spec }: Model, reports: readonly DataReport[]): string | undefined {
+export function differingData(model: Model, reports: readonly DataReport[]): string | undefined {
   const by = new Map<string, readonly string[]>();
   for (const { node, report } of reports) {
-    if (report.data === undefined || report.data.generation !== metadata.generation) continue;
+    if (report.data === undefined || !isPresentTraining(model, report.data.generation)) continue;
     const { digest } = report.data;
     by.set(digest, [...(by.get(digest) ?? []), node]);
   }
@@ -49,6 +50,6 @@ export function differingData({ metadata, spec }: Model, reports: readonly DataR
   const shown = fewer.length > MAX_NAMES ? `${fewer.length} validators` : fewer.join(', ');
   return (
     `The data were changed: what ${shown} read is not what ${most.length} other validators read. To have all read the new data, delete ` +
-    `the pods of all validators together: kubectl delete pods -l ${LABELS.network}=${spec.network}.`
+    `the pods of all validators together: kubectl delete pods -l ${LABELS.network}=${model.spec.network}.`
   );
 }

@@ -1,4 +1,5 @@
 import { findCondition, PRETRAINED_REASONS, REASONS, type Reason, requiredAfter } from '../../api/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
 import { effectiveSpec } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
@@ -98,6 +99,10 @@ function unknownPin({ model, policy, reports, versions, served, now }: Findings)
   if (policy.kind !== 'pinned' || reports.length === 0) return undefined;
   const { cid } = policy;
   if (cid === versions.version?.cid || reports.some(({ report }) => report.pinned?.cid === cid)) return undefined;
+  // A validator that keeps the version will serve it as soon as it gets the pin.
+  const isBehind = ({ generation = 0 }: ModelReport): boolean => generation < (model.metadata.generation ?? 0);
+  if (reports.some(({ report }) => isBehind(report) && report.versions?.some((one) => one.cid === cid)))
+    return undefined;
   const before = findCondition(model, 'Serving');
   const isCurrent = before !== undefined && before.observedGeneration === model.metadata.generation;
   const isLooking = before?.status === 'Unknown' && before.reason === REASONS.InProgress;

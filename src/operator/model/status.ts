@@ -26,6 +26,7 @@ import type { Point } from './learning-curve.ts';
 import { majorityAmong } from './majority.ts';
 import { aloneMetrics, formatMetrics, worstMetrics } from './measurements.ts';
 import { dataInUse } from './observed-data.ts';
+import { observedTrainingOf } from './observed-training.ts';
 import type { ModelPart } from './part.ts';
 import { pretrainedStatus } from './pretrained-status.ts';
 import { servedBase, servedStatus } from './served-version.ts';
@@ -98,6 +99,7 @@ export function modelStatus(
       ? {
           ...toleranceOf(world),
           observedData,
+          observedTraining: observedTrainingOf(model),
           ...numbers(model.spec, reports, before),
           ...dataStatus(reports, before),
           ...heldOutStatus(reports, before),

@@ -3,6 +3,7 @@ import type { ModelReport } from '../../network/overlay/index.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
 import { isFresh, modelReport } from '../reports/received-report.ts';
 import type { Findings } from './findings.ts';
+import { isPresentTraining } from './observed-training.ts';
 import { counts, currentReports, isCurrent } from './world.ts';
 
 /**
@@ -19,7 +20,7 @@ export function stillLoading(found: Findings): DesiredCondition | undefined {
   const first = states.find(({ step }) => step !== undefined);
   const loaded = states.filter(({ step }) => step === undefined).length;
   const before = findCondition(model, 'Ready');
-  const wasReady = before?.status === 'True' && before.observedGeneration === model.metadata.generation;
+  const wasReady = before?.status === 'True' && isPresentTraining(model, before.observedGeneration);
   if (first === undefined || (wasReady && loaded > 0)) return undefined;
   return falseCondition(
     'Ready',

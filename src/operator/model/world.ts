@@ -8,6 +8,7 @@ import type { CertifiedVersion } from '../reports/certified-versions.ts';
 import { isDistrusted, isFresh, modelReport, type ReceivedReport } from '../reports/received-report.ts';
 import type { ApiKeyState } from './api-keys.ts';
 import type { Point } from './learning-curve.ts';
+import { isPresentTraining } from './observed-training.ts';
 
 /** One validator of the model's network. */
 export interface Learner {
@@ -78,9 +79,9 @@ export function isScaledToZero({ learners }: Pick<ModelWorld, 'learners'>): bool
   return staying.length > 0 && staying.every(({ stopped }) => stopped === true);
 }
 
-/** Whether a report is about the current spec. One about a later spec counts, since the cache of Models can be behind. */
-export const isCurrent = ({ metadata }: Model, { generation }: ModelReport): boolean =>
-  generation === undefined || generation >= (metadata.generation ?? 0);
+/** Whether a report is about the current spec, as far as training reads it. It may still be about an earlier `serving`. */
+export const isCurrent = (model: Model, { generation }: ModelReport): boolean =>
+  generation === undefined || isPresentTraining(model, generation);
 
 /** The recent reports of the validators that count, whichever spec they are about. */
 export function recentReports({ model, learners, now }: Reported): readonly RecentReport[] {

@@ -49,7 +49,7 @@ export class Claimant {
   /** See ModelReport.commitment. */
   commitment(uid: string): Uint8Array | undefined {
     const signer = this.#options.signer();
-    return signer && this.#account(uid)?.claims.commit(signer);
+    return signer && this.#account(uid)?.claims.commit(signer, this.#options.task(uid)?.model.generation);
   }
 
   /** Opens the claims that auditors ask for. The drain waits for these answers when the validator stops. */

@@ -73,8 +73,14 @@ export class OwnClaims {
     }
   }
 
-  /** The encoded commitment to the claims of the last seconds; undefined without any. Call it once for each report. */
-  commit(signer: Pick<CommitmentHead, 'network' | 'stakeKey'>): Uint8Array | undefined {
+  /**
+   * The encoded commitment to the claims of the last seconds; undefined without any. Call it once for each report.
+   * @param generation the present one. A learner outlasts changes of the spec that training does not read
+   */
+  commit(
+    signer: Pick<CommitmentHead, 'network' | 'stakeKey'>,
+    generation = this.#options.task.model.generation,
+  ): Uint8Array | undefined {
     const { task, run, identity, monotonic } = this.#options;
     const now = monotonic();
     this.#window = this.#window
@@ -85,9 +91,9 @@ export class OwnClaims {
     const claims = this.#window.map(({ claim }) => claim);
     if (claims.length === 0) return undefined;
     const last = this.#signed.at(-1);
-    const { first, count } = last?.committed.signed.commitment ?? {};
-    if (first === claims[0]?.counter && count === claims.length) return last?.bytes;
-    const { uid: model, generation } = task.model;
+    const { first, count, generation: signedUnder } = last?.committed.signed.commitment ?? {};
+    if (first === claims[0]?.counter && count === claims.length && signedUnder === generation) return last?.bytes;
+    const model = task.model.uid;
     const committed = commitTo(claims, { ...signer, model, generation, run, terms: task.terms }, identity);
     const bytes = encodeCommitment(committed.signed);
     this.#signed.push({ committed, bytes, at: now });

@@ -22,11 +22,11 @@ export interface EpochsGate extends TrainingGate {
 }
 
 export function epochsGate({ task: taskOf, ages, manifest, certifyAt }: EpochsOptions): EpochsGate {
-  /** By the model of a task, which is another object after a change of the spec. */
+  /** By task, which is another one after a change of what is trained. */
   const endedAt = new WeakMap<object, number>();
   const doneTask = (uid: string) => {
     const task = taskOf(uid);
-    return task?.run !== undefined && endedAt.get(task.model) === task.progress.age ? task : undefined;
+    return task?.run !== undefined && endedAt.get(task) === task.progress.age ? task : undefined;
   };
   const missingHeight = ({ model, run, progress }: NonNullable<ReturnType<typeof taskOf>>): number | undefined => {
     const newest = manifest(model.uid);
@@ -36,14 +36,15 @@ export function epochsGate({ task: taskOf, ages, manifest, certifyAt }: EpochsOp
   };
   return {
     meter(model, learner) {
-      if (model.spec.learning.epochs === undefined) return learner;
-      endedAt.delete(model);
+      const task = taskOf(model.uid);
+      if (task === undefined || model.spec.learning.epochs === undefined) return learner;
+      endedAt.delete(task);
       return {
         message: (way) => learner.message(way),
         merge: (bytes, sender) => learner.merge(bytes, sender),
         async update(leased) {
           const updated = await learner.update(leased);
-          if (updated.end !== undefined) endedAt.set(model, updated.age);
+          if (updated.end !== undefined) endedAt.set(task, updated.age);
           return updated;
         },
       };

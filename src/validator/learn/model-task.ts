@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import { trainsAlike } from '../../api/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import {
   type Learner,
@@ -44,7 +45,8 @@ const UNMEASURED = { loss: undefined, accuracy: undefined, metrics: undefined, a
  * again after a while.
  */
 export class ModelTask {
-  readonly model: TrainingModel;
+  /** The generation that it was started with. Later ones have changed nothing that training reads. */
+  readonly firstGeneration: number;
   readonly sameData: SameData;
   /** Present with `data.partition: own`. */
   readonly ownData: OwnData | undefined;
@@ -56,6 +58,9 @@ export class ModelTask {
   readonly #deliveries: Deliveries;
   readonly #progress: TaskProgress;
   readonly #stop = new AbortController();
+  #model: TrainingModel;
+  /** The CID that the version of `architecture.from` had in its former Model. */
+  #pulledVersion: string | undefined;
   #partition: TrainingSlot;
   #origin: Origin | undefined;
   /** Whether the checkpoint did not fit the model as its spec and data are now. */
@@ -72,8 +77,9 @@ export class ModelTask {
 
   constructor(model: TrainingModel, partition: TrainingSlot, options: ModelTaskOptions) {
     const { metrics, problems, monotonic } = options;
-    this.model = model;
-    this.sameData = new SameData(model, options.reports, options.watchData?.(model));
+    this.#model = model;
+    this.firstGeneration = model.generation;
+    this.sameData = new SameData(() => this.#model, options.reports, options.watchData?.(model));
     this.#partition = partition;
     this.split = options.split?.(model);
     this.#options = options;
@@ -89,6 +95,11 @@ export class ModelTask {
     });
     this.#progress = new TaskProgress(monotonic, this.ownData, this.#log);
     this.#deliveries = new Deliveries({ model, problems, monotonic });
+  }
+
+  /** As in the newest charter. It is another object after each, so keep state by the task instead. */
+  get model(): TrainingModel {
+    return this.#model;
   }
 
   get progress(): ModelProgress {
@@ -122,6 +133,15 @@ export class ModelTask {
   start(last?: LastWeights): void {
     this.#last = last;
     this.#running = this.#keepLearning(this.#stop.signal);
+  }
+
+  /** Takes the model of a newer charter. @returns false if that needs a new task; nothing has changed then */
+  follow(model: TrainingModel): boolean {
+    // While restored weights are pinned by their former CID, the learner offers them as the best ones.
+    const pinsPulled = ({ spec }: TrainingModel): boolean => spec.serving?.version === (this.#pulledVersion ?? null);
+    if (!trainsAlike(model.spec, this.#model.spec) || pinsPulled(model) !== pinsPulled(this.#model)) return false;
+    this.#model = model;
+    return true;
   }
 
   /** Takes another part of the data, because the network has other validators now. Never rejects. */
@@ -170,12 +190,14 @@ export class ModelTask {
 
   /** From the start of one learner to its end; rejects when the data or the worker fail. */
   async #learn(signal: AbortSignal): Promise<void> {
-    const { model } = this;
     const options = this.#options;
     const onProgress = progressLogger(this.#log, options.monotonic, (data) => this.#progress.set({ data }));
     await this.sameData.begin(signal);
     await this.ownData?.begin();
-    const loaded = await options.loadData(model, signal, onProgress);
+    const loaded = await options.loadData(this.#model, signal, onProgress);
+    this.#pulledVersion =
+      loaded.start !== undefined && 'description' in loaded.start ? loaded.start.version : undefined;
+    const { model } = this;
     await this.sameData.take(loaded);
     const dataSha256 = dataSha256Of(model.spec, loaded);
     await this.split?.begin(model, dataSha256);

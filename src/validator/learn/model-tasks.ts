@@ -4,7 +4,7 @@ import type { TrainingModel } from '../../network/membership/index.ts';
 import type { ModelTask } from './model-task.ts';
 
 /** The part of a task that is used here. */
-type Task = Pick<ModelTask, 'model' | 'start' | 'stop' | 'repartition'> & Partial<Pick<ModelTask, 'last'>>;
+type Task = Pick<ModelTask, 'model' | 'follow' | 'start' | 'stop' | 'repartition'> & Partial<Pick<ModelTask, 'last'>>;
 
 /** The models that are trained here. A validator without a trainer has none. */
 export type Tasks = Pick<ModelTasks, 'get' | 'list'>;
@@ -43,7 +43,7 @@ export class ModelTasks<T extends Task = ModelTask> {
     return [...this.#tasks.values()];
   }
 
-  /** Starts, restarts (if the spec changed) and stops tasks until they are those of the charter. */
+  /** Starts, restarts (if the spec of training has changed) and stops tasks until they are those of the charter. */
   follow(wanted: WantedTasks<T>): Promise<void> {
     this.#wanted = wanted;
     this.#queue = this.#queue
@@ -68,7 +68,7 @@ export class ModelTasks<T extends Task = ModelTask> {
     const replaced = new Set<string>();
     for (const [uid, task] of this.#tasks) {
       const model = wanted.get(uid);
-      if (model?.generation === task.model.generation && (isOver(uid) || !this.#retired.has(task))) {
+      if (model !== undefined && (isOver(uid) || !this.#retired.has(task)) && task.follow(model)) {
         if (isOver(uid)) this.#retired.add(task);
         await (isOver(uid) ? task.stop() : task.repartition(slotOf(uid)));
         continue;

@@ -14,6 +14,7 @@ export interface TrainingPauseOptions {
   /** The last report of another validator. */
   readonly report: (peer: string) => Pick<Report, 'models'> | undefined;
   readonly tasks: () => readonly (Pick<ModelTask, 'model' | 'progress'> & {
+    readonly firstGeneration?: number;
     readonly sameData?: Pick<SameData, 'digest'>;
   })[];
   /** Age of the newest certified version of a model. */
@@ -63,7 +64,7 @@ export class TrainingPause implements TrainingGate {
     const all = tasks();
     const uids = new Set(all.map(({ model }) => model.uid));
     for (const uid of this.#standings.keys()) if (!uids.has(uid)) this.#standings.delete(uid);
-    for (const { model, progress, sameData } of all) {
+    for (const { model, progress, sameData, firstGeneration = model.generation } of all) {
       const { target, stopAtTarget } = model.spec.learning;
       if (target === undefined || stopAtTarget !== true) {
         this.#standings.delete(model.uid);
@@ -77,7 +78,7 @@ export class TrainingPause implements TrainingGate {
       const standing = judgeTarget(
         target,
         before?.standing,
-        this.#values(model, metricOf(progress, target.metric), target.metric),
+        this.#values(model.uid, firstGeneration, metricOf(progress, target.metric), target.metric),
         monotonic(),
       );
       const certified = certifiedAge(model.uid);
@@ -107,8 +108,10 @@ export class TrainingPause implements TrainingGate {
     );
   }
 
+  /** @param generation reports about earlier ones do not count */
   #values(
-    { uid, generation }: TrainingModel,
+    uid: string,
+    generation: number,
     own: number | undefined,
     metric: MetricName,
   ): readonly (number | null | undefined)[] {

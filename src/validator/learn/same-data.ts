@@ -13,16 +13,17 @@ import type { LoadedData } from './start-learner.ts';
  * wait report what they have read as well, so the new data win as soon as most validators have read them.
  */
 export class SameData {
-  readonly #model: TrainingModel;
+  readonly #model: () => TrainingModel;
   readonly #reports: (uid: string) => readonly ModelReport[];
   readonly #watch: DataWatch | undefined;
   #digest: string | undefined;
 
   /**
+   * @param model as in the newest charter, since validators name their data by its generation
    * @param reports what the other validators report of a model
    * @param watch notices changes while the model learns; absent: they are noticed after a restart
    */
-  constructor(model: TrainingModel, reports: (uid: string) => readonly ModelReport[], watch?: DataWatch) {
+  constructor(model: () => TrainingModel, reports: (uid: string) => readonly ModelReport[], watch?: DataWatch) {
     this.#model = model;
     this.#reports = reports;
     this.#watch = watch;
@@ -62,7 +63,7 @@ export class SameData {
   /** @throws DataError where more validators have read other data than have read these */
   check(): void {
     if (this.#digest === undefined) return;
-    const { uid, generation, spec } = this.#model;
+    const { uid, generation, spec } = this.#model();
     const counts = new Map([[this.#digest, 1]]);
     for (const { data } of this.#reports(uid)) {
       // With another spec the data may be others.

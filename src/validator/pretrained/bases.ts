@@ -119,7 +119,7 @@ export class Bases implements BaseSource {
   report(given: CharterModel): Pick<ModelReport, 'pretrained' | 'problem'> {
     const state = this.state(given);
     if (state === undefined) return {};
-    // A task keeps the model as it was when the task began, which may be before it was pinned.
+    // A task can still have the model of an earlier charter, in which it was not pinned.
     const model =
       this.models().find(({ uid, generation }) => uid === given.uid && generation === given.generation) ?? given;
     const { entry, running } = this.#find(model);
@@ -190,7 +190,7 @@ export class Bases implements BaseSource {
     const stopping: Promise<void>[] = [];
     for (const [uid, entry] of this.#models) {
       const model = models.find((one) => one.uid === uid);
-      if (model?.generation === entry.model.generation) entry.follow(model);
+      if (model !== undefined && entry.covers(model)) entry.follow(model);
       else if (this.#models.delete(uid)) stopping.push(entry.stop());
     }
     for (const model of models) {
@@ -286,7 +286,7 @@ export class Bases implements BaseSource {
   /** The charter may be newer than the last {@link Bases.sync}. */
   #find(model: CharterModel): { readonly entry?: PretrainedModel; readonly running?: Running | undefined } {
     const entry = this.#models.get(model.uid);
-    if (entry?.model.generation !== model.generation) return {};
+    if (entry === undefined || !entry.covers(model)) return {};
     const pin = model.pin ?? entry.agreed;
     return { entry, running: pin && this.#running.get(keyOf(pin)) };
   }

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Logger } from 'pino';
-import type { LayerSizes, Pretrained, PretrainedPin } from '../../api/index.ts';
+import { type LayerSizes, type Pretrained, type PretrainedPin, trainsAlike } from '../../api/index.ts';
 import { checkSettings, inspectCheckpoint, type PretrainedSource } from '../../ml/pretrained/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { ProblemReport } from '../../network/overlay/index.ts';
@@ -24,7 +24,7 @@ export interface PretrainedModelOptions {
   readonly log: Logger;
 }
 
-/** One generation of a Model with `architecture.pretrained`: the search for its files, and whether they can do what its spec asks. */
+/** A Model with `architecture.pretrained`, until a field changes that training reads: the search for its files, and whether they can do what its spec asks. */
 export class PretrainedModel {
   /** As in the newest charter. */
   model: CharterModel;
@@ -61,7 +61,12 @@ export class PretrainedModel {
     return this.pin === undefined ? this.#search.problem : this.#inspection.problem;
   }
 
-  /** Takes the same generation from a newer charter. */
+  /** Whether what was found and checked here also holds for the model of another charter. */
+  covers({ generation, spec }: CharterModel): boolean {
+    return generation === this.model.generation || trainsAlike(spec, this.model.spec);
+  }
+
+  /** Takes a model that it covers from a newer charter. */
   follow(model: CharterModel): void {
     this.model = model;
     if (model.pin === undefined) return;

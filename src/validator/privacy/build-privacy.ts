@@ -19,7 +19,7 @@ export function buildPrivacy(components: PrivacyComponents): Service {
   // Not from `world`: two processes with one holder would take the same steps.
   const leases = new StepLeases(() => randomBytes(16).toString('hex'));
   const gate = privacyGate({
-    model: (uid) => tasks.get(uid)?.model,
+    task: (uid) => tasks.get(uid),
     lease: (uid) => leases.of(uid),
     reports: (uid) => neighbours.reportsOf(uid),
     isAwaited: (uid) => topology().isAwaited(uid),

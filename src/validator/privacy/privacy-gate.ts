@@ -7,9 +7,13 @@ import type { StepLease } from './step-leases.ts';
 /** Rounds without a step and without news in which a validator still exchanges models, so that all get the last steps of the others. */
 const SETTLING_ROUNDS = 20;
 
+interface Task {
+  readonly model: TrainingModel;
+}
+
 export interface PrivacyGateOptions {
-  /** The model of the running task. It is another object after a change of the spec. */
-  readonly model: (uid: string) => TrainingModel | undefined;
+  /** The running task. It is another one after a change of what is trained. */
+  readonly task: (uid: string) => Task | undefined;
   readonly lease: (uid: string) => StepLease;
   /** What the other validators report of a model. */
   readonly reports: (uid: string) => readonly Pick<ModelReport, 'age' | 'privacy'>[];
@@ -23,23 +27,18 @@ export interface PrivacyGateOptions {
  * Gives each update of a model with `learning.privacy` its leased steps. Without any, the model is merged and sent until the fleet has
  * settled, and is then blocked. The budget does not depend on that state: a learner takes only the steps that it is given.
  */
-export function privacyGate({
-  model: modelOf,
-  lease,
-  reports,
-  isAwaited,
-  certifyAt,
-}: PrivacyGateOptions): TrainingGate {
-  const runs = new WeakMap<TrainingModel, { age: number; quietRounds: number }>();
+export function privacyGate({ task: taskOf, lease, reports, isAwaited, certifyAt }: PrivacyGateOptions): TrainingGate {
+  const runs = new WeakMap<Task, { age: number; quietRounds: number }>();
   /** Models for which no validator has steps left. */
-  const spent = new WeakSet<TrainingModel>();
+  const spent = new WeakSet<Task>();
   return {
     meter(model, learner): Exchanging {
       const { learning, architecture } = model.spec;
       if (learning.privacy === undefined) return learner;
       const { localSteps } = architecture.pretrained?.lora === undefined ? learning : loraSettingsOf(model.spec);
       const run = { age: 0, quietRounds: 0 };
-      runs.set(model, run);
+      const task = taskOf(model.uid);
+      if (task !== undefined) runs.set(task, run);
       const observed = <T extends { readonly age: number }>(result: T): T => {
         if (result.age > run.age) [run.age, run.quietRounds] = [result.age, 0];
         return result;
@@ -57,25 +56,25 @@ export function privacyGate({
       };
     },
     state(uid): TrainingState {
-      const model = modelOf(uid);
-      const budget = model?.spec.learning.privacy;
-      if (model === undefined || budget === undefined) return 'train';
-      const { age = 0, quietRounds = 0 } = runs.get(model) ?? {};
+      const task = taskOf(uid);
+      const budget = task?.model.spec.learning.privacy;
+      if (task === undefined || budget === undefined) return 'train';
+      const { age = 0, quietRounds = 0 } = runs.get(task) ?? {};
       const { report } = lease(uid);
       if (report.left > 0 || quietRounds < SETTLING_ROUNDS) return 'train';
       const others = reports(uid);
       const isSpent = ({ left, seen }: LeaseReport): boolean => left === 0 && seen >= budget.steps;
       if (isSpent(report) && others.every(({ privacy }) => privacy === undefined || isSpent(privacy))) {
-        spent.add(model);
-        const everyAge = everyAgeOf(model.spec);
+        spent.add(task);
+        const everyAge = everyAgeOf(task.model.spec);
         certifyAt(uid, Math.ceil(age / everyAge) * everyAge);
       }
       // A validator that is new, or has lost its volume, may find no certified version to start from.
       return others.every((other) => other.age >= age) && !isAwaited(uid) ? 'blocked' : 'train';
     },
     isDone(uid) {
-      const model = modelOf(uid);
-      return model !== undefined && spent.has(model);
+      const task = taskOf(uid);
+      return task !== undefined && spent.has(task);
     },
   };
 }

@@ -17,7 +17,8 @@ function noisyTable(small: string, large: string): string {
 const modelOf = (generation: number, version = 'best') => ({
   ...digits({
     data: { source: { configMap: { name: 'birds' } }, split: { testRows: 100, validationRows: 150 } },
-    learning: { waitMilliseconds: 20, earlyStopping: { patience: 1000 } },
+    // The other wait restarts the trainers, so that they need not notice the new file themselves.
+    learning: { waitMilliseconds: generation === 1 ? 20 : 21, earlyStopping: { patience: 1000 } },
     versions: { everyAge: 300, keep: 1 },
     shards: { chunkBytes: 1024 },
     serving: { version },

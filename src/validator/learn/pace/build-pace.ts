@@ -39,7 +39,7 @@ export function buildPace(components: PaceComponents): Pick<ModelTaskOptions, 'p
           ?.models.find(({ uid }) => uid === model.uid),
       ),
     });
-  const reportedHeights = new WeakMap<TrainingModel, number>();
+  const reportedHeights = new WeakMap<object, number>();
   return {
     pace(model) {
       const task = tasks.get(model.uid);
@@ -62,12 +62,14 @@ export function buildPace(components: PaceComponents): Pick<ModelTaskOptions, 'p
             })),
       });
     },
-    aged({ model, progress: { age } }) {
+    aged(task) {
+      const { model } = task;
+      const { age } = task.progress;
       versions.advance(model.uid, age);
       // Only reports tell peers that training has begun, let slow ones adopt the age, and open the heights of a joint network.
       const height = Math.floor(age / everyAgeOf(model.spec));
-      if (!isAdaptive(model) || reportedHeights.get(model) === height) return;
-      reportedHeights.set(model, height);
+      if (!isAdaptive(model) || reportedHeights.get(task) === height) return;
+      reportedHeights.set(task, height);
       events.emit('news');
     },
   };

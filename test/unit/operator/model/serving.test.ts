@@ -142,8 +142,34 @@ describe('condition Ready', () => {
   });
 
   it('waits for all validators again after a change of the spec', () => {
-    const edited = { ...model({}, ready), metadata: { ...model().metadata, generation: 2 } };
+    const edited = {
+      ...model({ learning: { batchSize: 8 } }, ready),
+      metadata: { ...model().metadata, generation: 2 },
+    };
     expect(judge(edited, four({ ...servingBest, generation: 2 }, servingBest)).ready).toBe('no: InProgress');
+  });
+
+  describe('before validators have the next generation', () => {
+    const target = { metric: 'accuracy', value: '0.6' };
+    const learners = four({ ...servingBest, versions: [{ cid: PINNED.cid, age: PINNED.age }] });
+    const before = judge(model({ learning: { target } }), learners);
+    const withSpec = (spec: object): ModelStatus => {
+      const edited = model({ learning: { target }, ...spec }, before);
+      return judge({ ...edited, metadata: { ...edited.metadata, generation: 2 } }, learners);
+    };
+    const training = (status: ModelStatus): unknown[] => [
+      ...['Ready', 'Learning', 'Converged', 'Improving'].map((type) => is(status, type)),
+      [status.updates, status.target, status.observedTraining],
+    ];
+
+    it.each([{ serving: { version: PINNED.cid } }, { versions: { keep: 7 } }])('stays as it is with %j', (spec) => {
+      expect(before.ready).toBe('yes');
+      expect(training(withSpec(spec))).toEqual(training(before));
+    });
+
+    it('waits for a change that training reads', () => {
+      expect(withSpec({ learning: { target, batchSize: 8 } }).ready).toBe('no: InProgress');
+    });
   });
 
   it('needs a validator that answers and that the Service reaches', () => {

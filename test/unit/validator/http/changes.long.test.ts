@@ -25,6 +25,12 @@ const onBase = (spec: object, file: string, data: object = {}): CharterModel => 
   spec: ModelSpec.parse({ ...unversioned, ...spec, data: { source: inClaim(file), split: { testRows: 8 }, ...data } }),
 });
 
+/** A change that restarts the trainer. */
+const withOtherWait = ({ generation, spec }: CharterModel): Partial<CharterModel> => ({
+  generation: generation + 1,
+  spec: { ...spec, learning: { ...spec.learning, waitMilliseconds: spec.learning.waitMilliseconds + 1 } },
+});
+
 it.each([
   {
     kind: 'layers',
@@ -81,7 +87,7 @@ it.each([
   }
   await eventually('a loss', 60, async () => (await flock.status(NAME)).models[0]?.loss);
   isChanged = true;
-  await change({ generation: model.generation + 1 });
+  await change(withOtherWait(model));
   await restarted.promise;
   const answer = await post(`${running.url}/v1/${example.route}`, example.request).finally(mayLoad.resolve);
   expect(answer).toMatchObject({ status: 200, text: expect.stringContaining(example.says) });
@@ -105,7 +111,7 @@ it('a pretrained model stays served through a change of its spec, and answers th
     const { charterSeq, models } = await flock.status(NAME);
     return charterSeq === 3 && models[0].serves !== undefined ? charterSeq : undefined;
   });
-  await change({ generation: model.generation + 1 });
+  await change(withOtherWait(model));
   for (let isChanged = false; !isChanged; ) {
     const { charterSeq, models } = await flock.status(NAME);
     expect(models[0].serves).toBe(model.base?.cid);

@@ -146,6 +146,38 @@ it('shows how far the data are read until the model can be trained, and logs it 
   ]);
 });
 
+describe('a change of the spec', () => {
+  const CID = `bafy${'p'.repeat(55)}`;
+  const serving = (version: string) => ({ serving: { version } });
+  const stopsEarly = { learning: { earlyStopping: {} } };
+
+  it.each([
+    [serving('best'), serving(CID), true],
+    [serving(CID), { serving: { version: 'best', gate: { promoted: 200 } } }, true],
+    [
+      { versions: {} },
+      { versions: { keep: 9, history: 1 }, shards: { replicas: 1 }, backup: { url: 's3://bucket/digits' } },
+      true,
+    ],
+    [{ ...serving('latest'), ...stopsEarly }, { ...serving(CID), ...stopsEarly }, true],
+    [serving('latest'), serving(CID), false],
+    [{}, { learning: { batchSize: 8 } }, false],
+    [{}, { versions: { everyAge: 7 } }, false],
+  ])('from %j to %j keeps the trainer: %s', (from, to, isKept) => {
+    const { task: running } = task({}, { spec: from });
+    expect(running.follow({ ...digits(to), generation: 2 })).toBe(isKept);
+    expect(running.model.generation).toBe(isKept ? 2 : 1);
+  });
+
+  it('compares the data with those that others report under the new generation', async () => {
+    const other = { data: { generation: 2, digest: 'other' } } as ModelReport;
+    const { task: running } = task({ reports: () => [other, other] });
+    await running.sameData.take({ data: new Uint8Array(), digest: 'own' });
+    running.follow({ ...digits(), generation: 2 });
+    expect(() => running.sameData.check()).toThrow('2 other validators');
+  });
+});
+
 it('keeps errors that quote cells out of the reports of a model with privacy', async () => {
   const spec = { data: { source: { builtin: 'digits' }, partition: 'own' }, learning: { privacy: { epsilon: '3' } } };
   const failing = task(

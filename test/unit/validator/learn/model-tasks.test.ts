@@ -15,6 +15,7 @@ function tasks(stopping: Promise<void> = Promise.resolve()) {
     const label = `${model.name}#${model.generation}`;
     return {
       model,
+      follow: (next: TrainingModel) => next.generation === model.generation,
       start: () => void done.push(`start ${label} ${part.index}/${part.of}`),
       stop: async () => {
         done.push(`stop ${label}`);

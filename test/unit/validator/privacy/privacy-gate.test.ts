@@ -26,7 +26,8 @@ async function exchange(steps: number, changes: Partial<PrivacyGateOptions> | 'n
   // Leases must pass through the meters of other gates.
   const gates: TrainingGate[] = [new JobTraining({ charter: () => undefined } as JobTrainingOptions)];
   const gate = allGates(() => gates);
-  const options = { model: () => model, lease: () => lease, reports: () => [], isAwaited: () => false };
+  const task = { model };
+  const options = { task: () => task, lease: () => lease, reports: () => [], isAwaited: () => false };
   if (changes !== 'no gate') gates.push(privacyGate({ ...options, certifyAt: (_, at) => heights.add(at), ...changes }));
   const update = async (leased = 0) => {
     given.push(leased);
