@@ -6,20 +6,27 @@ import { INFERENCE_TIMEOUT_MS } from './servers.ts';
 /**
  * How the served version of a model does on its test rows, from the first of the pods that can tell. A refusal with status 503 means
  * that a later attempt may succeed. Throws only when `signal` is aborted.
+ * @param version the number or CID of another stored version, which must have been trained on the present data
  */
 export async function fetchEvaluation(
   { pods, ...cluster }: Omit<Pod, 'pod'> & { readonly pods: readonly string[] },
   model: string,
   signal: AbortSignal,
+  version?: string | number,
 ): Promise<Result<ModelEvaluation>> {
-  const path = `${modelPath(model)}/evaluation`;
+  const path = `${modelPath(model)}/evaluation${version === undefined ? '' : `?version=${encodeURIComponent(version)}`}`;
   const refusals: Refused[] = [];
   for (const pod of pods) {
     const result = await fetchJson({ ...cluster, pod }, path, ModelEvaluation, signal, INFERENCE_TIMEOUT_MS);
-    if ('value' in result) return result;
-    refusals.push(result);
+    if ('refusal' in result) refusals.push(result);
+    else if (version === undefined || isVersion(result.value, String(version))) return result;
+    // A validator of release 0.4.0 ignores the query.
+    else refusals.push({ refusal: `404 This validator evaluates only the served version, and not ${version}.` });
   }
   return (
     refusals.find(({ refusal }) => refusal.startsWith('503')) ?? refusals[0] ?? { refusal: '503 No validator runs.' }
   );
 }
+
+const isVersion = ({ version: { cid, age } }: ModelEvaluation, wanted: string): boolean =>
+  cid !== undefined && (cid === wanted || age === Number(wanted));

@@ -16,3 +16,4 @@ export {
 } from './routing/forwarder.ts';
 export type { Answer, Call, LastWeights, Training, VersionId, VersionStore } from './types.ts';
 export { openAiModelOf } from './verbs.ts';
+export { noSuchVersion, versionNamed } from './version-names.ts';

@@ -129,6 +129,12 @@ export class StoredVersions {
     return pinned && { cid: pinned.cid, age: pinned.manifest.age };
   }
 
+  /** Whether a version is known here, or the charter tells of one, even if it is lost. Weights in training then no longer answer for `best`. */
+  hasHadVersion({ uid, history, lostAt }: CharterModel): boolean {
+    const isChartered = (history?.approved ?? history?.earlier[0] ?? lostAt) !== undefined;
+    return isChartered || this.approved(uid) !== undefined || this.certified(uid).length > 0;
+  }
+
   /** The version that answers unless a gate holds it back: the best one, or the newest if none is known as the best or that is lost. */
   candidate(uid: string): Pick<CertifiedVersion, 'cid' | 'age'> | undefined {
     const best = this.best(uid);

@@ -14,11 +14,12 @@ import { WARD_DATA } from '../../ml/learning/wards.ts';
 import { digits } from '../flock.ts';
 
 const cid = CID.parse(`bafyrei${'a'.repeat(51)}e`);
+const heldBack = { cid: CID.parse(`bafyrei${'a'.repeat(51)}i`), age: 400, model: 'digits' };
 const runOn = (data: string) => trainingRunOf(digits().spec, { columns: 64, scaling: { factor: 1 } }, data);
 
 /** A client asks a validator of release 0.3.0, and then one whose state the test changes. */
 function setUp(model = digits()) {
-  const state = { now: 0, isCertified: true, run: runOn('first') };
+  const state = { now: 0, isCertified: true, hasHadVersion: false, run: runOn('first') };
   const analyze = vi.fn(async () => ({ rows: 9, metrics: {}, baseline: { metrics: {}, answer: 'a\u001b[2J' } }));
   const servers = { old: createServer(), new: createServer() };
   evaluationService({
@@ -26,7 +27,12 @@ function setUp(model = digits()) {
     tasks: { get: () => ({ run: state.run, learner: { analyze, snapshot: async () => ({ age: 7, tensors: [] }) } }) },
     stored: {
       served: () => (state.isCertified ? { cid, age: 200 } : undefined),
-      read: async () => ({ manifest: { v: 2, age: 200, ...runOn('first') } as never, tensors: [] }),
+      list: () => [heldBack, { cid, age: 200, model: 'digits' }],
+      hasHadVersion: () => state.hasHadVersion,
+      read: async (wanted) => {
+        const manifest = wanted.equals(cid) ? { age: 200, ...runOn('first') } : { age: 400, ...runOn('second') };
+        return { manifest: { v: 2, ...manifest } as never, tensors: [] };
+      },
     },
     clock: { ...systemClock, monotonic: () => state.now },
   }).routes(servers.new);
@@ -40,7 +46,7 @@ function setUp(model = digits()) {
     http: servers.new,
     state,
     analyze,
-    ask: () => fetchEvaluation(where, 'digits', new AbortController().signal),
+    ask: (version?: string) => fetchEvaluation(where, 'digits', new AbortController().signal, version),
   };
 }
 
@@ -68,6 +74,23 @@ it('gives no figures for a version of an earlier export', async () => {
   await ask();
   state.run = runOn('second');
   expect(await ask()).toEqual({ refusal: expect.stringMatching(/^503 .*earlier data/) });
+});
+
+it('evaluates a held-back version that is named by its number or its CID', async () => {
+  const { state, analyze, ask, http } = setUp();
+  state.run = runOn('second');
+  for (const name of ['400', String(heldBack.cid)])
+    expect(await ask(name)).toMatchObject({ value: { version: { cid: String(heldBack.cid), age: 400 } } });
+  expect(analyze).toHaveBeenCalledOnce();
+  expect(await ask('200')).toEqual({ refusal: expect.stringMatching(/^503 .*version 200 .*earlier data/) });
+  const unknown = await http.inject('/v1/models/digits/evaluation?version=300');
+  expect([unknown.statusCode, unknown.json().error]).toEqual([404, expect.stringContaining('are 400, 200.')]);
+});
+
+it('does not evaluate the weights in training in place of a lost version', async () => {
+  const { state, ask } = setUp(digits({ serving: { version: 'best' } }));
+  Object.assign(state, { isCertified: false, hasHadVersion: true });
+  expect(await ask()).toEqual({ refusal: expect.stringMatching(/^503 .*served version is not here/) });
 });
 
 it('does not keep a failure', async () => {
