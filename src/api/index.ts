@@ -68,6 +68,15 @@ export * from './model/selectors.ts';
 export { type ServingPolicy, servingPolicyOf } from './model/serving.ts';
 export * from './model/spec-fields.ts';
 export { mainMetricOf, parseMetrics, trainingMetricsOf } from './model/status-metrics.ts';
+export {
+  type Headline,
+  headlineOf,
+  isTrainingServed,
+  type ListedVersion,
+  type VersionFigures,
+  type VersionsOfModel,
+  versionsOfModel,
+} from './model/status-versions.ts';
 export * from './model/tabular.ts';
 export { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type TargetState } from './model/target.ts';
 export { TrainedRows } from './model/trained-rows.ts';

@@ -65,8 +65,9 @@ export class CurveReader {
     const { metadata } = model;
     const points = this.#statusPoints.get(metadata.name) ?? [];
     const { accuracy = null, loss = null, ...others } = trainingMetricsOf(model);
-    const point: CurvePoint = [this.#options.clock.now(), accuracy, loss, others];
-    if ((accuracy === null && loss === null) || isDeepStrictEqual(points.at(-1)?.slice(1), point.slice(1))) return;
+    const point: CurvePoint = [this.#options.clock.now(), accuracy, loss, others, model.status?.updates ?? 0];
+    if ((accuracy === null && loss === null) || isDeepStrictEqual(points.at(-1)?.slice(1, 4), point.slice(1, 4)))
+      return;
     points.push(point);
     if (points.length > MAX_STATUS_POINTS) points.splice(1, 1);
     this.#statusPoints.set(metadata.name, points);

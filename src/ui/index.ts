@@ -21,7 +21,9 @@ import { Watches } from './watches.ts';
 export type { ReadCurves } from './curve-reader.ts';
 export type { FeedOptions } from './feed.ts';
 export type { RunningPage } from './local-page.ts';
-export { linearScale, linePath, px, roundUp, scoreAxisStart, timeTicks } from './page/geometry.ts';
+export { type DrawnMark, drawMarks, type Mark, type MarkedVersions, marksOf } from './page/curve-marks.ts';
+export { linearScale, linePath, px, timeTicks } from './page/geometry.ts';
+export { valueAxis, valueScale } from './page/value-axis.ts';
 export type { CurvePoint } from './page-state.ts';
 
 /** Serves the page on loopback until the signal is aborted. @param port 0 for a free one @throws if the port is taken */

@@ -2,18 +2,32 @@
 import type {
   Confusion,
   DepositStatus,
+  Headline,
   JobStatus,
+  ListedVersion,
   MetricName,
   Metrics,
   ModelEvaluation,
   Residuals,
   TaskName,
+  VersionFigures,
+  VersionsOfModel,
   WorkersStatus,
   WorkStatus,
 } from '../api/index.ts';
 import type { TableSchema } from '../ml/data/index.ts';
 
-export type { Confusion, MetricName, Metrics, ModelEvaluation, Residuals, WorkStatus };
+export type {
+  Confusion,
+  ListedVersion,
+  MetricName,
+  Metrics,
+  ModelEvaluation,
+  Residuals,
+  VersionFigures,
+  VersionsOfModel,
+  WorkStatus,
+};
 export type SourceColumn = TableSchema['columns'][number];
 
 /** What the page can ask of a model. */
@@ -92,7 +106,7 @@ export interface ShownShard {
   readonly copies: readonly ShownCopy[];
 }
 
-export interface ShownModel {
+export interface ShownModel extends VersionsOfModel {
   readonly name: string;
   readonly health: Health;
   readonly isConverged: boolean;
@@ -115,18 +129,19 @@ export interface ShownModel {
   readonly mainMetric: MetricName;
   /** Of the weights in training: the mean loss, and the worst value of all validators for the others. */
   readonly metrics: Metrics;
+  readonly headline: Headline;
   /** Set if training no longer finds better versions. */
   readonly plateau?: { readonly isStopped: boolean; readonly message: string };
   readonly workers?: WorkersStatus;
   /** Which weights answer: best, latest or pinned. */
   readonly policy?: string;
-  /** Absent while the weights in training answer. */
-  readonly served?: {
-    readonly short: string;
-    readonly cid: string;
-    readonly updates: number;
-    readonly metrics: Metrics;
-  };
+  readonly isTrainingServed?: true;
+  /** How many of the validators and servers that are to answer have loaded the served version. */
+  readonly loaded?: { readonly ready: number; readonly total: number };
+  /** Set if it answers, and its only problem is a version that is held back. */
+  readonly isOnlyHeldBack?: true;
+  /** The command that goes back to the last version that answered before. Absent if none is stored. */
+  readonly rollbackCommand?: string;
   /** URL for predictions inside the cluster. */
   readonly url?: string;
   readonly needsApiKey?: true;
@@ -282,8 +297,14 @@ export interface PageState {
   readonly eventsTrouble?: string;
 }
 
-/** Time in unix ms, accuracy, loss, and the other metrics. null: not measured. */
-export type CurvePoint = readonly [at: number, accuracy: number | null, loss: number | null, others?: Metrics];
+/** Time in unix ms, accuracy, loss, the other metrics, and the number of updates. null: not measured. */
+export type CurvePoint = readonly [
+  at: number,
+  accuracy: number | null,
+  loss: number | null,
+  others?: Metrics,
+  updates?: number,
+];
 
 /** How a model learned, sent apart from the state since it is large and changes slowly. */
 export interface ModelCurves {

@@ -1,6 +1,6 @@
 /** Summarizes the status of a namespace in two sentences. Pure. */
 import { duration, plural } from './page/format.ts';
-import { metricTitle, metricValue } from './page/metrics.ts';
+import { metricLabel, metricTitle, metricValue } from './page/metrics.ts';
 import type { ShownModel, ShownNetwork, ShownProblem, Verdict } from './page-state.ts';
 
 export function verdictOf(networks: readonly ShownNetwork[], problems: readonly ShownProblem[]): Verdict {
@@ -24,7 +24,7 @@ export function verdictOf(networks: readonly ShownNetwork[], problems: readonly 
   if (problems.length > 0) {
     const title =
       problems.length === 1 ? 'One problem needs attention.' : `${problems.length} problems need attention.`;
-    return { mood: 'bad', title, text: readyText };
+    return { mood: 'bad', title, text: [...models.flatMap(stillAnswersText), readyText].join(' ') };
   }
   if (ready === 0 && fleets.length > 0 && fleets.every((fleet) => fleet.wanted === 0)) {
     return { mood: 'good', title: 'The validators are scaled to zero.', text: 'Their volumes and keys are kept.' };
@@ -45,6 +45,10 @@ export function verdictOf(networks: readonly ShownNetwork[], problems: readonly 
     };
   if (models.every(({ isServingOnly, health }) => isServingOnly && health === 'ready'))
     return { mood: 'good', title: models.length === 1 ? `${only.name} is ready.` : 'All models are ready.', text };
+  // What training has reached says little while another version answers.
+  const pinned = models.find(({ passedOver }) => passedOver !== undefined);
+  if (pinned?.servedVersion !== undefined)
+    return { mood: 'good', title: `${pinned.name} is pinned to version ${pinned.servedVersion.age}.`, text };
   const withTarget = models.filter(({ target }) => target !== undefined);
   if (withTarget.length > 0 && withTarget.every(({ isConverged }) => isConverged)) {
     const title =
@@ -65,11 +69,18 @@ export function verdictOf(networks: readonly ShownNetwork[], problems: readonly 
   return { mood: 'busy', title, text };
 }
 
-/** `Accuracy 0.874 of 0.95, about 40 s left.` Empty if nothing was measured. */
-function progressOf({ mainMetric, metrics, target, taken, left, isConverged }: ShownModel): string {
+const stillAnswersText = ({ name, isOnlyHeldBack, servedVersion }: ShownModel): readonly string[] =>
+  isOnlyHeldBack && servedVersion !== undefined ? [`${name} still answers with version ${servedVersion.age}.`] : [];
+
+/** `Version 500 has accuracy 0.874 of 0.95, about 40 s left.` Empty if nothing was measured. */
+function progressOf({ mainMetric, headline, target, taken, left, isConverged, passedOver }: ShownModel): string {
+  const { metrics, version } = headline;
   const value = metrics[mainMetric];
   if (value === undefined) return '';
-  const figure = `${metricTitle(mainMetric)} ${metricValue(mainMetric, value)}`;
+  const subject =
+    version === undefined ? metricTitle(mainMetric) : `Version ${version.age} has ${metricLabel(mainMetric)}`;
+  const figure = `${subject} ${metricValue(mainMetric, value)}`;
+  if (passedOver !== undefined) return `${figure}. The ${passedOver.role} version is ${passedOver.age}.`;
   if (isConverged) return taken === undefined ? `${figure}.` : `${figure}, after ${duration(taken)}.`;
   const of = target === undefined ? '' : ` of ${target.value}`;
   return `${figure}${of}${left === undefined ? '' : `, about ${duration(left)} left`}.`;

@@ -1,18 +1,21 @@
 /** Turns the listed objects into what the page shows. Pure. */
 import {
   findCondition,
+  headlineOf,
   heldOutWarnings,
   isJointNetwork,
+  isTrainingServed,
   MODEL_CONDITIONS,
   type Model,
   type ModelShard,
   mainMetricOf,
   type Network,
   NODE_CONDITIONS,
-  parseMetrics,
   trainingMetricsOf,
   type ValidatorFleet,
   type ValidatorNode,
+  type VersionsOfModel,
+  versionsOfModel,
   whyUnaudited,
 } from '../api/index.ts';
 import { defined } from '../lib/base/index.ts';
@@ -93,7 +96,7 @@ export function viewOf(
       name,
       validators: (nodes.get(name) ?? []).map((node) => validatorOf(node, troubled)).sort(byName),
       models: (models.get(name) ?? [])
-        .map((model) => modelOf(model, shards.get(model.metadata.name) ?? [], troubled, nodes.get(name) ?? []))
+        .map((model) => modelOf(model, shards.get(model.metadata.name) ?? [], problems, nodes.get(name) ?? []))
         .sort(byName),
       fleets: (fleets.get(name) ?? []).map(fleetOf).sort(byName),
       ...defined({ joint: joint.get(name), market: marketIn(name) }),
@@ -144,37 +147,38 @@ function validatorOf(node: ValidatorNode, troubled: ReadonlyMap<string, Problem>
 function modelOf(
   model: Model,
   shards: readonly ModelShard[],
-  troubled: ReadonlyMap<string, Problem>,
+  problems: readonly Problem[],
   nodes: readonly ValidatorNode[],
 ): ShownModel {
   const { metadata, spec, status } = model;
-  const { version, servedVersion: served, target: standing } = status ?? {};
+  const { version, target: standing } = status ?? {};
   const isReady = findCondition(model, 'Ready')?.status === 'True';
   const { target, earlyStopping } = spec.learning;
   const unaudited = whyUnaudited(model);
   const improving = findCondition(model, MODEL_CONDITIONS.Improving);
+  const own = problems.filter(({ kind, name }) => kind === 'Model' && name === metadata.name);
+  const promoted = findCondition(model, MODEL_CONDITIONS.Promoted);
+  const figures = { ...versionsOfModel(model), mainMetric: mainMetricOf(spec), metrics: trainingMetricsOf(model) };
   return defined({
     name: metadata.name,
-    health: healthOf(isReady, troubled.get(`Model/${metadata.name}`)),
+    health: healthOf(isReady, own[0]),
+    isOnlyHeldBack: (isReady && promoted?.status === 'False' && own.length === 1) || undefined,
     isConverged: findCondition(model, 'Converged')?.status === 'True',
     task: spec.task ?? 'classification',
     pretrained: pretrainedOf(model),
     isServingOnly: spec.data === undefined || undefined,
     loading: (status?.updates ?? 0) > 0 ? undefined : loadingOf(model, nodes),
-    mainMetric: mainMetricOf(spec),
-    metrics: trainingMetricsOf(model),
+    ...figures,
+    headline: headlineOf(figures),
     plateau:
       improving?.status === 'False'
         ? { isStopped: earlyStopping !== undefined, message: improving.message }
         : undefined,
     workers: status?.workers,
     policy: status?.serving?.policy,
-    served: served && {
-      short: served.short,
-      cid: served.cid,
-      updates: served.updates,
-      metrics: parseMetrics(served.metrics),
-    },
+    isTrainingServed: isTrainingServed(model) || undefined,
+    loaded: status?.serving?.validators,
+    rollbackCommand: rollbackCommandOf(model, figures),
     url: status?.serving?.url,
     needsApiKey: spec.serving?.apiKeySecretRef !== undefined || undefined,
     warnings: [
@@ -198,6 +202,11 @@ function modelOf(
       }),
     shards: shards.map(shardOf).sort((a, b) => a.index - b.index),
   });
+}
+
+function rollbackCommandOf({ metadata }: Model, { versions, servedVersion }: VersionsOfModel): string | undefined {
+  const earlier = versions?.find(({ cid, roles }) => roles.includes('earlier') && cid !== servedVersion?.cid);
+  return earlier && `murmur rollback ${metadata.name} --to ${earlier.age} --namespace ${metadata.namespace}`;
 }
 
 function pretrainedOf({ spec, status }: Model): ShownModel['pretrained'] {

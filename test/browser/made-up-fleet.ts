@@ -11,6 +11,8 @@ export interface MadeUp {
   readonly isConverged?: boolean;
   /** Whether the model is a regression that has stopped improving. */
   readonly isRegression?: boolean;
+  /** Replaces fields of the model's status. */
+  readonly status?: object;
   /** Whether there are other owners, one of which cannot be reached. */
   readonly isJoint?: boolean;
 }
@@ -146,6 +148,7 @@ export async function makeUp(api: TestApi, namespace: string, wish: MadeUp): Pro
         ...(isConverged ? { secondsTaken: 58 } : { secondsLeft: 40 }),
       },
       ...(isRegression ? regressionStatus(text) : {}),
+      ...wish.status,
     },
   );
   await inTurns(names, async (name, index) => {

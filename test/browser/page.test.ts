@@ -7,6 +7,7 @@ import { silent, systemClock } from '../../src/lib/base/index.ts';
 import { type CurvePoint, type RunningPage, startPage, startSharedPage } from '../../src/ui/index.ts';
 import { apiServer, type TestApi } from '../apiserver/harness.ts';
 import { patient } from '../time-limits.ts';
+import { badExportStatus, HOSTILE_FILE } from '../unit/cli/fleet/objects.ts';
 import { Browser, type Screen } from './browser.ts';
 import { makeUp } from './made-up-fleet.ts';
 
@@ -166,6 +167,29 @@ it('shows a regression with its served version, and no accuracy', async () => {
   expect(await browser.value("document.querySelector('.chart svg').getAttribute('aria-label')")).toMatch(
     /^RMSE of digits/,
   );
+  await browser.resize(phone);
+  await browser.until('document.documentElement.scrollWidth === 360');
+});
+
+it('shows the served version first after a bad export, marks it on the curve, and lists the stored versions', async () => {
+  const namespace = await api.namespace('page');
+  await makeUp(api, namespace, { validators: 4, status: badExportStatus('heldBack') });
+  const page = await serve(namespace, (part) => [part * 100_000, part < 0.4 ? 0.85 : 0.43, 0.5, {}, part * 3200]);
+  await browser.open(page.url, desk);
+  await browser.until("document.querySelector('.chart circle.served')");
+  const textOf = (selector: string) => browser.value<string>(`document.querySelector('${selector}').innerText`);
+  expect(await textOf('.score')).toMatch(/^0\.860\s+accuracy of version 1000, target 0\.95$/);
+  expect(await textOf('.standing')).toBe('answers, but a new version is held back');
+  expect(await textOf('.problems')).toContain('needs 0.680');
+  expect(await browser.value("document.querySelector('.chart svg').getAttribute('aria-label')")).toMatch(
+    /Marked: target 0\.95, served version 1000, held-back version 3000$/,
+  );
+  const rows = (await textOf('.history tbody')).replace(HOSTILE_FILE, 'FILE').replace(/\s+/g, ' ');
+  expect(rows).toMatch(
+    /^3000 held back, best, newest .*FILE 9f2c01ab77e0 0\.440 0\.701 4 1000 served – 41d8\w+ 0\.860 0\.326 3 500 /,
+  );
+  expect(await textOf('.rollback code')).toBe(`murmur rollback digits --to 500 --namespace ${namespace}`);
+  expect(await browser.value("document.querySelectorAll('main img').length")).toBe(0);
   await browser.resize(phone);
   await browser.until('document.documentElement.scrollWidth === 360');
 });

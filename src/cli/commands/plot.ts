@@ -1,11 +1,12 @@
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
+import { versionsOfModel } from '../../api/index.ts';
 import { chooseModel, runningFor } from '../../client/cluster/choose.ts';
 import { withConnection } from '../../client/cluster/connection.ts';
 import { listFleets } from '../../client/cluster/list.ts';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
-import { compareNames } from '../../lib/base/index.ts';
+import { compareNames, defined } from '../../lib/base/index.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { chooseMetrics, valueAt } from '../plot/choose-metrics.ts';
@@ -41,47 +42,53 @@ export async function plot(flags: PlotFlags, io: Io): Promise<void> {
       `Set --width and --height to values from ${SIZE_LIMITS.min} to ${SIZE_LIMITS.max}.`,
     );
   }
-  const { curves, metrics, target, namespace, network } = await withConnection(flags, io, async (connection) => {
-    const { client, transport, namespace, where } = connection;
-    const listed = await listFleets(client, namespace, io.signal);
-    const found = chooseModel(listed, model, connection);
-    const metrics = chooseMetrics(found, flags.metric);
-    const running = runningFor(found, listed, connection);
-    const made = Date.parse(found.metadata.creationTimestamp ?? '');
-    const between = { from: Number.isFinite(made) ? made : 0, to: io.now() };
-    const asked = running.slice(0, MAX_VALIDATORS);
-    const { curves, refusals } = await askCurves({ transport, namespace }, model, asked, between, io.signal);
-    if (curves.length === 0) {
-      throw failed(
-        `No validator has a learning history of model ${model}. ${refusals.map((one) => `${one}. `).join('')}`.trim(),
-        `Try again after a few seconds of training, or check the fleet: murmur status ${where}`,
+  const { curves, metrics, target, marked, namespace, network } = await withConnection(
+    flags,
+    io,
+    async (connection) => {
+      const { client, transport, namespace, where } = connection;
+      const listed = await listFleets(client, namespace, io.signal);
+      const found = chooseModel(listed, model, connection);
+      const metrics = chooseMetrics(found, flags.metric);
+      const running = runningFor(found, listed, connection);
+      const made = Date.parse(found.metadata.creationTimestamp ?? '');
+      const between = { from: Number.isFinite(made) ? made : 0, to: io.now() };
+      const asked = running.slice(0, MAX_VALIDATORS);
+      const { curves, refusals } = await askCurves({ transport, namespace }, model, asked, between, io.signal);
+      if (curves.length === 0) {
+        throw failed(
+          `No validator has a learning history of model ${model}. ${refusals.map((one) => `${one}. `).join('')}`.trim(),
+          `Try again after a few seconds of training, or check the fleet: murmur status ${where}`,
+        );
+      }
+      const missing = metrics.filter((metric) =>
+        curves.every(({ points }) => points.every((point) => valueAt(point, metric) === undefined)),
       );
-    }
-    const missing = metrics.filter((metric) =>
-      curves.every(({ points }) => points.every((point) => valueAt(point, metric) === undefined)),
-    );
-    if (flags.metric !== undefined && missing.length > 0) {
-      throw failed(
-        `No validator has measured ${missing.join(' or ')} of model ${model}.`,
-        'Choose another --metric. auc needs two classes, divergence needs two validators, and validators up to release 0.2.0 measure only accuracy, loss and divergence.',
-      );
-    }
-    for (const refusal of refusals) io.err.write(`One curve is missing: ${refusal}.\n`);
-    if (running.length > asked.length)
-      io.err.write(`The plot shows ${asked.length} of ${running.length} validators.\n`);
-    const { target } = found.spec.learning;
-    return {
-      curves: curves.toSorted((a, b) => compareNames(a.validator, b.validator)),
-      metrics,
-      target: target && { metric: target.metric, value: Number(target.value) },
-      namespace,
-      network: found.spec.network,
-    };
-  });
+      if (flags.metric !== undefined && missing.length > 0) {
+        throw failed(
+          `No validator has measured ${missing.join(' or ')} of model ${model}.`,
+          'Choose another --metric. auc needs two classes, divergence needs two validators, and validators up to release 0.2.0 measure only accuracy, loss and divergence.',
+        );
+      }
+      for (const refusal of refusals) io.err.write(`One curve is missing: ${refusal}.\n`);
+      if (running.length > asked.length)
+        io.err.write(`The plot shows ${asked.length} of ${running.length} validators.\n`);
+      const { target } = found.spec.learning;
+      const { servedVersion, heldBack } = versionsOfModel(found);
+      return {
+        marked: defined({ servedVersion, heldBack }),
+        curves: curves.toSorted((a, b) => compareNames(a.validator, b.validator)),
+        metrics,
+        target: target && { metric: target.metric, value: Number(target.value) },
+        namespace,
+        network: found.spec.network,
+      };
+    },
+  );
   let written: string | Uint8Array =
     output === 'json'
-      ? jsonText('LearningCurves', { namespace, network, model, target, curves })
-      : draw(curves, { model, metrics, target, width, height });
+      ? jsonText('LearningCurves', { namespace, network, model, target, ...marked, curves })
+      : draw(curves, { model, metrics, target, ...marked, width, height });
   if (output === 'png') written = await (await import('../plot/png.ts')).toPng(written);
   const file = flags.file ?? (output !== 'json' && io.out.isTTY === true ? `${model}.${output}` : '-');
   if (file === '-') {

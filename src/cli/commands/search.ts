@@ -1,9 +1,10 @@
-import { type Model, trainingMetricsOf } from '../../api/index.ts';
+import { type Model, trainingMetricsOf, versionsOfModel } from '../../api/index.ts';
 import { type Location, runningIn } from '../../client/cluster/choose.ts';
 import { withConnection } from '../../client/cluster/connection.ts';
 import { listFleets } from '../../client/cluster/list.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { type Found, type FoundModel, searchNetwork } from '../../client/search/search-network.ts';
+import { defined } from '../../lib/base/index.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { printJson } from '../render/json.ts';
@@ -57,10 +58,19 @@ export async function search(flags: SearchFlags, io: Io): Promise<void> {
   }
 }
 
+/** Adds the figures of the Model's status. They are those of most validators, so they go before what a single one has said. */
 function withMetrics(found: FoundModel, models: readonly Model[]): FoundModel {
   const model = models.find(({ metadata }) => metadata.name === found.name);
-  const metrics = model === undefined ? {} : trainingMetricsOf(model);
-  return Object.keys(metrics).length === 0 ? found : { ...found, metrics };
+  if (model === undefined) return found;
+  const { servedVersion: recorded, lostVersion } = versionsOfModel(model);
+  const served = found.servedVersion?.cid === lostVersion?.cid ? undefined : found.servedVersion;
+  const ofServed = recorded?.cid === served?.cid ? recorded?.metrics : undefined;
+  const metrics = trainingMetricsOf(model);
+  return defined({
+    ...found,
+    metrics: Object.keys(metrics).length === 0 ? undefined : metrics,
+    servedVersion: served && { ...served, metrics: { ...served.metrics, ...ofServed } },
+  });
 }
 
 function noMatchText(words: readonly string[], { namespace, where }: Location): string {

@@ -1,5 +1,13 @@
-/** Checks that validators can get and load the pretrained models of the namespace. Pure. */
-import { findCondition, MODEL_CONDITIONS, type Model, PRETRAINED_REASONS, REASONS } from '../../api/index.ts';
+/** Checks that validators can get and load the pretrained models of the namespace, and that no version is held back or lost. Pure. */
+import {
+  findCondition,
+  isTrainingServed,
+  MODEL_CONDITIONS,
+  type Model,
+  PRETRAINED_REASONS,
+  REASONS,
+  versionsOfModel,
+} from '../../api/index.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { pretrainedLine } from '../fleet/pretrained-line.ts';
 import { baseText } from '../render/pretrained.ts';
@@ -22,7 +30,28 @@ const FIXES: Readonly<Record<(typeof PRETRAINED_REASONS)[number], string>> = {
 };
 
 export const checkModels = ({ listed }: Pick<Facts, 'listed'>): readonly Finding[] =>
-  'unknown' in listed ? [] : listed.value.models.flatMap((model) => checkModel(model) ?? []);
+  'unknown' in listed
+    ? []
+    : listed.value.models.flatMap((model) => [checkModel(model) ?? [], checkVersions(model)].flat());
+
+/** Both are only warnings while another version answers. */
+function checkVersions(model: Model): readonly Finding[] {
+  const { warning, error } = findingsOf('models');
+  const { name, namespace = 'default' } = model.metadata;
+  const promoted = findCondition(model, MODEL_CONDITIONS.Promoted);
+  const lost = model.status?.conditions?.find(({ reason }) => reason === REASONS.VersionLost);
+  const isAnswering = versionsOfModel(model).servedVersion !== undefined || isTrainingServed(model);
+  const findings: Finding[] = [];
+  if (promoted?.status === 'False') {
+    const message = printable(`Model ${name}: ${promoted.reason}: ${promoted.message}`);
+    findings.push(warning(message, `Compare the versions: murmur versions ${name} -n ${namespace}`));
+  }
+  if (lost !== undefined) {
+    const message = printable(`Model ${name}: ${lost.reason}: ${lost.message}`);
+    findings.push((isAnswering ? warning : error)(message, `Follow its recovery: murmur status -n ${namespace}`));
+  }
+  return findings;
+}
 
 function checkModel(model: Model): Finding | undefined {
   const pretrained = pretrainedLine(model);

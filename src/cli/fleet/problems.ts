@@ -85,6 +85,7 @@ export function problemsOf(listed: Listed, now: number): readonly Problem[] {
       separateProblemOf(object, NODE_CONDITIONS.Trusted),
       separateProblemOf(object, NODE_CONDITIONS.OwnDataFit),
       separateProblemOf(object, MODEL_CONDITIONS.BackedUp),
+      separateProblemOf(object, MODEL_CONDITIONS.Promoted),
       workersProblemOf(object),
       lostVersionOf(object),
       servingProblemOf(object),

@@ -8,6 +8,7 @@ import {
   findCondition,
   heldOutWarnings,
   isJointNetwork,
+  isTrainingServed,
   type MetricName,
   type Metrics,
   MODEL_CONDITIONS,
@@ -22,6 +23,8 @@ import {
   trainingMetricsOf,
   type ValidatorFleet,
   type ValidatorNode,
+  type VersionsOfModel,
+  versionsOfModel,
   type WorkersStatus,
   type WorkStatus,
   whyUnaudited,
@@ -45,7 +48,7 @@ export interface FleetLine {
 }
 
 /** One Model. */
-export interface ModelLine {
+export interface ModelLine extends VersionsOfModel {
   readonly namespace: string;
   readonly name: string;
   readonly network: string;
@@ -74,15 +77,16 @@ export interface ModelLine {
   readonly budgetSpent?: true;
   /** Set once training has ended after `learning.epochs`. */
   readonly epochsCompleted?: true;
-  /** The certified version that answers requests for predictions. */
-  readonly servedVersion?: {
-    readonly cid: string;
-    readonly short: string;
-    readonly updates: number;
-    readonly metrics: Metrics;
+  readonly serving?: {
+    /** best, latest or pinned. */
+    readonly policy: string;
+    /** That of the Model's Service. */
+    readonly url?: string;
+    /** Set while the weights in training answer. */
+    readonly training?: true;
+    /** How many of the validators and servers that are to answer have loaded the served version. */
+    readonly validators?: { readonly ready: number; readonly total: number };
   };
-  /** `policy` is best, latest or pinned. `url` is that of the Model's Service. */
-  readonly serving?: { readonly policy: string; readonly url?: string };
   /** With `learning.audit`: why the work of some or all validators is not audited. */
   readonly unaudited?: Pick<Condition, 'reason' | 'message'>;
   /** Settings of the spec that are probably not intended. */
@@ -222,7 +226,7 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
   const improving = findCondition(model, MODEL_CONDITIONS.Improving)?.status ?? 'Unknown';
   const warnings = [...(model.status?.warnings ?? []), ...heldOutWarnings(model)];
   const isStopped = isCurrent && improving === 'False' && model.spec.learning.earlyStopping !== undefined;
-  const { servedVersion: served, serving } = status ?? {};
+  const { serving } = status ?? {};
   return defined({
     ...objectKeyOf(model),
     network: model.spec.network,
@@ -241,13 +245,15 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
     privacy: privacyOf(model),
     epochsCompleted: findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.EpochsCompleted || undefined,
     budgetSpent: findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.PrivacyBudgetSpent || undefined,
-    servedVersion: served && {
-      cid: served.cid,
-      short: served.short,
-      updates: served.updates,
-      metrics: parseMetrics(served.metrics),
-    },
-    serving: serving && defined({ policy: serving.policy, url: serving.url }),
+    ...versionsOfModel(model),
+    serving:
+      serving &&
+      defined({
+        policy: serving.policy,
+        url: serving.url,
+        training: isTrainingServed(model) || undefined,
+        validators: serving.validators,
+      }),
     unaudited: whyUnaudited(model),
     warnings: warnings.length === 0 ? undefined : warnings,
     scaledToZero: findCondition(model, MODEL_CONDITIONS.Ready)?.reason === REASONS.ScaledToZero || undefined,

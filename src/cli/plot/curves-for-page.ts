@@ -19,6 +19,8 @@ export const curvesFor =
     const { curves } = await askCurves({ transport, namespace }, name, running, between, signal);
     return curves.map(({ validator, points }: Curve) => ({
       validator,
-      points: points.map(({ at, accuracy, loss, metrics = {} }): CurvePoint => [at, accuracy, loss, metrics]),
+      points: points.map(
+        ({ at, accuracy, loss, metrics = {}, updates }): CurvePoint => [at, accuracy, loss, metrics, updates],
+      ),
     }));
   };

@@ -1,13 +1,25 @@
 /** Draws learning curves as SVG. Pure. */
 import { isHigherBetter, type MetricName } from '../../api/index.ts';
 import { duration, plural } from '../../client/numbers.ts';
-import { linearScale, linePath, px, roundUp, scoreAxisStart, timeTicks } from '../../ui/index.ts';
+import {
+  type DrawnMark,
+  drawMarks,
+  linearScale,
+  linePath,
+  type Mark,
+  type MarkedVersions,
+  marksOf,
+  px,
+  timeTicks,
+  valueAxis,
+  valueScale,
+} from '../../ui/index.ts';
 import { METRIC_LABELS } from '../render/metrics.ts';
 import { DEFAULT_METRICS, type PlotMetric, valueAt } from './choose-metrics.ts';
 import type { Curve, Sample } from './fetch-curves.ts';
 
-/** Title, target line and size of the picture. */
-export interface PlotOptions {
+/** Title, marks and size of the picture. */
+export interface PlotOptions extends MarkedVersions {
   readonly model: string;
   readonly target?: { readonly metric: MetricName; readonly value: number } | undefined;
   /** One panel for each. Default: those of classification. */
@@ -29,9 +41,7 @@ interface Line {
 interface Panel {
   readonly metric: PlotMetric;
   readonly lines: readonly Line[];
-  /** The ends of the axis. */
-  readonly bottom: number;
-  readonly top: number;
+  readonly marks: readonly Mark[];
 }
 interface Box {
   readonly left: number;
@@ -42,6 +52,8 @@ interface Box {
 
 /** How many validators the legend names. */
 const MAX_LEGEND_NAMES = 12;
+/** About how far apart the ticks of a panel are, in pixels. */
+const TICK_HEIGHT = 24;
 /** Number of points of the mean curve. */
 const MEAN_STEPS = 200;
 const margin = { left: 56, right: 16, top: 44, between: 26, bottom: 40, legend: 18 };
@@ -49,16 +61,12 @@ const colours = ['#4477aa', '#ee6677', '#228833', '#ccbb44', '#66ccee', '#aa3377
 
 /** Returns an SVG document with a panel for each metric, leaving out those without data. */
 export function plot(curves: readonly Curve[], options: PlotOptions): string {
-  const { model, width, height, target, metrics = DEFAULT_METRICS.classification } = options;
+  const { model, width, height, metrics = DEFAULT_METRICS.classification } = options;
   const start = Math.min(...curves.flatMap(({ points }) => points.map(({ at }) => at)));
   const end = Math.max(...curves.flatMap(({ points }) => points.map(({ at }) => at)));
   const span = Math.max(1000, end - start) || 1000;
-  const panels = metrics.flatMap((metric) => panelOf(metric, curves, start, target));
-  const legend = legendOf(
-    curves,
-    panels.some(({ metric }) => metric === target?.metric),
-    width,
-  );
+  const panels = metrics.flatMap((metric) => panelOf(metric, curves, start, options));
+  const legend = legendOf(curves, width);
   const free = height - margin.top - margin.bottom - legend.rows * margin.legend - margin.between * (panels.length - 1);
   const each = Math.max(20, free / Math.max(1, panels.length));
   const boxes = panels.map((_, index): Box => {
@@ -74,7 +82,7 @@ export function plot(curves: readonly Curve[], options: PlotOptions): string {
     `<style>${style}</style>`,
     `<rect class="paper" width="${width}" height="${height}"/>`,
     `<text class="head" x="${margin.left}" y="22">${escaped(title)}</text>`,
-    ...panels.flatMap((panel, index) => drawPanel(panel, boxes[index] as Box, span, index, target)),
+    ...panels.flatMap((panel, index) => drawPanel(panel, boxes[index] as Box, span, index)),
     ...timeAxis(span, { left: margin.left, right: width - margin.right, top: last, bottom: last }),
     ...legend.draw(last + margin.bottom),
     '</svg>',
@@ -86,15 +94,13 @@ export function plot(curves: readonly Curve[], options: PlotOptions): string {
 const style =
   '.paper{fill:#fff}text{fill:#333;font:12px system-ui,sans-serif}.head{font-size:15px;font-weight:600}' +
   '.axis,.grid{fill:none;stroke:#999}.grid{stroke-opacity:.3}.one{fill:none;stroke-width:1;stroke-opacity:.7}' +
-  '.mean{fill:none;stroke:#111;stroke-width:2.5}.target{fill:none;stroke:#c00;stroke-width:1.5;stroke-dasharray:6 4}' +
-  '@media(prefers-color-scheme:dark){.paper{fill:#16181d}text{fill:#ddd}.mean{stroke:#fff}.target{stroke:#f77}}';
+  '.mean{fill:none;stroke:#111;stroke-width:2.5}path.target,path.served,path.held-back{fill:none;stroke-width:1.5;stroke-dasharray:2 3}' +
+  'path.target{stroke:#c00;stroke-dasharray:6 4}path.served{stroke:#05a}path.held-back{stroke:#a50}' +
+  '.target{fill:#c00}.served{fill:#05a}.held-back{fill:#a50}circle,.halo{stroke:#fff;stroke-width:1.5}.halo{stroke-width:4;stroke-linejoin:round}' +
+  '@media(prefers-color-scheme:dark){.paper{fill:#16181d}text{fill:#ddd}.mean{stroke:#fff}circle,.halo{stroke:#16181d}' +
+  'path.target{stroke:#f77}path.served{stroke:#7bf}path.held-back{stroke:#fb5}.target{fill:#f77}.served{fill:#7bf}.held-back{fill:#fb5}}';
 
-function panelOf(
-  metric: PlotMetric,
-  curves: readonly Curve[],
-  start: number,
-  target: PlotOptions['target'],
-): readonly Panel[] {
+function panelOf(metric: PlotMetric, curves: readonly Curve[], start: number, options: PlotOptions): readonly Panel[] {
   const lines = curves.flatMap(({ validator, points }): Line[] => {
     const spots = points.flatMap((point: Sample) => {
       const y = valueAt(point, metric);
@@ -103,40 +109,35 @@ function panelOf(
     return spots.length === 0 ? [] : [{ validator, spots }];
   });
   if (lines.length === 0) return [];
-  if (metric !== 'divergence' && isHigherBetter(metric))
-    return [{ metric, lines, bottom: scoreAxisStart(lines.map(({ spots }) => spots.at(-1)?.y ?? 0)), top: 1 }];
-  // The axis is limited by the median, so that one outlier does not flatten all other curves.
-  const highest = lines.map(({ spots }) => Math.max(...spots.map(({ y }) => y)));
-  const usual = highest.toSorted((a, b) => a - b)[highest.length >> 1] ?? 1;
-  const wanted = target?.metric === metric ? target.value : 0;
-  return [
-    { metric, lines, bottom: 0, top: roundUp(Math.max(Math.min(Math.max(...highest), 2 * usual), wanted * 1.1), 2) },
-  ];
+  const updates = curves.map(({ points }) => points.map((point) => [point.at - start, point.updates] as const));
+  return [{ metric, lines, marks: metric === 'divergence' ? [] : marksOf(metric, options.target, options, updates) }];
 }
 
-function drawPanel(
-  { metric, lines, bottom, top }: Panel,
-  box: Box,
-  span: number,
-  index: number,
-  target: PlotOptions['target'],
-): readonly string[] {
+function drawPanel({ metric, lines, marks }: Panel, box: Box, span: number, index: number): readonly string[] {
+  const isScore = metric !== 'divergence' && isHigherBetter(metric);
+  const axis = valueAxis({
+    curves: lines.map(({ spots }) => spots.map((spot) => spot.y)),
+    marked: marks.flatMap(({ value }) => value ?? []),
+    isScore,
+    steps: Math.min(8, (box.bottom - box.top) / TICK_HEIGHT),
+  });
   const x = linearScale([0, span], [box.left, box.right]);
-  const y = linearScale([bottom, top], [box.bottom, box.top]);
+  const y = valueScale(axis, [box.bottom, box.top]);
   const path = (spots: readonly Point[]): string => {
     const points = spots.map((spot) => [spot.t, spot.y] as const);
     return linePath(points, x, y);
   };
-  const ticks = [0, 0.25, 0.5, 0.75, 1].map((share) => bottom + share * (top - bottom));
   const clip = `clip${index}`;
-  const targetValue = target?.metric === metric ? target.value : undefined;
   return [
     `<clipPath id="${clip}"><rect x="${box.left}" y="${px(box.top - 2)}" width="${px(box.right - box.left)}" height="${px(box.bottom - box.top + 4)}"/></clipPath>`,
     `<g aria-label="${labelOf(metric)}">`,
     `<text x="${box.left}" y="${px(box.top - 7)}">${labelOf(metric)}</text>`,
-    ...ticks.flatMap((tick) => [
-      `<path class="grid" d="M${box.left} ${px(y(tick))}H${box.right}"/>`,
-      `<text x="${box.left - 6}" y="${px(y(tick) + 4)}" text-anchor="end">${tickText(tick)}</text>`,
+    ...(axis.cutsOff
+      ? [`<text x="${box.right}" y="${px(box.top - 7)}" text-anchor="end">values beyond the axis are cut off</text>`]
+      : []),
+    ...axis.ticks.flatMap(({ value, text }) => [
+      `<path class="grid" d="M${box.left} ${px(y(value))}H${box.right}"/>`,
+      `<text x="${box.left - 6}" y="${px(y(value) + 4)}" text-anchor="end">${text}</text>`,
     ]),
     `<path class="axis" d="M${box.left} ${px(box.top)}V${px(box.bottom)}H${box.right}"/>`,
     `<g clip-path="url(#${clip})">`,
@@ -145,13 +146,22 @@ function drawPanel(
         `<path class="one" stroke="${colourOf(nth)}" d="${path(spots)}"><title>${escaped(validator)}</title></path>`,
     ),
     `<path class="mean" d="${path(meanOf(lines, span))}"/>`,
-    ...(targetValue === undefined
-      ? []
-      : [`<path class="target" d="M${box.left} ${px(y(targetValue))}H${box.right}"/>`]),
     '</g>',
+    ...marksSvg(drawMarks(marks, { ...box, x, y }, isScore)),
     '</g>',
   ];
 }
+
+/** Labels come last, each on a halo in the colour of the paper, so that lines do not cross them. */
+const marksSvg = (marks: readonly DrawnMark[]): readonly string[] => [
+  ...marks.map(({ kind, line }) => `<path class="${kind}" d="${line}"/>`),
+  ...marks.flatMap(({ kind, dot }) =>
+    dot ? `<circle class="${kind}" cx="${px(dot.x)}" cy="${px(dot.y)}" r="5"/>` : [],
+  ),
+  ...marks.flatMap(({ kind, label: { x, y, text } }) =>
+    ['halo', kind].map((name) => `<text class="${name}" x="${px(x)}" y="${px(y)}">${escaped(text)}</text>`),
+  ),
+];
 
 /** The mean wherever at least half of the curves have data, with linear interpolation between points. */
 export function meanOf(lines: readonly Line[], span: number): readonly Point[] {
@@ -182,12 +192,11 @@ function timeAxis(span: number, { left, right, top }: Box): readonly string[] {
   ];
 }
 
-function legendOf(curves: readonly Curve[], hasTarget: boolean, width: number) {
+function legendOf(curves: readonly Curve[], width: number) {
   const named = curves.slice(0, MAX_LEGEND_NAMES);
   const more = curves.length - named.length;
   const entries = [
     { text: 'mean', line: 'class="mean"' },
-    ...(hasTarget ? [{ text: 'target', line: 'class="target"' }] : []),
     ...named.map(({ validator }, nth) => ({ text: validator, line: `class="one" stroke="${colourOf(nth)}"` })),
     ...(more > 0 ? [{ text: `and ${more} more`, line: undefined }] : []),
   ];
@@ -208,14 +217,17 @@ function legendOf(curves: readonly Curve[], hasTarget: boolean, width: number) {
 }
 
 /** Text description for screen readers. */
-function describe(curves: readonly Curve[], panels: readonly Panel[], span: number, { target }: PlotOptions): string {
+function describe(curves: readonly Curve[], panels: readonly Panel[], span: number, options: PlotOptions): string {
+  const { target, servedVersion, heldBack } = options;
   const ends = panels.map(({ metric, lines }) => {
     const values = lines.map(({ spots }) => spots.at(-1)?.y ?? 0);
     const [least, most] = [Math.min(...values), Math.max(...values)];
     return `${labelOf(metric)} ends between ${tickText(least)} and ${tickText(most)}`;
   });
   const targetText = target === undefined ? '' : ` The target is ${labelOf(target.metric)} ${target.value}.`;
-  return `${plural(curves.length, 'validator')} over ${duration(span)}: ${ends.join(', ')}.${targetText}`;
+  const served = servedVersion?.age ? ` Version ${servedVersion.age} is served.` : '';
+  const held = heldBack === undefined ? '' : ` Version ${heldBack.age} is held back.`;
+  return `${plural(curves.length, 'validator')} over ${duration(span)}: ${ends.join(', ')}.${targetText}${served}${held}`;
 }
 
 const colourOf = (nth: number): string => colours[nth % colours.length] as string;

@@ -88,7 +88,7 @@ export function addData(program: Command, io: Io): void {
 export function addPlot(program: Command, io: Io): void {
   const plot = program
     .command('plot')
-    .description('Draw learning curves: the metrics of each validator, with mean and target.')
+    .description('Draw learning curves: the metrics of each validator, with mean, target and served version.')
     .argument('<model>', 'name of the Model')
     .addOption(
       new Option(

@@ -1,5 +1,5 @@
 /** Formats the state of fleets as text. Pure. */
-import { isHigherBetter } from '../../api/index.ts';
+import { headlineOf, isHigherBetter } from '../../api/index.ts';
 import { count, duration, measure, part, plural, share } from '../../client/numbers.ts';
 import { cut } from '../../lib/base/index.ts';
 import type { NetworkLine } from '../fleet/network-line.ts';
@@ -9,6 +9,7 @@ import { bar } from './bar.ts';
 import { chainText } from './chain-summary.ts';
 import { metricsText, metricText } from './metrics.ts';
 import { pretrainedText, storingText } from './pretrained.ts';
+import { servedText, versionText } from './served.ts';
 import { type Column, table } from './table.ts';
 import { workText } from './work.ts';
 import { workersText } from './workers.ts';
@@ -66,22 +67,14 @@ function loadingText({ validators }: FleetState): readonly string[] {
   );
 }
 
-/** The lines below a model: all metrics of its weights in training and of its served version, and its URL. */
+/** The lines below a model: all metrics of its served version and of its weights in training, and its URL. */
 function detailsText(model: ModelLine, width: number): readonly string[] {
-  const { metrics, servedVersion, serving, pretrained, updates = 0 } = model;
-  const lines = pretrained === undefined ? [] : [...pretrainedText(pretrained)];
-  const hasMore = Object.keys(metrics).some((name) => name !== 'accuracy' && name !== 'loss');
-  if (hasMore) lines.push(`  training  ${metricsText(metrics)}`);
+  const { metrics, serving, pretrained } = model;
+  const lines = [...(pretrained === undefined ? [] : pretrainedText(pretrained)), ...servedText(model)];
+  const isInHeadline = (name: string): boolean =>
+    headlineOf(model).version === undefined && (name === 'accuracy' || name === 'loss');
+  if (!Object.keys(metrics).every(isInHeadline)) lines.push(`  training  ${metricsText(metrics)}`);
   if (model.alone !== undefined) lines.push(`  alone     ${metricsText(model.alone)}`);
-  if (servedVersion !== undefined && servedVersion.cid === pretrained?.base) {
-    if (!model.servingOnly) lines.push('  serving   the base');
-  } else if (servedVersion !== undefined) {
-    const version = `${serving?.policy ?? 'certified'} version ${servedVersion.short}, ${plural(servedVersion.updates, 'update')}`;
-    const measured = metricsText(servedVersion.metrics);
-    lines.push(`  serving   ${measured === '' ? version : `${measured}  (${version})`}`);
-  } else if (serving !== undefined && updates > 0 && pretrained === undefined) {
-    lines.push('  serving   the weights in training');
-  }
   if (model.workers !== undefined) lines.push(`  workers   ${workersText(model.workers)}`);
   if (model.privacy !== undefined) {
     const { epsilon, delta, steps, spentEpsilon, spentSteps } = model.privacy;
@@ -106,12 +99,12 @@ function networkText({ name, agreement, connected, pending }: NetworkLine): stri
 const warningsText = (models: readonly ModelLine[]): readonly string[] =>
   models.flatMap(({ name, warnings = [] }) => warnings.map((warning) => `! Model ${name}: ${warning}`));
 
-/** `digits   accuracy 0.957 of 0.95  ▕████▏  version bafy…q3e certified by 4 of 4   converged after 58 s` */
+/** `digits   accuracy 0.957 of 0.95  ▕████▏  version 500 certified by 4 of 4   converged after 58 s` */
 function modelText(model: ModelLine): string {
   const storing = storingText(model);
   if (storing !== undefined) return `${model.name}   ${model.task}  ${versionText(model)}   ${storing}`;
   const drawn = model.target === undefined ? '' : `${bar(progress(model), barWidth)}  `;
-  return `${model.name}   ${targetText(model)}  ${drawn}${versionText(model)}   ${progressText(model)}`;
+  return `${model.name}   ${headlineText(model)}  ${drawn}${versionText(model)}   ${progressText(model)}`;
 }
 
 /** `Fault tolerance of digits: 1 validator offline, 1 dishonest`. Models with the same tolerance share a line. */
@@ -130,20 +123,26 @@ function chunksText({ held, assigned }: NonNullable<ValidatorLine['chunks']>): s
   return `${bar(assigned === 0 ? 1 : held / assigned, chunksWidth)} ${part(held, assigned)}`;
 }
 
-/** One line for logs: `digits: accuracy 0.874 of 0.95, 1 204 updates; 4 of 4 validators ready`. */
+/** One line for logs: `digits: accuracy 0.874 of 0.95, 204 updates, no version yet; 4 of 4 validators ready`. */
 export function fleetLineText(state: FleetState): string {
   const ready = state.validators.filter((line) => line.ready).length;
   const wanted = Math.max(
     state.validators.length,
     state.fleets.reduce((sum, fleet) => sum + fleet.desiredReplicas, 0),
   );
-  const models = state.models.map(
-    (model) =>
-      `${model.name}: ${storingText(model) ?? `${targetText(model)}, ${plural(model.updates ?? 0, 'update')}, ${versionText(model)}`}`,
-  );
+  const models = state.models.map((model) => `${model.name}: ${storingText(model) ?? learningText(model)}`);
   return [...models, ...loadingText(state).slice(0, 1), `${count(ready)} of ${plural(wanted, 'validator')} ready`].join(
     '; ',
   );
+}
+
+/** With a served version: `version 500 has accuracy 0.961 of 0.95, in training accuracy 0.874 after 1 204 updates`. */
+function learningText(model: ModelLine): string {
+  const { version } = headlineOf(model);
+  const updates = plural(model.updates ?? 0, 'update');
+  if (version === undefined) return `${headlineText(model)}, ${updates}, ${versionText(model)}`;
+  const training = metricText(model.mainMetric, model.metrics);
+  return `version ${version.age} has ${headlineText(model)}, in training ${training} after ${updates}`;
 }
 
 /** `✖ ValidatorNode flock-2: VolumeFull: ...`, one line per problem. Objects with the same problem share a line. */
@@ -156,25 +155,27 @@ export function problemsText(problems: readonly Problem[]): readonly string[] {
   });
 }
 
-/** Progress of a model towards its target, 0..1; 1 if it has no target. */
+/** How near the figure that is shown first is to the target, 0..1; 1 if the model has no target. */
 export function progress(model: ModelLine): number {
-  const { target, metrics } = model;
-  if (target === undefined || model.converged) return 1;
+  const { target } = model;
+  const { metrics, version } = headlineOf(model);
+  if (target === undefined || (model.converged && version === undefined)) return 1;
   const value = metrics[target.metric];
   if (value === undefined || value <= 0) return 0;
   if (!isHigherBetter(target.metric)) return Math.min(1, target.value / value);
   return target.value <= 0 ? 0 : Math.min(1, value / target.value);
 }
 
-/** `accuracy 0.874 of 0.95`, or without a target `R² 0.871`. */
+/** Of the weights in training, by which the target is judged: `accuracy 0.874 of 0.95`, or without a target `R² 0.871`. */
 export function targetText({ mainMetric, metrics, target }: ModelLine): string {
   return `${metricText(mainMetric, metrics)}${target === undefined ? '' : ` of ${target.value}`}`;
 }
 
-function versionText({ version, servingOnly }: ModelLine): string {
-  if (version === undefined) return 'no version yet';
-  const by = version.certifiedBy === undefined || servingOnly ? '' : ` certified by ${version.certifiedBy}`;
-  return `version ${version.short}${by}`;
+/** The same for the served version. Figures of the weights in training say so wherever a version is named beside them. */
+function headlineText(model: ModelLine): string {
+  const { metrics, version } = headlineOf(model);
+  const isAmbiguous = version === undefined && (model.version ?? model.lostVersion) !== undefined;
+  return `${targetText({ ...model, metrics })}${isAmbiguous ? ' in training' : ''}`;
 }
 
 /** Undefined unless training has stopped helping, or has ended. */

@@ -62,19 +62,43 @@ const SHOWN_WIDE: readonly MetricName[] = [
   'perplexity',
 ];
 
-const measured = (model: FoundModel, metric: MetricName): number | undefined =>
+const inTraining = (model: FoundModel, metric: MetricName): number | undefined =>
   metric === 'accuracy' ? model.accuracy : model.metrics?.[metric];
+
+/** The served version, unless that is the base of a pretrained model, which is never measured. */
+const servedOf = ({ servedVersion, base }: FoundModel): FoundModel['servedVersion'] =>
+  servedVersion?.cid === base?.cid ? undefined : servedVersion;
+
+/** A metric of the served version, or of the weights in training if there is none. */
+const measured = (model: FoundModel, metric: MetricName): number | undefined =>
+  servedOf(model) === undefined ? inTraining(model, metric) : servedOf(model)?.metrics[metric];
+
+/** Whose metrics the row has. */
+function weightsText(model: FoundModel): string {
+  const served = servedOf(model);
+  if (served !== undefined) return `version ${served.age}`;
+  return model.updates > 0 ? 'in training' : '-';
+}
+
+/** `accuracy 0.831`: the first metric of the weights in training, in the row of a served version. */
+function trainingText(model: FoundModel): string {
+  const metric = SHOWN.find((name) => inTraining(model, name) !== undefined);
+  if (metric === undefined || servedOf(model) === undefined) return '-';
+  return `${METRIC_LABELS[metric]} ${metricValue(metric, inTraining(model, metric))}`;
+}
 
 /** A column for each metric that some model has. Classifiers always have the column of accuracy. */
 function metricColumns(models: readonly FoundModel[], names: readonly MetricName[]): Columns {
   const applies = (model: FoundModel, metric: MetricName): boolean =>
     measured(model, metric) !== undefined || (metric === 'accuracy' && model.task.startsWith('classification'));
-  return names
+  const metrics: Columns = names
     .filter((metric) => models.some((model) => applies(model, metric)))
     .map((metric) => ({
       head: METRIC_LABELS[metric].toUpperCase().replace(' ', '-'),
       cell: (model) => metricValue(metric, measured(model, metric)),
     }));
+  if (models.every((model) => servedOf(model) === undefined)) return metrics;
+  return [{ head: 'WEIGHTS', cell: weightsText }, ...metrics, { head: 'IN-TRAINING', cell: trainingText }];
 }
 
 /** One line per model. `wide` adds holders, networks, further metrics and full CIDs. */

@@ -1,10 +1,14 @@
 /** Searches the models of one network by asking one of its validators. */
 import { z } from 'zod';
-import { type Metrics, shortCid } from '../../api/index.ts';
+import { METRIC_NAMES, type Metrics, shortCid, type VersionFigures } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import { withSource } from '../errors.ts';
 import { fetchJson, type Pod } from '../pod/exchange.ts';
 import { count, printableText } from '../pod/shapes.ts';
+
+const metricsSchema: z.ZodType<Metrics> = z.object(
+  Object.fromEntries(METRIC_NAMES.map((name) => [name, z.number().exactOptional()])),
+);
 
 /** Answer of `GET /v1/models` of a validator. */
 const indexSchema = z.object({
@@ -28,6 +32,7 @@ const indexSchema = z.object({
             chunks: count.optional(),
           })
           .optional(),
+        served: z.object({ cid: printableText(128), age: count, metrics: metricsSchema.optional() }).optional(),
         base: z.object({ cid: printableText(128), bytes: count, chunks: count }).optional(),
         holders: z.object({ validators: count, everyChunk: count, names: z.array(printableText(253)).max(2000) }),
       }),
@@ -44,10 +49,12 @@ export interface FoundModel {
   readonly architecture: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly updates: number;
-  /** Lowest accuracy of any validator, 0..1. */
+  /** Of the weights in training: the lowest accuracy of any validator, 0..1. */
   readonly accuracy?: number | undefined;
-  /** From the Model's status. Absent if it has none. */
+  /** Of the weights in training, from the Model's status. Absent if it has none. */
   readonly metrics?: Metrics;
+  /** The certified version that answers requests. Its metrics are empty until it is measured. */
+  readonly servedVersion?: Omit<VersionFigures, 'updates'>;
   readonly version?: {
     readonly cid: string;
     readonly short: string;
@@ -90,7 +97,7 @@ export async function searchNetwork(
       continue;
     }
     const models = response.value.models.map(
-      ({ name, task, architecture, labels, age, accuracy, certified, base, holders }) => ({
+      ({ name, task, architecture, labels, age, accuracy, certified, served, base, holders }) => ({
         namespace,
         network,
         name,
@@ -109,6 +116,14 @@ export async function searchNetwork(
             bytes: certified.bytes,
             chunks: certified.chunks,
           }),
+        }),
+        ...(served && {
+          servedVersion: {
+            cid: served.cid,
+            short: shortCid(served.cid),
+            age: served.age,
+            metrics: served.metrics ?? {},
+          },
         }),
         ...(base && { base: { ...base, short: shortCid(base.cid) } }),
         holders,

@@ -1,13 +1,14 @@
-/** The learning curves of a model: thin lines for validators, a bold one for their mean, a dashed one for the target. */
+/** The learning curves of a model: thin lines for validators, a bold one for their mean, and marks for the target and the served version. */
 import type { MetricName, ModelCurves } from '../page-state.ts';
 import { drawingOf, margin, valueAt } from './curve-lines.ts';
+import type { DrawnMark, MarkedVersions } from './curve-marks.ts';
 import { el, set, svg, whenChanged } from './dom.ts';
 import { duration } from './format.ts';
 import { metricLabel, metricNames, metricTitle, metricValue } from './metrics.ts';
 
 export interface Chart {
   readonly element: HTMLElement;
-  show(curves: ModelCurves): void;
+  show(curves: ModelCurves, versions: MarkedVersions): void;
 }
 
 const height = 220;
@@ -18,7 +19,9 @@ const fromStatus = 'Since this page was started. The validators could not be ask
 export function makeChart(model: string, first: MetricName): Chart {
   let metric = first;
   let curves: ModelCurves | undefined;
+  let versions: MarkedVersions = {};
   let width = 0;
+  const clipId = `curves-of-${model}`;
   const picture = svg('svg', { role: 'img' });
   const note = el('p', { class: 'hint' });
   const frame = el('div', { class: 'frame' }, picture);
@@ -41,7 +44,7 @@ export function makeChart(model: string, first: MetricName): Chart {
 
   const draw = (): void => {
     if (width === 0) return;
-    const drawing = curves && drawingOf(curves, metric, { width, height });
+    const drawing = curves && drawingOf(curves, metric, { width, height }, versions);
     set(picture, { width, height, viewBox: `0 0 ${width} ${height}` });
     if (curves === undefined || drawing === undefined) {
       picture.replaceChildren();
@@ -51,8 +54,10 @@ export function makeChart(model: string, first: MetricName): Chart {
       return;
     }
     element.classList.remove('empty');
-    const { rows, columns, single, mean, target, end, span } = drawing;
-    const isBelow = target !== undefined && end !== undefined && end.y > target.y;
+    const { rows, columns, single, mean, marks, cutsOff, end, span } = drawing;
+    // The room of 2 pixels is for the width of a line at the very edge.
+    const area = { x: 0, y: margin.top - 2, width, height: height - margin.top - margin.bottom + 4 };
+    const isEndShown = end !== undefined && end.y >= area.y && end.y <= area.y + area.height;
     picture.replaceChildren(
       ...rows.flatMap(({ y, text }) => [
         svg('line', { class: 'grid', x1: margin.left, x2: width - 12, y1: y, y2: y }),
@@ -65,27 +70,23 @@ export function makeChart(model: string, first: MetricName): Chart {
           text,
         ),
       ),
-      svg('path', { class: 'single', d: single.join('') }),
-      ...(target === undefined
-        ? []
-        : [svg('line', { class: 'target', x1: margin.left, x2: width - 12, y1: target.y, y2: target.y })]),
-      svg('path', { class: 'mean', d: mean }),
-      // On the side of the target line where the curves are not.
-      ...(target === undefined
-        ? []
-        : [
-            svg(
-              'text',
-              { class: 'aim', x: width - 14, y: target.y + (isBelow ? -6 : 16), 'text-anchor': 'end' },
-              target.text,
-            ),
-          ]),
-      ...(end === undefined ? [] : [svg('circle', { class: 'end', cx: end.x, cy: end.y, r: 4 })]),
+      svg('clipPath', { id: clipId }, svg('rect', area)),
+      ...marks.map(({ kind, line }) => svg('path', { class: `mark ${kind}`, d: line })),
+      svg(
+        'g',
+        { 'clip-path': `url(#${clipId})` },
+        svg('path', { class: 'single', d: single.join('') }),
+        svg('path', { class: 'mean', d: mean }),
+      ),
+      ...(isEndShown ? [svg('circle', { class: 'end', cx: end.x, cy: end.y, r: 3 })] : []),
+      ...marks.flatMap(dotAndLabel),
     );
     const value = metricValue(metric, end?.value);
-    set(picture, { 'aria-label': `${metricLabel(metric)} of ${model} over ${duration(span)}, now ${value}` });
+    const marked = marks.length === 0 ? '' : `. Marked: ${marks.map(({ label }) => label.text).join(', ')}`;
+    set(picture, { 'aria-label': `${metricLabel(metric)} of ${model} over ${duration(span)}, now ${value}${marked}` });
     const thin = `Thin lines: ${curves.lines.length} validators. Bold line: their mean.`;
-    note.textContent = curves.isFromStatus ? fromStatus : single.length > 0 ? thin : '';
+    const lines = curves.isFromStatus ? fromStatus : single.length > 0 ? thin : '';
+    note.textContent = `${lines}${cutsOff ? ' Values beyond the axis are cut off.' : ''}`.trim();
   };
   new ResizeObserver(() => {
     const now = Math.floor(frame.clientWidth);
@@ -93,7 +94,7 @@ export function makeChart(model: string, first: MetricName): Chart {
     width = now;
     draw();
   }).observe(frame);
-  const show = whenChanged((next: ModelCurves) => {
+  const showCurves = whenChanged((next: ModelCurves) => {
     curves = next;
     for (const { option, label } of options) {
       const isMeasured = next.lines.some(({ points }) => points.some((point) => valueAt(point, option) !== undefined));
@@ -101,6 +102,21 @@ export function makeChart(model: string, first: MetricName): Chart {
     }
     draw();
   });
+  const showVersions = whenChanged((next: MarkedVersions) => {
+    versions = next;
+    draw();
+  });
   element.append(choice, frame, note);
-  return { element, show };
+  return {
+    element,
+    show(next, { servedVersion, heldBack }) {
+      showVersions({ ...(servedVersion && { servedVersion }), ...(heldBack && { heldBack }) });
+      showCurves(next);
+    },
+  };
 }
+
+const dotAndLabel = ({ kind, dot, label }: DrawnMark): readonly SVGElement[] => [
+  ...(dot === undefined ? [] : [svg('circle', { class: `mark ${kind}`, cx: dot.x, cy: dot.y, r: 4.5 })]),
+  svg('text', { class: `mark ${kind}`, x: label.x, y: label.y }, label.text),
+];

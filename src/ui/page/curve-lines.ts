@@ -1,8 +1,10 @@
-/** What the chart of a model draws: lines in pixels, their mean, and the ticks. Pure. */
+/** What the chart of a model draws: lines in pixels, their mean, the marks, and the ticks. Pure. */
 import type { CurvePoint, MetricName, ModelCurves } from '../page-state.ts';
+import { type DrawnMark, drawMarks, type MarkedVersions, marksOf, type UpdateCurve } from './curve-marks.ts';
 import { duration } from './format.ts';
-import { linearScale, linePath, roundUp, scoreAxisStart, timeTicks } from './geometry.ts';
+import { linearScale, linePath, timeTicks } from './geometry.ts';
 import { isScore } from './metrics.ts';
+import { valueAxis, valueScale } from './value-axis.ts';
 
 export interface Size {
   readonly width: number;
@@ -13,7 +15,10 @@ export interface Drawing {
   /** Paths of the single validators, and of their mean. */
   readonly single: readonly string[];
   readonly mean: string;
-  readonly target?: { readonly y: number; readonly text: string };
+  readonly marks: readonly DrawnMark[];
+  /** Whether parts of the lines are beyond the axis. */
+  readonly cutsOff: boolean;
+  /** The end of the mean. */
   readonly end?: { readonly x: number; readonly y: number; readonly value: number };
   readonly rows: readonly { readonly y: number; readonly text: string }[];
   readonly columns: readonly { readonly x: number; readonly text: string }[];
@@ -22,7 +27,7 @@ export interface Drawing {
 }
 
 /** Room for the numbers at the left, the times below, and the end of the lines. */
-export const margin = { left: 44, right: 12, top: 12, bottom: 24 };
+export const margin = { left: 52, right: 12, top: 12, bottom: 24 };
 /** Minimum distance between two ticks of the time axis, in pixels. */
 const TICK_WIDTH = 90;
 
@@ -30,14 +35,12 @@ const TICK_WIDTH = 90;
 export const valueAt = ([, accuracy, loss, others]: CurvePoint, metric: MetricName): number | undefined =>
   (metric === 'accuracy' ? accuracy : metric === 'loss' ? loss : others?.[metric]) ?? undefined;
 
-/** Errors have the unit of the labels, so they can be large: `250K`. */
-const compact = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 2 });
-
 /** Undefined if there are not two points yet. */
 export function drawingOf(
   { lines, target }: ModelCurves,
   metric: MetricName,
   { width, height }: Size,
+  versions: MarkedVersions = {},
 ): Drawing | undefined {
   const series = lines
     .map(({ points }) =>
@@ -50,26 +53,38 @@ export function drawingOf(
   const times = series.flatMap((points) => points.map(([at]) => at));
   const [from, to] = [smallest(times), -smallest(times.map((at) => -at))];
   if (!(to > from)) return undefined;
-  const targetValue = target?.metric === metric ? target.value : undefined;
-  const values = series.flatMap((points) => points.map(([, value]) => value));
-  const top = isScore(metric) ? 1 : roundUp(Math.max(targetValue ?? 0, -smallest(values.map((value) => -value))), 1);
-  const bottom = scoreAxisStart(series.map((points) => points.at(-1)?.[1] ?? 0));
-  const x = linearScale([from, to], [margin.left, width - margin.right]);
-  const scale = linearScale([bottom, top], [height - margin.bottom, margin.top]);
-  const y = (value: number): number => scale(Math.max(bottom, value));
+  const marks = marksOf(
+    metric,
+    target,
+    versions,
+    lines.map(({ points }) => updatesOf(points)),
+  );
+  const axis = valueAxis({
+    curves: series.map((points) => points.map(([, value]) => value)),
+    marked: marks.flatMap(({ value }) => value ?? []),
+    isScore: isScore(metric),
+    steps: 5,
+  });
+  const box = { left: margin.left, right: width - margin.right, top: margin.top, bottom: height - margin.bottom };
+  const x = linearScale([from, to], [box.left, box.right]);
+  const y = valueScale(axis, [box.bottom, box.top]);
   const ticks = timeTicks(to - from, Math.max(2, Math.floor(width / TICK_WIDTH)));
   const mean = meanOf(series, from, to);
   const last = mean.at(-1);
   return {
     single: series.length > 1 ? series.map((points) => linePath(points, x, y)) : [],
     mean: linePath(mean, x, y),
-    ...(targetValue === undefined ? {} : { target: { y: y(targetValue), text: `target ${targetValue}` } }),
+    marks: drawMarks(marks, { ...box, x, y }, isScore(metric)),
+    cutsOff: axis.cutsOff,
     ...(last === undefined ? {} : { end: { x: x(last[0]), y: y(last[1]), value: last[1] } }),
-    rows: [bottom, (bottom + top) / 2, top].map((value) => ({ y: y(value), text: compact.format(value) })),
+    rows: axis.ticks.map(({ value, text }) => ({ y: y(value), text })),
     columns: ticks.map((after) => ({ x: x(from + after), text: duration(after) })),
     span: to - from,
   };
 }
+
+const updatesOf = (points: readonly CurvePoint[]): UpdateCurve =>
+  points.flatMap(([at, , , , updates]) => (updates === undefined ? [] : [[at, updates] as const]));
 
 /** The mean of all lines that have begun, at evenly spaced times. A line that has ended keeps its last value. */
 function meanOf(

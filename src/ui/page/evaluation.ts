@@ -44,7 +44,7 @@ export function makeEvaluation({ task, mainMetric }: ShownModel, ask: Ask, opens
   return {
     element,
     show(model) {
-      served = model.served?.cid;
+      served = model.servedVersion?.cid;
       if (!mayOpen || served === undefined) return;
       element.open = true;
       mayOpen = false;

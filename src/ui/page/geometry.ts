@@ -23,16 +23,6 @@ export function roundUp(value: number, digits: number): number {
   return Math.ceil(positive / unit) * unit;
 }
 
-/**
- * The lower end of the axis of a score. R² is negative while a model is worse than the mean of the labels. The axis starts at 0 unless
- * a curve ends there, so that the first steps of training do not flatten the rest.
- * @param ends the last value of each curve
- */
-export function scoreAxisStart(ends: readonly number[]): number {
-  const lowest = Math.min(0, ...ends);
-  return lowest < 0 ? -Math.ceil(-lowest) : 0;
-}
-
 const DAY_MS = 86_400_000;
 const TIME_STEPS_MS = [
   ...[1, 2, 5, 10, 15, 30].map((seconds) => seconds * 1000),

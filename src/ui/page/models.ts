@@ -5,9 +5,10 @@ import { el, set, setText, syncChildren } from './dom.ts';
 import { ago, bytes, count, duration, plural } from './format.ts';
 import { metricLabel, metricNames, metricsText, metricTitle, metricValue } from './metrics.ts';
 import { makePanels } from './panels.ts';
+import { figuresText, servedText } from './served.ts';
 import { makeShards, type Shards } from './shards.ts';
 
-/** This many models of a network show their errors unasked. Each costs a validator an evaluation. */
+/** This many models of a network show their versions and errors unasked. Each costs a validator an evaluation. */
 const MAX_OPEN = 3;
 
 interface Card {
@@ -43,7 +44,7 @@ export function makeModels(): Models {
           const known = curves.get(model.name);
           card?.update(model);
           card?.shards.show(model.shards);
-          if (known !== undefined) card?.chart.show(known);
+          if (known !== undefined) card?.chart.show(known, model);
         },
         made,
       ),
@@ -81,10 +82,12 @@ function makeCard(first: ShownModel, showsErrors: boolean): Card {
   );
   const update = (model: ShownModel): void => {
     const aimed = model.target === undefined ? '' : `, target ${model.target.value}`;
-    const score = model.metrics[mainMetric];
+    const { metrics, version } = model.headline;
+    const score = metrics[mainMetric];
+    const whose = version === undefined ? 'in training' : `of version ${version.age}`;
     setText(value, isServingOnly ? '' : metricValue(mainMetric, score));
     value.className = score === undefined ? 'none' : '';
-    setText(aim, isServingOnly ? model.task : `${metricLabel(mainMetric)}${aimed}`);
+    setText(aim, isServingOnly ? model.task : `${metricLabel(mainMetric)} ${whose}${aimed}`);
     const isDone = isServingOnly ? model.health === 'ready' : model.isConverged;
     setText(standing, standingOf(model));
     standing.className = `standing ${model.health === 'troubled' ? 'troubled' : isDone ? 'done' : ''}`;
@@ -106,43 +109,52 @@ function updateFact({ lastElementChild: cell }: HTMLElement, { text, title }: Fa
   set(cell, { title });
 }
 
-function factsOf({ metrics, mainMetric, updates, isServingOnly }: ShownModel): readonly Fact[] {
+/** The other figures of the weights that the large one belongs to. */
+function factsOf({ headline: { metrics, version }, mainMetric, updates, isServingOnly }: ShownModel): readonly Fact[] {
   if (isServingOnly) return [];
   return [
     ...metricNames
       .filter((metric) => metric !== mainMetric && metrics[metric] !== undefined)
       .map((metric) => ({ name: metricTitle(metric), text: metricValue(metric, metrics[metric]) })),
-    { name: 'Updates', text: count(updates) },
+    { name: 'Updates', text: count(version?.updates ?? updates) },
   ];
 }
 
 function versionsOf(model: ShownModel): readonly Fact[] {
-  const { version, served, policy, url, pretrained, isServingOnly } = model;
+  const { version, url, pretrained, isServingOnly } = model;
   const { source, commit, license } = pretrained ?? {};
   return [
     ...(source === undefined ? [] : [{ name: 'Base', text: source, title: pretrained?.base }]),
     ...(commit === undefined ? [] : [{ name: 'Commit', text: commit.slice(0, 12), title: commit }]),
     ...(license === undefined ? [] : [{ name: 'License', text: license }]),
+    ...(isServingOnly ? [] : servingFactsOf(model)),
     { name: isServingOnly ? 'Version' : 'Newest', text: versionText(model), title: version?.cid },
-    ...(policy === undefined || isServingOnly
-      ? []
-      : [{ name: 'Serving', text: servedText(model), title: served?.cid }]),
     ...(url === undefined ? [] : [{ name: 'URL', text: url }]),
   ];
 }
 
-/** `bafy…q3e (best, 800 updates): accuracy 0.961, loss 0.130` */
-function servedText({ served, policy, pretrained }: ShownModel): string {
-  if (pretrained !== undefined && served === undefined) return 'no version yet';
-  if (served !== undefined && served.cid === pretrained?.base) return 'the base';
-  if (served === undefined) return 'the weights in training';
-  const measured = metricsText(served.metrics);
-  return `${served.short} (${policy}, ${plural(served.updates, 'update')})${measured === '' ? '' : `: ${measured}`}`;
+/** What answers, and the weights that do not. */
+function servingFactsOf(model: ShownModel): readonly Fact[] {
+  const { servedVersion, passedOver, heldBack, lostVersion, headline, policy, metrics, updates } = model;
+  const facts: Fact[] = [];
+  if (policy !== undefined) facts.push({ name: 'Serving', text: servedText(model), title: servedVersion?.cid });
+  if (passedOver !== undefined) {
+    const text = `instead of the ${passedOver.role} ${figuresText(passedOver)}`;
+    facts.push({ name: 'Pinned', text, title: passedOver.cid });
+  }
+  if (heldBack !== undefined) facts.push({ name: 'Held back', text: figuresText(heldBack), title: heldBack.cid });
+  if (lostVersion !== undefined)
+    facts.push({ name: 'Lost', text: `version ${lostVersion.age} (${lostVersion.short})`, title: lostVersion.cid });
+  if (headline.version !== undefined && Object.keys(metrics).length > 0)
+    facts.push({ name: 'Training', text: `after ${plural(updates, 'update')}: ${metricsText(metrics)}` });
+  return facts;
 }
 
 function standingOf(model: ShownModel): string {
   const { health, isConverged, taken, left, updates, plateau, pretrained, loading } = model;
+  if (model.isOnlyHeldBack) return 'answers, but a new version is held back';
   if (health === 'troubled') return 'has a problem, see above';
+  if (model.passedOver !== undefined) return `is pinned to version ${model.servedVersion?.age}`;
   if (pretrained?.download !== undefined) return `is being downloaded, ${unbroken(pretrained.download)}`;
   if (model.isServingOnly) return health === 'ready' ? 'is ready' : 'is not ready yet';
   if (loading !== undefined) return `is ${loading}`;
@@ -153,11 +165,11 @@ function standingOf(model: ShownModel): string {
   return left === undefined ? 'is learning' : `is learning, about ${unbroken(duration(left))} left`;
 }
 
-function versionText({ version, isServingOnly }: ShownModel): string {
+function versionText({ version, lostVersion, isServingOnly }: ShownModel): string {
   if (isServingOnly) return version === undefined ? 'not stored yet' : `${version.short}, ${bytes(version.bytes)}`;
-  if (version === undefined) return 'none certified yet';
+  if (version === undefined) return lostVersion === undefined ? 'none certified yet' : 'none is stored';
   const by = version.by === undefined ? '' : ` by ${version.by}`;
-  return `${version.short}, certified${by}, ${ago(version.at, Date.now())}, ${bytes(version.bytes)}`;
+  return `version ${version.updates} (${version.short}), certified${by}, ${ago(version.at, Date.now())}, ${bytes(version.bytes)}`;
 }
 
 /** Keeps a number and its unit on one line. */

@@ -4,6 +4,7 @@ import { askerOf, type Panel } from './ask.ts';
 import { el } from './dom.ts';
 import { makeEvaluation } from './evaluation.ts';
 import { makeTry } from './try-model.ts';
+import { makeVersions } from './versions.ts';
 import { makeWorkers } from './workers.ts';
 
 export function makePanels(first: ShownModel, showsErrors: boolean): Panel {
@@ -11,7 +12,12 @@ export function makePanels(first: ShownModel, showsErrors: boolean): Panel {
   const keyField = el('label', { class: 'key' }, 'API key', key);
   const ask = askerOf(first.name, () => key.value.trim() || undefined);
   const hasErrors = !first.isServingOnly && first.task !== 'generation';
-  const panels = [makeWorkers(), ...(hasErrors ? [makeEvaluation(first, ask, showsErrors)] : []), makeTry(first, ask)];
+  const panels = [
+    ...(first.isServingOnly ? [] : [makeVersions(first, showsErrors)]),
+    makeWorkers(),
+    ...(hasErrors ? [makeEvaluation(first, ask, showsErrors)] : []),
+    makeTry(first, ask),
+  ];
   return {
     element: el('div', { class: 'panels' }, keyField, ...panels.map(({ element }) => element)),
     show(model) {

@@ -35,8 +35,8 @@ export function makeTry({ task }: ShownModel, ask: Ask): Panel {
   return {
     element,
     show(model) {
-      if (served !== model.served?.cid) void load();
-      served = model.served?.cid;
+      if (served !== model.servedVersion?.cid) void load();
+      served = model.servedVersion?.cid;
     },
   };
 }

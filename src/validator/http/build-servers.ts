@@ -56,6 +56,11 @@ export function buildHttp(components: HttpComponents): Server {
     latest: (uid) => versions.latest(uid),
     votingSet: (digest) => votingSets.get(digest),
     served: (model) => serving.stored.served(model),
+    measured(uid, version) {
+      // The history still has the metrics of a version whose data were replaced.
+      const { approved } = state.history.of(uid);
+      return versions.reports.metricsOf(version) ?? (approved?.cid === version ? approved.metrics : undefined);
+    },
     kept: (uid) => certificates.list(uid),
     certifiedAt: (version) => versions.certifiedAt(version),
     holdings,

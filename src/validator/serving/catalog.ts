@@ -1,11 +1,17 @@
-import type { BaseVersion } from '../../api/index.ts';
+import { type BaseVersion, METRIC_NAMES, type Metrics } from '../../api/index.ts';
 import { dataSourceOf } from '../../ml/data/index.ts';
 import type { ModelInput } from '../../ml/learning/index.ts';
 import type { VersionId } from '../../ml/serving/index.ts';
 import type { BufferMap, Holding, Holdings } from '../../network/chunks/index.ts';
 import type { Charter, CharterModel, Member } from '../../network/membership/index.ts';
-import type { CertifiedReport } from '../../network/overlay/index.ts';
-import { type Certificate, type CertificateJson, showCertificate, type VotingSet } from '../../network/trust/index.ts';
+import type { CertifiedReport, ModelReport } from '../../network/overlay/index.ts';
+import {
+  type Certificate,
+  type CertificateJson,
+  median,
+  showCertificate,
+  type VotingSet,
+} from '../../network/trust/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Neighbours } from '../neighbours.ts';
 
@@ -23,7 +29,7 @@ export interface IndexedModel {
   readonly labels: Readonly<Record<string, string>>;
   /** Highest age among validators. */
   readonly age: number;
-  /** Lowest accuracy among validators, 0..1. */
+  /** Lowest accuracy of the weights in training among validators, 0..1. */
   readonly accuracy?: number;
   /** The newest certified version. */
   readonly certified?: {
@@ -36,7 +42,10 @@ export interface IndexedModel {
     readonly chunks?: number;
   };
   /** The certified version that the model's policy selects; absent while the weights in training answer. */
-  readonly served?: VersionId;
+  readonly served?: VersionId & {
+    /** On the test rows of the data that it was trained on. Absent until it is measured. */
+    readonly metrics?: Metrics;
+  };
   /** The version with the files of a pretrained model, as the charter names it. */
   readonly base?: BaseVersion & { readonly holders: readonly Holder[] };
   readonly holders: {
@@ -87,6 +96,8 @@ export interface CatalogOptions {
   readonly latest: (uid: string) => Certificate | undefined;
   /** The version that the model's policy selects. */
   readonly served: (model: CharterModel) => VersionId | undefined;
+  /** The metrics that this validator has measured for a version of a model. */
+  readonly measured: (uid: string, version: string) => Metrics | undefined;
   /** The voting set with this digest; undefined while it is not here. */
   readonly votingSet: (digest: string) => VotingSet | undefined;
   /** Certificates of a model that are kept. */
@@ -164,6 +175,8 @@ export class Catalog {
       model.uid,
       reports.flatMap((report) => report.certified ?? []),
     );
+    const { served } = this.#served(model);
+    const metrics = served && (this.#options.measured(model.uid, served.cid) ?? reportedMetrics(served.cid, reports));
     const { base } = model;
     const ofBase = base === undefined ? [] : this.#holders(base.cid);
     const parts = [...(certified ? [this.#holders(certified.cid)] : []), ...(base ? [ofBase] : [])];
@@ -178,7 +191,7 @@ export class Catalog {
       age: Math.max(own?.age ?? 0, ...reports.map(({ age }) => age)),
       ...(accuracies.length === 0 ? {} : { accuracy: Math.min(...accuracies) }),
       ...(certified === undefined ? {} : { certified }),
-      ...this.#served(model),
+      ...(served && { served: { ...served, ...(metrics && { metrics }) } }),
       ...(base && { base: { ...base, holders: ofBase.map(({ member, map }) => holder(member, map)) } }),
       holders: { validators: names.length, everyChunk: copies.length === 0 ? 0 : Math.min(...copies), names },
     };
@@ -236,6 +249,19 @@ export class Catalog {
   #holding(version: string): Holding | undefined {
     return this.#options.holdings.list().find(({ cid }) => cid.toString() === version);
   }
+}
+
+/** The median of what others have measured for a version. A server has no rows, so it knows only these. */
+function reportedMetrics(version: string, reports: readonly ModelReport[]): Metrics | undefined {
+  const measured = reports.flatMap(
+    ({ best, pinned, versions = [] }) =>
+      [best, pinned, ...versions].find((one) => one?.cid === version && one.metrics !== undefined)?.metrics ?? [],
+  );
+  const medians = METRIC_NAMES.flatMap((name) => {
+    const values = measured.flatMap((metrics) => metrics[name] ?? []).map((value) => ({ value, weight: 1 }));
+    return values.length * 2 > measured.length ? [[name, median(values)]] : [];
+  });
+  return medians.length === 0 ? undefined : Object.fromEntries(medians);
 }
 
 /** The maximum value of a Date. */

@@ -88,18 +88,19 @@ describe('learning curves', () => {
     const drawing = drawingOf(curves, 'accuracy', size);
     expect(drawing?.single).toHaveLength(2);
     expect(drawing?.end?.value).toBeCloseTo(0.75);
-    expect(drawing?.target?.text).toBe('target 0.95');
+    expect(drawing?.marks.map(({ label }) => label.text)).toEqual(['target 0.95']);
     expect(drawing?.columns.map(({ text }) => text)).toEqual(['0 s', '15 s', '30 s', '45 s', '1 min']);
   });
 
-  it('keep a negative R² inside the chart, and shorten large errors', () => {
+  it('leave the chart where a value is beyond the axis, and shorten large errors', () => {
     const points = [
       [0, null, 41, { r2: -40, rmse: 480_000 }],
+      [30_000, null, 0.3, { r2: 0.7, rmse: 60_000 }],
       [60_000, null, 0.2, { r2: 0.8, rmse: 50_000 }],
     ] as const;
     const regression = { ...curves, lines: [{ validator: 'a', points }] };
-    expect(drawingOf(regression, 'r2', size)?.mean).toBe('M44 176L388 44.8');
-    expect(drawingOf(regression, 'rmse', size)?.rows.map(({ text }) => text)).toEqual(['0', '250K', '500K']);
+    expect(drawingOf(regression, 'r2', size)).toMatchObject({ mean: 'M52 16576L220 176L388 12', cutsOff: true });
+    expect(drawingOf(regression, 'rmse', size)?.rows.map(({ text }) => text)).toContain('52K');
   });
 
   it('are not drawn from a single point', () => {

@@ -1,7 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import { problemsOf } from '../../../src/cli/fleet/problems.ts';
 import { type CoreEvent, type Listed, viewOf } from '../../../src/ui/view.ts';
-import { condition, fleet, model, node, now, readyNode, regressionModel, shard } from '../cli/fleet/objects.ts';
+import {
+  badExportStatus,
+  condition,
+  fleet,
+  lostStatus,
+  model,
+  node,
+  now,
+  readyNode,
+  regressionModel,
+  shard,
+} from '../cli/fleet/objects.ts';
 
 const nothing: Listed = { fleets: [], nodes: [], models: [], shards: [] };
 const view = (listed: Partial<Listed>, events: readonly CoreEvent[] = []) => {
@@ -63,8 +74,35 @@ describe('the view of a namespace', () => {
     expect(view({ nodes: [readyNode('flock-0')], models }).verdict).toEqual({
       mood: 'good',
       title: 'prices has stopped improving.',
-      text: 'R² 0.801. 1 of 1 validator is ready.',
+      text: 'Version 1000 has R² 0.832. 1 of 1 validator is ready.',
     });
+  });
+
+  it('has a held-back version as a problem, and says that the Model still answers', () => {
+    const { verdict, problems, networks } = view({ models: [model(badExportStatus('heldBack'))] });
+    expect(verdict).toMatchObject({
+      mood: 'bad',
+      text: expect.stringMatching(/^digits still answers with version 1000/),
+    });
+    expect(problems).toMatchObject([{ reason: 'HeldBack' }]);
+    expect(networks[0]?.models[0]?.headline).toMatchObject({ version: { age: 1000 }, metrics: { accuracy: 0.86 } });
+  });
+
+  it('says that a version is pinned in place of the best one', () => {
+    expect(view({ nodes: [readyNode('flock-0')], models: [model(badExportStatus('pinned'))] }).verdict).toEqual({
+      mood: 'good',
+      title: 'digits is pinned to version 1000.',
+      text: 'Version 1000 has accuracy 0.860. The best version is 3000. 1 of 1 validator is ready.',
+    });
+  });
+
+  it('shows nothing as served after the served version is lost', () => {
+    const [shown] = view({ models: [model(lostStatus())] }).networks[0]?.models ?? [];
+    expect([shown?.servedVersion, shown?.isTrainingServed, shown?.lostVersion?.age]).toEqual([
+      undefined,
+      undefined,
+      1000,
+    ]);
   });
 
   it('says that the validators are scaled to zero only if every fleet is', () => {

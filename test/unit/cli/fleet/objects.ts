@@ -114,3 +114,59 @@ export const regressionModel = (status: object = {}, learning: object = {}): Mod
       ...status,
     },
   });
+
+/** The name of a file that would run if anything took it for markup. */
+export const HOSTILE_FILE = '<img src=x onerror=window.broken=1>.csv';
+
+const good = { cid: 'bafyreigood', short: 'bafy…ood', age: 1000, updates: 800 };
+const bad = { cid: 'bafyreibad', short: 'bafy…bad', age: 3000, updates: 2900 };
+const [goodMetrics, badMetrics] = [
+  { accuracy: '0.860', loss: '0.326' },
+  { accuracy: '0.440', loss: '0.701' },
+];
+
+/** The status after an export with shuffled labels. Version 1000 from the earlier data answers, and version 3000 does not. */
+export function badExportStatus(state: 'heldBack' | 'pinned'): object {
+  const isHeldBack = state === 'heldBack';
+  const message =
+    'Version 3000 has balanced accuracy 0.440, and needs 0.680. To serve it anyway: murmur promote digits';
+  const lead = { metric: 'balancedAccuracy', baseline: '0.500' };
+  const comparison = { ...lead, value: '0.440', needed: '0.680', served: { ...lead, value: '0.860' } };
+  return {
+    conditions: [
+      condition('Ready', 'True', 'Reconciled'),
+      ...(isHeldBack ? [condition('Promoted', 'False', 'HeldBack', 5, message)] : []),
+    ],
+    updates: 3200,
+    accuracy: '0.430',
+    loss: '0.713',
+    version: { cid: bad.cid, short: bad.short, age: bad.age, certifiedAt: ago(10), bytes: 11_000, chunks: 2 },
+    // Its data are gone, so only the list of versions has its metrics.
+    servedVersion: good,
+    bestVersion: { ...bad, metrics: badMetrics },
+    serving: { policy: isHeldBack ? 'best' : 'pinned', validators: { ready: 4, total: 4 } },
+    ...(isHeldBack && { heldBack: { cid: bad.cid, short: bad.short, age: bad.age, comparison } }),
+    versions: [
+      {
+        ...bad,
+        metrics: badMetrics,
+        roles: [...(isHeldBack ? ['heldBack'] : []), 'best', 'newest'],
+        certifiedAt: ago(10),
+        voters: 4,
+        data: { name: HOSTILE_FILE, digest: '9f2c01ab77e0' },
+      },
+      { ...good, metrics: goodMetrics, roles: ['served'], voters: 3, data: { digest: '41d8cd98f00b' } },
+      { cid: 'bafyreiold', short: 'bafy…old', age: 500, updates: 500, roles: ['earlier'] },
+    ],
+  };
+}
+
+/** The status after all volumes were lost, in which an operator of 0.4.0 has left the served version. */
+export const lostStatus = (): object => ({
+  conditions: [condition('Replicated', 'False', 'VersionLost')],
+  servedVersion: { ...good, metrics: goodMetrics },
+  lostVersion: { cid: good.cid, short: good.short, age: good.age, certifiedAt: ago(90), lostAt: ago(5) },
+  serving: { policy: 'best' },
+  updates: 40,
+  accuracy: '0.610',
+});

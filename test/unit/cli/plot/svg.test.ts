@@ -64,12 +64,25 @@ describe('the picture of learning curves', () => {
   it('has a panel each for what is known, a thin line a validator, a mean, and the target once', () => {
     const count = (what: string, of = svg) => of.split(`<path class="${what}"`).length - 1;
     // Legend entries count too.
-    expect([count('one'), count('mean'), count('target')]).toEqual([4 + 2, 2 + 1, 1 + 1]);
+    expect([count('one'), count('mean'), count('target')]).toEqual([4 + 2, 2 + 1, 1]);
     expect(read(svg).texts).toEqual(
-      expect.arrayContaining(['accuracy', 'loss', 'flock-0', 'flock-1', 'mean', 'target']),
+      expect.arrayContaining(['accuracy', 'loss', 'flock-0', 'flock-1', 'mean', 'target 0.95']),
     );
     expect(read(svg).texts).not.toContain('divergence');
     expect(count('target', plot(two, { ...options, target: undefined }))).toBe(0);
+  });
+
+  it('marks the served and a held-back version in each panel', () => {
+    const version = (age: number, accuracy: number) => ({
+      ...{ cid: 'bafy', short: 'bafy', age, updates: age },
+      metrics: { accuracy, loss: 1 - accuracy },
+    });
+    const { tags, texts } = read(
+      plot(two, { ...options, servedVersion: version(10, 0.6), heldBack: version(20, 0.4) }),
+    );
+    expect(tags.filter((tag) => tag === 'circle')).toHaveLength(4);
+    expect(texts).toEqual(expect.arrayContaining(['served version 10', 'held-back version 20']));
+    expect(texts.join()).toContain('Version 10 is served. Version 20 is held back.');
   });
 
   it('is read in light and dark', () => {
@@ -80,7 +93,7 @@ describe('the picture of learning curves', () => {
     const liar = { validator: 'liar', points: [point(0, 0.5, { loss: 1e9 }), point(20, 0.5, { loss: 1e9 })] };
     const { texts } = read(plot([...two, liar], options));
     expect(texts).not.toContain('1000000000');
-    expect(texts).toContain('1.8');
+    expect(texts).toEqual(expect.arrayContaining(['0.2', 'values beyond the axis are cut off']));
   });
 
   it('escapes names, whatever is in them', () => {

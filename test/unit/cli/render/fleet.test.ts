@@ -10,7 +10,7 @@ describe('the state of fleets as text', () => {
   it('is a line a model and a table of validators', () => {
     const lines = fleetText(fleetState({ ...listed, models: [convergedModel()] }, now), 200);
     expect(lines).toEqual([
-      'digits   accuracy 0.957 of 0.95  ▕████████████████████▏  version bafy…q3e certified by 4 of 4   converged after 58 s',
+      'digits   accuracy 0.957 of 0.95 in training  ▕████████████████████▏  version 1000 certified by 4 of 4   converged after 58 s',
       'VALIDATOR  READY             PEERS  CHUNKS          UPDATES  LOSS   ACCURACY  REPUTATION  NODE',
       'flock-0    yes               3      ▕████████▏ 6/6  1 204    0.141  0.958     0.930       murmuration-worker',
       'flock-1    no: not seen yet  -      -               -        -      -         -           -',
@@ -52,7 +52,7 @@ describe('the state of fleets as text', () => {
 
   it('is one line for logs', () => {
     expect(fleetLineText(fleetState({ ...listed, models: [convergedModel()] }, now))).toBe(
-      'digits: accuracy 0.957 of 0.95, 1 204 updates, version bafy…q3e certified by 4 of 4; 1 of 2 validators ready',
+      'digits: accuracy 0.957 of 0.95 in training, 1 204 updates, version 1000 certified by 4 of 4; 1 of 2 validators ready',
     );
     expect(fleetLineText(state)).toBe('digits: accuracy - of 0.95, 0 updates, no version yet; 1 of 2 validators ready');
   });

@@ -14,9 +14,9 @@ const plateau = { conditions: [condition('Improving', 'False', 'Plateau')] };
 describe('the status of a model', () => {
   it('has the metrics of a regression, the served version and the URL, and no accuracy', () => {
     expect(fleetText(stateOf(regressionModel()), 200)).toEqual([
-      'prices   R² 0.801  no version yet   learning',
+      'prices   R² 0.832  version 1000   learning',
+      '  serving   best version 1000: RMSE 48 200, R² 0.832  (bafy…est, 800 updates)',
       '  training  RMSE 52 300, MAE 36 100, R² 0.801, loss 0.190',
-      '  serving   RMSE 48 200, R² 0.832  (best version bafy…est, 800 updates)',
       '  URL       http://prices.default.svc/v1/models/prices:predict',
       'VALIDATOR  READY  PEERS  CHUNKS          UPDATES  LOSS   REPUTATION  NODE',
       'flock-0    yes    3      ▕████████▏ 6/6  1 204    0.190  0.930       murmuration-worker',
@@ -31,15 +31,16 @@ describe('the status of a model', () => {
     );
     expect(fleetText(stateOf(one), 200).slice(0, 3)).toEqual([
       expect.stringMatching(/^digits {3}F1 0\.590 of 0\.6 /),
-      '  training  accuracy 0.801, balanced accuracy 0.715, F1 0.590, AUC 0.845',
       '  serving   the weights in training',
+      '  training  accuracy 0.801, balanced accuracy 0.715, F1 0.590, AUC 0.845',
     ]);
   });
 
   it.each([
-    ['rmse', '26170', {}, 0.5],
-    ['r2', '0.9', {}, 0.89],
-    ['r2', '0.9', { metrics: { r2: '-0.3' } }, 0],
+    ['rmse', '24100', {}, 0.5],
+    ['r2', '0.9', {}, 0.924],
+    ['r2', '0.9', { servedVersion: undefined }, 0.89],
+    ['r2', '0.9', { servedVersion: undefined, metrics: { r2: '-0.3' } }, 0],
   ])('has the progress towards %s %s with %j', (metric, value, status, expected) => {
     const [line] = stateOf(regressionModel(status, { target: { metric, value } })).models;
     expect(line && progress(line)).toBeCloseTo(expected);

@@ -41,6 +41,7 @@ function catalog(
     readonly votingSet?: VotingSet;
     readonly models?: readonly CharterModel[];
     readonly served?: { readonly cid: string; readonly age: number };
+    readonly measured?: { readonly accuracy: number };
     readonly kept?: readonly Certificate[];
     readonly own?: { readonly age: number; readonly accuracy?: number };
   } = {},
@@ -60,6 +61,7 @@ function catalog(
     latest: (uid) => (change.latest?.model === uid ? change.latest : undefined),
     votingSet: () => change.votingSet,
     served: () => change.served,
+    measured: () => change.measured,
     kept: () => change.kept ?? [],
     certifiedAt: () => Date.parse('2026-11-21T12:00:00Z'),
     holdings: {
@@ -81,6 +83,18 @@ describe('the search index', () => {
     const found = catalog({ models: [digits({ data }), digits({ data, task: 'regression' })], served }).find('');
     expect(found.map(({ task }) => task)).toEqual(['classification of digits', 'regression of digits']);
     expect(found[0]?.served).toEqual(served);
+  });
+
+  it('has the metrics of the served version beside the accuracy in training, from others if it has not measured them', () => {
+    const served = { cid: 'good', age: 200 };
+    const version = { ...served, updates: 200, metrics: { accuracy: 0.86 } };
+    const best = { cid: 'bad', age: 400, updates: 400, metrics: { accuracy: 0.44 } };
+    const reports = { [anna]: { models: [told(digits().uid, { accuracy: 0.43, best, versions: [best, version] })] } };
+    expect(catalog({ served, reports }).find('digits')).toMatchObject([
+      { accuracy: 0.43, served: { ...served, metrics: { accuracy: 0.86 } } },
+    ]);
+    const [found] = catalog({ served, reports, measured: { accuracy: 0.87 } }).find('digits');
+    expect(found?.served?.metrics).toEqual({ accuracy: 0.87 });
   });
 
   it.each([

@@ -1,0 +1,42 @@
+import { describe, expect, it } from 'vitest';
+import type { Metrics, VersionFigures } from '../../../src/api/index.ts';
+import { drawMarks, type Frame, marksOf, type UpdateCurve } from '../../../src/ui/page/curve-marks.ts';
+
+const version = (updates: number, metrics: Metrics = { accuracy: 0.86 }): VersionFigures => ({
+  ...{ cid: 'bafy', short: 'bafy', age: 1000 },
+  updates,
+  metrics,
+});
+/** Makes 10 updates in each unit of time. */
+const curve: UpdateCurve = [50, 100, 200].map((at) => [at, at * 10]);
+const frame: Frame = { left: 50, right: 400, top: 0, bottom: 200, x: (at) => at, y: (value) => 200 - 200 * value };
+const drawn = (servedVersion: VersionFigures) =>
+  drawMarks(marksOf('accuracy', undefined, { servedVersion }, [curve]), frame, true);
+
+describe('the mark of the served version', () => {
+  it('is at the updates in its weights, and has its number', () => {
+    expect(drawn(version(800))).toMatchObject([
+      { kind: 'served', dot: { x: 80, y: 28 }, line: 'M80 28H400', label: { text: 'served version 1000' } },
+    ]);
+  });
+
+  it('is a level line without a dot if the version is older than the curve', () => {
+    const [mark] = drawn(version(100));
+    expect([mark?.line, mark?.dot]).toEqual(['M50 28H400', undefined]);
+  });
+
+  it('is at the end of a curve that was read before the version was certified', () => {
+    expect(drawn(version(2100))[0]?.dot?.x).toBe(200);
+  });
+
+  it('is an upright line until the version is measured', () => {
+    expect(drawn(version(800, {}))[0]?.line).toBe('M80 0V200');
+    expect(drawn(version(100, {}))).toEqual([]);
+  });
+
+  it('has its label apart from others at the same place', () => {
+    const versions = { servedVersion: version(500, { accuracy: 0.5 }), heldBack: version(510, { accuracy: 0.5 }) };
+    const marks = marksOf('accuracy', { metric: 'accuracy', value: 0.5 }, versions, [curve]);
+    expect(drawMarks(marks, frame, true).map(({ label }) => label.y)).toEqual([92, 117, 78]);
+  });
+});
