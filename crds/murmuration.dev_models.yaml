@@ -31,12 +31,12 @@ spec:
           description: yes, or no and the reason; kubectl describe has the fix
         - name: Accuracy
           type: string
-          jsonPath: .status.accuracy
-          description: on the held-out rows; the lowest of all validators
+          jsonPath: .status.servedMetrics.accuracy
+          description: of the weights that answer, on the test rows
         - name: Loss
           type: string
-          jsonPath: .status.loss
-          description: on the held-out rows; the mean of all validators
+          jsonPath: .status.servedMetrics.loss
+          description: of the weights that answer, on the test rows
         - name: Divergence
           type: string
           jsonPath: .status.divergence
@@ -68,23 +68,43 @@ spec:
           priority: 1
         - name: RMSE
           type: string
-          jsonPath: .status.metrics.rmse
-          description: of a regression model on the test rows; the highest of all validators
+          jsonPath: .status.servedMetrics.rmse
+          description: of the regression model that answers, on the test rows
           priority: 1
         - name: R2
           type: string
-          jsonPath: .status.metrics.r2
-          description: of a regression model on the test rows; the lowest of all validators
+          jsonPath: .status.servedMetrics.r2
+          description: of the regression model that answers, on the test rows
           priority: 1
         - name: Perplexity
           type: string
-          jsonPath: .status.metrics.perplexity
-          description: of a language model on the test rows; the highest of all validators
+          jsonPath: .status.servedMetrics.perplexity
+          description: of the language model that answers, on the test rows
           priority: 1
         - name: Download
           type: string
           jsonPath: .status.pretrained.download.summary
           description: progress while validators get a pretrained model
+          priority: 1
+        - name: Served-Number
+          type: integer
+          jsonPath: .status.servedVersion.age
+          description: number of the version that answers
+          priority: 1
+        - name: Held-Back
+          type: integer
+          jsonPath: .status.heldBack.age
+          description: number of the version that serving.gate keeps from answering
+          priority: 1
+        - name: Training-Accuracy
+          type: string
+          jsonPath: .status.accuracy
+          description: of the weights in training; the lowest of all validators
+          priority: 1
+        - name: Training-Loss
+          type: string
+          jsonPath: .status.loss
+          description: of the weights in training; the mean of all validators
           priority: 1
       subresources:
         status: {}

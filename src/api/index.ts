@@ -37,6 +37,7 @@ export {
   MAX_HISTORY,
   MAX_LISTED_VERSIONS,
   type StoredVersionStatus,
+  VERSION_ROLES,
   type VersionRole,
 } from './model/history.ts';
 export { DEFAULT_PATIENCE, hasAdaptivePace, type Learning, type Target } from './model/learning.ts';

@@ -2,6 +2,7 @@
 import { isWebUrl } from '../grants.ts';
 import { fieldAt } from '../rules.ts';
 import { ALL_LINEAR } from './pretrained.ts';
+import { isVersionNumber } from './version-names.ts';
 
 /** Oldest first. */
 export const RELEASES = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0'] as const;
@@ -201,7 +202,10 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   serving: local('0.3.0', { views: [], keepsTrainer: true, olderReaders: 'ignore', fields: [] }),
   'serving.version': local('0.3.0', {
     olderReaders: 'ignore',
-    newValues: { '0.3.0': (value) => value !== 'best' && value !== 'latest' },
+    newValues: {
+      '0.3.0': (value) => value !== 'best' && value !== 'latest',
+      '0.5.0': (value) => isVersionNumber(String(value)),
+    },
   }),
   // A validator that ignored it would answer with a version that is held back.
   'serving.gate': local('0.5.0', { fields: ['promotion', 'minLead', 'promoted'] }),

@@ -156,6 +156,7 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
       REASONS.EpochsCompleted,
       REASONS.PrivacyBudgetSpent,
       REASONS.JobPaused,
+      REASONS.VersionNotFound,
       REASONS.Stuck,
     ],
   },

@@ -10,12 +10,10 @@ import {
   MAX_LEASES,
 } from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
-import { charterBytesOf, fittingModels, MAX_MODELS_BYTES } from '../model/charter-room.ts';
+import { charterBytesOf, fittingModels, MAX_MODELS_BYTES, SHARED_BYTES } from '../model/charter-room.ts';
 import type { Match } from './match.ts';
 
 const KIB = 1024;
-/** What is left of a charter beside the users and the snapshots of weights. */
-const SHARED_BYTES = 704 * KIB;
 /** Upper bounds of the parts of a charter, in bytes. */
 const BYTES = {
   /** Its member, its deposit, and its place in voting sets. */

@@ -7,6 +7,9 @@ import type { Model } from '../kinds.ts';
 /** Space for the specs, labels and pins of all models in a charter. The whole charter has to fit into a ConfigMap. */
 export const MAX_MODELS_BYTES = 512 * 1024;
 
+/** What is left of a charter beside the users and the snapshots of weights. */
+export const SHARED_BYTES = 704 * 1024;
+
 type Described = Pick<Model, 'metadata' | 'spec' | 'status'>;
 
 /** The status of each Model depends on the sizes of all. A Model is a new object after each change. */

@@ -17,6 +17,7 @@ import { shardCountOf } from './division.ts';
 import type { Findings } from './findings.ts';
 import { heldOutCondition } from './held-out-status.ts';
 import { EARLY_STOPPED, EPOCHS_COMPLETED, isEarlyStopped, JOB_PAUSED } from './improving.ts';
+import { isPinStored, unknownResumeFrom } from './missing-version.ts';
 import type { ModelPart } from './part.ts';
 import { notStored, reportedProblem } from './pretrained-condition.ts';
 import { reportingVotes } from './reporting-votes.ts';
@@ -46,6 +47,7 @@ export function modelConditions(
     convergedCondition(found),
     replicated,
     serving,
+    found.promoted,
     found.improving,
     ...parts.map((part) => part.condition?.(found)),
     ...kstatusOf(ready),
@@ -73,15 +75,18 @@ function failureOf(
   if (refusal !== undefined) return falseCondition('Ready', refusal.reason, refusal.message);
   if (WRONG_SERVING.has(serving.reason)) return { ...serving, type: 'Ready' };
   if (isScaledToZero(found)) return stopped('Ready', found);
+  const unknown = unknownResumeFrom(found);
+  if (unknown !== undefined) return { ...unknown, type: 'Ready' };
   const lacksStage =
     model.spec.pipeline !== undefined &&
     [REASONS.StageUnavailable, REASONS.InsufficientMemory].some((one) => one === serving.reason);
   return reportedProblem(found) ?? (lacksStage ? { ...serving, type: 'Ready' } : undefined);
 }
 
-/** Condition Ready while requests fail. They do not with the last known API key. */
+/** Condition Ready while requests fail. They do not with the last known API key, nor while a rollback is being loaded. */
 function notServing(found: Findings, { status, reason, message }: DesiredCondition): DesiredCondition | undefined {
-  const isHarmless = reason === REASONS.ApiKeyUnreadable;
+  const isHarmless =
+    reason === REASONS.ApiKeyUnreadable || (reason === REASONS.InProgress && isPinStored(amongServing(found)));
   return status === 'True' || (isHarmless && isAnswered(amongServing(found)))
     ? undefined
     : falseCondition('Ready', reason, message);
@@ -158,6 +163,8 @@ function learningCondition(found: Findings, parts: readonly ModelPart[]): Desire
       ? unknownCondition('Learning', REASONS.Pending, 'No validator has loaded the current spec yet.')
       : unknownCondition('Learning', REASONS.NoReports, 'No validator is reporting on this model.');
   }
+  const unknown = unknownResumeFrom(found);
+  if (unknown !== undefined) return unknown;
   const [ended] = parts.flatMap((part) => part.whyEnded?.(found) ?? []);
   if (ended !== undefined) return ended;
   if (reports.every(({ report }) => report.hasEnded))

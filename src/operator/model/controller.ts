@@ -44,7 +44,10 @@ const importantFields = (status: ModelStatus): unknown => [
   status.version?.cid,
   status.servedVersion?.cid,
   status.bestVersion?.cid,
-  status.serving,
+  status.heldBack?.cid,
+  status.versions?.map(({ cid, roles }) => [cid, roles]),
+  // Commands wait until all validators answer. The numbers on the way there can wait.
+  { ...status.serving, validators: status.serving?.validators?.ready === status.serving?.validators?.total },
   status.faultTolerance,
   status.shards,
   status.startedAt,

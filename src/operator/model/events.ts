@@ -1,5 +1,6 @@
-import { MODEL_CONDITIONS, type ModelStatus } from '../../api/index.ts';
+import { findVersion, MODEL_CONDITIONS, type ModelStatus } from '../../api/index.ts';
 import type { EventNote } from '../../lib/kube/index.ts';
+import { lastServedFirst } from '../objects/version-history.ts';
 import { allBut, conditionEvents } from '../reconcile/condition-events.ts';
 import { decimalSize } from './pretrained-status.ts';
 
@@ -10,7 +11,7 @@ export function modelEvents(before: ModelStatus | undefined, next: ModelStatus):
     ...conditionEvents(allBut(MODEL_CONDITIONS), before?.conditions, next.conditions),
     ...pinned(before, next),
     ...stored(before, next),
-    ...(isOnlyBase(next) ? [] : [...certified(before, next), ...served(before, next)]),
+    ...(isOnlyBase(next) ? [] : [...certified(before, next), ...served(before, next), ...replaced(before, next)]),
     ...warnings.map((note): EventNote => ({ type: 'Warning', reason: 'SpecWarning', action: 'Observe', note })),
   ];
 }
@@ -53,4 +54,18 @@ function served(before: ModelStatus | undefined, { servedVersion }: ModelStatus)
       ? 'Predictions no longer come from a certified version.'
       : `Predictions come from version ${servedVersion.age} with ${servedVersion.updates} updates: ${servedVersion.cid}.`;
   return [{ type: 'Normal', reason: 'ServedVersionChanged', action: 'Serve', note }];
+}
+
+/** A rollback takes effect, or a version from other data or another spec begins to answer. */
+function replaced(before: ModelStatus | undefined, next: ModelStatus): readonly EventNote[] {
+  const [was, is] = [before?.servedVersion, next.servedVersion];
+  if (was === undefined || is === undefined) return [];
+  if (next.serving?.policy === 'pinned') {
+    const note = `Rolled back from version ${was.age} to version ${is.age}.`;
+    return is.age < was.age ? [{ type: 'Normal', reason: 'RolledBack', action: 'Serve', note }] : [];
+  }
+  const [last] = lastServedFirst(next.versions ?? []);
+  if (last === undefined || findVersion(before, last.cid)?.servedUntil !== undefined) return [];
+  const note = `Version ${is.age} answers in place of version ${last.age}, which is kept. murmur rollback serves it again.`;
+  return [{ type: 'Normal', reason: 'VersionReplaced', action: 'Serve', note }];
 }

@@ -1,6 +1,6 @@
 import type { PretrainedStatus, ServingPolicy } from '../../api/index.ts';
 import type { DesiredCondition } from '../reconcile/conditions.ts';
-import type { ServedStatus } from './served-version.ts';
+import type { ServedStatus } from './served-status.ts';
 import type { TargetProgress } from './target-progress.ts';
 import type { VersionStatus } from './version-status.ts';
 import type { ModelWorld, RecentReport } from './world.ts';
@@ -14,6 +14,8 @@ export interface Findings extends ModelWorld {
   readonly versions: VersionStatus;
   readonly policy: ServingPolicy;
   readonly served: ServedStatus;
+  /** Absent for a model without a gate. */
+  readonly promoted: DesiredCondition | undefined;
   /** Absent for a model without validation rows. */
   readonly improving: DesiredCondition | undefined;
   /** The operator has just started and the last status still applies, so missing reports change nothing. */

@@ -71,6 +71,19 @@ export function modelMetrics(gauges: Gauges) {
     'murmuration_served_version_updates',
     'Number of training updates in the version that answers. Absent while the weights in training answer.',
   );
+  const servedNumber = ofAll(
+    'murmuration_served_version_number',
+    'Number of the version that answers, as murmur versions lists it. Absent while the weights in training answer.',
+  );
+  const heldBack = ofAll(
+    'murmuration_model_held_back_bool',
+    '1 if serving.gate keeps the best version since the last change from answering, else 0. Absent without a gate.',
+  );
+  const heldBackMetric = gauges.add({
+    name: 'murmuration_held_back_version_test_metric',
+    help: 'The metric that serving.gate compares, by figure: value (of the held-back version), needed (to pass), or baseline.',
+    labels: [...OF_MODEL, 'metric', 'figure'],
+  });
   const plateau = ofAll(
     'murmuration_model_plateau_bool',
     '1 if training no longer lowers the loss on the validation rows, else 0. Absent while versions are not compared.',
@@ -136,6 +149,13 @@ export function modelMetrics(gauges: Gauges) {
         show(servedMetric, { ...labels, metric }, served === undefined ? undefined : Number(served));
       }
       show(servedUpdates, labels, servedVersion?.updates);
+      show(servedNumber, labels, servedVersion?.age);
+      show(heldBack, labels, model.spec.serving?.gate && Number(status.heldBack !== undefined));
+      const comparison = status.heldBack?.comparison;
+      if (comparison !== undefined) {
+        for (const figure of ['value', 'needed', 'baseline'] as const)
+          show(heldBackMetric, { ...labels, metric: comparison.metric, figure }, Number(comparison[figure]));
+      }
       const improving = findCondition({ status }, 'Improving');
       const isCompared = improving !== undefined && improving.status !== 'Unknown';
       show(plateau, labels, isCompared ? Number(improving.status === 'False') : undefined);

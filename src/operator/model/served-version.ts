@@ -1,87 +1,62 @@
-import { METRIC_NAMES, type Metrics, type ModelStatus, type ServingPolicy, shortCid } from '../../api/index.ts';
-import { defined } from '../../lib/base/index.ts';
-import type { ModelReport } from '../../network/overlay/index.ts';
-import { median } from '../../network/trust/index.ts';
-import type { FindMajority } from './majority.ts';
-import { formatMetrics } from './measurements.ts';
+/** Which weights answer, as the validators and servers that are to answer say themselves. Pure. */
+import { type ModelStatus, modelUid, type ServingPolicy, type StoredVersionStatus } from '../../api/index.ts';
+import { cappedWeights, weightOf } from '../../network/trust/index.ts';
+import { isFresh, modelReport } from '../reports/received-report.ts';
+import { counts, currentReports, type Learner, type ModelWorld } from './world.ts';
 
-/** The part of a Model's status that is about the versions with a role. */
-export type ServedStatus = Pick<ModelStatus, 'servedVersion' | 'bestVersion'>;
+/** The weights in training, or the bare base of an adapter. */
+export const UNCERTIFIED = 'training';
 
-type Version = NonNullable<ModelStatus['servedVersion']>;
-type Identity = Pick<Version, 'cid' | 'age' | 'updates'>;
+type Counted = NonNullable<NonNullable<ModelStatus['serving']>['validators']>;
 
-/** What the served and the best version follow from. */
-export interface ServedWorld {
-  readonly policy: ServingPolicy;
-  readonly majority: FindMajority;
-  /** The newest certified version. */
-  readonly newest: ModelStatus['version'];
-  /** What was recorded. It stays while validators do not agree, for example during a restart. */
-  readonly before: ServedStatus | undefined;
-  /** The recorded metrics are about other data. */
-  readonly isDataChanged: boolean;
+/** Those that are to compute answers, also if they are starting. */
+const answering = ({ learners, others = [] }: ModelWorld): readonly Learner[] =>
+  [...learners, ...others].filter((one) => counts(one) && one.onlyForwards !== true);
+
+/** The CID of the version that a validator has loaded and answers with, or {@link UNCERTIFIED}; undefined if it cannot answer. */
+export function answerOf({ model, now }: ModelWorld, { received }: Learner): string | undefined {
+  if (!isFresh(received, now)) return undefined;
+  const report = modelReport(received, modelUid(model));
+  if (report === undefined) return undefined;
+  // Validators up to release 0.2.0 do not say what they serve. They answer once they have measured their weights.
+  if (report.serves === undefined)
+    return received.report.manifests === undefined && report.loss !== null ? UNCERTIFIED : undefined;
+  const isBareBase = model.spec.data !== undefined && report.serves === model.status?.pretrained?.base?.cid;
+  return isBareBase ? UNCERTIFIED : report.serves;
 }
 
-/** The version that answers and the best one, as validators with more than half of the stake report them. */
-export function servedStatus(world: ServedWorld): ServedStatus {
-  const { policy, majority, newest, before } = world;
-  if (newest === undefined) return {};
-  const best = majority(({ best, certified }) => (best === undefined ? certified && 'none' : identityOf(best)))?.claim;
-  const bestVersion = best === 'none' ? undefined : withMetrics(world, best ?? before?.bestVersion);
-  const servedVersion = policy.kind === 'latest' ? undefined : withMetrics(world, servedOf(world, newest));
-  return defined({ servedVersion, bestVersion });
+/**
+ * What most of those that answer have loaded. Only a version that is known to be certified counts, so nobody can invent one. While nobody
+ * answers, for example during a restart, the recorded version stays.
+ */
+export function servedAmong(
+  world: ModelWorld,
+  known: readonly StoredVersionStatus[],
+  policy: ServingPolicy,
+): StoredVersionStatus | typeof UNCERTIFIED | undefined {
+  if (policy.kind === 'latest') return UNCERTIFIED;
+  const groups = Map.groupBy(cappedWeights(answering(world)), (one) => answerOf(world, one));
+  const recorded = known.find(({ cid }) => cid === world.model.status?.servedVersion?.cid);
+  // With equal stakes, the first of these wins.
+  const choices = [recorded ?? [], known.toSorted((a, b) => b.age - a.age), [UNCERTIFIED] as const].flat();
+  const [most] = choices
+    .map((choice) => ({ choice, group: groups.get(choice === UNCERTIFIED ? choice : choice.cid) ?? [] }))
+    .filter(({ group }) => group.length > 0)
+    .toSorted((a, b) => Number(weightOf(b.group) - weightOf(a.group)));
+  if (most !== undefined) return most.choice;
+  const hasOtherPin = policy.kind === 'pinned' && policy.cid !== recorded?.cid;
+  return hasOtherPin && currentReports({ ...world, learners: answering(world) }).length > 0 ? undefined : recorded;
 }
 
-/** A Model without data has one version, which answers. */
-export const servedBase = (version: ModelStatus['version']): ServedStatus =>
-  version === undefined ? {} : { servedVersion: { cid: version.cid, short: version.short, age: 0, updates: 0 } };
-
-const identityOf = ({ cid, age, updates }: Identity): Identity => ({ cid, age, updates });
-
-const roleOf = ({ best, pinned }: ModelReport, cid: string | undefined): ModelReport['best'] =>
-  [best, pinned].find((one) => one !== undefined && one.cid === cid);
-
-function servedOf(
-  { policy, majority, before }: ServedWorld,
-  { cid, age }: Omit<Identity, 'updates'>,
-): Identity | undefined {
-  const claim = majority((report) => claimOf(report, policy))?.claim;
-  if (claim === 'none') return undefined;
-  return claim === 'newest' ? { cid, age, updates: age } : (claim ?? before?.servedVersion);
-}
-
-/** The certified version that answers on one validator; undefined while it changes to another one. */
-function claimOf(report: ModelReport, policy: ServingPolicy): Identity | 'newest' | 'none' | undefined {
-  if (report.serves === 'training') return 'none';
-  if (policy.kind === 'pinned' && report.pinned === undefined && report.serves === undefined) return 'none';
-  // Manifests of format 1 name no best version.
-  if (policy.kind === 'best' && report.best === undefined) return report.certified && 'newest';
-  const wanted = policy.kind === 'pinned' ? policy.cid : report.best?.cid;
-  const served = roleOf(report, report.serves ?? wanted);
-  if (served !== undefined) return identityOf(served);
-  // The newest version answers if the best one is lost.
-  return report.serves !== undefined && report.serves === report.certified?.cid ? 'newest' : undefined;
-}
-
-/** Each metric is the median by stake, once most validators have measured the version. */
-function withMetrics(
-  { majority, before, isDataChanged }: ServedWorld,
-  version: Identity | undefined,
-): Version | undefined {
-  if (version === undefined) return undefined;
-  const { cid } = version;
-  const { reports = [] } = majority((report) => roleOf(report, cid)?.metrics && 'measured') ?? {};
-  const medians: Metrics = Object.fromEntries(
-    METRIC_NAMES.flatMap((name) => {
-      const values = reports.flatMap(({ report, weight }) => {
-        const value = roleOf(report, cid)?.metrics?.[name];
-        return value === undefined ? [] : [{ value, weight }];
-      });
-      return values.length * 2 > reports.length ? [[name, median(values)]] : [];
-    }),
-  );
-  const recorded = [before?.servedVersion, before?.bestVersion].find((one) => one?.cid === cid)?.metrics;
-  const metrics = formatMetrics(medians) ?? (isDataChanged ? undefined : recorded);
-  return { ...identityOf(version), short: shortCid(cid), ...(metrics === undefined ? {} : { metrics }) };
+/**
+ * How many are to answer, and how many of them do so from a ready pod.
+ * @param cid of the version that they must answer with. Undefined: any weights count
+ * @param isWaiting the operator has just started, so missing reports change nothing
+ */
+export function countServing(world: ModelWorld, cid: string | undefined, isWaiting: boolean): Counted {
+  const all = answering(world);
+  const recorded = world.model.status?.serving?.validators;
+  if (isWaiting && recorded !== undefined && all.some(({ received }) => received === undefined)) return recorded;
+  const answers = all.flatMap((one) => (one.isOutOfService === true ? [] : (answerOf(world, one) ?? [])));
+  return { ready: answers.filter((answer) => answer === (cid ?? answer)).length, total: all.length };
 }

@@ -1,17 +1,21 @@
-import { findCondition, PRETRAINED_REASONS, REASONS, type Reason, requiredAfter } from '../../api/index.ts';
-import type { ModelReport } from '../../network/overlay/index.ts';
+import {
+  findCondition,
+  isVersionNumber,
+  PRETRAINED_REASONS,
+  REASONS,
+  type Reason,
+  requiredAfter,
+} from '../../api/index.ts';
 import { effectiveSpec } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import { isFresh, oldReleaseOf } from '../reports/received-report.ts';
 import type { Findings } from './findings.ts';
+import { unservedPin } from './missing-version.ts';
 import { reportedProblem } from './pretrained-condition.ts';
 import { missingStage } from './stages-condition.ts';
 import { amongServing, isAnswered } from './working-condition.ts';
-import { counts, isScaledToZero } from './world.ts';
-
-/** Time that validators get to find a pinned version among their own and those of their neighbours. */
-const FIND_VERSION_MS = 30_000;
+import { counts, currentReports, isScaledToZero } from './world.ts';
 
 /** Reasons of Serving that need a change of the spec, of its Secret or of the validators. They are reasons of Ready too. */
 export const WRONG_SERVING: ReadonlySet<Reason> = new Set([
@@ -27,9 +31,13 @@ export function servingCondition(all: Findings): DesiredCondition {
   const { model, apiKey, serviceRefusal, reports, isWaiting } = found;
   if (apiKey?.is === 'wrong') return falseCondition('Serving', apiKey.reason, apiKey.message);
   const outdated = outdatedValidators(all);
-  if (outdated !== undefined) return outdated;
-  const pin = unknownPin(found);
-  if (pin?.status === 'False') return pin;
+  const pin = unservedPin(found);
+  // Older validators cannot read a number that the operator could not replace by a CID.
+  if (outdated !== undefined)
+    return pin?.reason === REASONS.VersionNotFound && isVersionNumber(model.spec.serving?.version ?? '')
+      ? { ...outdated, message: `${outdated.message} ${pin.message}` }
+      : outdated;
+  if (pin?.reason === REASONS.VersionNotFound) return pin;
   if (serviceRefusal !== undefined) return falseCondition('Serving', serviceRefusal.reason, serviceRefusal.message);
   if (found.learners.length === 0 && (all.learners.length > 0 || all.hasNoShards))
     return falseCondition('Serving', REASONS.TooFewValidators, whyNobody(found));
@@ -82,8 +90,12 @@ const isAboutPretrained = ({ model }: Findings, { reason }: DesiredCondition): b
   model.spec.architecture.pretrained !== undefined &&
   [...PRETRAINED_REASONS, REASONS.VolumeFull].some((one) => one === reason);
 
-/** Releases before 0.4.0 do not report unreadable models themselves. */
+/** Condition Serving while a validator or server cannot read the spec. Releases before 0.4.0 do not report that themselves. */
 function outdatedValidators({ model, learners, others = [], now }: Findings): DesiredCondition | undefined {
+  for (const { node, report } of currentReports({ model, now, learners: [...learners, ...others] })) {
+    if (report.problem?.reason === REASONS.ValidatorsOutdated)
+      return falseCondition('Serving', REASONS.ValidatorsOutdated, `${node}: ${report.problem.message}`);
+  }
   for (const { node, received } of [...learners, ...others].filter(counts)) {
     const release = isFresh(received, now) ? oldReleaseOf(received.report) : undefined;
     const [field] = release === undefined ? [] : requiredAfter(release, effectiveSpec(model));
@@ -92,32 +104,4 @@ function outdatedValidators({ model, learners, others = [], now }: Findings): De
     return falseCondition('Serving', REASONS.ValidatorsOutdated, message);
   }
   return undefined;
-}
-
-/** The condition while no validator knows the pinned version as certified: Unknown at first, then False. */
-function unknownPin({ model, policy, reports, versions, served, now }: Findings): DesiredCondition | undefined {
-  if (policy.kind !== 'pinned' || reports.length === 0) return undefined;
-  const { cid } = policy;
-  if (cid === versions.version?.cid || reports.some(({ report }) => report.pinned?.cid === cid)) return undefined;
-  // A validator that keeps the version will serve it as soon as it gets the pin.
-  const isBehind = ({ generation = 0 }: ModelReport): boolean => generation < (model.metadata.generation ?? 0);
-  if (reports.some(({ report }) => isBehind(report) && report.versions?.some((one) => one.cid === cid)))
-    return undefined;
-  const before = findCondition(model, 'Serving');
-  const isCurrent = before !== undefined && before.observedGeneration === model.metadata.generation;
-  const isLooking = before?.status === 'Unknown' && before.reason === REASONS.InProgress;
-  const isOver = isLooking && now - Date.parse(before.lastTransitionTime) >= FIND_VERSION_MS;
-  if (!isCurrent || !(isOver || before.reason === REASONS.VersionNotFound))
-    return unknownCondition('Serving', REASONS.InProgress, `Validators are looking for version ${cid}.`);
-  const cause =
-    model.spec.architecture.from === undefined
-      ? 'Only the last versions.keep versions and the best one are kept, and none of an earlier Model with this name.'
-      : 'If this Model was restored, the pin belongs to the Model before the restore: the restored weights have a new CID.';
-  const known = (served.bestVersion ?? versions.version)?.cid;
-  return falseCondition(
-    'Serving',
-    REASONS.VersionNotFound,
-    `No validator has ${cid} as a certified version of this model. ${cause} ` +
-      `Set serving.version to best${known === undefined ? '' : `, or to a version that is stored, such as ${known}`}.`,
-  );
 }

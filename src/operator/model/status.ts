@@ -29,7 +29,8 @@ import { dataInUse } from './observed-data.ts';
 import { observedTrainingOf } from './observed-training.ts';
 import type { ModelPart } from './part.ts';
 import { pretrainedStatus } from './pretrained-status.ts';
-import { servedBase, servedStatus } from './served-version.ts';
+import { type Served, servedBase, servedStatus } from './served-status.ts';
+import { countServing } from './served-version.ts';
 import { predictUrl } from './service.ts';
 import { startedAt, type TargetProgress, targetProgress } from './target-progress.ts';
 import { baseVersionStatus, versionStatus } from './version-status.ts';
@@ -59,15 +60,14 @@ export function modelStatus(
   const { defaultVersion = defaultVersionOf(model), serviceRefusal } = world;
   const policy = servingPolicyOf(effectiveSpec(model, defaultVersion));
   const majority = majorityAmong(world, reports);
-  const served = isTrained
-    ? servedStatus({
-        ...{ policy, majority, newest: versions.version },
-        before: isGone ? undefined : model.status,
-        isDataChanged: isChanged,
-      })
+  const roles = isTrained
+    ? servedStatus(world, { policy, majority, versions, isGone, isDataChanged: isChanged })
     : servedBase(versions.version);
+  const { status: served, promoted } = roles;
+  const validators = countServing(world, isTrained ? served.servedVersion?.cid : undefined, isWaiting);
+  const measured = numbers(model.spec, reports, before);
   const improving = improvingCondition(model, policy, majority, isOutdated, reports);
-  const found = { ...world, reports, goal, pretrained, versions, isWaiting, policy, served, improving };
+  const found = { ...world, reports, goal, pretrained, versions, isWaiting, policy, served, promoted, improving };
   const desired = modelConditions(found, refused, parts);
   // Our conditions go once they no longer apply. HeldOut is about the weights, so it outlasts the reports.
   const recorded = model.status?.conditions?.filter(
@@ -91,7 +91,7 @@ export function modelStatus(
     ...versions,
     ...served,
     ...Object.fromEntries(parts.flatMap((part) => Object.entries(part.status ?? {}))),
-    serving: { policy: policy.kind, defaultVersion, ...address },
+    serving: { policy: policy.kind, defaultVersion, validators, ...address },
     ...defaultedStatus(model),
     ...(warnings.length === 0 ? {} : { warnings: warnings }),
     ...defined({ pretrained }),
@@ -100,7 +100,8 @@ export function modelStatus(
           ...toleranceOf(world),
           observedData,
           observedTraining: observedTrainingOf(model),
-          ...numbers(model.spec, reports, before),
+          ...measured,
+          ...defined({ servedMetrics: servedMetricsOf(roles, measured) }),
           ...dataStatus(reports, before),
           ...heldOutStatus(reports, before),
           ...goal,
@@ -108,6 +109,13 @@ export function modelStatus(
       : {}),
     shards: { ready, total, summary: `${ready}/${total}` },
   };
+}
+
+/** The metrics of the weights that answer. There are none while nothing can answer, for example after a loss. */
+function servedMetricsOf({ status, isTrainingServed }: Served, measured: Partial<ModelStatus>): ModelStatus['metrics'] {
+  const { metrics, accuracy, loss } = measured;
+  const ofTraining = { ...metrics, ...defined({ accuracy, loss }) };
+  return isTrainingServed && Object.keys(ofTraining).length > 0 ? ofTraining : status.servedVersion?.metrics;
 }
 
 function toleranceOf({ model, learners, voters }: ModelWorld): Pick<ModelStatus, 'faultTolerance'> {

@@ -4,6 +4,7 @@ import { type DesiredCondition, falseCondition } from '../reconcile/conditions.t
 import { isFresh, modelReport } from '../reports/received-report.ts';
 import type { Findings } from './findings.ts';
 import { isPresentTraining } from './observed-training.ts';
+import { answerOf, UNCERTIFIED } from './served-version.ts';
 import { counts, currentReports, isCurrent } from './world.ts';
 
 /**
@@ -49,13 +50,18 @@ export function amongServing(found: Findings): Findings {
   return { ...found, learners: serving, others: [], reports: all.filter(({ node }) => names.has(node)) };
 }
 
-/** Whether a validator behind the Service answers requests. The others forward theirs to it. */
-export function isAnswered({ learners, reports }: Findings): boolean {
-  const byNode = new Map(learners.map((learner) => [learner.node, learner]));
-  return reports.some(({ node, report }) => {
-    const { isOutOfService, received } = byNode.get(node) ?? {};
-    if (isOutOfService === true) return false;
-    // Validators up to release 0.2.0 do not say what they serve. They answer once they have measured their weights.
-    return report.serves !== undefined || (received?.report.manifests === undefined && report.loss !== null);
+/** Whether a validator behind the Service answers requests with the weights that the status names. The others forward theirs to it. */
+export function isAnswered(found: Findings): boolean {
+  const { model, learners, reports, policy, served } = found;
+  const named = served.servedVersion?.cid;
+  const isRight = (answer: string): boolean => {
+    if (policy.kind === 'pinned') return answer === named;
+    // While training finds better versions, a server can be one ahead of the status.
+    return named === undefined || answer !== UNCERTIFIED || model.spec.data === undefined;
+  };
+  const current = new Set(reports.map(({ node }) => node));
+  return learners.some((learner) => {
+    const answer = current.has(learner.node) && learner.isOutOfService !== true ? answerOf(found, learner) : undefined;
+    return answer !== undefined && isRight(answer);
   });
 }

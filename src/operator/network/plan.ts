@@ -16,19 +16,21 @@ import { withoutService } from '../model/service.ts';
 import { effectiveSpec } from '../objects/effective-spec.ts';
 import { isPodReady } from '../objects/pod.ts';
 import { withdrawn } from '../objects/stopped.ts';
+import { urgentPartOf } from '../objects/version-history.ts';
 import { digestOf } from '../reconcile/digest.ts';
 import { FACTOR_SECONDS, type RecordedFactors, withFactors } from './factors.ts';
+import { withHistories } from './histories.ts';
 import { certifiedOf, lossOf, startingAgain } from './lost-versions.ts';
 import { type MemberWorld, membersOf, type NetworkNode } from './members.ts';
 import { type CharterContent, type FixedVoting, fixedVotingOf } from './part.ts';
 import { trainedRowsOf } from './trained-rows.ts';
 import { planVoting, type RecordedVoting, type VoterStates, type VotingPlan } from './voting-sets.ts';
 
-/** Digest of a charter's content. Certified versions are left out, since most of them need no new charter, see renewal.ts. */
+/** Digest of a charter's content. Certified and approved versions are left out, since most of them need no new charter, see renewal.ts. */
 export const contentDigest = ({ members, models, placements, joint, chain }: CharterContent): string =>
   digestOf({
     members,
-    models: models.map(({ certified: _, ...model }) => model),
+    models: models.map(({ certified: _, history, ...model }) => ({ ...model, history: urgentPartOf(history) })),
     placements,
     ...(joint && { joint }),
     ...(chain && { chain }),
@@ -154,7 +156,8 @@ export function charterContent(world: NetworkWorld): CharterContent {
     placements: placementsOf({ ...world, models }, peers),
   };
   const earlier = { recorded: recordedModels, newest: recorded?.models ?? [] };
-  return parts.reduce((content, part) => part.content?.(content, earlier) ?? content, plain);
+  const complete = parts.reduce((content, part) => part.content?.(content, earlier) ?? content, plain);
+  return withHistories(complete, models);
 }
 
 const byName = (a: { metadata: { name: string } }, b: { metadata: { name: string } }): number =>

@@ -237,13 +237,15 @@ export class NetworkReports {
 const withoutNumbers = ({ backend, peers, models, held, problems }: Report): unknown => [
   backend,
   peers > 0,
-  models.map(({ uid, age, certified, problem, loading, unaudited }) => [
+  models.map(({ uid, age, certified, problem, loading, unaudited, serves, heldBack }) => [
     uid,
     age > 0,
     certified,
     problem,
     loading,
     unaudited,
+    serves,
+    heldBack?.state,
   ]),
   held,
   problems,

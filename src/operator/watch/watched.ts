@@ -1,4 +1,12 @@
-import { agreedUidOf, findCondition, isServer, LABELS, USER_ENTRY_LABELS } from '../../api/index.ts';
+import {
+  agreedUidOf,
+  findCondition,
+  isServer,
+  LABELS,
+  namedVersions,
+  resolveVersion,
+  USER_ENTRY_LABELS,
+} from '../../api/index.ts';
 import {
   ConfigMap,
   type Existing,
@@ -21,6 +29,7 @@ import { defaultVersionOf } from '../objects/effective-spec.ts';
 import { isPodReady } from '../objects/pod.ts';
 import { isWanted } from '../objects/shard.ts';
 import { mustStop } from '../objects/stopped.ts';
+import { charterHistoryOf, urgentPartOf } from '../objects/version-history.ts';
 import {
   trimBudget,
   trimFleet,
@@ -156,6 +165,8 @@ export const relevant = {
       defaultVersionOf(model),
       status?.version !== undefined,
       pretrained,
+      namedVersions(spec).map((name) => resolveVersion(status, name)),
+      urgentPartOf(charterHistoryOf(model)),
     ];
   },
   version: ({ metadata, spec, status }: Model) => [

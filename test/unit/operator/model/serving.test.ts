@@ -92,7 +92,7 @@ describe('the served version', () => {
   });
 
   it('is the newest one while manifests name no best version', () => {
-    const status = judge(model(), four({}));
+    const status = judge(model(), four({ serves: NEWEST.cid }));
     expect(status.servedVersion).toMatchObject({ cid: NEWEST.cid, age: 1000, updates: 1000 });
     expect(status.bestVersion).toBeUndefined();
   });
@@ -197,7 +197,7 @@ describe('condition Serving', () => {
     expect([is(looking, 'Serving'), is(looking, 'Ready')]).toEqual(['Unknown InProgress', 'False InProgress']);
     const status = at(NOW + 40_000, at(NOW + 31_000, looking));
     expect([is(status, 'Ready'), is(status, 'Stalled')]).toEqual(['False VersionNotFound', 'True VersionNotFound']);
-    expect(findCondition({ status }, 'Serving')?.message).toContain(`such as ${BEST.cid}`);
+    expect(findCondition({ status }, 'Serving')?.message).toContain('a stored version: "1000", "500".');
   });
 
   it.each([
@@ -224,7 +224,7 @@ describe('condition Serving', () => {
   it('reports a missing Service, which leaves the Model not ready and without an address', () => {
     const status = judge(model(), four({}), { serviceRefusal: { reason: 'NameTaken', message: 'Delete it.' } });
     expect([is(status, 'Serving'), is(status, 'Ready')]).toEqual(['False NameTaken', 'False NameTaken']);
-    expect(status.serving).toEqual({ policy: 'best', defaultVersion: 'best' });
+    expect(status.serving).toEqual({ policy: 'best', defaultVersion: 'best', validators: { ready: 0, total: 4 } });
   });
 });
 
@@ -280,6 +280,7 @@ it('Prometheus gets the test metrics, the served version and the plateau, until 
     'model_test_metric f1 0.6',
     'served_version_test_metric accuracy 0.8',
     'served_version_updates churn 200',
+    'served_version_number churn 500',
     'model_plateau_bool churn 1',
     'model_early_stopped_bool churn 1',
   ]);

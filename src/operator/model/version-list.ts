@@ -1,0 +1,119 @@
+/** `status.versions`: which versions are listed, and with which roles. The status is the lasting memory of them. Pure. See ADR 97. */
+import {
+  historyLengthOf,
+  MAX_LISTED_VERSIONS,
+  type ModelSpec,
+  type ModelStatus,
+  namedVersions,
+  type StoredVersionStatus,
+  VERSION_ROLES,
+  type VersionRole,
+} from '../../api/index.ts';
+import { defined } from '../../lib/base/index.ts';
+import { lastServedFirst } from '../objects/version-history.ts';
+import { isFresh } from '../reports/received-report.ts';
+import { type FindMajority, majorityAmong } from './majority.ts';
+import { describeVersion, listedIn, type VersionIdentity } from './version-details.ts';
+import { type ModelWorld, recentReports } from './world.ts';
+
+type Newest = NonNullable<ModelStatus['version']>;
+
+/** The CID of the version with each role. Earlier versions are known by their `servedUntil`. */
+export type Roles = Readonly<Record<Exclude<VersionRole, 'earlier'>, string | undefined>>;
+
+const isNamedBy = (spec: ModelSpec, { cid, age }: VersionIdentity): boolean =>
+  namedVersions(spec).some((name) => name === cid || name === String(age));
+
+/**
+ * The versions that validators keep, without their roles. A version gets in when validators with more than half of the stake name it, and
+ * stays while any of them has it. Reports about an earlier spec count, since versions outlast a change.
+ */
+export function knownVersions(
+  world: ModelWorld,
+  newest: Newest,
+  best: VersionIdentity | undefined,
+): readonly StoredVersionStatus[] {
+  const majority = majorityAmong(world, recentReports(world));
+  const recorded = recordedVersions(world.model.status);
+  // Later entries replace earlier ones. Only a list or a role says how many updates a version has.
+  const identities: readonly (VersionIdentity | undefined)[] = [
+    { cid: newest.cid, age: newest.age, updates: newest.age },
+    ...[...recorded.values()].filter(
+      (version) => version.cid === newest.cid || isKept(world, newest, majority, version),
+    ),
+    ...listedByMost(world, majority),
+    majority(({ pinned }) => pinned && { cid: pinned.cid, age: pinned.age, updates: pinned.updates })?.claim,
+    best,
+  ];
+  const byCid = new Map(identities.flatMap((one) => (one === undefined ? [] : [[one.cid, one] as const])));
+  const received = new Map(world.learners.map((learner) => [learner.node, learner.received]));
+  const ourTime = (node: string, at: number): number => {
+    const last = received.get(node);
+    return last === undefined ? world.now : Math.max(0, last.at - Math.max(0, last.report.at - at));
+  };
+  return [...byCid.values()].map((identity) => {
+    const certificate = identity.cid === newest.cid ? certificateOf(newest) : {};
+    return describeVersion(identity, { ...recorded.get(identity.cid), ...certificate }, { majority, ourTime });
+  });
+}
+
+/** By CID. A status from before the list has only the served and the best version. */
+function recordedVersions(status: ModelStatus | undefined): ReadonlyMap<string, StoredVersionStatus> {
+  const all = [status?.bestVersion ?? [], status?.servedVersion ?? [], status?.versions ?? []].flat();
+  return new Map(all.map((version) => [version.cid, version]));
+}
+
+/** `certifiedBy` is a text such as "3 of 4". */
+function certificateOf({ certifiedAt, certifiedBy = '' }: Newest): Partial<StoredVersionStatus> {
+  return { certifiedAt, ...defined({ voters: Number.parseInt(certifiedBy, 10) || undefined }) };
+}
+
+function listedByMost(world: ModelWorld, majority: FindMajority): readonly VersionIdentity[] {
+  const cids = new Set(recentReports(world).flatMap(({ report }) => (report.versions ?? []).map(({ cid }) => cid)));
+  return [...cids].flatMap(
+    (cid) =>
+      majority((report) => {
+        const version = listedIn(report, cid);
+        return version && { cid, age: version.age, updates: version.updates ?? version.age };
+      })?.claim ?? [],
+  );
+}
+
+/** Whether a recorded version stays. Without lists from most validators, nothing is known about it. */
+function isKept(world: ModelWorld, newest: Newest, majority: FindMajority, version: StoredVersionStatus): boolean {
+  const { model, learners, others = [], now } = world;
+  const reports = recentReports({ ...world, learners: [...learners, ...others] });
+  if (reports.some(({ report }) => report.serves === version.cid || listedIn(report, version.cid))) return true;
+  const isAfterLoss = newest.age < (model.status?.version?.age ?? 0);
+  if (isAfterLoss) return false;
+  if (isNamedBy(model.spec, version) || majority(({ versions }) => versions && 'listed') === undefined) return true;
+  // Validators that joined later would not bring an earlier version back into the history, so a silent one may be the last that has it.
+  const isAnySilent = learners.some(({ leaving, received }) => !leaving && !isFresh(received, now));
+  return version.servedUntil !== undefined && isAnySilent;
+}
+
+/**
+ * The list for the status, newest first. It has the versions with a role, those that the spec names, and the newest `versions.keep`.
+ * An earlier version beyond `versions.history` loses that role, so the charter no longer names it and validators delete it.
+ */
+export function listVersions(
+  known: readonly StoredVersionStatus[],
+  roles: Roles,
+  spec: ModelSpec,
+): readonly StoredVersionStatus[] {
+  const newestFirst = known.toSorted((a, b) => b.age - a.age || (a.cid < b.cid ? -1 : 1));
+  const earlier = lastServedFirst(newestFirst.filter(({ cid }) => cid !== roles.served)).slice(
+    0,
+    historyLengthOf(spec),
+  );
+  const entries = newestFirst.map((version): StoredVersionStatus => {
+    const { servedUntil, ...rest } = version;
+    const isEarlier = earlier.includes(version);
+    const own = VERSION_ROLES.filter((role) => (role === 'earlier' ? isEarlier : roles[role] === version.cid));
+    return { ...rest, ...(own.length > 0 && { roles: own }), ...(isEarlier && { servedUntil }) };
+  });
+  const needed = entries.filter((entry) => entry.roles !== undefined || isNamedBy(spec, entry));
+  const recent = entries.slice(0, spec.versions.keep);
+  const listed = [...new Set([...needed, ...recent])].slice(0, MAX_LISTED_VERSIONS);
+  return entries.filter((entry) => listed.includes(entry));
+}
