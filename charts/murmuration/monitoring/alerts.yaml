@@ -317,6 +317,16 @@ groups:
           summary: "Model {{ $labels.namespace }}/{{ $labels.model }} is not served as its spec says: {{ $labels.reason }}."
           description: "Its API key, its pinned version, its pretrained model or its Service has a problem."
           runbook: docs/runbooks.md#murmurationmodelnotserved
+      - alert: MurmurationVersionHeldBack
+        expr: >-
+          max by (namespace, network, model, reason) (murmuration_model_unmet_condition{condition="Promoted", reason=~"HeldBack|PromotionRequired"}) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A new version of model {{ $labels.namespace }}/{{ $labels.model }} does not answer: {{ $labels.reason }}."
+          description: 'The earlier version still answers.{{ with printf `murmuration_held_back_version_test_metric{figure="value",namespace="%s",model="%s"}` $labels.namespace $labels.model | query }} The new one has {{ . | first | label "metric" }} {{ . | first | value }}.{{ end }}{{ with printf `murmuration_held_back_version_test_metric{figure="needed",namespace="%s",model="%s"}` $labels.namespace $labels.model | query }} It needs {{ . | first | value }}.{{ end }}'
+          runbook: docs/runbooks.md#murmurationversionheldback
       - alert: MurmurationPredictionsFail
         expr: >-
           sum by (namespace, model) (rate(murmuration_prediction_seconds_count{code=~"5.."}[5m])) / sum by (namespace, model) (rate(murmuration_prediction_seconds_count[5m])) > 0.05

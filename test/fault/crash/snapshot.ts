@@ -133,6 +133,8 @@ const MOVING = [
     'nodeName',
     'version',
     'servedVersion',
+    'servedMetrics',
+    'versions',
     'metrics',
     'loss',
     'accuracy',

@@ -199,6 +199,12 @@ export const cases: Readonly<Record<string, AlertCase>> = {
     '1x60 stale',
     { condition: 'Serving' },
   ),
+  MurmurationVersionHeldBack: {
+    ...one({ ...model, reason: 'HeldBack' }, 'murmuration_model_unmet_condition', '1x120', '', unmet('Promoted')),
+    silent: {
+      [series('murmuration_model_unmet_condition', { ...model, ...unmet('Promoted'), reason: 'InProgress' })]: '1x120',
+    },
+  },
   MurmurationPredictionsFail: compared(
     one(ofModel, 'murmuration_prediction_seconds_count', '0+10x120', '0+1x120', { code: '503' }),
     'murmuration_prediction_seconds_count',

@@ -25,6 +25,7 @@ const SILENT_AT_ZERO = new Set(
     'ModelsDrift',
     'ShardLost',
     'ShardUnderReplicated',
+    'VersionHeldBack',
   ].map((name) => `Murmuration${name}`),
 );
 
@@ -62,6 +63,27 @@ describe.runIf('folder' in programs)('the alerts', () => {
       return file;
     });
     const { status, output } = await promtool(folderOfPrograms, ['test', 'rules', ...files]);
+    expect(status, output).toBe(0);
+  });
+
+  test('give the figures of a held-back version', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'murmuration-alerts-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const alert = 'MurmurationVersionHeldBack';
+    const { annotations, ...rule } = alerts.find((one) => one.alert === alert)!;
+    const { fires, labels } = cases[alert]!;
+    const figure = (name: string): string =>
+      `murmuration_held_back_version_test_metric{namespace="d",model="m",metric="r2",figure="${name}"}`;
+    const expected = {
+      exp_labels: { ...labels, severity: 'warning' },
+      exp_annotations: { description: 'The earlier version still answers. The new one has r2 0.1. It needs 0.4.' },
+    };
+    const series = { ...fires, [figure('value')]: '0.1x120', [figure('needed')]: '0.4x120' };
+    const rules = [{ ...rule, annotations: { description: annotations.description } }];
+    writeFileSync(join(folder, 'rules.json'), JSON.stringify({ groups: [{ name: alert, rules }] }));
+    const file = join(folder, 'rules.test.json');
+    writeFileSync(file, JSON.stringify({ rule_files: ['rules.json'], tests: [ruleTest(alert, series, [expected])] }));
+    const { status, output } = await promtool(folderOfPrograms, ['test', 'rules', file]);
     expect(status, output).toBe(0);
   });
 });
