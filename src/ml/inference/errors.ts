@@ -18,3 +18,6 @@ export class BaseUnusableError extends Error {
 export class InferenceUnavailableError extends Error {
   override readonly name = 'InferenceUnavailableError';
 }
+
+/** Loading the weights would exceed the memory limit. `message` says what to do. */
+export class NoMemoryError extends InferenceUnavailableError {}

@@ -8,7 +8,7 @@
 export { localEngine } from './engines/local.ts';
 export { pipelineEngine } from './engines/pipeline.ts';
 export { VllmEngine } from './engines/vllm.ts';
-export { BaseUnusableError, InferenceUnavailableError, OverloadedError } from './errors.ts';
+export { BaseUnusableError, InferenceUnavailableError, NoMemoryError, OverloadedError } from './errors.ts';
 export { ModelCache, type ModelCacheOptions, type Predictor } from './layers/model-cache.ts';
 export { PretrainedCache } from './pretrained/cache.ts';
 export type { StageAnswer, StageUse } from './stages/protocol.ts';

@@ -6,7 +6,8 @@ import { errorAnswer, labelOf, metadataAnswer, predictAnswer, statusAnswer } fro
 import { pretrainedAnswer, refusalOf } from './pretrained/pretrained-answer.ts';
 import { signedAnswer } from './receipts/answer-twice.ts';
 import { isReceiptVerb } from './receipts/signable.ts';
-import type { ServedModelOptions, Unavailable } from './served-model.ts';
+import type { Unavailable } from './selection.ts';
+import type { ServedModelOptions } from './served-model.ts';
 import type { Answer, Call, Servable } from './types.ts';
 
 /** Answers a call with the weights that were selected for it, or says why they cannot answer now. */

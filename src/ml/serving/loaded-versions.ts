@@ -1,6 +1,6 @@
 import { backoffMs, type Clock, deadline, errorMessage, type Log } from '../../lib/base/index.ts';
 import { type Manifest, updatesOf } from '../../network/chunks/index.ts';
-import type { TrainedWeights } from '../inference/index.ts';
+import { NoMemoryError, type TrainedWeights } from '../inference/index.ts';
 import { descriptionOf, type ModelDescription } from '../learning/index.ts';
 import type { Servable, VersionId, VersionName, VersionStore } from './types.ts';
 
@@ -31,8 +31,16 @@ export interface LoadedVersionsOptions {
   readonly load: (weights: StoredWeights) => LoadedVersion | Promise<LoadedVersion>;
   /** The description of the model in training, for manifests of format 1, which have none. */
   readonly presentDescription: () => ModelDescription | undefined;
+  /** Called when an attempt to load a version is over. */
+  readonly onLoaded?: () => void;
   readonly clock: Clock;
   readonly log: Log;
+}
+
+/** Why an attempt to load a version failed. */
+export interface LoadFailure {
+  readonly message: string;
+  readonly lacksMemory: boolean;
 }
 
 interface Entry {
@@ -41,7 +49,7 @@ interface Entry {
   loaded?: LoadedVersion | undefined;
   loading?: Promise<void> | undefined;
   /** The last failure. It stays during the next attempt. */
-  failure?: { readonly message: string; readonly count: number; readonly retryAt: number } | undefined;
+  failure?: (LoadFailure & { readonly count: number; readonly retryAt: number }) | undefined;
 }
 
 /** The certified versions of one model that are loaded, being loaded, or have failed to load. */
@@ -62,6 +70,11 @@ export class LoadedVersions {
     return this.#entries.get(cid)?.loading !== undefined;
   }
 
+  /** Whether the last attempt has succeeded, also if the version was evicted since. */
+  wasLoaded(cid: string): boolean {
+    return this.#entries.get(cid)?.loaded !== undefined;
+  }
+
   get(cid: string): Servable | undefined {
     const entry = this.#entries.get(cid);
     if (entry?.loaded?.isLoaded() !== true) return undefined;
@@ -70,8 +83,8 @@ export class LoadedVersions {
   }
 
   /** Why the last attempt to load a version failed. */
-  failure(cid: string): string | undefined {
-    return this.#entries.get(cid)?.failure?.message;
+  failure(cid: string): LoadFailure | undefined {
+    return this.#entries.get(cid)?.failure;
   }
 
   /** Loads a version, unless it is loaded or has just failed. Resolves when the attempt is over, and never rejects. */
@@ -83,6 +96,7 @@ export class LoadedVersions {
     if (entry.loaded?.isLoaded() === true || now < (entry.failure?.retryAt ?? now)) return Promise.resolve();
     entry.loading ??= this.#attempt(version, entry).finally(() => {
       entry.loading = undefined;
+      this.#options.onLoaded?.();
     });
     return entry.loading;
   }
@@ -126,7 +140,7 @@ export class LoadedVersions {
       const count = entry.failure?.count ?? 0;
       if (entry.failure?.message !== message) log.warn({ cid, age }, message);
       const retryAt = clock.monotonic() + backoffMs(count, BACKOFF_MS, MAX_BACKOFF_MS);
-      entry.failure = { message, count: count + 1, retryAt };
+      entry.failure = { message, lacksMemory: error instanceof NoMemoryError, count: count + 1, retryAt };
     } finally {
       limit.done();
     }

@@ -11,16 +11,20 @@ import { isCompletion } from './routing/conversation.ts';
 import { collected } from './routing/events.ts';
 import { type Forwarder, isLong } from './routing/forwarder.ts';
 import { PRETRAINED_ATTEMPT_MS } from './routing/messages.ts';
-import type { Selection, ServedModelOptions, Unavailable } from './served-model.ts';
+import type { Selection, Unavailable } from './selection.ts';
+import type { ServedModelOptions } from './served-model.ts';
 import { isPretrained, ServedModels } from './served-models.ts';
 import type { Answer, Call, Servable } from './types.ts';
 import { wrongRoute } from './verbs.ts';
+import { isByPolicy, isUnstored, versionNamed, withWarning } from './version-names.ts';
 import { waitAtMost } from './wait-at-most.ts';
 
 /** How long a request waits for a version to be loaded here, before a neighbour is asked. */
 const LOAD_WAIT_MS = 3_000;
 /** How long a request is retried while no validator can answer it yet. The command line gives up after 15 s. */
 const RETRY_FOR_MS = 8_000;
+/** How long a request is held in all while its version is on its way, here or on a neighbour. */
+const MAX_WAIT_MS = 120_000;
 const RETRY_MS = 200;
 /** The time for a call that the validator makes itself, including the time to load a version. */
 const ALONE_MS = 120_000;
@@ -38,6 +42,8 @@ export interface ModelServerOptions extends ServedModelOptions {
   readonly models: () => readonly CharterModel[];
   /** Whether a model is known to answer elsewhere or to have answered before a restart, so that a request is worth holding. */
   readonly isExpected?: (model: CharterModel) => boolean;
+  /** Whether a neighbour reports that it is loading the served version of a model. */
+  readonly isPendingElsewhere?: (model: CharterModel) => boolean;
   readonly forward: Forwarder['forward'];
   /** The answer of a neighbour for which a completion is cheaper; undefined if there is none. */
   readonly forwardIfCheaper?: (model: CharterModel, call: Call) => Promise<Answer | undefined>;
@@ -55,19 +61,23 @@ export class ModelServer {
     this.#models = new ServedModels(options);
   }
 
-  /** Whether no model has been asked lately. */
+  /** Whether no model has been asked lately, or has loaded a version in advance. */
   get isIdle(): boolean {
     return this.#models.isIdle;
   }
 
-  /** For reports: the CID of the version that answers here, or `training`; undefined if nothing can. */
+  /** For reports: the CID of the version that answers here and has been loaded, or `training`; undefined if nothing can. */
   serves(uid: string): string | undefined {
-    const model = this.#model(uid);
-    const selection = model && this.#models.select(model, { verb: 'status' });
-    if (model === undefined || selection === undefined || this.#models.isUnchecked(model)) return undefined;
-    if (selection.kind === 'unloaded') return selection.version.cid;
-    const servable = servableOf(selection);
-    return servable && labelOf(servable.version);
+    const selection = this.#reported(uid);
+    if (selection?.kind === 'unloaded') return selection.isAnnounced ? selection.version.cid : undefined;
+    return selection?.kind === 'ready' ? labelOf(selection.servable.version) : undefined;
+  }
+
+  /** For reports: whether requests have to wait for the served version, which is on its way. */
+  isPending(uid: string): boolean {
+    const selection = this.#reported(uid);
+    if (selection?.kind === 'unloaded') return selection.isLoading || !selection.isAnnounced;
+    return selection?.kind === 'unavailable' && selection.isPending === true;
   }
 
   /** For reports: whether the model has been asked lately, which keeps its weights loaded. */
@@ -75,7 +85,7 @@ export class ModelServer {
     return this.#models.isInUse(model);
   }
 
-  /** For reports: why the base of a pretrained model cannot be loaded here. */
+  /** For reports: why the base or the served version of a model cannot be loaded here. */
   problem(uid: string): ProblemReport | undefined {
     const model = this.#model(uid);
     return model && this.#models.problem(model);
@@ -83,18 +93,20 @@ export class ModelServer {
 
   /** Answers the call of a client. */
   async answer(model: CharterModel, asked: Call): Promise<Answer> {
-    const call = withReceiptFor(model, asked);
+    const call = this.#completed(model, asked);
     const refusal = refusalFor(model, call);
     if (refusal !== undefined) return refusal;
     const answer = await this.#admitted(call, () => this.#answerSomewhere(model, call));
-    return answer ?? errorAnswer(isPretrained(model) ? 429 : 503, BUSY);
+    if (answer === undefined) return errorAnswer(isPretrained(model) ? 429 : 503, BUSY);
+    const { version } = call;
+    return version !== undefined && isByPolicy(model, call) ? withWarning(answer, model.name, version) : answer;
   }
 
   /** Answers the call of a neighbour, without forwarding it again; undefined if that is not possible. */
   async streamForwarded(uid: string, asked: Call): Promise<Answer | undefined> {
     const model = this.#model(uid);
     if (model === undefined) return undefined;
-    const call = withReceiptFor(model, asked);
+    const call = this.#completed(model, asked);
     if (refusalFor(model, call) !== undefined) return undefined;
     const answer = await this.#admitted(call, () => this.#answerHere(model, call));
     if (answer === undefined) return isPretrained(model) ? errorAnswer(429, BUSY) : undefined;
@@ -141,6 +153,13 @@ export class ModelServer {
     this.#models.close();
   }
 
+  /** What would answer a request without a version; undefined until the base of a pretrained model has been loaded once. */
+  #reported(uid: string): Selection | undefined {
+    const model = this.#model(uid);
+    const selection = model && this.#models.select(model, { verb: 'status' });
+    return model === undefined || this.#models.isUnchecked(model) ? undefined : selection;
+  }
+
   async #admitted<T>({ body }: Call, answer: () => Promise<T>): Promise<T | undefined> {
     if (this.#requests >= MAX_REQUESTS || this.#bodyBytes + body.length > MAX_BODY_BYTES) return undefined;
     this.#requests += 1;
@@ -154,21 +173,26 @@ export class ModelServer {
   }
 
   async #answerSomewhere(asked: CharterModel, call: Call): Promise<Answer> {
-    const { clock } = this.#options;
+    const { clock, isExpected, isPendingElsewhere } = this.#options;
     const routed = await this.#route(asked, call);
     if (routed?.status === 200) return routed;
-    const end = clock.monotonic() + RETRY_FOR_MS;
+    const latestEnd = clock.monotonic() + MAX_WAIT_MS;
+    let end = clock.monotonic() + RETRY_FOR_MS;
     for (let model = this.#latest(asked); ; model = this.#latest(model)) {
       const here = await this.#answerHere(model, call);
       if (!('kind' in here)) return here.status === 429 ? this.#overflow(model, call, here) : here;
       if (call.signal?.aborted === true) return errorAnswer(here.status, here.message);
+      const isPending = here.isPending === true || (here.status === 503 && isPendingElsewhere?.(model) === true);
+      if (isPending) end = Math.min(latestEnd, clock.monotonic() + RETRY_FOR_MS);
       const left = end - clock.monotonic();
-      const forwarded = left > 0 || isLong(model, call) ? await this.#forward(model, call, here, left) : undefined;
+      // The charter may have changed while the request waited for a load.
+      const present = this.#latest(model);
+      const forwarded = left > 0 || isLong(model, call) ? await this.#forward(present, call, here, left) : undefined;
       if (forwarded !== undefined && forwarded.status !== 429) return forwarded;
-      const mayHelp = here.status === 503 && here.fallback === undefined && forwarded === undefined;
-      const waits = here.isTransient || (mayHelp && this.#options.isExpected?.(model) === true);
-      const isLast = call.verb === 'status' || !waits || clock.monotonic() + RETRY_MS >= end;
-      if (isLast) return this.#giveUp(model, call, here, forwarded);
+      const mayHelp = here.status === 503 && forwarded === undefined;
+      const waits = isPending || here.isTransient || (mayHelp && isExpected?.(model) === true);
+      const isOver = clock.monotonic() + RETRY_MS >= (isPending ? latestEnd : end);
+      if (call.verb === 'status' || !waits || isOver) return this.#giveUp(model, call, here, forwarded);
       await sleep(clock, RETRY_MS, NEVER);
     }
   }
@@ -178,12 +202,12 @@ export class ModelServer {
     if (this.#prefersNeighbours(model, call)) return this.#forward(model, call, { status: 503 }, RETRY_FOR_MS);
     // Signed answers reuse no prefix, and have weights of their own.
     if (!isCompletion(call) || call.needsReceipt === true) return undefined;
-    return this.#options.forwardIfCheaper?.(model, withPin(model, call));
+    return this.#options.forwardIfCheaper?.(model, call);
   }
 
   /** Offers neighbours what this validator has no room for. */
   async #overflow(model: CharterModel, call: Call, busy: Answer): Promise<Answer> {
-    const answer = await this.#options.forward(model, withPin(model, call));
+    const answer = await this.#options.forward(model, call);
     return answer?.status === 200 ? answer : busy;
   }
 
@@ -205,8 +229,9 @@ export class ModelServer {
   ): Promise<Answer | undefined> {
     const { clock, forward, training } = this.#options;
     // A validator that is training knows the newest age. One that is not may be far behind.
-    if (here.status === 404 && training(model.uid)?.learner !== undefined) return undefined;
-    const sent = { ...call, cid: here.cid };
+    const isTooHigh = here.status === 404 && !isUnstored(model, call);
+    if (isTooHigh && training(model.uid)?.learner !== undefined) return undefined;
+    const sent = { ...call, cid: call.cid ?? here.cid };
     if (isLong(model, call)) return forward(model, sent);
     const limit = deadline(clock, [call.signal], ms);
     void here.loading?.then(() => limit.abort(new Error('the version is loaded here')));
@@ -215,10 +240,10 @@ export class ModelServer {
 
   /** @param busy the refusal of a neighbour that could answer, but has too many requests */
   async #giveUp(model: CharterModel, call: Call, here: Unavailable, busy: Answer | undefined): Promise<Answer> {
-    const { status, message, fallback, loading } = here;
+    const { status, message, loading } = here;
     // It is selected again: the weights may have been replaced meanwhile, and nothing would unload the old ones once they are opened.
-    const servable = (fallback ?? loading) && servableOf(this.#models.select(this.#latest(model), call));
-    const answer = servable && (await answerWith(servable, model, call, this.#options));
+    const selection = loading && this.#models.select(this.#latest(model), call);
+    const answer = selection?.kind === 'ready' ? await this.#answerWith(selection.servable, model, call) : undefined;
     if (answer !== undefined && !('kind' in answer)) return answer;
     if (call.verb !== 'status' || status === 404) return busy ?? errorAnswer(status, message);
     return statusAnswer(this.#options.training(model.uid)?.age ?? 0, undefined, message);
@@ -228,9 +253,11 @@ export class ModelServer {
     let selection = this.#models.select(model, call);
     let loading: Promise<void> | undefined;
     if (selection.kind === 'unloaded') {
-      if (call.verb === 'status') return statusAnswer(selection.version.age, selection.version.cid);
+      const { version, isAnnounced, meanwhile } = selection;
+      if (call.verb === 'status')
+        return isAnnounced || call.cid !== undefined ? statusAnswer(version.age, version.cid) : meanwhile;
       loading = selection.load();
-      await waitAtMost(loading, LOAD_WAIT_MS, this.#options.clock);
+      await waitAtMost(loading, LOAD_WAIT_MS, this.#options.clock, call.signal);
       selection = this.#models.select(this.#latest(model), call);
     }
     if (selection.kind === 'ready') return this.#answerWith(selection.servable, model, call);
@@ -239,9 +266,21 @@ export class ModelServer {
 
   async #answerWith(servable: Servable, model: CharterModel, call: Call): Promise<Answer | Unavailable> {
     const answer = await answerWith(servable, model, call, this.#options);
-    const other = answer.status === 400 ? this.#models.alternative(model, call, servable) : undefined;
-    const second = other && (await answerWith(other, model, call, this.#options));
-    return second?.status === 200 ? second : answer;
+    if (answer.status !== 400 || !('description' in servable) || !('cid' in servable.version)) return answer;
+    if (!this.#models.hasOtherColumns(model, servable.description)) return answer;
+    const refusal: { readonly error: string } = JSON.parse(answer.body);
+    const { age } = servable.version;
+    const error =
+      `${refusal.error.replace(/\.$/, '')}. Version ${age} answers, and takes other columns than the data that are trained now. ` +
+      `GET /v1/models/${model.name}@${age}/metadata lists them.`;
+    return { ...answer, body: JSON.stringify({ ...refusal, error }) };
+  }
+
+  /** Adds what follows from the spec and the stored versions: the need for a receipt, and the CID of the version that the call names. */
+  #completed(model: CharterModel, asked: Call): Call {
+    const call = signsAlways(model) && isReceiptVerb(asked.verb) ? { ...asked, needsReceipt: true } : asked;
+    if (call.version === undefined || call.cid !== undefined) return call;
+    return { ...call, cid: versionNamed(this.#options.store.list(model.uid), call.version)?.cid };
   }
 
   /** After a wait. A model of an earlier charter would replace the weights of the present one. */
@@ -252,15 +291,6 @@ export class ModelServer {
   #model(uid: string): CharterModel | undefined {
     return this.#options.models().find((one) => one.uid === uid);
   }
-}
-
-const withReceiptFor = (model: CharterModel, call: Call): Call =>
-  signsAlways(model) && isReceiptVerb(call.verb) ? { ...call, needsReceipt: true } : call;
-
-/** A neighbour may not know of a rollback yet. */
-function withPin({ spec }: CharterModel, call: Call): Call {
-  const policy = servingPolicyOf(spec);
-  return policy.kind === 'pinned' && call.version === undefined ? { ...call, cid: policy.cid } : call;
 }
 
 /** The answer to a call that no validator takes. */
@@ -274,10 +304,4 @@ function refusalFor(model: CharterModel, call: Call): Answer | undefined {
     if (error instanceof BadInputError) return refusalOf(error);
     throw error;
   }
-}
-
-/** What can answer without waiting. */
-function servableOf(selection: Selection): Servable | undefined {
-  if (selection.kind === 'ready') return selection.servable;
-  return (selection.kind === 'unloaded' ? selection.meanwhile : selection).fallback;
 }

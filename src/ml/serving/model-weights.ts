@@ -12,9 +12,9 @@ export interface ModelWeights {
   readonly isUnchecked?: boolean | undefined;
   /** Whether it can still be used after the charter or the base may have changed. */
   fits(model: CharterModel, base: BaseModel | undefined): boolean;
-  /** The base, if the call or the policy names it. */
-  named?(model: CharterModel, call: Pick<Call, 'version' | 'cid'>): Servable | undefined;
-  /** What answers while no version does; undefined while that is not loaded. */
+  /** The base, if the call names it. */
+  named?(call: Pick<Call, 'version' | 'cid'>): Servable | undefined;
+  /** What answers before the first version, and with the policy `latest`; undefined while that is not loaded. */
   servable(training: Training | undefined, model: CharterModel): Servable | undefined;
   /** Why nothing answers without a version, if the weights in training never do. */
   whyNone?(model: CharterModel): string;

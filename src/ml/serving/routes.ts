@@ -7,9 +7,11 @@ import { bodyText } from './body-text.ts';
 import type { Drain } from './drain.ts';
 import type { Answer, Call } from './types.ts';
 import { openAiModelOf } from './verbs.ts';
+import { splitName } from './version-names.ts';
 
 /** Has the CID of the version that answered, or `training`. */
 const VERSION_HEADER = 'murmuration-version';
+const WARNING_HEADER = 'murmuration-warning';
 const RETRY_AFTER_SECONDS = 2;
 
 export interface RoutesOptions {
@@ -34,8 +36,8 @@ export const onlyPost = ({ method }: FastifyRequest): Answer =>
   errorAnswer(405, `This address does not take ${method}. Send a POST request with a JSON body.`);
 
 /**
- * `GET /v1/models/<name>`, `GET /v1/models/<name>/metadata` and `POST /v1/models/<name>:predict`, all also with `/versions/<number>`
- * after the name.
+ * `GET /v1/models/<name>`, `GET /v1/models/<name>/metadata` and `POST /v1/models/<name>:predict`, all also with `@<version>` or
+ * `/versions/<version>` after the name.
  */
 export function servePredictions(server: FastifyInstance, options: RoutesOptions): void {
   const { model: find, answer, drain, predicted } = options;
@@ -76,14 +78,15 @@ export function servePredictions(server: FastifyInstance, options: RoutesOptions
   };
 
   const get = (verb: Call['verb']) => async (request: Request, reply: FastifyReply) => {
-    const { name = '', version } = request.params;
-    if ((version ?? name).endsWith(':predict')) return send(reply, onlyPost(request));
+    const { name: id = '', version: inPath } = request.params;
+    if ((inPath ?? id).endsWith(':predict')) return send(reply, onlyPost(request));
+    const { name, version } = inPath === undefined ? splitName(id) : { name: id, version: inPath };
     const model = find(name);
     if (model === undefined) return send(reply, errorAnswer(404, noSuchModel(name)));
     const given = await answer(model, { verb, version, body: '', signal: signalFor(model, reply) });
     if (verb !== 'status' || given.status !== 200 || model.spec.architecture.pretrained === undefined)
       return send(reply, given);
-    return send(reply, { ...given, body: JSON.stringify({ ...JSON.parse(given.body), ...openAiModelOf(name) }) });
+    return send(reply, { ...given, body: JSON.stringify({ ...JSON.parse(given.body), ...openAiModelOf(id) }) });
   };
 
   server.register(async (http) => {
@@ -124,10 +127,11 @@ export const asksForReceipt = ({ headers }: FastifyRequest): boolean => headers[
 
 export function setHeaders(
   reply: FastifyReply,
-  { status, served, receipt }: Answer,
+  { status, served, receipt, warning }: Answer,
   drain: RoutesOptions['drain'],
 ): void {
   if (served !== undefined) reply.header(VERSION_HEADER, served);
+  if (warning !== undefined) reply.header(WARNING_HEADER, warning);
   if (receipt !== undefined) reply.header(RECEIPT_HEADER, receiptHeaderOf(receipt));
   if (status === 401) reply.header('www-authenticate', 'Bearer');
   if (status === 405) reply.header('allow', 'POST');
@@ -159,5 +163,5 @@ function targetOf({ params: { name, call = '' } }: Request): {
 } {
   const colon = call.lastIndexOf(':');
   const [what, verb] = colon === -1 ? [call] : [call.slice(0, colon), call.slice(colon + 1)];
-  return name === undefined ? { name: what, verb } : { name, version: what, verb };
+  return name === undefined ? { ...splitName(what), verb } : { name, version: what, verb };
 }

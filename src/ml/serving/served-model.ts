@@ -1,6 +1,6 @@
-import { servingPolicyOf } from '../../api/index.ts';
+import { REASONS, servingPolicyOf } from '../../api/index.ts';
 import { type Clock, deepEqual, type Log } from '../../lib/base/index.ts';
-import type { CharterModel } from '../../network/membership/index.ts';
+import { type CharterModel, hasData } from '../../network/membership/index.ts';
 import type { ProblemReport } from '../../network/overlay/index.ts';
 import type { ModelCache } from '../inference/index.ts';
 import type { BaseModel, ModelDescription } from '../learning/index.ts';
@@ -11,8 +11,11 @@ import type { PretrainedOptions } from './pretrained/types.ts';
 import type { Sign } from './receipts/answer-twice.ts';
 import { exactLayers } from './receipts/exact-layers.ts';
 import { TwinWeights } from './receipts/twin-weights.ts';
+import { type Selection, type Unavailable, withoutBase } from './selection.ts';
+import { ServedVersion } from './served-version.ts';
 import { TrainingWeights } from './training-weights.ts';
-import type { Call, Servable, Training, VersionId, VersionStore } from './types.ts';
+import type { Call, Training, VersionId, VersionStore } from './types.ts';
+import { noSuchVersion, numberIn } from './version-names.ts';
 
 /** Weights that have not answered for this time are unloaded. */
 const IDLE_MS = 5 * 60_000;
@@ -20,6 +23,8 @@ const IDLE_MS = 5 * 60_000;
 const MAX_LOADING = 2;
 /** For this time after a learner begins to load, it or a neighbour is expected to answer soon. Later, requests are refused at once. */
 const STARTING_MS = 20_000;
+/** Requests wait for this time for the served version to become known, as after a rollback or a start with an empty volume. */
+const FINDING_MS = 10_000;
 
 export interface ServedModelOptions {
   readonly store: VersionStore;
@@ -29,45 +34,11 @@ export interface ServedModelOptions {
   readonly cache: Pick<ModelCache, 'load'>;
   readonly pretrained: PretrainedOptions;
   readonly sign: Sign;
+  /** Called when an attempt to load a version is over. */
+  readonly onLoaded?: () => void;
   readonly clock: Clock;
   readonly log: Log;
 }
-
-/** This validator cannot answer now. */
-export interface Unavailable {
-  readonly kind: 'unavailable';
-  readonly status: 404 | 503;
-  readonly message: string;
-  /** Whether waiting for a few seconds may help. */
-  readonly isTransient: boolean;
-  /** Set if no other version may answer. */
-  readonly cid?: string | undefined;
-  /** Resolves when the attempt to load the version is over. */
-  readonly loading?: Promise<void> | undefined;
-  /** What answers if no validator has the selected version. */
-  readonly fallback?: Servable | undefined;
-}
-
-/** The base of a pretrained model is missing, or cannot be loaded. */
-export const withoutBase = (message: string, cid?: string): Unavailable => ({
-  kind: 'unavailable',
-  status: 503,
-  message,
-  isTransient: false,
-  cid,
-});
-
-/** What answers a call. */
-export type Selection =
-  | { readonly kind: 'ready'; readonly servable: Servable }
-  | {
-      readonly kind: 'unloaded';
-      readonly version: VersionId;
-      /** Resolves when the attempt is over; undefined if other versions are loaded first. */
-      readonly load: () => Promise<void> | undefined;
-      readonly meanwhile: Unavailable;
-    }
-  | Unavailable;
 
 const columnsOf = ({ columns, shape, schema }: ModelDescription): unknown => [
   columns,
@@ -75,14 +46,21 @@ const columnsOf = ({ columns, shape, schema }: ModelDescription): unknown => [
   schema?.columns.map(({ name, kind }) => [name, kind]),
 ];
 
-/** Decides which weights of one model answer. Nothing is loaded before the first request. */
+const seeStatus = ({ name }: CharterModel): string =>
+  `No other weights answer in its place. Try again later, or see what to do with: kubectl describe mdl ${name}`;
+
+/** Decides which weights of one model answer. */
 export class ServedModel {
   readonly #options: ServedModelOptions;
   readonly #versions: LoadedVersions;
   readonly #weights: ModelWeights;
-  /** CID of the version that has last answered requests without a version. It answers until the next one is loaded. */
-  #current: string | undefined;
+  readonly #served: ServedVersion;
+  readonly #hasBase: boolean;
   #askedAt = Number.NEGATIVE_INFINITY;
+  /** When a version was last seen being loaded in advance. */
+  #preparedAt = Number.NEGATIVE_INFINITY;
+  /** Since when a version should answer, but none is known. */
+  #missingSince: number | undefined;
   /** When the learner was last seen loaded, or else when the model was first seen. */
   #learnerSeenAt: number;
 
@@ -116,10 +94,15 @@ export class ServedModel {
       presentDescription: () => this.#weights.description(options.training(uid)),
       log,
     });
+    this.#served = new ServedVersion(this.#versions);
+    this.#hasBase = base !== undefined;
   }
 
-  /** Why its base cannot be loaded. */
+  /** Why its base cannot be loaded, or that no version answers for lack of memory. */
   get problem(): ProblemReport | undefined {
+    const { current, next } = this.#served;
+    const failure = current === undefined && next !== undefined ? this.#versions.failure(next.cid) : undefined;
+    if (failure?.lacksMemory === true) return { reason: REASONS.InsufficientMemory, message: failure.message };
     return this.#weights.problem;
   }
 
@@ -132,6 +115,17 @@ export class ServedModel {
     return this.#options.clock.monotonic() - this.#askedAt > IDLE_MS;
   }
 
+  /** Whether its weights need not stay loaded. A version that was loaded in advance stays for a while, unless it would hold a base. */
+  get isResting(): boolean {
+    return this.isIdle && (this.#hasBase || this.#options.clock.monotonic() - this.#preparedAt > IDLE_MS);
+  }
+
+  /** Whether the next version is being loaded for the first time. Later attempts do not count, since a lost version would hold up others. */
+  get isPreparing(): boolean {
+    const { next } = this.#served;
+    return next !== undefined && this.#versions.isLoading(next.cid) && this.#versions.failure(next.cid) === undefined;
+  }
+
   /** False if it must be replaced, since the model has another base or uses it in another way. */
   fits(model: CharterModel, base: BaseModel | undefined): boolean {
     return this.#weights.fits(model, base);
@@ -142,105 +136,101 @@ export class ServedModel {
     this.#askedAt = this.#options.clock.monotonic();
   }
 
+  /** @param call with the `cid` of its version, if that is stored */
   select(model: CharterModel, { version, cid }: Pick<Call, 'version' | 'cid'> = {}): Selection {
-    if (this.problem !== undefined) return withoutBase(this.problem.message, cid);
-    const servable = this.#weights.named?.(model, { version, cid });
-    if (servable !== undefined) return { kind: 'ready', servable };
+    const { store, training } = this.#options;
+    if (this.#weights.problem !== undefined) return withoutBase(this.#weights.problem.message, cid);
     if (version === undefined && cid === undefined) return this.#byPolicy(model);
-    const stored = this.#options.store.list(model.uid);
+    const servable = this.#weights.named?.({ version, cid });
+    if (servable !== undefined) return { kind: 'ready', servable };
+    const stored = store.list(model.uid);
     if (cid !== undefined) {
-      const exact = [...stored, ...(this.#options.store.retired?.(model.uid) ?? [])].find((one) => one.cid === cid);
-      return exact === undefined ? this.#unknown(model, cid) : this.#exactly(model, exact);
+      const exact = [...stored, ...(store.retired?.(model.uid) ?? [])].find((one) => one.cid === cid);
+      return exact === undefined ? this.#unknown(model, cid) : this.#loaded(model, exact, { cid });
     }
-    const age = /^\d{1,15}$/.test(version ?? '') ? Number(version) : Number.NaN;
-    const exact = stored.find((one) => one.age === age);
-    if (exact !== undefined) return this.#exactly(model, exact);
-    const training = this.#options.training(model.uid);
-    const newest = Math.max(training?.age ?? 0, ...stored.map((one) => one.age));
-    if (age <= newest) return this.#byPolicy(model);
-    const message = `Model "${model.name}" has no version "${version?.slice(0, 40)}": the newest is ${newest}, its number of training updates.`;
-    return { kind: 'unavailable', status: 404, message, isTransient: age >= 0 && this.#isStarting(model) };
+    const age = numberIn(version ?? '');
+    const newest = Math.max(training(model.uid)?.age ?? 0, ...stored.map((one) => one.age));
+    // Clients of TensorFlow Serving often have a fixed number in their path. The answer gets a warning.
+    if (age !== undefined && age <= newest) return this.#byPolicy(model);
+    const message = noSuchVersion(model.name, version ?? '', stored);
+    return { kind: 'unavailable', status: 404, message, isTransient: age !== undefined && this.#isStarting(model) };
   }
 
-  /** The weights in training, if they take other columns than the best version: it is from before a change of the data. */
-  withOtherColumns(model: CharterModel, served: Servable): Servable | undefined {
-    if (servingPolicyOf(model.spec).kind !== 'best' || !('description' in served)) return undefined;
-    const next = this.#weights.servable(this.#options.training(model.uid), model);
-    if (next === undefined || !('description' in next)) return undefined;
-    return deepEqual(columnsOf(next.description), columnsOf(served.description)) ? undefined : next;
+  /** Whether the data in training have other columns than a version: it is from before a change of the data. */
+  hasOtherColumns({ uid }: CharterModel, version: ModelDescription): boolean {
+    const present = this.#weights.description(this.#options.training(uid));
+    return present !== undefined && !deepEqual(columnsOf(present), columnsOf(version));
   }
 
-  /** Loads what the policy selects now, and unloads what is no longer used. Call it about once a second. */
-  refresh(model: CharterModel): void {
-    const { store, training, clock } = this.#options;
+  /**
+   * Loads what the policy selects now, and unloads what is no longer used. Call it about once a second.
+   * @param mayPrepare whether the next version may be loaded although the model has no requests
+   */
+  refresh(model: CharterModel, mayPrepare: boolean): void {
+    const { training, clock } = this.#options;
     if (training(model.uid)?.learner !== undefined) this.#learnerSeenAt = clock.monotonic();
     this.#weights.check?.();
-    if (this.isIdle) {
-      this.unload();
-      return;
-    }
-    const wanted = store.served(model);
-    // An evicted version is loaded again only by a request: models that do not fit into the cache together would evict each other.
-    const isNew = wanted !== undefined && wanted.cid !== this.#current;
-    if (isNew && this.#versions.loading < MAX_LOADING) void this.#versions.load(wanted);
     const selection = this.#byPolicy(model);
-    void this.#weights.refresh(
-      training(model.uid),
-      selection.kind === 'ready' ? selection.servable.version : undefined,
-    );
-    this.#versions.drop((_cid, idleMs) => idleMs > IDLE_MS);
+    const { next } = this.#served;
+    // An evicted version is loaded again only by a request: models that do not fit into the cache together would evict each other.
+    if (next !== undefined && (mayPrepare || !this.isIdle)) void this.#versions.load(next);
+    if (this.isPreparing) this.#preparedAt = clock.monotonic();
+    this.#versions.drop((cid, idleMs) => cid !== next?.cid && (this.isResting || idleMs > IDLE_MS));
+    const answering = selection.kind === 'ready' ? selection.servable.version : undefined;
+    if (this.isIdle) this.#weights.unload();
+    else void this.#weights.refresh(training(model.uid), answering);
   }
 
   unload(): void {
-    this.#current = undefined;
+    this.#served.forget();
     this.#versions.drop(() => true);
     this.#weights.unload();
   }
 
   #byPolicy(model: CharterModel): Selection {
+    const { store } = this.#options;
     const policy = servingPolicyOf(model.spec);
-    const wanted = this.#options.store.served(model);
-    if (policy.kind === 'latest') {
-      this.#switchTo(undefined);
-      return this.#inTraining(model);
-    }
-    if (wanted !== undefined && this.#versions.get(wanted.cid) !== undefined) this.#switchTo(wanted.cid);
-    // A pinned version is a rollback: the version that it replaces must not answer any longer.
-    if (policy.kind === 'pinned') {
-      return wanted === undefined ? this.#unknown(model, policy.cid) : this.#exactly(model, wanted);
-    }
-    const current = this.#current === undefined ? undefined : this.#versions.get(this.#current);
-    if (current !== undefined) return { kind: 'ready', servable: current };
-    const fallback = this.#weights.servable(this.#options.training(model.uid), model);
-    if (wanted !== undefined) return this.#notLoaded(model, wanted, { fallback });
-    if (fallback === undefined || this.#options.store.list(model.uid).length === 0) return this.#inTraining(model);
-    const message = `The manifest of the newest version of model "${model.name}" has not arrived yet. Try again later.`;
-    return { kind: 'unavailable', status: 503, message, isTransient: false, fallback };
+    const isStored = (cid: string): boolean => store.list(model.uid).some((one) => one.cid === cid);
+    this.#served.follow(policy.kind, store.served(model), isStored);
+    const pin = policy.kind === 'pinned' ? policy.cid : undefined;
+    const base = pin === undefined ? undefined : this.#weights.named?.({ cid: pin });
+    const version = this.#served.current ?? this.#served.next;
+    const needsVersion = (): boolean =>
+      pin !== undefined || (policy.kind === 'best' && hasData(model) && store.hasHadVersion(model) !== false);
+    if (base === undefined && version === undefined && needsVersion()) return this.#missing(model, pin);
+    this.#missingSince = undefined;
+    if (base !== undefined) return { kind: 'ready', servable: base };
+    return version === undefined ? this.#inTraining(model) : this.#loaded(model, version, { cid: pin });
   }
 
-  #switchTo(cid: string | undefined): void {
-    const previous = this.#current;
-    this.#current = cid;
-    if (previous !== cid) this.#versions.drop((one) => one === previous);
-  }
-
-  #exactly(model: CharterModel, version: VersionId): Selection {
-    const servable = this.#versions.get(version.cid);
-    return servable === undefined ? this.#notLoaded(model, version, { cid: version.cid }) : { kind: 'ready', servable };
-  }
-
-  #notLoaded(model: CharterModel, version: VersionId, more: Pick<Unavailable, 'cid' | 'fallback'>): Selection {
+  #loaded(model: CharterModel, version: VersionId, { cid }: Pick<Unavailable, 'cid'>): Selection {
     const versions = this.#versions;
-    const load = () =>
-      versions.loading < MAX_LOADING || versions.isLoading(version.cid) ? versions.load(version) : undefined;
+    const servable = versions.get(version.cid);
+    if (servable !== undefined) return { kind: 'ready', servable };
+    const isAnnounced = version.cid === this.#served.current?.cid;
+    const isServed = isAnnounced || version.cid === this.#served.next?.cid;
+    const isLoading = versions.isLoading(version.cid);
+    const load = () => (isServed || isLoading || versions.loading < MAX_LOADING ? versions.load(version) : undefined);
+    const unavailable = { kind: 'unavailable', status: 503, isTransient: true, cid } as const;
     const failure = versions.failure(version.cid);
-    const message = failure ?? `Version ${version.age} of model "${model.name}" is being loaded. Try again later.`;
-    const isTransient = failure === undefined || more.fallback === undefined;
-    const meanwhile = { kind: 'unavailable', status: 503, message, isTransient, ...more } as const;
-    if (failure === undefined) return { kind: 'unloaded', version, load, meanwhile };
+    if (failure === undefined) {
+      const message = `Version ${version.age} of model "${model.name}" is being loaded. Try again later.`;
+      const meanwhile = { ...unavailable, message, isPending: true };
+      return { kind: 'unloaded', version, isAnnounced, isLoading, load, meanwhile };
+    }
     // Requests do not wait for an attempt that may fail again.
     if (!this.isIdle) void load();
-    return meanwhile;
+    return { ...unavailable, message: isServed ? `${failure.message} ${seeStatus(model)}` : failure.message };
+  }
+
+  /** A version must answer, but this validator knows none. Neither the weights in training nor the base take its place. */
+  #missing(model: CharterModel, pin: string | undefined): Unavailable {
+    const now = this.#options.clock.monotonic();
+    this.#missingSince ??= now;
+    const isPending = now - this.#missingSince < FINDING_MS;
+    if (pin !== undefined) return { ...this.#unknown(model, pin), isPending };
+    const message = `The certified version that is to answer for model "${model.name}" has not reached this validator, or is lost. ${seeStatus(model)}`;
+    return { kind: 'unavailable', status: 503, message, isTransient: false, isPending };
   }
 
   #inTraining(model: CharterModel): Selection {

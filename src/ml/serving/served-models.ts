@@ -1,9 +1,14 @@
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { ProblemReport } from '../../network/overlay/index.ts';
-import type { BaseModel } from '../learning/index.ts';
+import type { BaseModel, ModelDescription } from '../learning/index.ts';
 import { isReceiptVerb, signsAlways } from './receipts/signable.ts';
-import { type Selection, ServedModel, type ServedModelOptions, withoutBase } from './served-model.ts';
-import type { Call, Servable } from './types.ts';
+import { type Selection, withoutBase } from './selection.ts';
+import { ServedModel, type ServedModelOptions } from './served-model.ts';
+import type { Call } from './types.ts';
+import { isUnstored, noSuchVersion } from './version-names.ts';
+
+/** Of the models without requests, this many load a version at a time, which limits the memory after a start. */
+const MAX_PREPARING = 4;
 
 export const isPretrained = ({ spec }: CharterModel): boolean => spec.architecture.pretrained !== undefined;
 
@@ -18,12 +23,12 @@ export class ServedModels {
     this.#options = options;
   }
 
-  /** Whether no model has been asked lately. */
+  /** Whether no model has been asked lately, or has loaded a version in advance. */
   get isIdle(): boolean {
-    return this.#all().every(({ isIdle }) => isIdle);
+    return this.#all().every(({ isResting }) => isResting);
   }
 
-  /** Why the base of a pretrained model cannot be loaded for calls that do not ask for a receipt. */
+  /** Why the base or the served version cannot be loaded for calls that do not ask for a receipt. */
   problem(model: CharterModel): ProblemReport | undefined {
     return (signsAlways(model) ? this.#signing : this.#plain).get(model.uid)?.problem;
   }
@@ -39,6 +44,12 @@ export class ServedModels {
   }
 
   select(model: CharterModel, call: Pick<Call, 'verb' | 'version' | 'cid' | 'needsReceipt'>): Selection {
+    if (isUnstored(model, call)) {
+      const { store } = this.#options;
+      const message = noSuchVersion(model.name, call.version ?? '', store.list(model.uid));
+      const isPending = store.hasHadVersion(model) === undefined;
+      return { kind: 'unavailable', status: 404, message, isTransient: false, isPending };
+    }
     // Only calls that were checked may be signed, also if the spec has changed while they waited.
     const isSigning = call.needsReceipt === true || (!isReceiptVerb(call.verb) && signsAlways(model));
     const served = this.#served(model, isSigning);
@@ -47,25 +58,29 @@ export class ServedModels {
     return served.select(model, call);
   }
 
-  /** What else may answer a call that `served` has refused. */
-  alternative(model: CharterModel, { version, cid }: Call, served: Servable): Servable | undefined {
-    return (version ?? cid) === undefined ? this.#plain.get(model.uid)?.withOtherColumns(model, served) : undefined;
+  /** Whether the data in training have other columns than a version. */
+  hasOtherColumns(model: CharterModel, version: ModelDescription): boolean {
+    return this.#plain.get(model.uid)?.hasOtherColumns(model, version) === true;
   }
 
   /** Follows new versions and frees unused ones. */
   refresh(models: readonly CharterModel[]): void {
+    const announced = new Set<ServedModel | string>();
     for (const model of models) {
       if (signsAlways(model)) remove(this.#plain, model.uid);
-      // A base is checked without a request.
-      if (isPretrained(model)) this.#served(model, signsAlways(model));
+      // Bases and served versions are loaded without a request.
+      announced.add(this.#served(model, signsAlways(model)));
       if (this.#signing.has(model.uid)) this.#served(model, true);
     }
     const byUid = new Map(models.map((model) => [model.uid, model]));
+    let preparing = this.#all().filter(({ isPreparing }) => isPreparing).length;
     for (const known of [this.#plain, this.#signing]) {
       for (const [uid, served] of known) {
         const model = byUid.get(uid);
-        if (model !== undefined) served.refresh(model);
+        const wasPreparing = served.isPreparing;
+        if (model !== undefined) served.refresh(model, announced.has(served) && preparing < MAX_PREPARING);
         else remove(known, uid);
+        if (served.isPreparing && !wasPreparing) preparing += 1;
       }
     }
   }

@@ -22,6 +22,8 @@ export interface VersionStore {
   retired?(uid: string): readonly VersionId[];
   /** The version that the model's policy selects; undefined if there is none, or none is known. */
   served(model: CharterModel): VersionId | undefined;
+  /** Whether the model has had a version, even one that is lost; undefined while a validator that has just started cannot know. */
+  hasHadVersion(model: CharterModel): boolean | undefined;
   /** Fetches missing chunks from neighbours. */
   read(
     cid: string,
@@ -94,9 +96,9 @@ export interface PretrainedServable {
 /** A request about a model. */
 export interface Call {
   readonly verb: Verb;
-  /** The text after `/versions/`. */
+  /** A number, a CID or `base`. A number with `@` before it must be that of a stored version; see version-names.ts. */
   readonly version?: string | undefined;
-  /** For forwarded requests: only this version may answer. */
+  /** Only this version may answer. */
   readonly cid?: string | undefined;
   /** JSON that is not parsed yet; empty without a body. */
   readonly body: string;
@@ -117,4 +119,6 @@ export interface Answer extends Repeatable {
   /** CID of the version that answered, or `training`. */
   readonly served?: string | undefined;
   readonly receipt?: SignedReceipt | undefined;
+  /** Set if other weights have answered than those that the path names. */
+  readonly warning?: string | undefined;
 }

@@ -24,7 +24,7 @@ import { reportingVotes } from './reporting-votes.ts';
 import { servingCondition, WRONG_SERVING } from './serving-condition.ts';
 import { storedCondition } from './stored-condition.ts';
 import { isTrainingStopped, reachedOf } from './target-progress.ts';
-import { amongServing, isAnswered, stillLoading } from './working-condition.ts';
+import { amongServing, isAnswered, isSwitching, stillLoading } from './working-condition.ts';
 import { counts, currentReports, isScaledToZero, type ModelWorld, recentReports } from './world.ts';
 
 /** Every condition of a Model, Ready first. One that is undefined does not apply, and is removed from the status. */
@@ -87,7 +87,7 @@ function failureOf(
 function notServing(found: Findings, { status, reason, message }: DesiredCondition): DesiredCondition | undefined {
   const isHarmless =
     reason === REASONS.ApiKeyUnreadable || (reason === REASONS.InProgress && isPinStored(amongServing(found)));
-  return status === 'True' || (isHarmless && isAnswered(amongServing(found)))
+  return status === 'True' || (isHarmless && [isAnswered, isSwitching].some((is) => is(amongServing(found))))
     ? undefined
     : falseCondition('Ready', reason, message);
 }

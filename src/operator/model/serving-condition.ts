@@ -14,7 +14,7 @@ import type { Findings } from './findings.ts';
 import { unservedPin } from './missing-version.ts';
 import { reportedProblem } from './pretrained-condition.ts';
 import { missingStage } from './stages-condition.ts';
-import { amongServing, isAnswered } from './working-condition.ts';
+import { amongServing, isAnswered, isSwitching } from './working-condition.ts';
 import { counts, currentReports, isScaledToZero } from './world.ts';
 
 /** Reasons of Serving that need a change of the spec, of its Secret or of the validators. They are reasons of Ready too. */
@@ -61,7 +61,7 @@ export function servingCondition(all: Findings): DesiredCondition {
   const missing = missingStage(all);
   if (missing !== undefined && !found.listening && findCondition(model, 'Serving')?.status === 'True')
     return unchangedCondition(model, 'Serving');
-  if (missing === undefined && isAnswered(found))
+  if (missing === undefined && (isAnswered(found) || isSwitching(found)))
     return trueCondition('Serving', REASONS.Reconciled, 'Validators answer requests for predictions.');
   const problem = reportedProblem(found);
   return problem !== undefined && isAboutPretrained(found, problem)

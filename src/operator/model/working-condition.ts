@@ -65,3 +65,9 @@ export function isAnswered(found: Findings): boolean {
     return answer !== undefined && isRight(answer);
   });
 }
+
+/** Whether a Model that was ready holds its requests for a version that is being loaded, as at its first version and after a rollback. */
+export const isSwitching = ({ model, reports, versions }: Findings): boolean =>
+  findCondition(model, 'Ready')?.status === 'True' &&
+  versions.lostVersion === undefined &&
+  reports.some(({ report }) => report.isServingPending === true);

@@ -1,4 +1,3 @@
-import { CID } from 'multiformats/cid';
 import { systemClock as clock } from '../../lib/base/index.ts';
 import { type Engine, PretrainedCache, type QueueState } from '../../ml/inference/index.ts';
 import type { BaseModel } from '../../ml/learning/index.ts';
@@ -23,8 +22,9 @@ import type { Tasks } from '../learn/model-tasks.ts';
 import { steadyBases } from '../pretrained/steady-bases.ts';
 import type { BaseSource, BaseState } from '../pretrained/types.ts';
 import type { CertifiedVersion } from '../replicas/replicas.ts';
-import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { Service } from '../service.ts';
+import { Wakeup } from '../wakeup.ts';
+import { type VersionStoreOptions, versionStoreOf } from './version-store.ts';
 
 /** Time that a validator needs after its start to meet its neighbours, and to check what is on its volume. */
 const JOINING_MS = 30_000;
@@ -47,9 +47,19 @@ export interface SignedAnswers extends Pick<ForwarderOptions, 'signerOf'> {
 export interface ServingComponents
   extends Pick<
     ValidatorContext,
-    'world' | 'log' | 'backend' | 'state' | 'overlay' | 'charter' | 'roster' | 'neighbours' | 'topology' | 'metrics'
+    | 'world'
+    | 'log'
+    | 'backend'
+    | 'state'
+    | 'overlay'
+    | 'charter'
+    | 'roster'
+    | 'neighbours'
+    | 'topology'
+    | 'metrics'
+    | 'events'
   > {
-  readonly stored: Pick<StoredVersions, 'list' | 'served' | 'read'>;
+  readonly stored: VersionStoreOptions['stored'];
   readonly tasks: Tasks;
   readonly bases: BaseSource;
   readonly engineOf: (model: CharterModel, cache: PretrainedCache) => Engine;
@@ -58,10 +68,22 @@ export interface ServingComponents
 }
 
 export function buildServing(components: ServingComponents): Serving {
-  const { tasks, bases, engineOf, receipts } = components;
+  const { tasks, bases, engineOf, receipts, events } = components;
   const { backend, overlay, charter, roster, topology, neighbours, state, metrics, world, log } = components;
   const models = () => charter()?.models ?? [];
-  const stored = storeOf(components);
+  const stored = versionStoreOf({
+    stored: components.stored,
+    retired: (uid) => receipts.retired(uid),
+    otherTrainers: (uid) =>
+      roster
+        .trainersOf(uid)
+        .others()
+        .map(({ peerId }) => peerId),
+    neighbours,
+    clock,
+  });
+  const wakeup = new Wakeup(world.sleep);
+  events.on('certified', () => wakeup.wake());
   const cache = world.createModelCache({ backend, clock, log });
   const pretrained = new PretrainedCache({
     backend,
@@ -86,6 +108,7 @@ export function buildServing(components: ServingComponents): Serving {
     isForeign: (peer) => topology().ownerOf(peer) !== undefined,
     signerOf: (peer) => receipts.signerOf(peer),
     reportOf,
+    store: stored,
     clock,
     random: world.random,
     log,
@@ -101,6 +124,8 @@ export function buildServing(components: ServingComponents): Serving {
     isExpected: ({ uid, base, certified }) =>
       ((base ?? certified) !== undefined && clock.monotonic() - startedAt < JOINING_MS) ||
       (server.serves(uid) === undefined && peers().some((peer) => reportOf(peer, uid)?.serves !== undefined)),
+    isPendingElsewhere: ({ uid }) => peers().some((peer) => reportOf(peer, uid)?.isServingPending === true),
+    onLoaded: () => wakeup.wake(),
     sign: (answer) => receipts.sign(answer),
     cache,
     pretrained: {
@@ -120,9 +145,14 @@ export function buildServing(components: ServingComponents): Serving {
   });
   answerForwarded(overlay, (uid, call) => server.answerForwarded(uid, call), drain);
   streamForwarded(overlay, (uid, call) => server.streamForwarded(uid, call), drain);
+  /** What the models served at the last refresh. */
+  let announced = '';
   /** Follows new versions, and frees what is not used. */
   const refresh = async (): Promise<void> => {
     server.refresh();
+    const serving = JSON.stringify(models().map(({ uid }) => [server.serves(uid), server.isPending(uid)]));
+    if (serving !== announced) events.emit('news');
+    announced = serving;
     pretrained.trim();
     const { running, waiting, cacheUsage } = pretrained.load;
     metrics.requestsRunning.set(running);
@@ -142,8 +172,12 @@ export function buildServing(components: ServingComponents): Serving {
       completed: (model, code, seconds) => metrics.completionSeconds.observe({ model, code }, seconds),
       clock,
     },
-    modelReport: (model) => (model.spec.architecture.pretrained === undefined ? {} : { load: loadOf(model) }),
-    loops: [{ what: 'load the served versions', everyMs: 1_000, run: refresh }],
+    onCharter: () => wakeup.wake(),
+    modelReport: (model) => ({
+      ...(model.spec.architecture.pretrained !== undefined && { load: loadOf(model) }),
+      ...(!drain.isDraining && server.isPending(model.uid) && { isServingPending: true }),
+    }),
+    loops: [{ what: 'load the served versions', everyMs: 1_000, wakeup, run: refresh }],
     stop: async () => {
       server.close();
       await Promise.all([cache.close(), pretrained.close()]);
@@ -155,20 +189,6 @@ function baseOf(state: BaseState | undefined): BaseModel | string {
   if (state?.kind === 'ready') return state.base;
   if (state?.kind === 'failed') return state.problem.message;
   return `The pretrained model is not on this validator yet${state === undefined ? '' : `: ${state.progress}`}. Try again later.`;
-}
-
-/** Requests and reports name versions by text. */
-function storeOf({ stored: versions, receipts }: ServingComponents): VersionStore {
-  const idOf = ({ cid, age }: { readonly cid: CID; readonly age: number }) => ({ cid: cid.toString(), age });
-  return {
-    list: (uid) => versions.list(uid).map(idOf),
-    retired: (uid) => receipts.retired(uid).map(idOf),
-    served: (model) => {
-      const version = versions.served(model);
-      return version && idOf(version);
-    },
-    read: (cid, signal) => versions.read(CID.parse(cid), signal),
-  };
 }
 
 function trainingOf(task: ModelTask | undefined): Training | undefined {

@@ -3,7 +3,7 @@ import type { WorkerHandle } from '../../../lib/threads/index.ts';
 import { BadInputError, featuresOf, type Instance, overflowMessage } from '../../data/index.ts';
 import type { BackendName, ModelDescription } from '../../learning/index.ts';
 import { vocabularyOf } from '../../learning/index.ts';
-import { InferenceUnavailableError } from '../errors.ts';
+import { InferenceUnavailableError, NoMemoryError } from '../errors.ts';
 import { InferenceThread, startInferenceWorker } from './inference-thread.ts';
 import type { InferenceWorkerOptions, Weights } from './protocol.ts';
 
@@ -160,7 +160,7 @@ export class ModelCache {
     const free = (this.#options.freeBytes ?? freeInContainer)();
     const needed = BUILD_FACTOR * bytes + (this.#thread === undefined ? THREAD_BYTES : 0);
     if (needed <= free) return;
-    throw new InferenceUnavailableError(
+    throw new NoMemoryError(
       `Loading the weights needs ${Math.ceil(needed / mib)} MiB of memory, more than is free. Raise resources.requests.memory and resources.limits.memory of the fleet.`,
     );
   }

@@ -26,7 +26,7 @@ export async function completionAnswer(answering: Answering, verb: 'completions'
     id: `${isChat ? 'chatcmpl' : 'cmpl'}-${isSigned ? bodyDigest(call.body).slice(0, 32) : randomUUID()}`,
     object: isChat ? `chat.completion${isStreamed ? '.chunk' : ''}` : 'text_completion',
     created: isSigned ? 0 : Math.floor(clock.now() / 1000),
-    model: name,
+    model: answering.id,
   };
   const writers = requests.map((_, index) => (isChat ? chatChoice : textChoice)(index, includesLogprobs));
   const generations = await Generations.start(answering, asked);

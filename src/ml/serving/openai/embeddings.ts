@@ -6,7 +6,8 @@ import type { Answer } from '../types.ts';
 import { embeddingsRequestIn, ParameterError } from './requests.ts';
 
 /** Answers `POST /v1/embeddings`. @throws BadInputError, and what the predictor throws */
-export async function embeddingsAnswer({ name, call, version, info, predictor, usage }: Answering): Promise<Answer> {
+export async function embeddingsAnswer(answering: Answering): Promise<Answer> {
+  const { name, id, call, version, info, predictor, usage } = answering;
   const { input, encoding_format: format, dimensions } = embeddingsRequestIn(call.body);
   if (dimensions !== undefined && dimensions > (info.dimensions ?? 0)) {
     throw new ParameterError('dimensions', `Model "${name}" gives ${info.dimensions} dimensions. Lower "dimensions".`);
@@ -22,7 +23,7 @@ export async function embeddingsAnswer({ name, call, version, info, predictor, u
       embedding: format === 'base64' ? Buffer.from(row.buffer).toString('base64') : [...row],
     };
   });
-  const body = { object: 'list', data, model: name, usage: { prompt_tokens: tokens, total_tokens: tokens } };
+  const body = { object: 'list', data, model: id, usage: { prompt_tokens: tokens, total_tokens: tokens } };
   return { status: 200, body: JSON.stringify(body), served: labelOf(version), tokenization };
 }
 

@@ -21,7 +21,7 @@ const request = z.object({
 });
 
 /** Answers `POST /v1/rerank`, which OpenAI lacks, in the format of Cohere and Jina. @throws BadInputError, and what the predictor throws */
-export async function rerankAnswer({ name, call, version, info, predictor, usage }: Answering): Promise<Answer> {
+export async function rerankAnswer({ name, id, call, version, info, predictor, usage }: Answering): Promise<Answer> {
   const { query, documents, top_n: count, return_documents: hasTexts } = parsed(call.body, request);
   if (info.modality !== 'text' || info.labels?.length !== 1)
     throw new BadInputError(
@@ -45,6 +45,6 @@ export async function rerankAnswer({ name, call, version, info, predictor, usage
       relevance_score: 1 / (1 + Math.exp(-logit)),
       ...(hasTexts && { document: { text: documents[index] } }),
     }));
-  const body = { model: name, results, usage: { prompt_tokens: tokens, total_tokens: tokens } };
+  const body = { model: id, results, usage: { prompt_tokens: tokens, total_tokens: tokens } };
   return { status: 200, body: JSON.stringify(body), served: labelOf(version) };
 }

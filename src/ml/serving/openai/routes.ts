@@ -18,6 +18,7 @@ import {
 } from '../routes.ts';
 import type { Answer } from '../types.ts';
 import { OPENAI_PATHS, type OpenAiVerb } from '../verbs.ts';
+import { splitName } from '../version-names.ts';
 import { waitAtMost } from '../wait-at-most.ts';
 import { errorOf } from './errors.ts';
 import { COMPLETION_EVENTS, dropIfStalled, type EventFormat, sendEvents } from './event-stream.ts';
@@ -64,14 +65,14 @@ export function serveOpenAi(server: FastifyInstance, options: OpenAiRoutesOption
         (clock.monotonic() - start) / 1000,
       );
     });
-    const name = modelNameIn(body);
+    const { name, version } = splitName(modelNameIn(body));
     const model = find(name);
     if (model === undefined) return send(reply, errorAnswer(404, noSuchModel(name.slice(0, 253))));
     label = name;
     const refusal = checkApiKey(model, request.headers);
     if (refusal !== undefined) return send(reply, refusal);
     const closed = closeSignalOf(reply);
-    const pending = answer(model, { verb, body, needsReceipt: asksForReceipt(request), signal: closed });
+    const pending = answer(model, { verb, version, body, needsReceipt: asksForReceipt(request), signal: closed });
     const given = await waitAtMost(pending, STATUS_WAIT_MS, clock);
     const isStream = given === undefined ? objectIn(body).stream === true : given.events !== undefined;
     if (!isStream) return send(reply, await pending);

@@ -5,7 +5,7 @@ import { InferenceUnavailableError, OverloadedError } from '../../inference/inde
 import { errorAnswer, signatureOf, tensorInfo, versionedAnswer } from '../answers.ts';
 import { completionAnswer } from '../openai/completions.ts';
 import { embeddingsAnswer } from '../openai/embeddings.ts';
-import { MAX_INPUTS, ParameterError } from '../openai/requests.ts';
+import { MAX_INPUTS, modelNameIn, ParameterError } from '../openai/requests.ts';
 import { rerankAnswer } from '../openai/rerank.ts';
 import { batchIn } from '../request-body.ts';
 import type { Answer, Call, PretrainedServable } from '../types.ts';
@@ -39,7 +39,9 @@ export async function pretrainedAnswer(
   try {
     const opened = await waitAtMost(servable.open(), FIRST_LOAD_MS, clock, call.signal);
     if (opened === undefined) throw new InferenceUnavailableError(`Model "${name}" is being loaded.`);
-    const answering = { ...opened, name, call, usage, random, clock, startedAt };
+    const namesVersion = call.version !== undefined && call.verb !== 'predict' && call.verb !== 'metadata';
+    const id = namesVersion ? modelNameIn(call.body) : name;
+    const answering = { ...opened, name, id, call, usage, random, clock, startedAt };
     if (call.verb === 'embeddings') return await embeddingsAnswer(answering);
     if (call.verb === 'rerank') return await rerankAnswer(answering);
     if (call.verb === 'completions' || call.verb === 'chat') return await completionAnswer(answering, call.verb);

@@ -9,10 +9,14 @@ import { labelOf } from '../answers.ts';
 import type { LoadedVersion, StoredWeights } from '../loaded-versions.ts';
 import type { ModelWeights } from '../model-weights.ts';
 import type { Call, LastWeights, Opened, PretrainedServable, Training, VersionName } from '../types.ts';
+import { answersAlone, namesBase } from '../version-names.ts';
 import { BaseCheck } from './base-check.ts';
 import { existingAdapter } from './existing-adapter.ts';
 
 type Learner = NonNullable<Training['learner']>;
+
+/** A base that requests have named stays loaded for this time beside the served version. */
+const BASE_IDLE_MS = 5 * 60_000;
 
 /** How the spec of a model uses its base. */
 export function useOf({ uid, spec, pin }: CharterModel, base: BaseModel): BaseUse {
@@ -23,17 +27,18 @@ export function useOf({ uid, spec, pin }: CharterModel, base: BaseModel): BaseUs
   return { base, output, quantize, lora, hasPrefixCache: serving?.prefixCache, ...(pipeline && { pipeline: uid }) };
 }
 
-/** A classifier that is trained means nothing without its head. */
-const answersAlone = ({ spec }: CharterModel): boolean => spec.data === undefined || spec.task === 'generation';
-
 /** The weights of one model whose base is on this validator: the base alone, with a version, or with a copy of the weights in training. */
 export class PretrainedWeights implements ModelWeights {
   readonly #check: BaseCheck;
   readonly #use: BaseUse;
   readonly #engine: Engine;
+  readonly #clock: Clock;
   readonly #log: Log;
   /** The last one that was found to fit. */
   #model: CharterModel;
+  #baseAskedAt = Number.NEGATIVE_INFINITY;
+  #bare: Opened | undefined;
+  /** The base with its existing adapter. */
   #alone: Opened | undefined;
   #openingAlone: Promise<Opened> | undefined;
   #copy: (Opened & { readonly learner: Learner }) | undefined;
@@ -43,6 +48,7 @@ export class PretrainedWeights implements ModelWeights {
   constructor(model: CharterModel, use: BaseUse, engine: Engine, clock: Clock, log: Log) {
     this.#use = use;
     this.#engine = engine;
+    this.#clock = clock;
     this.#log = log;
     this.#model = model;
     this.#check = new BaseCheck(() => engine.predictor(use), clock, log);
@@ -66,13 +72,14 @@ export class PretrainedWeights implements ModelWeights {
     return true;
   }
 
-  named(model: CharterModel, { version, cid }: Pick<Call, 'version' | 'cid'>): PretrainedServable | undefined {
-    const policy = servingPolicyOf(model.spec);
-    const pinned = version === undefined && policy.kind === 'pinned' ? policy.cid : undefined;
-    return version === '0' || (cid ?? pinned) === this.#use.base.cid ? this.#base() : undefined;
+  named({ version, cid }: Pick<Call, 'version' | 'cid'>): PretrainedServable | undefined {
+    if (version === undefined || !namesBase(version, this.#use.base.cid))
+      return cid === this.#use.base.cid ? this.#base() : undefined;
+    this.#baseAskedAt = this.#clock.monotonic();
+    return this.#base(version === 'base');
   }
 
-  /** What answers while no version does. For generation that is the base, unless the policy asks for the weights in training. */
+  /** What answers before the first version. For generation that is the base, unless the policy asks for the weights in training. */
   servable(training: Training | undefined, model: CharterModel): PretrainedServable | undefined {
     const learner = training?.learner;
     const prefersBase = answersAlone(model) && servingPolicyOf(model.spec).kind !== 'latest';
@@ -102,7 +109,8 @@ export class PretrainedWeights implements ModelWeights {
 
   async refresh(given: Training | undefined, answering: VersionName | undefined): Promise<void> {
     if (given?.last === undefined) this.#unloadLast();
-    if (answering !== undefined && labelOf(answering) !== this.#use.base.cid) this.#unloadBase();
+    const isBaseIdle = this.#clock.monotonic() - this.#baseAskedAt > BASE_IDLE_MS;
+    if (isBaseIdle && answering !== undefined && labelOf(answering) !== this.#use.base.cid) this.#unloadBase();
     const training = answering !== undefined && 'training' in answering ? given : undefined;
     if (training?.learner === undefined || training.learner !== this.#copy?.learner)
       return this.#dropCopyOfOthers(training);
@@ -132,14 +140,17 @@ export class PretrainedWeights implements ModelWeights {
     this.#last = undefined;
   }
 
-  /** The base alone or with its existing adapter, as version 0; undefined if it cannot answer for this model. */
-  #base(): PretrainedServable | undefined {
+  /**
+   * The base as version 0; undefined if it cannot answer for this model.
+   * @param isBare leaves out the existing adapter, if there is one
+   */
+  #base(isBare = false): PretrainedServable | undefined {
     if (!answersAlone(this.#model)) return undefined;
     const version = { cid: this.#use.base.cid, age: 0, updates: 0 };
     return this.#servable(version, () => {
-      if (this.#use.base.adapter !== undefined) return this.#alone ?? this.#withExistingAdapter(version);
-      this.#alone ??= { version, predictor: this.#engine.predictor({ ...this.#use, lora: undefined }) };
-      return this.#alone;
+      if (this.#use.base.adapter !== undefined && !isBare) return this.#alone ?? this.#withExistingAdapter(version);
+      this.#bare ??= { version, predictor: this.#engine.predictor({ ...this.#use, lora: undefined }) };
+      return this.#bare;
     });
   }
 
@@ -163,6 +174,8 @@ export class PretrainedWeights implements ModelWeights {
     this.#openingAlone = undefined;
     this.#alone?.predictor.unload();
     this.#alone = undefined;
+    this.#bare?.predictor.unload();
+    this.#bare = undefined;
   }
 
   #dropCopyOfOthers(training: Training | undefined): void {

@@ -23,6 +23,8 @@ export interface PretrainedOptions {
 export interface Answering extends Opened, Pick<PretrainedOptions, 'usage' | 'random'> {
   /** Name of the Model. */
   readonly name: string;
+  /** For the field `model` of OpenAI's answers: the name, with the version if the request has one. */
+  readonly id: string;
   readonly call: Call;
   readonly info: BaseInfo;
   readonly clock: Clock;

@@ -39,8 +39,8 @@ export class TwinWeights implements ModelWeights {
     return this.#first.fits(model, base) && this.#second.fits(model, base);
   }
 
-  named(model: CharterModel, call: Pick<Call, 'version' | 'cid'>): TwinServable | undefined {
-    const [first, second] = [this.#first.named?.(model, call), this.#second.named?.(model, call)];
+  named(call: Pick<Call, 'version' | 'cid'>): TwinServable | undefined {
+    const [first, second] = [this.#first.named?.(call), this.#second.named?.(call)];
     return first && second && this.#twin(first, second);
   }
 

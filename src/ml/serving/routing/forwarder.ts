@@ -7,6 +7,7 @@ import { ask, askStreamed } from '../../../network/protocol/index.ts';
 import { checkedStream } from '../receipts/stream-receipt.ts';
 import { isPretrained } from '../served-models.ts';
 import type { Answer, Call } from '../types.ts';
+import { bindingOf, type Policy } from './binding.ts';
 import { conversationOf, isCompletion } from './conversation.ts';
 import { decodeEvents, uncollected } from './events.ts';
 import {
@@ -36,6 +37,8 @@ export interface ForwarderOptions {
   readonly peers: () => readonly string[];
   /** What a peer has last reported about a model; undefined if no report of it has arrived yet. */
   readonly reportOf: (peer: string, uid: string) => Offer | undefined;
+  /** The versions that this validator knows. */
+  readonly store: Policy;
   /** What the receipts of a peer must name to be evidence against it; undefined if it is not in the charter. */
   readonly signerOf: (peer: string) => Pick<Receipt, 'network' | 'stakeKey'> | undefined;
   readonly clock: Clock;
@@ -119,13 +122,16 @@ export class Forwarder {
     return busy;
   }
 
-  async #attempt(peer: string, model: CharterModel, call: Call, waiting: AbortSignal): Promise<Answer | undefined> {
-    if (waiting.aborted) return undefined;
+  async #attempt(peer: string, model: CharterModel, asked: Call, waiting: AbortSignal): Promise<Answer | undefined> {
+    const binding = bindingOf(model, asked, this.#options.reportOf(peer, model.uid), this.#options.store);
+    if (waiting.aborted || binding === undefined) return undefined;
+    const { call, refused } = binding;
     if ((this.#open.get(peer) ?? 0) >= MAX_CALLS_PER_PEER) return isLong(model, call) ? ALL_BUSY : undefined;
     const { signal, end } = this.#begin(peer, [call.signal, waiting]);
     try {
       const given = await this.#send(peer, model, call, signal);
-      const answer = given && this.#checked(peer, model.uid, call, given);
+      const isRefused = given?.served !== undefined && refused.includes(given.served);
+      const answer = given === undefined || isRefused ? undefined : this.#checked(peer, model.uid, call, given);
       if (answer?.events !== undefined) return { ...answer, events: followedBy(answer.events, end) };
       end();
       return answer;

@@ -11,6 +11,8 @@ const LOAD_SLACK = 4;
 
 /** What is known of a validator for one model. */
 export interface Offer {
+  /** The generation of the spec that it follows. */
+  readonly generation?: number | undefined;
   readonly serves?: string | undefined;
   readonly load?: ModelReport['load'] | undefined;
 }

@@ -111,6 +111,7 @@ const report = z.object({
         approves: count.exactOptional(),
         heldBack: HeldBackReport.exactOptional(),
         serves: z.union([cidText, z.literal('training')]).exactOptional(),
+        isServingPending: z.literal(true).exactOptional(),
         load: z.object({ isLoaded: z.boolean(), open: count, isFull: z.boolean() }).exactOptional(),
         estimate: SizeEstimate.exactOptional(),
         pretrained: pretrained.exactOptional(),

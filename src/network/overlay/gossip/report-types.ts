@@ -107,8 +107,10 @@ export interface ModelReport {
   /** From trainers of a model with `serving.gate`: the number of the version that the sender would let answer. */
   readonly approves?: number;
   readonly heldBack?: HeldBackReport;
-  /** CID of the version that answers requests here, or `training` for the weights in training. Absent if none can. */
+  /** CID of the version that answers requests here, or `training` for the weights in training. Absent if none can, or it has never been loaded. */
   readonly serves?: string;
+  /** Requests wait here for the served version, which is being looked for or loaded. */
+  readonly isServingPending?: true;
   /** For routing the requests of a pretrained model. Absent before 0.4.0. */
   readonly load?: {
     /** The model was asked so lately that it has not been unloaded for being idle. */

@@ -41,11 +41,15 @@ export class Stand {
   /** Ages of the stored versions, and of the one that the policy selects. */
   stored: readonly number[] = [];
   selected: number | undefined;
+  hasLostVersions = false;
+  /** It has just started, and has not heard the other trainers yet. */
+  isListening = false;
   /** Called before a version is read. */
   fetch: (age: number) => Promise<void> = async () => undefined;
   format: 1 | 2 = 2;
   neighbour: (call: Call, signal: AbortSignal) => Promise<undefined> | Answer | undefined = () => undefined;
   isExpected = false;
+  isPendingElsewhere = false;
   /** If it is set, versions refuse rows of another length. */
   columns: number | undefined;
   /** For a pretrained model. */
@@ -63,11 +67,13 @@ export class Stand {
       store: {
         list: () => this.stored.map(idOf),
         served: () => (this.selected === undefined ? undefined : idOf(this.selected)),
+        hasHadVersion: () => (this.isListening ? undefined : this.hasLostVersions || this.stored.length > 0),
         read: (cid) => this.#read(this.stored.find((age) => cidOf(age) === cid)!),
       },
       training: () => this.training,
       forward: async (_model, call, signal = new AbortController().signal) => this.neighbour(call, signal),
       isExpected: () => this.isExpected,
+      isPendingElsewhere: () => this.isPendingElsewhere,
       sign: () => undefined,
       cache: { load: async (weights) => this.#load(weights) },
       pretrained: {
@@ -129,7 +135,8 @@ export class Stand {
       scaling: { factor: 1 },
       schema: { columns: [], classes: [`finch of ${age}`, 'raven'] },
     };
-    const manifest = this.format === 1 ? { v: 1, age } : { v: 2, age, updates: age - 50, description };
+    const base = typeof this.base === 'string' ? undefined : this.base.cid;
+    const manifest = this.format === 1 ? { v: 1, age } : { v: 2, age, updates: age - 50, description, base };
     return { manifest: manifest as Manifest, tensors: weightsOf(age) };
   }
 

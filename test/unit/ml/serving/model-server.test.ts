@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { NoMemoryError } from '../../../../src/ml/inference/index.ts';
 import { LearnerStoppedError } from '../../../../src/ml/learning/index.ts';
 import type { Call } from '../../../../src/ml/serving/types.ts';
 import { ManualClock, settled } from '../../network/chunks/manual-clock.ts';
@@ -42,10 +43,10 @@ describe('the version that answers', () => {
     expect((await setUp(policy, stored).stand.ask()).version).toEqual({ training: true, age: 1200 });
   });
 
-  it('is exactly the one in the path if it is stored, and else the selected one', async () => {
+  it('is exactly the one in the path if it is stored, and else the selected one with a warning', async () => {
     const { stand } = setUp('best', [400, 200], 200);
     expect(await stand.ask({ version: '400' })).toEqual(from(400));
-    expect(await stand.ask({ version: '300' })).toEqual(from(200));
+    expect(await stand.ask({ version: '300' })).toEqual({ ...from(200), warning: expect.stringContaining('@300') });
     expect((await stand.ask({ version: '1201' })).status).toBe(404);
   });
 
@@ -61,13 +62,13 @@ describe('the version that answers', () => {
     expect([await stand.ask(), [...stand.loaded]]).toEqual([from(400), [400]]);
   });
 
-  it('is the one in training for new columns, unless the request names a version', async () => {
+  it('refuses the columns of new data, and says where its own are listed', async () => {
     const { stand } = setUp('best', [200], 200);
     stand.training = { ...stand.training, learner: learnerOf({ columns: 2 }) };
-    const body = '{"instances": [[1, 2]]}';
     stand.columns = 1;
-    expect((await stand.ask({ body })).version).toEqual({ training: true, age: 1200 });
-    expect((await stand.ask({ body, version: '200' })).status).toBe(400);
+    const { status, error } = await stand.ask({ body: '{"instances": [[1, 2]]}' });
+    expect([status, error]).toEqual([400, expect.stringContaining('Version 200 answers, and takes other columns')]);
+    expect((await stand.http().get(/GET (\S+)/.exec(error)![1]!)).json()).toMatchObject({ columns: 1 });
     expect(await stand.ask()).toEqual(from(200));
   });
 
@@ -75,7 +76,9 @@ describe('the version that answers', () => {
     const { stand, clock } = setUp('best', [400, 200], 400);
     await stand.ask();
     stand.serve(cidOf(100), [400, 200]);
-    expect(await stand.ask()).toEqual({ status: 503, error: expect.stringContaining(cidOf(100)) });
+    const refused = stand.ask();
+    await clock.pass(10_200);
+    expect(await refused).toEqual({ status: 503, error: expect.stringContaining(cidOf(100)) });
     expect(stand.server.serves(stand.model.uid)).toBeUndefined();
 
     const forwarded: Call[] = [];
@@ -87,14 +90,48 @@ describe('the version that answers', () => {
     expect(new Set(forwarded.map(({ cid }) => cid))).toEqual(new Set([cidOf(200)]));
   });
 
-  it('is the one in training if no validator can load the best, until one can', async () => {
+  it('is none if no validator can load the best, until one can', async () => {
     const { stand, clock, refresh } = setUp('best', [200], 200);
     stand.fetch = lost;
-    expect((await stand.ask()).version).toEqual({ training: true, age: 1200 });
+    const refused = stand.ask();
+    await clock.pass(9_000);
+    expect(await refused).toEqual({
+      status: 503,
+      error: expect.stringMatching(/chunk 3.*kubectl describe mdl digits/),
+    });
+    expect(stand.server.serves(stand.model.uid)).toBeUndefined();
     stand.fetch = async () => undefined;
-    await clock.pass(1_000);
+    await clock.pass(20_000);
     await refresh();
     expect(await stand.ask()).toEqual(from(200));
+  });
+
+  it('is none after all versions were lost', async () => {
+    const { stand, clock } = setUp('best', []);
+    stand.hasLostVersions = true;
+    const first = stand.ask();
+    await clock.pass(10_200);
+    const refusal = { status: 503, error: expect.stringContaining('or is lost') };
+    expect([await first, await stand.ask()]).toEqual([refusal, refusal]);
+    expect([stand.server.serves(stand.model.uid), stand.server.isPending(stand.model.uid)]).toEqual([undefined, false]);
+  });
+
+  it('is not chosen before a validator with an empty volume has heard the others', async () => {
+    const { stand, clock } = setUp('best', []);
+    stand.isListening = true;
+    const answer = stand.ask();
+    await clock.pass(9_000);
+    stand.serve('best', [200], 200).isListening = false;
+    await clock.pass(200);
+    expect(await answer).toEqual(from(200));
+  });
+
+  it('is the best one also if its first load takes a minute', async () => {
+    const { stand, clock } = setUp('best', [200], 200);
+    stand.fetch = () => new Promise((resolve) => clock.after(60_000, resolve));
+    const answer = stand.ask();
+    await clock.pass(60_400);
+    expect(await answer).toEqual(from(200));
   });
 
   it("has the learner's description if its manifest has format 1", async () => {
@@ -106,12 +143,51 @@ describe('the version that answers', () => {
 });
 
 describe('loaded weights', () => {
-  it('exist only from the first request until five minutes after the last', async () => {
+  it('are announced only once they are loaded, which needs no request', async () => {
+    const { stand, refresh } = setUp('best', [200], 200);
+    const fetched = Promise.withResolvers<void>();
+    stand.fetch = () => fetched.promise;
+    const reported = async () => [
+      stand.server.serves(stand.model.uid),
+      stand.server.isPending(stand.model.uid),
+      (await stand.ask({ verb: 'status' })).model_version_status[0].state,
+    ];
+    await refresh();
+    expect(await reported()).toEqual([undefined, true, 'LOADING']);
+    fetched.resolve();
+    await settled();
+    expect([await reported(), [...stand.loaded]]).toEqual([[cidOf(200), false, 'AVAILABLE'], [200]]);
+  });
+
+  it('answer although better versions follow faster than they are loaded', async () => {
+    const { stand, clock, refresh } = setUp('best', [100, 200, 300, 400], 100);
+    stand.fetch = () => new Promise((resolve) => clock.after(2_500, resolve));
+    for (stand.selected of stand.stored) {
+      await refresh();
+      await clock.pass(1_000);
+    }
+    expect(await stand.ask()).toEqual(from(100));
+  });
+
+  it('are not loaded again without a request after an eviction, and stay announced', async () => {
+    const { stand, refresh } = setUp('best', [200], 200);
+    await refresh();
+    stand.loaded.clear();
+    await refresh();
+    await refresh();
+    expect([stand.server.serves(stand.model.uid), stand.loaded.size]).toEqual([cidOf(200), 0]);
+  });
+
+  it('are reported as a problem if they do not fit into the memory', async () => {
+    const { stand, refresh } = setUp('best', [200], 200);
+    stand.fetch = () => Promise.reject(new NoMemoryError('Raise the limit.'));
+    await refresh();
+    expect(stand.server.problem(stand.model.uid)).toMatchObject({ reason: 'InsufficientMemory' });
+  });
+
+  it('are unloaded five minutes after the last request', async () => {
     const { stand, clock, refresh } = setUp('best', [200], 200);
     await refresh();
-    const status = await stand.ask({ verb: 'status' });
-    expect(status.model_version_status).toMatchObject([{ version: '200', state: 'AVAILABLE' }]);
-    expect([stand.server.serves(stand.model.uid), stand.loaded.size]).toEqual([cidOf(200), 0]);
     await stand.ask();
     await clock.pass(299_000);
     await refresh();
@@ -119,6 +195,9 @@ describe('loaded weights', () => {
     await clock.pass(2_000);
     await refresh();
     expect([stand.loaded.size, stand.server.isIdle]).toEqual([0, true]);
+    await refresh();
+    expect([stand.server.serves(stand.model.uid), stand.loaded.size]).toEqual([cidOf(200), 0]);
+    expect(await stand.ask()).toEqual(from(200));
   });
 
   it('are loaded again after they were evicted', async () => {
@@ -147,7 +226,7 @@ describe('a validator that cannot answer', () => {
     stand.training = { ...stand.training, age: 0 };
     stand.neighbour = () => ofNeighbour;
     for (const call of [{}, { version: '900' }, { verb: 'status' }, { verb: 'metadata' }] as const) {
-      expect(await stand.ask(call)).toEqual({ status: 200, from: 'neighbour' });
+      expect(await stand.ask(call)).toMatchObject({ status: 200, from: 'neighbour' });
     }
   });
 
@@ -183,6 +262,17 @@ describe('a validator that cannot answer', () => {
     stopLearner();
     const answer = stand.ask();
     await clock.pass(2_000);
+    stand.neighbour = () => ofNeighbour;
+    await clock.pass(200);
+    expect((await answer).from).toBe('neighbour');
+  });
+
+  it('holds a request for as long as a neighbour loads the version', async () => {
+    const { stand, clock, stopLearner } = setUp('latest', []);
+    stopLearner('The data are broken.');
+    stand.isPendingElsewhere = true;
+    const answer = stand.ask();
+    await clock.pass(30_000);
     stand.neighbour = () => ofNeighbour;
     await clock.pass(200);
     expect((await answer).from).toBe('neighbour');

@@ -52,6 +52,7 @@ export class PretrainedStand {
       store: {
         list,
         served: ({ spec }) => (spec.serving?.version === 'best' ? list().at(-1) : undefined),
+        hasHadVersion: () => this.versions.size > 0,
         read: async (cid) => {
           const { age } = list().find((one) => one.cid === cid)!;
           const { description, tensors, base = baseCidOf(model.name) } = this.versions.get(age)!;

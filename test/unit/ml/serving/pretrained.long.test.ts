@@ -153,7 +153,8 @@ describe('a trained classifier', () => {
       learner: learnerOf(input, { snapshot: async () => ({ age: 5, tensors: head(5) }) }),
     };
     stand.versions.set(1, { description: describeModel(spec, input), tensors: head(0), base: 'other' });
-    expect((await (await stand.listen()).predict(['bird'])).version).toEqual({ training: true, age: 5 });
+    const refusal = await (await stand.listen()).predict(['bird']);
+    expect(refusal).toMatchObject({ status: 503, error: expect.stringContaining('trained on the base other') });
   });
 });
 

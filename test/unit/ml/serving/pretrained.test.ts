@@ -202,14 +202,17 @@ describe('a pretrained model', () => {
   });
 
   it('frees a base that was replaced while a request waited for a neighbour', async () => {
-    const { stand, held } = setUp();
+    const { stand, held, clock } = setUp();
     Object.assign(stand, { stored: [200], selected: 200, fetch: () => Promise.reject(new Error('it is lost')) });
     stand.neighbour = () => {
+      stand.fetch = async () => undefined;
       stand.base = { ...base, cid: 'other' };
       stand.server.refresh();
       return undefined;
     };
-    expect((await stand.ask(call)).status).toBe(200);
+    const answer = stand.ask(call);
+    await clock.pass(1_000);
+    expect((await answer).status).toBe(200);
     stand.server.close();
     await settled();
     expect(held.size).toBe(0);

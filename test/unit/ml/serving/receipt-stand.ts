@@ -9,6 +9,7 @@ import {
   Forwarder,
   ModelServer,
   streamForwarded,
+  type VersionStore,
 } from '../../../../src/ml/serving/index.ts';
 import type { PretrainedOptions } from '../../../../src/ml/serving/pretrained/types.ts';
 import { type Manifest, manifestCid } from '../../../../src/network/chunks/index.ts';
@@ -75,8 +76,18 @@ export class SigningStand {
     const identity = identities[number]!;
     const common = { clock: systemClock, log: silent, random: () => 0 };
     this.peerId = identity.peerId;
+    const store: VersionStore = {
+      list: () => this.versions,
+      served: ({ spec }) => (spec.serving?.version === 'latest' ? undefined : this.versions.at(-1)),
+      hasHadVersion: () => this.versions.length > 0,
+      read: async (cid) => {
+        const { manifest, tensors } = this.versions.find((one) => one.cid === cid)!;
+        return { manifest, tensors: structuredClone(tensors) };
+      },
+    };
     this.forwarder = new Forwarder({
       ...common,
+      store,
       overlay: {
         peerId: this.peerId,
         request: async (_peer, _protocol, bytes) => this.neighbour!.#reply(bytes),
@@ -89,14 +100,7 @@ export class SigningStand {
     this.server = new ModelServer({
       ...common,
       models: () => [this.model],
-      store: {
-        list: () => this.versions,
-        served: ({ spec }) => (spec.serving?.version === 'latest' ? undefined : this.versions.at(-1)),
-        read: async (cid) => {
-          const { manifest, tensors } = this.versions.find((one) => one.cid === cid)!;
-          return { manifest, tensors: structuredClone(tensors) };
-        },
-      },
+      store,
       training: () => ({ age: 300, spec: this.model.spec, learner: learnerOf() }),
       forward: (...call) => this.forwarder.forward(...call),
       sign: (what) => signingAs(identity, () => charter)({ ...what, arithmetic: this.arithmetic ?? what.arithmetic }),

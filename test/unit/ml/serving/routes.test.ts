@@ -173,7 +173,10 @@ describe('serving, as TensorFlow Serving does', () => {
     expect((await get('/v1/models/digits/versions/1200')).json().model_version_status[0].version).toBe('1200');
     for (const version of ['1201', 'new', '-1']) {
       const answer = await predict({ instances: [[1]] }, `/v1/models/digits/versions/${version}:predict`);
-      expect([answer.statusCode, answer.json().error]).toEqual([404, expect.stringContaining('the newest is 1200')]);
+      expect([answer.statusCode, answer.json().error]).toEqual([
+        404,
+        expect.stringContaining(`no version "${version}"`),
+      ]);
     }
   });
 

@@ -187,6 +187,15 @@ describe('condition Ready', () => {
 });
 
 describe('condition Serving', () => {
+  it('stays True while validators hold requests for the first version, but does not become True so', () => {
+    const before = judge(model(), four({ serves: 'training' }));
+    const loading = four({ best: BEST, isServingPending: true });
+    const status = judge(model({}, before), loading);
+    expect([is(status, 'Serving'), is(status, 'Ready')]).toEqual([is(before, 'Serving'), is(before, 'Ready')]);
+    expect(is(status, 'Serving')).toBe('True Reconciled');
+    expect(is(judge(model(), loading), 'Serving')).toBe('False Pending');
+  });
+
   it('reports a pinned version that no validator finds, after they have had time to look', () => {
     const spec = { serving: { version: PINNED.cid } };
     const at = (now: number, before?: ModelStatus) => {

@@ -46,6 +46,7 @@ function setUp(events: () => Answer['events'] = () => [{ n: 1 }]) {
     },
     peers: () => ['neighbour'],
     reportOf: () => neighbour.report,
+    store: { served: () => undefined, hasHadVersion: () => false },
     signerOf: () => undefined,
     clock,
     random: () => 0,

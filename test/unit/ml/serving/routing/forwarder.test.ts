@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { silent } from '../../../../../src/lib/base/index.ts';
 import { encode } from '../../../../../src/lib/codec/index.ts';
 import { answerForwarded, Drain, Forwarder } from '../../../../../src/ml/serving/index.ts';
-import type { Answer, Call } from '../../../../../src/ml/serving/types.ts';
+import type { Offer } from '../../../../../src/ml/serving/routing/rank.ts';
+import type { Answer, Call, VersionId } from '../../../../../src/ml/serving/types.ts';
 import { RequestError, type RequestHandler } from '../../../../../src/network/overlay/index.ts';
 import { ManualClock, settled } from '../../../network/chunks/manual-clock.ts';
 import { digits } from '../../../validator/flock.ts';
@@ -28,9 +29,11 @@ function handlerOf(
 }
 
 /** Neighbours are asked in the order of their keys, where their reports make no difference. */
-function setUp(neighbours: Record<string, { report?: { serves?: string }; handler: RequestHandler }>) {
+function setUp(neighbours: Record<string, { report?: Offer; handler: RequestHandler }>) {
   const clock = new ManualClock();
   const asked: string[] = [];
+  const known = { version: 'best', served: undefined as VersionId | undefined, hasHadVersion: false };
+  const model = () => ({ ...digits({ serving: { version: known.version } }), uid: 'uid', generation: 5 });
   const forwarder = new Forwarder({
     overlay: {
       peerId: 'self',
@@ -42,6 +45,7 @@ function setUp(neighbours: Record<string, { report?: { serves?: string }; handle
     },
     peers: () => Object.keys(neighbours),
     reportOf: (peer) => neighbours[peer]!.report,
+    store: { served: () => known.served, hasHadVersion: () => known.hasHadVersion },
     signerOf: () => undefined,
     clock,
     random: () => 0,
@@ -50,7 +54,8 @@ function setUp(neighbours: Record<string, { report?: { serves?: string }; handle
   return {
     clock,
     asked,
-    forward: (more: Partial<Call> = {}) => forwarder.forward({ ...digits(), uid: 'uid' }, { ...call, ...more }),
+    known,
+    forward: (more: Partial<Call> = {}) => forwarder.forward(model(), { ...call, ...more }),
   };
 }
 
@@ -141,5 +146,36 @@ describe('forwarding', () => {
     ['validator', encode({ v: 1 }), 'malformed'],
   ])('refuses a %s (%#)', async (peer, bytes, code) => {
     await expect(good.handler(bytes, peer, new AbortController().signal)).rejects.toMatchObject({ code });
+  });
+});
+
+describe('once a model has had a version, a neighbour', () => {
+  /** It answers with the version that it is told to, and else with its own choice. */
+  const neighbour = (generation: number | undefined, own: string) => ({
+    ...(generation !== undefined && { report: { generation, serves: own } }),
+    handler: handlerOf((_uid, { cid }) => answerOf(cid ?? own)),
+  });
+  const servedBy = async (one: ReturnType<typeof neighbour>, more: Partial<ReturnType<typeof setUp>['known']> = {}) => {
+    const { forward, known } = setUp({ one });
+    Object.assign(known, { hasHadVersion: true, served: { cid: cidOf(200), age: 200 } }, more);
+    return (await forward())?.served;
+  };
+
+  it('cannot answer with its weights in training, as release 0.4.0 does during a load', async () => {
+    expect(await servedBy(neighbour(5, 'training'))).toBeUndefined();
+    expect(await servedBy(neighbour(5, 'training'), { version: 'latest' })).toBe('training');
+  });
+
+  it('may be a version ahead if it has the same spec', async () => {
+    expect(await servedBy(neighbour(5, cidOf(400)))).toBe(cidOf(400));
+  });
+
+  it.each([4, undefined])('with the generation %s cannot answer with a held-back version', async (generation) => {
+    expect(await servedBy(neighbour(generation, cidOf(400)))).toBe(cidOf(200));
+    expect(await servedBy(neighbour(generation, cidOf(400)), { served: undefined })).toBeUndefined();
+  });
+
+  it('answers with the pinned version, even if that is not known here', async () => {
+    expect(await servedBy(neighbour(5, cidOf(400)), { version: cidOf(100), served: undefined })).toBe(cidOf(100));
   });
 });

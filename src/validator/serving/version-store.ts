@@ -1,0 +1,48 @@
+import { CID } from 'multiformats/cid';
+import type { Clock } from '../../lib/base/index.ts';
+import type { VersionId, VersionStore } from '../../ml/serving/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import type { Neighbours } from '../neighbours.ts';
+import type { CertifiedVersion } from '../replicas/replicas.ts';
+import type { StoredVersions } from '../replicas/stored-versions.ts';
+
+/** After its start, a validator waits for at most this time for the reports of the other trainers. */
+const LISTEN_MS = 10_000;
+
+export interface VersionStoreOptions {
+  readonly stored: Pick<StoredVersions, 'list' | 'served' | 'hasHadVersion' | 'read'>;
+  readonly retired: (uid: string) => readonly CertifiedVersion[];
+  /** The peer ids of this owner's other validators that train a model. */
+  readonly otherTrainers: (uid: string) => readonly string[];
+  readonly neighbours: Pick<Neighbours, 'report'>;
+  readonly clock: Pick<Clock, 'monotonic'>;
+}
+
+const idOf = ({ cid, age }: Pick<CertifiedVersion, 'cid' | 'age'>): VersionId => ({ cid: cid.toString(), age });
+
+/** The versions as serving sees them. Requests and reports name versions by text. */
+export function versionStoreOf(options: VersionStoreOptions): VersionStore {
+  const { stored, retired, otherTrainers, neighbours, clock } = options;
+  const startedAt = clock.monotonic();
+
+  /** A validator with an empty volume can have a charter from before the first version. */
+  const hasHadVersion = (model: CharterModel): boolean | undefined => {
+    if (stored.hasHadVersion(model)) return true;
+    const reports = otherTrainers(model.uid).map((peer) => neighbours.report(peer));
+    const ofModel = reports.flatMap((report) => report?.models.find(({ uid }) => uid === model.uid) ?? []);
+    if (ofModel.some(({ certified, best }) => (certified ?? best) !== undefined)) return true;
+    const isListening = reports.includes(undefined) && clock.monotonic() - startedAt < LISTEN_MS;
+    return isListening ? undefined : false;
+  };
+
+  return {
+    list: (uid) => stored.list(uid).map(idOf),
+    retired: (uid) => retired(uid).map(idOf),
+    served: (model) => {
+      const version = stored.served(model);
+      return version && idOf(version);
+    },
+    hasHadVersion,
+    read: (cid, signal) => stored.read(CID.parse(cid), signal),
+  };
+}
