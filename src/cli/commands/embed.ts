@@ -4,6 +4,7 @@ import { usageError } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { batchesOf } from '../../client/predict/batches.ts';
+import { modelId } from '../../client/predict/describe.ts';
 import { openInput } from '../../client/predict/input-file.ts';
 import { RAW_BATCH_ROWS, type RawSource, rawRecords } from '../../client/predict/raw-inputs.ts';
 import { type InferenceOptions, Servers } from '../../client/predict/servers.ts';
@@ -34,7 +35,7 @@ export async function embed(flags: EmbedFlags, io: Io): Promise<void> {
     const onNote = (note: string): void => void io.err.write(`${printable(note)}\n`);
     let [done, toldAt] = [0, io.now()];
     for await (const batch of batchesOf(rawRecords(source, { modality, columns, sheet, onNote }), RAW_BATCH_ROWS)) {
-      const vectors = await servers.ask((server) => askEmbeddings(server, model, batch, signal), signal);
+      const vectors = await servers.ask((server) => askEmbeddings(server, modelId(flags), batch, signal), signal);
       for (const [i, record] of batch.entries()) printer.add(record, vectors[i] ?? []);
       done += batch.length;
       if (io.now() - toldAt < PROGRESS_INTERVAL_MS) continue;

@@ -1,5 +1,6 @@
 import { withConnection } from '../../client/cluster/connection.ts';
 import { usageError } from '../../client/errors.ts';
+import { checkVersionFlag } from '../../client/predict/describe.ts';
 import { openInput } from '../../client/predict/input-file.ts';
 import type { Answer } from '../../client/predict/instances.ts';
 import { firstAnswer, type PredictOptions } from '../../client/predict/predict.ts';
@@ -23,12 +24,7 @@ const LINES_PER_WRITE = 10_000;
 
 /** Asks a ready validator of the model's network, through the API server. Prints nothing until all rows have been answered. */
 export async function predict(flags: PredictFlags, io: Io): Promise<void> {
-  if (flags.version !== undefined && !/^(\d{1,15}|b[a-z2-7]{20,200})$/.test(flags.version)) {
-    throw usageError(
-      `"${flags.version}" is neither the CID nor the number of a version.`,
-      'List the versions: murmur search -o wide',
-    );
-  }
+  checkVersionFlag(flags);
   if (flags.file === undefined && flags.text === undefined)
     throw usageError('There is nothing to predict.', 'Give --file, or --text for a pretrained model.');
   if (flags.authority !== undefined && flags.verify !== true)

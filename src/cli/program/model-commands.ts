@@ -25,7 +25,10 @@ export function addPredict(program: Command, io: Io): void {
       'columns with the text for a pretrained model (default: those of data.text)',
       readNames,
     )
-    .option('--version <version>', 'CID or number of a certified version (default: the one that the Model serves)')
+    .option(
+      '--version <version>',
+      'number or CID of a stored version, or base (default: the one that the Model serves)',
+    )
     .option('--sheet <name>', 'sheet of an Excel workbook')
     .option('--verify', 'accept only a signed answer, and compute it again here from the certified version')
     .addOption(

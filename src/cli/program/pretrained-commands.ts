@@ -14,6 +14,10 @@ export function addEmbed(program: Command, io: Io): void {
       'a text on each line, a table, an image, or a folder or archive of images; - reads standard input',
     )
     .option('--column <columns>', 'columns of the table that have the text, with commas between them', readNames)
+    .option(
+      '--version <version>',
+      'number or CID of a stored version, or base (default: the one that the Model serves)',
+    )
     .option('--sheet <name>', 'sheet of an Excel workbook');
   withExamples(withOutput(withCluster(withApiKey(embed))), [
     ["murmur embed minilm 'Where is my card?'", 'the first values of its vector'],
@@ -30,6 +34,10 @@ export function addChat(program: Command, io: Io): void {
     .description('Chat with a language model of the fleet, or have it continue a text.')
     .argument('<model>', 'name of a Model with task: generation')
     .argument('[prompt]', 'the message (default: a conversation on a terminal, else standard input)')
+    .option(
+      '--version <version>',
+      'number or CID of a stored version, or base (default: the one that the Model serves)',
+    )
     .option('--system <text>', 'system message')
     .addOption(new Option('--max-tokens <count>', 'largest number of tokens in an answer').argParser(readCount))
     .addOption(

@@ -1,6 +1,7 @@
 /** A conversation with a language model. A model without a chat template continues each prompt by itself. */
 import { randomInt } from 'node:crypto';
 import { usageError } from '../errors.ts';
+import { modelId } from '../predict/describe.ts';
 import { RejectedError, type Server, type Servers } from '../predict/servers.ts';
 import { type Completion, type CompletionRequest, streamCompletion } from './stream-completion.ts';
 
@@ -9,6 +10,7 @@ const COMPLETION_TOKENS = 256;
 
 export interface ChatSettings {
   readonly model: string;
+  readonly version?: string;
   readonly system?: string;
   readonly maxTokens?: number;
   readonly temperature?: number;
@@ -69,9 +71,9 @@ export class Conversation {
 
   #complete(fieldsFor: (server: Server) => object, listener: Listener): Promise<Reply> {
     // A Model that signs every answer needs a seed.
-    const { model, temperature, seed = randomInt(2 ** 32) } = this.#settings;
+    const { temperature, seed = randomInt(2 ** 32) } = this.#settings;
     return this.#servers.ask(async (server) => {
-      const body = { model, temperature, seed, ...fieldsFor(server) };
+      const body = { model: modelId(this.#settings), temperature, seed, ...fieldsFor(server) };
       const result = await streamCompletion(server, { ...listener, body });
       if ('refusal' in result) return result;
       return { value: { ...result.value, validator: server.pod, version: server.metadata.version } };

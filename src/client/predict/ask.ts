@@ -8,8 +8,8 @@ import { INFERENCE_TIMEOUT_MS } from './servers.ts';
 /** A prediction request and the pod to send it to. */
 export interface PredictRequest extends Pod {
   readonly model: string;
-  /** The number of the version to ask. Default: what the Model serves. */
-  readonly age?: number | undefined;
+  /** The number of the version to ask, or `base`. Default: what the Model serves. */
+  readonly age?: number | 'base' | undefined;
   readonly apiKey?: string | undefined;
   readonly instances: readonly (Instance | string)[];
   readonly isPretrained?: boolean;

@@ -1,6 +1,7 @@
 /** Asks a validator which version of a model answers, and what it takes. */
 import { z } from 'zod';
 import { type ModelInputs, tableSchema } from '../../ml/data/index.ts';
+import { usageError } from '../errors.ts';
 import { fetchJson, type Pod, type Result } from '../pod/exchange.ts';
 import { type AnsweringVersion, answeringVersion } from './instances.ts';
 
@@ -36,12 +37,32 @@ const certificate = z.object({
 });
 
 /** The path of a model, or of one of its versions. */
-export const modelPath = (model: string, age?: number): string =>
-  `/v1/models/${encodeURIComponent(model)}${age === undefined ? '' : `/versions/${age}`}`;
+export const modelPath = (model: string, version?: number | string): string =>
+  `/v1/models/${encodeURIComponent(model)}${version === undefined ? '' : `/versions/${encodeURIComponent(version)}`}`;
+
+/** The flags that name a model and, with `--version`, one of its versions. */
+export interface VersionOptions {
+  readonly model: string;
+  /** The number or CID of a stored version, or `base`. Default: what the Model serves. */
+  readonly version?: string | undefined;
+}
+
+/** As OpenAI's `model` takes it: `support`, or `support@400`. */
+export const modelId = ({ model, version }: VersionOptions): string =>
+  version === undefined ? model : `${model}@${version}`;
+
+/** @throws CommandError */
+export function checkVersionFlag({ model, version }: VersionOptions): void {
+  if (version === undefined || /^(\d{1,15}|b[a-z2-7]{20,200}|base)$/.test(version)) return;
+  throw usageError(
+    `"${version}" is neither the CID nor the number of a version, nor base.`,
+    `List the versions: murmur versions ${model}`,
+  );
+}
 
 /**
  * Throws only when `signal` is aborted.
- * @param wanted the CID or the number of a certified version. Default: what the Model serves.
+ * @param wanted the CID or the number of a certified version, or `base`. Default: what the Model serves.
  */
 export async function describeVersion(
   pod: Pod,
@@ -51,23 +72,23 @@ export async function describeVersion(
   isPretrained = false,
 ): Promise<Result<Description>> {
   const certified = (query: string) => fetchJson(pod, `${modelPath(model)}/certificate${query}`, certificate, signal);
-  let age = wanted === undefined ? undefined : Number(wanted);
-  if (Number.isNaN(age)) {
-    const found = await certified(`?version=${encodeURIComponent(wanted ?? '')}`);
-    if ('refusal' in found) return found;
-    age = found.value.certificate.age;
+  let inPath: string | number | undefined = wanted;
+  if (wanted !== undefined && wanted !== 'base' && Number.isNaN(Number(wanted))) {
+    // Validators before release 0.5.0 take only numbers. A version of the history may have no certificate any more.
+    const found = await certified(`?version=${encodeURIComponent(wanted)}`);
+    if ('value' in found) inPath = found.value.certificate.age;
   }
   const found = await fetchJson(
     pod,
-    `${modelPath(model, age)}/metadata`,
+    `${modelPath(model, inPath)}/metadata`,
     metadata,
     signal,
     isPretrained ? LOAD_TIMEOUT_MS : undefined,
   );
   if ('value' in found) {
     const { version, task, ...described } = found.value;
-    const isWanted =
-      wanted === undefined || ('cid' in version && (version.cid === wanted || version.age === Number(wanted)));
+    const age = wanted === 'base' ? 0 : Number(wanted);
+    const isWanted = wanted === undefined || ('cid' in version && (version.cid === wanted || version.age === age));
     if (!isWanted) return { refusal: `version ${wanted} is not stored` };
     return {
       value: {

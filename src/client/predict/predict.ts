@@ -18,7 +18,7 @@ const ATTEMPTS = 2;
 
 export interface PredictOptions {
   readonly column?: readonly string[];
-  /** The CID or the number of a certified version. */
+  /** The CID or the number of a certified version, or `base`. */
   readonly version?: string;
   readonly sheet?: string;
 }
@@ -59,7 +59,7 @@ export async function firstAnswer<Receipt>(
     `No validator answered for model ${model.metadata.name}. ${refusals.join('; ')}.`,
     options.version === undefined && !refusals.some((refusal) => refusal.endsWith('--version'))
       ? `Check the validators: murmur status ${connection.where}`
-      : `List the versions: murmur search -o wide ${connection.where}`,
+      : `List the versions: murmur versions ${model.metadata.name} ${connection.where}`,
   );
 }
 
@@ -93,6 +93,8 @@ async function answerOf<Receipt>(
     const age = version !== undefined && 'cid' in version ? version.age : undefined;
     if (reader !== undefined && age === undefined)
       return 'its weights in training answer, and only certified versions give receipts; choose one with --version';
+    // Version 0 would include an existing adapter.
+    const asked = options.version === 'base' ? 'base' : age;
     const receipts: Receipt[] = [];
     const acceptReceipt: ReceiptReader<undefined> | undefined = reader && {
       header: reader.header,
@@ -114,7 +116,9 @@ async function answerOf<Receipt>(
         outputs: (raw ?? inputs?.schema)?.classes?.length ?? classes ?? 1,
         maxRows: raw && RAW_BATCH_ROWS,
         ask: (instances) =>
-          patiently(() => askValidator({ ...pod, model, age, apiKey, instances, isPretrained, acceptReceipt, signal })),
+          patiently(() =>
+            askValidator({ ...pod, model, age: asked, apiKey, instances, isPretrained, acceptReceipt, signal }),
+          ),
       },
     );
     if ('predictions' in outcome) {

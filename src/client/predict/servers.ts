@@ -9,7 +9,7 @@ import { CommandError, failed, usageError, withSource } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import { fetchJson, type Pod, type Refused, type Result } from '../pod/exchange.ts';
 import { API_KEY_ADVICE, apiKeyOf } from './api-key.ts';
-import { LOAD_TIMEOUT_MS, modelPath, pretrainedMetadata } from './describe.ts';
+import { checkVersionFlag, LOAD_TIMEOUT_MS, modelId, modelPath, pretrainedMetadata } from './describe.ts';
 
 /** How long a validator may send nothing. */
 export const INFERENCE_TIMEOUT_MS = 5 * 60_000;
@@ -42,6 +42,8 @@ export function checkCommand({ metadata: { name }, spec }: Model, command: Verb)
 /** The model to ask. */
 export interface InferenceOptions extends ClusterOptions {
   readonly model: string;
+  /** The number or CID of a stored version, or `base`. */
+  readonly version?: string;
   readonly apiKeyFile?: string;
 }
 
@@ -83,13 +85,14 @@ export class Servers {
     connection: Connection,
     io: ClientIo,
   ): Promise<Servers> {
+    checkVersionFlag(options);
     const { pods, apiKey } = await findServed(command, options, connection, io);
-    return new Servers({ model: options.model, pods, apiKey, connection, time: io });
+    return new Servers({ model: options.model, version: options.version, pods, apiKey, connection, time: io });
   }
 
   /** The first answer. A refusal with a status that blames the request is not repeated. @throws CommandError */
   async ask<T>(request: (server: Server) => Promise<Result<T>>, signal: AbortSignal): Promise<T> {
-    const { model, pods, connection, time } = this.#options;
+    const { model, version, pods, connection, time } = this.#options;
     const refusals: string[] = [];
     for (const pod of new Set([this.#current?.pod ?? [], pods].flat())) {
       const reply = await whenFree(
@@ -105,16 +108,19 @@ export class Servers {
     }
     throw failed(
       `No validator answered for model ${model}. ${refusals.join('; ')}.`,
-      `Check the model and its validators: murmur status ${connection.where}`,
+      version === undefined
+        ? `Check the model and its validators: murmur status ${connection.where}`
+        : `List the versions: murmur versions ${model} ${connection.where}`,
     );
   }
 
   /** Also shows which route leads to the pod, so that a long request is not sent on both. */
   async #describe(pod: string, signal: AbortSignal): Promise<Result<Server>> {
     if (this.#current?.pod === pod) return { value: this.#current };
-    const { model, apiKey, connection } = this.#options;
+    const { apiKey, connection } = this.#options;
+    const path = `${modelPath(modelId(this.#options))}/metadata`;
     const target = { transport: connection.transport, namespace: connection.namespace, pod };
-    const found = await fetchJson(target, `${modelPath(model)}/metadata`, pretrainedMetadata, signal, LOAD_TIMEOUT_MS);
+    const found = await fetchJson(target, path, pretrainedMetadata, signal, LOAD_TIMEOUT_MS);
     if ('refusal' in found) return found;
     this.#current = { ...target, apiKey, metadata: found.value };
     return { value: this.#current };
@@ -124,6 +130,7 @@ export class Servers {
 interface ServersOptions {
   readonly time: Pick<ClientIo, 'now' | 'wait'>;
   readonly model: string;
+  readonly version: string | undefined;
   readonly pods: readonly string[];
   readonly apiKey: string | undefined;
   readonly connection: Connection;

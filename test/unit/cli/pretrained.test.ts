@@ -206,3 +206,23 @@ describe('texts', () => {
     expect(out).toMatch(/pretrained:\n +hub: .*text:\n +- subject\n +- body/s);
   });
 });
+
+describe('--version', () => {
+  it.each(['400', 'base'])('%s is sent after the name of the model by chat and embed', async (version) => {
+    answer = (request, response) =>
+      request.path.includes('embeddings') ? embed(request, response) : response.end(piece('Hi') + DONE);
+    await cluster.murmur('chat', 'smol', 'Hello', '--version', version);
+    await cluster.murmur('embed', 'minilm', 'one', '--api-key-file', 'key', '--version', version);
+    expect(asked).toMatchObject([{ body: { model: `smol@${version}` } }, { body: { model: `minilm@${version}` } }]);
+  });
+
+  it('base is asked by its name by predict, since version 0 would include an existing adapter', async () => {
+    answer = (_request, response) => response.end(JSON.stringify({ predictions: [[1]], version }));
+    await cluster.murmur('predict', 'tickets', '--text', 'one', '--version', 'base');
+    expect(asked.map(({ path }) => path)).toEqual(['/v1/models/tickets/versions/base:predict']);
+  });
+
+  it('is refused if it can name no version', async () => {
+    expect((await cluster.murmur('chat', 'smol', 'Hello', '--version', 'best')).err).toContain('neither the CID');
+  });
+});
