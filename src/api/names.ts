@@ -45,6 +45,10 @@ export const ANNOTATIONS = {
   resumeUpgrade: 'murmuration.dev/resume-upgrade',
   /** On a Model, from its creation: the uid of the model of an agreement that it stands for. */
   agreedUid: 'murmuration.dev/agreed-uid',
+  /** On a Model: the CID that `murmur rollback` has pinned. Unlike a pin without it, `murmur train` ends this one with new data. */
+  rolledBackTo: 'murmuration.dev/rolled-back-to',
+  /** On a Model: `latest`, if that was its `serving.version` before the rollback. It returns to it afterwards. */
+  rolledBackFrom: 'murmuration.dev/rolled-back-from',
   /** On a Network: what `murmur network invite` has written. */
   invitation: 'murmuration.dev/invitation',
   /** On a Model that the operator has created for a job. It names job and deployment. */

@@ -22,6 +22,7 @@ import { addStake } from './program/stake-commands.ts';
 import { addOwnData, addTrain } from './program/train-commands.ts';
 import { addUpgrade } from './program/upgrade-commands.ts';
 import { addUser } from './program/user-commands.ts';
+import { addPromote, addRollback, addVersions } from './program/version-commands.ts';
 import { addWorker } from './program/worker-commands.ts';
 
 /** The program `murmur`, ready to parse. Parsing rejects with a CommanderError instead of ending the process. */
@@ -64,6 +65,9 @@ export function createProgram(io: Io): Command {
   addPlot(program, io);
   addSearch(program, io);
   addPull(program, io);
+  addVersions(program, io);
+  addRollback(program, io);
+  addPromote(program, io);
   addUser(program, io);
   addWorker(program, io);
   addNetwork(program, io);

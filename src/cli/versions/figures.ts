@@ -1,0 +1,70 @@
+/** Describes versions and the verdict of the gate in sentences. Pure. */
+import {
+  findCondition,
+  isHigherBetter,
+  MODEL_CONDITIONS,
+  type Model,
+  mainMetricOf,
+  parseMetrics,
+  REASONS,
+  type StoredVersionStatus,
+} from '../../api/index.ts';
+import { printable } from '../../client/pod/exchange.ts';
+import { defined } from '../../lib/base/index.ts';
+import { METRIC_LABELS, metricText, metricValue } from '../render/metrics.ts';
+import { storedVersionNamed } from './stored.ts';
+
+/** `700 (accuracy 0.860, from march.csv)`. */
+export function versionText(model: Model, version: Pick<StoredVersionStatus, 'cid' | 'age' | 'metrics'>): string {
+  const stored = storedVersionNamed(model, version.cid);
+  const [metric, metrics] = [mainMetricOf(model.spec), parseMetrics(stored?.metrics ?? version.metrics)];
+  const details = [
+    ...(metrics[metric] === undefined ? [] : [metricText(metric, metrics)]),
+    ...(stored?.data?.name === undefined ? [] : [`from ${printable(stored.data.name)}`]),
+  ];
+  return details.length === 0 ? String(version.age) : `${version.age} (${details.join(', ')})`;
+}
+
+/** `status.heldBack` for `-o json`, with numbers in place of texts, and the reason of condition Promoted. */
+export function heldBackJson(model: Model): object | undefined {
+  const { heldBack } = model.status ?? {};
+  if (heldBack === undefined) return undefined;
+  const { cid, age, comparison } = heldBack;
+  return defined({
+    cid,
+    age,
+    reason: findCondition(model, MODEL_CONDITIONS.Promoted)?.reason,
+    comparison: comparison && {
+      metric: comparison.metric,
+      value: Number(comparison.value),
+      baseline: Number(comparison.baseline),
+      needed: Number(comparison.needed),
+      served: { value: Number(comparison.served.value), baseline: Number(comparison.served.baseline) },
+    },
+  });
+}
+
+/** Says why the new version does not answer, and which one does. Empty if no version is held back. */
+export function heldBackText(model: Model): readonly string[] {
+  const { heldBack, servedVersion } = model.status ?? {};
+  if (heldBack === undefined) return [];
+  const { age, comparison } = heldBack;
+  const verdict = `Version ${age} ${verdictText(model)}.`;
+  const answers = servedVersion === undefined ? 'No version answers' : `Version ${servedVersion.age} still answers`;
+  if (comparison === undefined) return [verdict, `${answers}.`];
+  const { metric, value, baseline, needed, served } = comparison;
+  const shown = (text: string): string => metricValue(metric, Number(text));
+  const limit = `${isHigherBetter(metric) ? 'at least' : 'at most'} ${shown(needed)}`;
+  return [
+    `${verdict} Its ${METRIC_LABELS[metric]} is ${shown(value)} (baseline ${shown(baseline)}), and the gate asks for ${limit}.`,
+    `${answers}. It had ${shown(served.value)} (baseline ${shown(served.baseline)}) on its own data.`,
+  ];
+}
+
+function verdictText(model: Model): string {
+  const promoted = findCondition(model, MODEL_CONDITIONS.Promoted);
+  if (promoted?.status !== 'False') return 'is being compared with the served version';
+  if (model.status?.heldBack?.comparison === undefined && model.spec.serving?.gate?.promotion !== 'Manual')
+    return 'is held back, since it cannot be compared with the served version';
+  return promoted.reason === REASONS.HeldBack ? 'is held back' : 'waits for a promotion';
+}
