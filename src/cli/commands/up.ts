@@ -20,7 +20,7 @@ export interface UpFlags extends SettingFlags, OutputFlags {
 }
 
 /**
- * Creates a cluster, installs the operator, applies the manifest and waits until the model has converged. Everything keeps
+ * Creates a cluster, installs the operator, applies the manifest and waits until all validators serve the model. Everything keeps
  * running after a timeout or Ctrl-C.
  */
 export async function up(flags: UpFlags, io: Io): Promise<void> {
@@ -35,11 +35,11 @@ export async function up(flags: UpFlags, io: Io): Promise<void> {
       : upSteps(settings, flags, objects, io, signal);
   try {
     await runSteps(steps, io, (reason) => abort.abort(reason));
-    const { cluster, kubectl, changed } = await outcome;
+    const { cluster, kubectl, image, changed } = await outcome;
     if (!changed) io.err.write('Everything was already up to date.\n');
     const reach = flags.namespace === undefined ? cluster : { ...cluster, namespace: flags.namespace };
     await withConnection(reach, io, async (connection) => {
-      const state = await follow(connection, { ...objectNamesOf(objects), timeout: flags.timeout }, io);
+      const state = await follow(connection, { ...objectNamesOf(objects), image, timeout: flags.timeout }, io);
       const { namespace } = connection;
       const situation = { ...settings, reach, kubectl, namespace, state, env: io.env, isCheckout: isCheckout() };
       const next = nextText(situation);

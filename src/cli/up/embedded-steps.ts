@@ -70,6 +70,7 @@ export function embeddedSteps(
     ([{ outcome: started }, done, applied]): Outcome => ({
       cluster: flags,
       kubectl: findProgram('kubectl', io.env),
+      image,
       changes: applied,
       changed: started !== 'unchanged' || done !== 'unchanged' || applied.some(({ change }) => change !== 'unchanged'),
     }),

@@ -2,8 +2,10 @@
 
 import type { Connection } from '../../client/cluster/connection.ts';
 import { toCommandError } from '../../client/cluster/connection.ts';
+import { listFleets, listNetworks } from '../../client/cluster/list.ts';
 import { type CommandError, failed, reasonOf, timedOut } from '../../client/errors.ts';
 import { duration } from '../../client/numbers.ts';
+import { cut } from '../../lib/base/index.ts';
 import {
   ConnectionFailed,
   DeadlineExceeded,
@@ -13,13 +15,14 @@ import {
   TooManyRequests,
 } from '../../lib/kube/index.ts';
 import type { Problem } from '../fleet/problems.ts';
-import { readFleets } from '../fleet/read.ts';
-import type { FleetState } from '../fleet/state.ts';
+import { type FleetState, fleetState } from '../fleet/state.ts';
 import type { Io } from '../io.ts';
 import { fleetLineText, fleetText, problemsText } from '../render/fleet.ts';
 import { LiveBlock } from '../render/live.ts';
-import { missingOf, type ObjectNames, stoppedShort } from './not-ready.ts';
+import { ServingWatch } from '../versions/serving-watch.ts';
+import { missingOf, stoppedShort } from './not-ready.ts';
 import { ProgressWatch } from './progress-watch.ts';
+import { rolloutsOf, unreadyPodsOf, unservedOf, type Wanted } from './unsettled.ts';
 
 const POLL_MS = 1000;
 const PROGRESS_INTERVAL_MS = 10_000;
@@ -27,7 +30,7 @@ const PROGRESS_INTERVAL_MS = 10_000;
 const SETTLE_MS = 15_000;
 
 /** The objects to wait for, and how long to wait without progress, in milliseconds. */
-export interface FollowOptions extends ObjectNames {
+export interface FollowOptions extends Wanted {
   readonly timeout: number;
 }
 
@@ -39,18 +42,19 @@ export async function follow(connection: Connection, wanted: FollowOptions, io: 
   const startedAt = io.now();
   const show = io.err.isTTY === true ? onTerminal(io) : inLines(io);
   const watch = new ProgressWatch();
+  const serving = new ServingWatch();
   let advancedAt = startedAt;
   let stoppedAt: number | undefined;
   for (;;) {
-    const seen = await readState(connection, io);
+    const seen = await readState(connection, wanted, serving, io);
     const elapsed = io.now() - startedAt;
     if ('state' in seen) {
-      const missing = missingOf(seen.state, wanted);
+      const missing = [...missingOf(seen.state, wanted), ...seen.unsettled];
       if (watch.advances(seen.state, wanted.models)) advancedAt = io.now();
       const isStopped = stoppedShort(seen.state, wanted).length === missing.length;
       stoppedAt = isStopped ? (stoppedAt ?? io.now()) : undefined;
       const hasEnded = stoppedAt !== undefined && io.now() - stoppedAt >= SETTLE_MS;
-      show(seen.state, missing.length === 0 || hasEnded);
+      show(seen.state, seen.unsettled, missing.length === 0 || hasEnded);
       if (missing.length === 0) return seen.state;
       if (hasEnded) throw stoppedError(missing, stoppedShort(seen.state, wanted));
       if (io.now() - advancedAt >= wanted.timeout)
@@ -66,10 +70,23 @@ export async function follow(connection: Connection, wanted: FollowOptions, io: 
 /** Reads the state. Errors of an API server that is temporarily unavailable are returned, all others thrown. */
 async function readState(
   connection: Connection,
+  wanted: Wanted,
+  serving: ServingWatch,
   io: Io,
-): Promise<{ readonly state: FleetState } | { readonly error: unknown }> {
+): Promise<{ readonly state: FleetState; readonly unsettled: readonly string[] } | { readonly error: unknown }> {
+  const { client, namespace } = connection;
   try {
-    return { state: await readFleets(connection.client, connection.namespace, io.now, io.signal) };
+    const [listed, networks] = await Promise.all([
+      listFleets(client, namespace, io.signal),
+      listNetworks(client, namespace, io.signal),
+    ]);
+    const state = fleetState({ ...listed, networks }, io.now());
+    // Each question is asked only once those before it are settled, so that versions from before a rollout do not count as served.
+    if (missingOf(state, wanted).length > 0) return { state, unsettled: [] };
+    let unsettled = rolloutsOf(listed, wanted);
+    if (unsettled.length === 0) unsettled = await unreadyPodsOf(connection, listed, wanted, io.signal);
+    if (unsettled.length === 0) unsettled = unservedOf(listed, wanted, serving);
+    return { state, unsettled };
   } catch (error) {
     io.signal.throwIfAborted();
     if (isTransient(error)) return { error: toCommandError(error, connection) };
@@ -89,12 +106,15 @@ const transientErrors = [
 /** Whether the API server may answer the next time. */
 export const isTransient = (error: unknown): boolean => transientErrors.some((kind) => error instanceof kind);
 
-type Show = (state: FleetState, last: boolean) => void;
+type Show = (state: FleetState, unsettled: readonly string[], last: boolean) => void;
+
+const waitingText = (unsettled: readonly string[]): string => `Waiting: ${unsettled.join('; ')}.`;
 
 function onTerminal(io: Io): Show {
   const block = new LiveBlock(io.err);
-  return (state, last) => {
-    const lines = fleetText(state, io.err.columns ?? 80);
+  return (state, unsettled, last) => {
+    const width = io.err.columns ?? 80;
+    const lines = [...fleetText(state, width), ...(unsettled.length === 0 ? [] : [cut(waitingText(unsettled), width)])];
     if (last) block.finish(lines);
     else block.draw(lines);
   };
@@ -103,14 +123,14 @@ function onTerminal(io: Io): Show {
 function inLines(io: Io): Show {
   let printedAt = Number.NEGATIVE_INFINITY;
   let known: readonly Problem[] = [];
-  return (state, last) => {
+  return (state, unsettled, last) => {
     const fresh = state.problems.filter((one) => !known.some((old) => sameProblem(old, one)));
     known = state.problems;
     for (const line of problemsText(fresh)) io.err.write(` ${line}\n`);
     if (last) io.err.write(`${fleetText(state, Number.POSITIVE_INFINITY).join('\n')}\n`);
     else if (io.now() - printedAt >= PROGRESS_INTERVAL_MS) {
       printedAt = io.now();
-      io.err.write(` · ${fleetLineText(state)}\n`);
+      io.err.write(` · ${unsettled.length === 0 ? fleetLineText(state) : waitingText(unsettled)}\n`);
     }
   };
 }

@@ -104,10 +104,17 @@ export function upSteps(
       return reached.flags;
     }),
   ];
-  const outcome = Promise.all([cluster.promise, programs.promise, release.promise, changes.promise]).then(
-    ([reached, { kubectl }, done, applied]): Outcome => ({
+  const outcome = Promise.all([
+    cluster.promise,
+    programs.promise,
+    image.promise,
+    release.promise,
+    changes.promise,
+  ]).then(
+    ([reached, { kubectl }, { reference }, done, applied]): Outcome => ({
       cluster: reached.flags,
       kubectl,
+      image: reference,
       changes: applied,
       changed: reached.created || done !== 'unchanged' || applied.some((one) => one.change !== 'unchanged'),
     }),

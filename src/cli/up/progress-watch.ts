@@ -5,7 +5,7 @@ import type { FleetState } from '../fleet/state.ts';
 /** A metric must beat its best value by this share. Otherwise noise would count as progress for ever. */
 const MIN_GAIN = 0.002;
 
-/** Progress is a new best value of a download or a metric, or a new step in loading data. What is repeated does not count. */
+/** Progress is a new best value of a download or a metric, or a new step in loading data or in updating a fleet. What is repeated does not count. */
 export class ProgressWatch {
   readonly #best = new Map<string, number>();
   #hasLooked = false;
@@ -25,6 +25,8 @@ export class ProgressWatch {
     }
     for (const { name, loading } of state.validators)
       if (loading !== undefined) gains.push(this.#beats(`${name} is ${loading}`, 0, 0));
+    for (const { name, updatedReplicas } of state.fleets)
+      gains.push(this.#beats(`${name} has ${updatedReplicas} updated`, 0, 0));
     const hadLooked = this.#hasLooked;
     this.#hasLooked = true;
     return hadLooked && gains.includes(true);

@@ -15,6 +15,8 @@ export interface Outcome {
   readonly cluster: ClusterFlags;
   /** Path of kubectl, undefined if it is not installed. */
   readonly kubectl: string | undefined;
+  /** The image of the operator, which validators run by default. */
+  readonly image: string;
   readonly changes: readonly Applied[];
   /** Whether any step changed anything. */
   readonly changed: boolean;

@@ -117,6 +117,48 @@ describe('following a fleet', () => {
   });
 });
 
+describe('following a fleet whose conditions are all True', () => {
+  const [ready, converged] = [fleet(1, 1), convergedModel()];
+  const fleetWith = (status: object, metadata: object = {}): Listed => ({
+    ...done,
+    fleets: [{ ...ready, metadata: { ...ready.metadata, ...metadata }, status: { ...ready.status, ...status } }],
+  });
+  const updating = (reason: string): Listed =>
+    fleetWith({
+      updatedReplicas: 0,
+      conditions: [...ready.status!.conditions!, condition('Converged', 'False', reason)],
+    });
+  const serving = (age: number, validators: number): Listed => {
+    const servedVersion = { cid: `bafy${age}`, short: 'bafy', age, updates: age };
+    const status = {
+      ...converged.status,
+      servedVersion,
+      serving: { policy: 'best', validators: { ready: validators, total: 4 } },
+    };
+    return { ...done, models: [{ ...converged, status }] };
+  };
+  const options = { ...wished, nodes: ['flock-0'], image: 'example/murmuration:2', timeout: 3000 };
+
+  it.each([
+    ['the operator has not seen the change', fleetWith({ observedGeneration: 1 }, { generation: 2 })],
+    ['the new operator has not seen fleet flock', fleetWith({ defaultImage: 'example/murmuration:1' })],
+    ['fleet flock has 0 of 1 validator updated', updating('InProgress')],
+    ['the pod of validator flock-0 is not ready', { ...done, nodes: [readyNode('flock-0', { podUid: 'gone' })] }],
+    ['model digits is served by 1 of 4 validators', serving(200, 1)],
+  ])('waits while %s', async (text, listed) => {
+    await expect(follow(cluster(listed), options, fakeIo())).rejects.toThrow(text);
+  });
+
+  it.each([
+    ['all validators serve the version', [serving(200, 1), serving(200, 4)]],
+    ['the served version keeps changing', [200, 400, 600].map((age) => serving(age, 3))],
+    ['an update is paused', [updating('Paused')]],
+    ['the fleet has the new image', [fleetWith({ defaultImage: 'mirror/murmuration:2' })]],
+  ])('ends if %s', async (_, pictures) => {
+    await expect(follow(cluster(...pictures), options, fakeIo())).resolves.toMatchObject({ verdict: 'converged' });
+  });
+});
+
 describe('what is missing', () => {
   const of = (listed: Listed, names: Partial<typeof wished>) =>
     missingOf(fleetState(listed, now), { models: [], fleets: [], nodes: [], ...names });
