@@ -1,29 +1,29 @@
 import { totalmem } from 'node:os';
-import { heldOutWarnings, type Model, type ModelEvaluation } from '../../api/index.ts';
+import { DEFAULT_NETWORK, type Model } from '../../api/index.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
 import { listedKinds, listFleets, listNetworks } from '../../client/cluster/list.ts';
 import { CommandError, failed } from '../../client/errors.ts';
-import { isCheckout } from '../../client/folders.ts';
 import { plural } from '../../client/numbers.ts';
 import { given, quoted } from '../../client/repeated-flags.ts';
 import { servedEvaluation, servedInputs } from '../../client/train/ask-validators.ts';
 import { changeData, createModel, type WrittenModel } from '../../client/train/write-model.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { printJson } from '../render/json.ts';
 import { yamlText } from '../render/yaml.ts';
+import { hasOutdatedResume, rollbackToEnd } from '../train/after-rollback.ts';
 import { type Cluster, confirmSending, findCluster, startCluster } from '../train/cluster.ts';
 import { checkEpochs, continuation, learningChanges, specToContinue } from '../train/earlier-model.ts';
-import { chooseFleet } from '../train/fleet.ts';
+import { chooseFleet, type FleetOptions } from '../train/fleet.ts';
+import { whyGateIsGone, whyNoGate } from '../train/gate.ts';
 import type { InspectFlags } from '../train/inspect.ts';
 import type { LoraFlags } from '../train/lora-flags.ts';
 import { newModel } from '../train/new-model.ts';
 import { checkArguments, type Prepared, prepare } from '../train/prepare.ts';
-import { doubtsOf, nextCommands, resultText } from '../train/result.ts';
+import { printResult } from '../train/print-result.ts';
+import { fleetOfDryRun } from '../train/printed-network.ts';
 import { awaitTraining, sendData } from '../train/send.ts';
 import { detail } from '../train/steps.ts';
 import { applyManifest } from '../up/manifest.ts';
-import { commandsText, murmurCommand } from '../up/next-commands.ts';
 
 /** Flags of `murmur train`. */
 export interface TrainFlags extends InspectFlags, LoraFlags, ClusterFlags, OutputFlags {
@@ -31,6 +31,8 @@ export interface TrainFlags extends InspectFlags, LoraFlags, ClusterFlags, Outpu
   readonly network?: string;
   readonly testRows?: number;
   readonly workers?: boolean;
+  /** False with --no-gate. */
+  readonly gate?: boolean;
   readonly embedded?: boolean;
   readonly dryRun?: boolean;
   readonly yes?: boolean;
@@ -63,9 +65,24 @@ export async function train(flags: TrainFlags, io: Io): Promise<void> {
 }
 
 async function printModel(settings: Settings, io: Io): Promise<void> {
-  const { found, packed, isPretrained } = await prepare(settings, undefined, io);
-  const model = newModel(found, packed.source, settings);
-  if (isPretrained) await (await import('../train/needs.ts')).showNeeds(model.spec, io);
+  const prepared = await prepare(settings, undefined, io);
+  const { found, packed, isPretrained } = prepared;
+  if (isPretrained)
+    await (await import('../train/needs.ts')).showNeeds(newModel(found, packed.source, settings).spec, io);
+  const choice = await fleetOfDryRun(
+    settings,
+    async () => ({
+      bytes: packed.bytes,
+      isPretrained,
+      needs: await needsOfBase(prepared, settings, io),
+      machineBytes: totalmem(),
+    }),
+    io,
+  );
+  const model = newModel(found, packed.source, {
+    ...settings,
+    ...(choice && { network: choice.network, validators: choice.validators }),
+  });
   const send = [
     'murmur train',
     quoted(packed.source.file),
@@ -73,7 +90,11 @@ async function printModel(settings: Settings, io: Io): Promise<void> {
     settings.name,
     ...given('-n', settings.namespace),
   ].join(' ');
-  const comment = `# Once this is applied, send its data: ${send.replaceAll(/\s/g, ' ')}\n`;
+  const network = choice?.network ?? settings.network ?? DEFAULT_NETWORK;
+  const comment = [
+    `# Once this is applied, send its data: ${send.replaceAll(/\s/g, ' ')}\n`,
+    `# The validators of network ${network} train it. For others, print it with --network.\n`,
+  ].join('');
   io.out.write(settings.output === 'json' ? `${JSON.stringify(model, null, 2)}\n` : comment + yamlText(model));
 }
 
@@ -104,8 +125,10 @@ async function trainModel(settings: Settings, io: Io): Promise<void> {
         `invite one with: murmur worker invite ${settings.name} --out laptop.json ${connection.where}`,
         io,
       );
-    const model = await timed('training', awaitTraining(connection, written, settings.timeout, io));
-    printResult(run, { model, evaluation: await servedEvaluation(connection, model, io), seconds }, io);
+    const following = { timeout: settings.timeout, rollback: rollbackToEnd(earlier, written.model) };
+    const trained = await timed('training', awaitTraining(connection, written, following, io));
+    const evaluation = trained.evaluation ?? (await servedEvaluation(connection, trained.model, io));
+    printResult(run, { ...trained, evaluation, seconds }, io);
   });
 }
 
@@ -127,6 +150,12 @@ async function findModel(cluster: Cluster, name: string, io: Io): Promise<Model 
   }
 }
 
+/** What a base that the user has chosen needs of validators. */
+async function needsOfBase({ found, packed }: Prepared, settings: Settings, io: Io): Promise<FleetOptions['needs']> {
+  if (settings.base === undefined) return undefined;
+  return (await import('../train/needs.ts')).needsOf(newModel(found, packed.source, settings).spec, io);
+}
+
 /** Asks, creates a fleet if it is needed, and creates or changes the Model. */
 async function writeModel(connection: Connection, run: Run, io: Io): Promise<WrittenModel> {
   const { client, namespace } = connection;
@@ -135,10 +164,7 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
     ...(await listFleets(client, namespace, io.signal)),
     networks: await listNetworks(client, namespace, io.signal),
   };
-  const needs =
-    cluster.isOwn && earlier === undefined && settings.base !== undefined
-      ? await (await import('../train/needs.ts')).needsOf(newModel(found, packed.source, settings).spec, io)
-      : undefined;
+  const needs = cluster.isOwn && earlier === undefined ? await needsOfBase(run, settings, io) : undefined;
   const { network, validators, fleet } = chooseFleet(listed, {
     network: earlier?.spec.network ?? settings.network,
     replicas: earlier?.spec.shards.replicas,
@@ -147,66 +173,40 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
     isPretrained,
     needs,
     machineBytes: totalmem(),
+    where: connection.where,
   });
   if (earlier !== undefined) checkEpochs(earlier, packed.source.cid, settings);
   const how = earlier && continuation(earlier, found, await servedInputs(connection, earlier, io));
   detail('model', `${settings.name} ${how ?? 'is new'}`, io);
   detail('fleet', `${plural(validators, fleet ? 'new validator' : 'validator')} in network ${network}`, io);
+  const wantsGate = earlier === undefined && settings.gate !== false;
+  const withoutGate = wantsGate ? whyNoGate(listed.nodes, network) : undefined;
+  if (withoutGate !== undefined) detail('note', withoutGate, io);
   await confirmSending(cluster, { ...settings, namespace }, io);
   io.signal.throwIfAborted();
-  const model = earlier ?? newModel(found, packed.source, { ...settings, namespace, network, validators });
+  const gate = wantsGate && withoutGate === undefined;
+  const model = earlier ?? newModel(found, packed.source, { ...settings, namespace, network, validators, gate });
   if (fleet !== undefined) await applyManifest(client, [fleet], namespace);
-  return earlier === undefined
-    ? createModel(client, model)
-    : changeData(
-        client,
-        earlier,
-        { ...found.data, source: { upload: packed.source } },
-        learningChanges(earlier, settings),
-      );
+  if (earlier !== undefined) return changeModel(connection, earlier, run, io);
+  const written = await createModel(client, model);
+  const dropped = gate ? whyGateIsGone(written.model) : undefined;
+  if (dropped !== undefined) detail('note', dropped, io);
+  return written;
 }
 
-function printResult(
-  { settings, cluster, earlier, found, isPretrained }: Run,
-  {
-    model,
-    evaluation,
-    seconds,
-  }: { readonly model: Model; readonly evaluation: ModelEvaluation; readonly seconds: object },
+function changeModel(
+  { client }: Connection,
+  earlier: Model,
+  { settings, found, packed }: Run,
   io: Io,
-): void {
-  const { name, namespace } = model.metadata;
-  const warnings = [...doubtsOf(evaluation, found.kind), ...heldOutWarnings(model)];
-  const hasMoreEpochs = settings.epochs !== undefined && settings.epochs !== earlier?.spec.learning.epochs;
-  if (hasMoreEpochs && earlier?.status?.updates === model.status?.updates)
-    warnings.push('Nothing was trained: the Model had taken the steps of these epochs already. Raise --epochs.');
-  if (settings.output === 'json') {
-    const { rows: testRows, metrics, baseline, confusion, residuals } = evaluation;
-    const version = { ...evaluation.version, updates: model.status?.servedVersion?.updates };
-    const measured = { testRows, metrics, baseline: baseline.metrics, mistakes: confusion?.mistakes, residuals };
-    printJson(io.out, 'TrainingResult', {
-      model: name,
-      namespace,
-      task: found.task,
-      rows: found.rows,
-      version,
-      ...measured,
-      warnings,
-      seconds,
-    });
-    return;
-  }
-  const murmur = murmurCommand(isCheckout(), io.env);
-  const { kubeconfig, context } = cluster.flags;
-  const where = [
-    ...given('-n', settings.namespace),
-    ...given('--kubeconfig', kubeconfig),
-    ...given('--context', context),
-  ];
-  const next = nextCommands(name, settings.file, found.kind, isPretrained).map(
-    ([words, meaning]) => [[murmur, words, ...where].join(' '), meaning] as const,
-  );
-  if (cluster.isNew) next.push([`${murmur} down`, 'remove the cluster with its models']);
-  const lines = [...resultText(name, evaluation), ...warnings.map((one) => `! ${one}`), ...commandsText(next)];
-  io.out.write(`${lines.join('\n')}\n`);
+): Promise<WrittenModel> {
+  const learning = learningChanges(earlier, settings);
+  // Without new data, this change alone would start another run.
+  const clearsResume = earlier.spec.data?.source.upload?.cid !== packed.source.cid && hasOutdatedResume(earlier);
+  if (clearsResume)
+    detail('note', 'learning.resumeFrom is removed, so that training goes on from the best version.', io);
+  if (settings.gate === false && earlier.spec.serving?.gate !== undefined)
+    detail('note', '--no-gate is for new Models. This one keeps its spec.serving.gate.', io);
+  const data = { ...found.data, source: { upload: packed.source } };
+  return changeData(client, earlier, data, clearsResume ? { ...learning, resumeFrom: null } : learning);
 }

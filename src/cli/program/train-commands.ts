@@ -26,6 +26,7 @@ export function addTrain(program: Command, io: Io): void {
     .option('--keep <columns>', 'columns to use although they look like identifiers or give the label away', readNames)
     .option('--test-rows <count>', 'rows held out for the metrics (default: a fifth, at most 2000)', readCount)
     .option('--workers', 'admit the computers of murmur worker invite, which see the training rows')
+    .option('--no-gate', 'give a new Model no gate, so that a new version answers even if it is much worse')
     .option('--network <name>', 'network whose validators train, if there are several')
     .addOption(
       new Option('--embedded', 'train on this machine, and not in the current cluster').conflicts([

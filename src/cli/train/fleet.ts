@@ -25,6 +25,8 @@ export interface FleetOptions {
   readonly needs?: Needs | undefined;
   /** The memory that the validators of a new fleet share. */
   readonly machineBytes?: number;
+  /** The flags that select the cluster, for advice. */
+  readonly where?: string;
 }
 
 /** Those of a base that the user has chosen. */
@@ -95,11 +97,13 @@ export function chooseFleet({ fleets, nodes, networks = [] }: Listed, options: F
   const validators = members.get(network)?.length;
   if (validators !== undefined) return { network, validators };
   const name = network === OWN_NETWORK ? network : `${network}-${OWN_NETWORK}`;
-  const stopped = fleets.find(({ spec }) => spec.template.spec.network === network)?.metadata.name;
+  // Servers do not train, whether they run or not.
+  const stopped = fleets.find(({ spec: { template } }) => template.spec.network === network && !isServer(template))
+    ?.metadata.name;
   if (stopped !== undefined)
     throw failed(
       `The fleet ${stopped} is scaled to zero.`,
-      `Start it: kubectl scale vf ${stopped} --replicas ${replicas}`,
+      `Start it: kubectl scale vf ${stopped} --replicas ${replicas} ${options.where ?? ''}`.trim(),
     );
   if (isOwnCluster && !fleets.some(({ metadata }) => metadata.name === name))
     return { network, validators: replicas, fleet: newFleet({ name, network, replicas, needs }) };

@@ -1,18 +1,20 @@
 /** Follows a Model until it no longer improves. */
 import {
   everyAgeOf,
-  findCondition,
   isServer,
-  MODEL_CONDITIONS,
   type Model,
+  type ModelEvaluation,
+  mainMetricOf,
+  parseMetrics,
   REASONS,
+  trainingMetricsOf,
   UNTRAINABLE,
 } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { type Listed, listFleets } from '../../client/cluster/list.ts';
 import { CommandError, failed, reasonOf, timedOut } from '../../client/errors.ts';
 import { duration, plural } from '../../client/numbers.ts';
-import { isAboutPresentData } from '../../client/train/ask-validators.ts';
+import { presentEvaluation } from '../../client/train/ask-validators.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import { type FleetState, fleetState } from '../fleet/state.ts';
 import type { Io } from '../io.ts';
@@ -21,6 +23,10 @@ import { metricText } from '../render/metrics.ts';
 import { storingText } from '../render/pretrained.ts';
 import { isTransient } from '../up/follow.ts';
 import type { Report } from '../up/show-steps.ts';
+import { isObserved } from '../versions/serving-watch.ts';
+import { endRollback, type Rollback } from './after-rollback.ts';
+import { type Ending, endingOf, finalVersionOf, hasStopped } from './ending.ts';
+import { gateRefusalOf, OUTDATED_FIX } from './gate.ts';
 import { inFlags } from './inspect.ts';
 import { runStep } from './steps.ts';
 
@@ -33,34 +39,55 @@ const RETRIED: readonly string[] = [
   REASONS.TrainerCrashed,
   REASONS.VolumeFull,
 ];
+/** The first versions from new data often fail at the gate, so only the last verdict is shown. */
+const VERDICTS: readonly string[] = [REASONS.HeldBack, REASONS.PromotionRequired];
 const RETRY_MS = 45_000;
+/** Until a new best version is measured, the verdict of the gate is about the one before it. */
+const VERDICT_MS = 3000;
 
 /** Validators cannot train the Model as it is. */
 export class Untrainable extends CommandError {}
 
-/**
- * Shows the progress, and returns the Model as it is at the end.
- * @param timeout how long to wait without progress, in milliseconds
- * @throws Untrainable, CommandError
- */
-export const followTraining = (connection: Connection, model: Model, timeout: number, io: Io): Promise<Model> =>
+export interface FollowOptions {
+  /** How long to wait without progress, in milliseconds. */
+  readonly timeout: number;
+  /** The rollback that the new data end. */
+  readonly rollback?: Rollback | undefined;
+}
+
+/** A Model whose training has ended. */
+export interface Trained {
+  readonly model: Model;
+  readonly ending: Exclude<Ending['is'], 'waiting'>;
+  /** That of the best version. Absent if the weights in training answer, or if validators do not tell. */
+  readonly evaluation?: ModelEvaluation;
+}
+
+/** Shows the progress, until the best version answers on all validators or is known not to. @throws Untrainable, CommandError */
+export const followTraining = (
+  connection: Connection,
+  model: Model,
+  options: FollowOptions,
+  io: Io,
+): Promise<Trained> =>
   runStep(
     'training',
     io,
-    (report) => untilDone(connection, model, timeout, report, io),
-    ({ spec, status }) =>
+    (report) => untilDone(connection, model, options, report, io),
+    ({ model: { spec, status } }) =>
       `${spec.learning.epochs === undefined ? 'no longer improves' : 'has ended'} after ${plural(status?.updates ?? 0, 'update')}`,
   );
 
 async function untilDone(
   connection: Connection,
   written: Model,
-  timeout: number,
+  { timeout, rollback }: FollowOptions,
   report: Report,
   io: Io,
-): Promise<Model> {
+): Promise<Trained> {
   const seen = new Set<string>();
-  let [advancedAt, healthyAt] = [io.now(), io.now()];
+  let [advancedAt, healthyAt, undecidedAt] = [io.now(), io.now(), io.now()];
+  let awaited: string | undefined;
   for (; io.now() - advancedAt < timeout; await io.wait(POLL_MS, io.signal)) {
     const listed = await listFleets(connection.client, connection.namespace, io.signal).catch((error: unknown) => {
       if (!isTransient(error)) throw error;
@@ -68,30 +95,60 @@ async function untilDone(
     });
     if (listed === undefined) continue;
     const model = currentOf(written, listed);
-    if ((model.status?.observedGeneration ?? 0) < (model.metadata.generation ?? 0)) continue;
-    if (isDone(model) && (await isAboutPresentData(connection, model, listed, io))) return model;
+    if (!isObserved(model)) continue;
+    const ended = rollback && (await endRollback(connection, { model, listed, rollback }, io));
+    if (ended !== undefined) {
+      report.note(ended);
+      continue;
+    }
+    const measured = hasStopped(model) ? await measure(connection, model, listed, io) : undefined;
+    const ending = measured && endingOf(model);
+    if (ending?.is !== 'heldBack') undecidedAt = io.now();
+    const isFinal = ending?.is === 'heldBack' ? io.now() - undecidedAt >= VERDICT_MS : true;
+    if (ending !== undefined && ending.is !== 'waiting' && isFinal) return { model, ending: ending.is, ...measured };
+    awaited = ending?.is === 'waiting' ? ending.text : undefined;
     const nodes = listed.nodes.filter(({ spec }) => spec.network === model.spec.network && !isServer({ spec }));
     const state = fleetState({ models: [model], nodes, fleets: [], shards: [] }, io.now());
     const fault = state.problems.find(
       ({ kind, reason }) =>
         reason === REASONS.VolumeFull || (kind === 'Model' && UNTRAINABLE.some((one) => one === reason)),
     );
-    if (fault === undefined) healthyAt = io.now();
-    else if (!RETRIED.includes(fault.reason) || io.now() - healthyAt >= RETRY_MS)
+    const refusal = gateRefusalOf(model);
+    if (fault === undefined && refusal === undefined) healthyAt = io.now();
+    // Validators that are being upgraded soon know the gate.
+    if (refusal !== undefined && io.now() - healthyAt >= RETRY_MS)
+      throw new Untrainable('failed', refusal, OUTDATED_FIX);
+    if (fault !== undefined && (!RETRIED.includes(fault.reason) || io.now() - healthyAt >= RETRY_MS))
       throw new Untrainable('failed', `${fault.kind} ${fault.name}: ${fault.reason}: ${inFlags(fault.message)}`);
-    const fresh = state.problems.filter(({ name, reason }) => !seen.has(`${name} ${reason}`));
+    const fresh = state.problems.filter(
+      ({ name, reason }) => !seen.has(`${name} ${reason}`) && !VERDICTS.includes(reason),
+    );
     for (const { name, reason } of fresh) seen.add(`${name} ${reason}`);
     for (const line of problemsText(fresh)) report.note(line);
-    const preparing = preparingText(state);
+    const preparing = awaited ?? preparingText(state);
     const stage = `${preparing} ${progressOf(model)}`;
     if (!seen.has(stage)) advancedAt = io.now();
     seen.add(stage);
-    report.say(preparing ?? trainingText(state));
+    report.say(preparing ?? trainingText(model));
   }
   throw timedOut(
-    `The Model ${written.metadata.name} has made no progress for ${duration(timeout)}. It keeps running.`,
+    `The Model ${written.metadata.name} has made no progress for ${duration(timeout)}${awaited === undefined ? '' : `: ${awaited}`}. It keeps running.`,
     `See why: murmur status ${connection.where}. To wait longer, run this again with a larger --timeout.`,
   );
+}
+
+/** Evaluates the last version. @returns undefined while the status is still about the earlier data */
+async function measure(
+  connection: Connection,
+  model: Model,
+  listed: Listed,
+  io: Io,
+): Promise<Pick<Trained, 'evaluation'> | undefined> {
+  const cid = finalVersionOf(model);
+  if (cid === undefined) return {};
+  const result = await presentEvaluation(connection, model, listed, cid, io);
+  if ('value' in result) return { evaluation: result.value };
+  return result.refusal.startsWith('403') ? {} : undefined;
 }
 
 /** Updates count only until the second version is overdue: without certified versions, they would never end. */
@@ -110,32 +167,17 @@ function currentOf({ metadata, spec }: Model, { models }: Listed): Model {
   );
 }
 
-/** An edited Model may also stop for another reason than a plateau, or have no validation rows that could show one. */
-function isDone(model: Model): boolean {
-  const { version, bestVersion, servedVersion, serving } = model.status ?? {};
-  const [improving, learning] = [MODEL_CONDITIONS.Improving, MODEL_CONDITIONS.Learning].map((type) =>
-    findCondition(model, type),
-  );
-  if (version === undefined || (serving?.policy === 'best' && servedVersion?.cid !== bestVersion?.cid)) return false;
-  // Until a validator has read a new own file, the status shows the plateau of the earlier one.
-  const hasReadFile = findCondition(model, MODEL_CONDITIONS.Ready)?.status === 'True' && Boolean(model.status?.updates);
-  if (model.spec.data?.ownFiles !== undefined && !hasReadFile) return false;
-  if (learning?.reason === REASONS.TargetReached || learning?.reason === REASONS.PrivacyBudgetSpent) return true;
-  if (model.spec.learning.epochs !== undefined)
-    return learning?.reason === REASONS.EpochsCompleted || learning?.reason === REASONS.EarlyStopped;
-  return improving === undefined || improving.reason === REASONS.Plateau;
-}
-
 function preparingText({ models: [model], validators }: FleetState): string | undefined {
   const loading = validators.find((one) => one.loading !== undefined)?.loading;
   return (model && storingText(model)) ?? loading ?? (model?.updates ? undefined : 'waiting for the first update');
 }
 
-const trainingText = ({ models }: FleetState): string =>
-  models
-    .flatMap(({ updates = 0, mainMetric, metrics, servedVersion: best }) => [
-      plural(updates, 'update'),
-      metricText(mainMetric, metrics),
-      ...(best?.metrics[mainMetric] === undefined ? [] : [`best version: ${metricText(mainMetric, best.metrics)}`]),
-    ])
-    .join(', ');
+function trainingText(model: Model): string {
+  const metric = mainMetricOf(model.spec);
+  const best = parseMetrics(model.status?.bestVersion?.metrics);
+  return [
+    plural(model.status?.updates ?? 0, 'update'),
+    metricText(metric, trainingMetricsOf(model)),
+    ...(best[metric] === undefined ? [] : [`best version: ${metricText(metric, best)}`]),
+  ].join(', ');
+}

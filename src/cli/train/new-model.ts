@@ -32,6 +32,8 @@ export interface NewModelOptions extends LoraFlags {
   readonly endpoint?: string | undefined;
   readonly testRows?: number | undefined;
   readonly workers?: boolean;
+  /** Default: true. */
+  readonly gate?: boolean;
   /** How many will train it, if that is known. */
   readonly validators?: number;
 }
@@ -101,6 +103,7 @@ export function newModel(found: FileInspection, upload: PackedUpload['source'], 
         },
         versions: isLora ? { everyAge: loraEveryAge(rows) } : undefined,
         shards: validators < SHARD_REPLICAS ? { replicas: validators } : undefined,
+        serving: options.gate === false ? undefined : { gate: {} },
       }),
       options,
     ),

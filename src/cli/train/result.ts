@@ -69,7 +69,7 @@ export function nextCommands(
   name: string,
   file: string,
   kind: FileInspection['kind'],
-  isPretrained: boolean,
+  { isPretrained, isNewExport }: { readonly isPretrained: boolean; readonly isNewExport: boolean },
 ): readonly (readonly [string, string])[] {
   const isChat = kind === 'conversations';
   const input = kind === 'texts' ? "--text 'Hello, world'" : `--file ${quoted(file)}`;
@@ -77,5 +77,11 @@ export function nextCommands(
     [isChat ? `chat ${name}` : `predict ${name} ${input}`, 'use the model'],
     [`pull ${name}${isChat ? ' --format peft' : isPretrained ? '' : ' --format onnx'}`, 'download it'],
     [`train NEW_FILE --name ${name}`, 'go on with a new export'],
+    ...(isNewExport
+      ? ([
+          [`versions ${name}`, 'compare it with earlier versions'],
+          [`rollback ${name}`, 'serve the version that answered before'],
+        ] as const)
+      : []),
   ];
 }

@@ -1,14 +1,16 @@
 /** Sends the data of a Model that was just written, and follows its training. */
-import type { Model } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
-import { reasonOf } from '../../client/errors.ts';
+import { listedKinds } from '../../client/cluster/list.ts';
+import { failed, reasonOf } from '../../client/errors.ts';
 import { bytes } from '../../client/numbers.ts';
 import type { WrittenModel } from '../../client/train/write-model.ts';
 import type { PackedUpload } from '../../client/upload/pack.ts';
 import { sendUpload } from '../../client/upload/send.ts';
+import { keyOf } from '../../lib/kube/index.ts';
 import type { Io } from '../io.ts';
 import type { Report } from '../up/show-steps.ts';
-import { followTraining, Untrainable } from './follow.ts';
+import { type FollowOptions, followTraining, type Trained, Untrainable } from './follow.ts';
+import { gateRefusalOf, OUTDATED_FIX } from './gate.ts';
 import { byteProgress, runStep } from './steps.ts';
 
 /** Undoes the change of the Model unless all data arrive. @throws CommandError */
@@ -28,21 +30,28 @@ export async function sendData(
       sentBytes === 0 ? 'the validators have these data already' : `${bytes(sentBytes)} sent`,
     );
   } catch (error) {
+    const refusal = io.signal.aborted ? undefined : await findGateRefusal(connection, written);
     await undo(written, io);
-    throw error;
+    throw refusal === undefined ? error : failed(refusal, OUTDATED_FIX);
   }
+}
+
+/** Validators take no data for a Model that they cannot read. A failure of this question must not hide that of the upload. */
+async function findGateRefusal({ client }: Connection, { model }: WrittenModel): Promise<string | undefined> {
+  const now = await client.find(listedKinds.models, keyOf(model)).catch(() => undefined);
+  return now && gateRefusalOf(now);
 }
 
 /** Training goes on after Ctrl-C. @throws CommandError */
 export async function awaitTraining(
   connection: Connection,
   written: WrittenModel,
-  timeout: number,
+  options: FollowOptions,
   io: Io,
-): Promise<Model> {
+): Promise<Trained> {
   const { name } = written.model.metadata;
   try {
-    return await followTraining(connection, written.model, timeout, io);
+    return await followTraining(connection, written.model, options, io);
   } catch (error) {
     if (io.signal.aborted) io.note(`Training goes on. To end it: kubectl delete mdl ${name} ${connection.where}`);
     // The earlier data of an existing Model are gone by now, but its version still answers.

@@ -48,17 +48,19 @@ export async function servedInputs(
   return firstAnswer(connection, model, ask, io);
 }
 
-/** After a change of data, a status goes on to show the earlier best version and its plateau, until the next one is certified. */
-export async function isAboutPresentData(
+/**
+ * How a version does on the present test rows. Validators refuse this for a version that was trained on other data. That matters after a
+ * change of data, when a status goes on to show the earlier best version and its plateau until the next one is certified.
+ */
+export function presentEvaluation(
   connection: Connection,
-  { metadata, spec, status }: Model,
+  { metadata, spec }: Model,
   listed: Listed,
+  cid: string,
   { signal }: ClientIo,
-): Promise<boolean> {
-  if (status?.serving?.policy !== 'best') return true;
+): Promise<Result<ModelEvaluation>> {
   const pods = runningIn(spec.network, listed).map(({ pod }) => pod);
-  const result = await fetchEvaluation({ ...connection, pods }, metadata.name, signal);
-  return 'value' in result ? result.value.version.cid === status.servedVersion?.cid : result.refusal.startsWith('403');
+  return fetchEvaluation({ ...connection, pods }, metadata.name, signal, cid);
 }
 
 /** How the served version does on the test rows. */

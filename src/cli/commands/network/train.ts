@@ -16,10 +16,12 @@ import { checkOwnFile, type OwnFileFlags, readingOf } from '../../network/own-ta
 import { printJson } from '../../render/json.ts';
 import { metricsText } from '../../render/metrics.ts';
 import { type Cluster, confirmSending, findCluster, startCluster } from '../../train/cluster.ts';
-import { followTraining } from '../../train/follow.ts';
+import { followTraining, type Trained } from '../../train/follow.ts';
+import { heldBackError, pinnedWarning, whyGateIsGone, whyNoGate } from '../../train/gate.ts';
 import { byteProgress, runStep } from '../../train/steps.ts';
 import { commandsText } from '../../up/next-commands.ts';
 import type { Report } from '../../up/show-steps.ts';
+import { heldBackJson } from '../../versions/figures.ts';
 
 type Flags = ApprovalFlags & OwnFileFlags;
 
@@ -53,7 +55,11 @@ export async function networkTrain(agreement: string, flags: Flags, io: Io): Pro
         (report) => giveFile(connection, part, flags, report, io),
         () => `${flags.file} is with your validator ${part.node}`,
       );
-      printResult(await followTraining(connection, model, flags.timeout, io), connection, flags, io);
+      const trained = await followTraining(connection, model, { timeout: flags.timeout }, io);
+      const command = (words: string): string => `murmur ${words} ${connection.where}`;
+      printResult(trained, connection, flags, io);
+      if (trained.ending === 'heldBack')
+        throw heldBackError(trained.model, command(`network train ${quoted(agreement)} NEW_FILE`), command);
     });
   } catch (error) {
     throw io.signal.aborted ? failed('Interrupted.', 'Run the same command again to go on.') : error;
@@ -121,9 +127,7 @@ async function giveFile(
     return found !== undefined && agreedUidOf(found) === model.uid ? found : undefined;
   };
   const before = await waitFor(connection, network, { what: 'created the Model', timeout: flags.timeout, result }, io);
-  // One validator cannot hold more copies.
-  if (before.spec.data?.ownFiles === undefined)
-    await client.patch(listedKinds.models, key, { spec: { shards: { replicas: 1 } } }, { fieldManager: 'murmur' });
+  if (before.spec.data?.ownFiles === undefined) await setLocalFields(connection, before, report);
   const onProgress = byteProgress(report, io);
   await giveOwnData(
     { connection, model: model.name, node, file: flags.file, reading: readingOf(flags), onProgress },
@@ -132,20 +136,43 @@ async function giveFile(
   return client.get(listedKinds.models, key);
 }
 
-function printResult(
-  { metadata: { name, namespace }, status }: Model,
-  { where }: Connection,
-  flags: Flags,
-  io: Io,
-): void {
-  const { cid, age, metrics: measured } = status?.servedVersion ?? {};
+/** Before its first file, the Model gets the settings that each owner chooses for itself. */
+async function setLocalFields(
+  { client, namespace }: Connection,
+  { metadata, spec, status }: Model,
+  { note }: Report,
+): Promise<void> {
+  const { items: nodes } = await client.list(listedKinds.nodes, { namespace });
+  const wantsGate =
+    status?.version === undefined && spec.serving?.gate === undefined && spec.serving?.version !== 'latest';
+  const withoutGate = wantsGate ? whyNoGate(nodes, spec.network) : undefined;
+  const getsGate = wantsGate && withoutGate === undefined;
+  // One validator cannot hold more copies.
+  const patch = { spec: { shards: { replicas: 1 }, ...(getsGate && { serving: { gate: {} } }) } };
+  const written = await client.patch(listedKinds.models, { namespace, name: metadata.name }, patch, {
+    fieldManager: 'murmur',
+  });
+  const why = getsGate ? whyGateIsGone(written) : withoutGate;
+  if (why !== undefined) note(why);
+}
+
+function printResult({ model, ending }: Trained, { where }: Connection, flags: Flags, io: Io): void {
+  const {
+    metadata: { name, namespace },
+    status,
+  } = model;
+  const { cid, age, metrics: measured } = (ending === 'served' ? status?.servedVersion : status?.bestVersion) ?? {};
   const metrics = parseMetrics(measured);
-  const warnings = heldOutWarnings({ status });
+  const warnings = [
+    ...heldOutWarnings({ status }),
+    ...(ending === 'pinned' ? [pinnedWarning(model, (words) => `murmur ${words} ${where}`)] : []),
+  ];
   if (flags.output === 'json') {
     printJson(io.out, 'JointTrainingResult', {
       model: name,
       namespace,
       version: cid && { cid, age },
+      heldBack: heldBackJson(model),
       metrics,
       warnings,
     });
@@ -154,11 +181,13 @@ function printResult(
   const lines = [
     `The owners have certified model ${name}.${measured === undefined ? '' : ` On your test rows: ${metricsText(metrics)}`}`,
     ...warnings.map((one) => `! ${one}`),
-    ...commandsText([
-      [`murmur predict ${name} --file ${quoted(flags.file)} ${where}`, 'use the model'],
-      [`murmur pull ${name} ${where}`, 'download it'],
-      [`murmur network status ${name} ${where}`, "each owner's results"],
-    ]),
+    ...(ending === 'heldBack'
+      ? []
+      : commandsText([
+          [`murmur predict ${name} --file ${quoted(flags.file)} ${where}`, 'use the model'],
+          [`murmur pull ${name} ${where}`, 'download it'],
+          [`murmur network status ${name} ${where}`, "each owner's results"],
+        ])),
   ];
   io.out.write(`${lines.join('\n')}\n`);
 }

@@ -1,10 +1,13 @@
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { Model } from '../../../../src/api/index.ts';
+import { Model, ValidatorFleet } from '../../../../src/api/index.ts';
 import { continuation, learningChanges } from '../../../../src/cli/train/earlier-model.ts';
 import { chooseFleet } from '../../../../src/cli/train/fleet.ts';
 import { followTraining } from '../../../../src/cli/train/follow.ts';
 import { awaitTraining } from '../../../../src/cli/train/send.ts';
 import { type Connection, withConnection } from '../../../../src/client/cluster/connection.ts';
+import { kubeconfigOf } from '../../../../src/client/cluster/find-kubeconfig.ts';
 import { changeData, createModel } from '../../../../src/client/train/write-model.ts';
 import { FakeApi } from '../fake-api.ts';
 import { condition, convergedModel, fleet } from '../fleet/objects.ts';
@@ -51,6 +54,36 @@ describe('murmur train', () => {
     const { run, writes } = await clusterWith([]);
     expect((await run()).err).toMatch(/to the cluster "there" at http:\/\/127.*add --yes/s);
     expect(writes()).toEqual([]);
+  });
+
+  it.each([
+    [[], { gate: {} }],
+    [['--no-gate'], undefined],
+  ])('gives a new Model a gate, unless it is told not to: %j', async (words, serving) => {
+    const { run, writes } = await clusterWith([], true);
+    await run('--yes', ...words);
+    expect(JSON.parse(writes()[0]!.body).spec.serving).toEqual(serving);
+  });
+
+  it('removes a resumeFrom that is left over from a rollback, and adds no gate', async () => {
+    const { run, writes } = await clusterWith([modelWith({ learning: { resumeFrom: '700' } })], true);
+    await run('--yes');
+    expect(JSON.parse(writes()[0]!.body).spec).toEqual({ data: expect.anything(), learning: { resumeFrom: null } });
+  });
+
+  it('prints the network in which it would create its fleet, in a cluster of its own', async () => {
+    const io = await homeWith({ 'rows.csv': csv(CHURN) });
+    const empty = { metadata: { resourceVersion: '1' }, items: [] };
+    const plurals = ['models', 'validatorfleets', 'validatornodes', 'modelshards'];
+    await using api = await FakeApi.start(Object.fromEntries(plurals.map((one) => [`GET ${PATH}/${one}`, empty])));
+    const own = kubeconfigOf('murmuration', io.env);
+    await mkdir(dirname(own), { recursive: true });
+    await writeFile(
+      own,
+      (await readFile(await api.kubeconfig(io.folder), 'utf8')).replaceAll('there', 'kind-murmuration'),
+    );
+    const { out } = await train(io, 'rows.csv', '--dry-run', '-o', 'json');
+    expect(JSON.parse(out).spec).toMatchObject({ network: 'trainers', shards: { replicas: 2 } });
   });
 
   it('removes its new Model if it is interrupted before the data have arrived', async () => {
@@ -124,17 +157,17 @@ describe('following a Model', () => {
       modelWith({}, { ...plateau, updates: 900 }),
     ];
     const { connected, io } = await clusterWith(states);
-    await connected((connection) => followTraining(connection, modelWith({}), 5000, io));
+    await connected((connection) => followTraining(connection, modelWith({}), { timeout: 5000 }, io));
     expect(io.written.err()).toContain('no longer improves after 900 updates');
   });
 
   it('takes updates for progress, unless versions are overdue', async () => {
-    const follow = async (first: number): Promise<Model> => {
+    const follow = async (first: number): Promise<unknown> => {
       const slow = [0, 1, 2, 3].map((step) => modelWith({}, { updates: first + step }));
       const { connected, io } = await clusterWith([...slow, modelWith({}, plateau)]);
-      return connected((connection) => followTraining(connection, modelWith({}), 1200, io));
+      return connected((connection) => followTraining(connection, modelWith({}), { timeout: 1200 }, io));
     };
-    await expect(follow(1)).resolves.toMatchObject({ status: { version } });
+    await expect(follow(1)).resolves.toMatchObject({ model: { status: { version } } });
     await expect(follow(1000)).rejects.toThrow('no progress');
   });
 
@@ -144,7 +177,9 @@ describe('following a Model', () => {
     ['Somebody else has changed', modelWith({ data: { source: { builtin: 'digits' } } }), ['POST']],
   ])('ends with "%s"', async (message, state, methods) => {
     const { connected, io, writes } = await clusterWith([state]);
-    const following = connected(async (to) => awaitTraining(to, await createModel(to.client, state), 2000, io));
+    const following = connected(async (to) =>
+      awaitTraining(to, await createModel(to.client, state), { timeout: 2000 }, io),
+    );
     await expect(following).rejects.toThrow(message);
     expect(writes().map(({ method }) => method)).toEqual(methods);
   });
@@ -188,6 +223,17 @@ describe('the fleet', () => {
 
   it.each([{ isPretrained: true }, { bytes: 2 ** 30 }])('is a new one for %o', (change) => {
     expect(chooseFleet(listed, { ...options, ...change }).fleet?.metadata.name).toBe('trainers');
+  });
+
+  it('is named if it is stopped, and not a fleet of servers', () => {
+    const api = ValidatorFleet.parse({
+      ...fleet(1, 1),
+      metadata: { name: 'api' },
+      spec: { template: { spec: { role: 'server' } } },
+    });
+    expect(() => chooseFleet({ ...listed, fleets: [api, fleet(0, 0)] }, { ...options, network: 'default' })).toThrow(
+      'The fleet flock is scaled to zero.',
+    );
   });
 
   it('is never created in the cluster of somebody else', () => {

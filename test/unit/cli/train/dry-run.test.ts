@@ -1,10 +1,9 @@
 import { readdir, readFile, truncate } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { modelNameOf } from '../../../../src/cli/train/new-model.ts';
 import { png } from '../../ml/data/data-files.ts';
-import { fakeIo } from '../fake-io.ts';
 import { AGE, CHURN, type Columns, csv, homeWith, train } from './files.ts';
 
 const dryRun = async (content: string, ...words: string[]) =>
@@ -15,7 +14,7 @@ const colour = (row: number) => ['red', 'blue'][row % 2];
 
 describe('murmur train --dry-run', () => {
   it('prints the Model that the guide shows', async () => {
-    const { out, err } = await train(fakeIo(), 'samples/customers.csv', '--dry-run');
+    const { out, err } = await train(await homeWith({}), resolve('samples/customers.csv'), '--dry-run');
     expect(err).toContain('classification of churn (no, yes) from 5 columns');
     expect(await readFile('docs/guides/train.md', 'utf8')).toContain(`yaml\n${out}\`\`\``);
   });

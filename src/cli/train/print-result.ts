@@ -1,0 +1,80 @@
+/** Prints the end of `train`: the figures of the last version, whether it answers, and what to do next. */
+import { heldOutWarnings, type Model, type ModelEvaluation } from '../../api/index.ts';
+import { isCheckout } from '../../client/folders.ts';
+import { given } from '../../client/repeated-flags.ts';
+import type { ClusterFlags, OutputFlags } from '../flags.ts';
+import type { Io } from '../io.ts';
+import { printJson } from '../render/json.ts';
+import { commandsText, murmurCommand } from '../up/next-commands.ts';
+import { heldBackJson } from '../versions/figures.ts';
+import { previousVersionOf, storedVersionNamed } from '../versions/stored.ts';
+import type { Cluster } from './cluster.ts';
+import type { Trained } from './follow.ts';
+import { heldBackError, pinnedWarning } from './gate.ts';
+import type { Prepared } from './prepare.ts';
+import { doubtsOf, nextCommands, resultText } from './result.ts';
+
+interface Run extends Pick<Prepared, 'found' | 'isPretrained'> {
+  readonly settings: ClusterFlags & OutputFlags & { readonly file: string; readonly epochs?: number };
+  readonly cluster: Pick<Cluster, 'flags' | 'isNew'>;
+  /** The Model before this command has changed it. */
+  readonly earlier: Model | undefined;
+}
+
+interface Result extends Trained {
+  readonly evaluation: ModelEvaluation;
+  /** The duration of each phase. */
+  readonly seconds: object;
+}
+
+/** @throws CommandError after printing, if the version is held back */
+export function printResult(run: Run, result: Result, io: Io): void {
+  const { settings, cluster, earlier, found, isPretrained } = run;
+  const { model, ending, evaluation } = result;
+  const { name } = model.metadata;
+  const murmur = murmurCommand(isCheckout(), io.env);
+  const { kubeconfig, context } = cluster.flags;
+  const where = [
+    ...given('-n', settings.namespace),
+    ...given('--kubeconfig', kubeconfig),
+    ...given('--context', context),
+  ];
+  const command = (words: string): string => [murmur, words, ...where].join(' ');
+  const warnings = [...doubtsOf(evaluation, found.kind), ...heldOutWarnings(model)];
+  const hasMoreEpochs = settings.epochs !== undefined && settings.epochs !== earlier?.spec.learning.epochs;
+  if (hasMoreEpochs && earlier?.status?.updates === model.status?.updates)
+    warnings.push('Nothing was trained: the Model had taken the steps of these epochs already. Raise --epochs.');
+  if (ending === 'pinned') warnings.push(pinnedWarning(model, command));
+  if (settings.output === 'json') printJson(io.out, 'TrainingResult', resultJson(run, result, warnings));
+  else {
+    const isNewExport = ending === 'served' && previousVersionOf(model) !== undefined;
+    const next = nextCommands(name, settings.file, found.kind, { isPretrained, isNewExport }).map(
+      ([words, meaning]) => [command(words), meaning] as const,
+    );
+    if (cluster.isNew) next.push([`${murmur} down`, 'remove the cluster with its models']);
+    const lines = [...resultText(name, evaluation), ...warnings.map((one) => `! ${one}`)];
+    io.out.write(`${[...lines, ...(ending === 'heldBack' ? [] : commandsText(next))].join('\n')}\n`);
+  }
+  if (ending === 'heldBack') throw heldBackError(model, command(`train NEW_FILE --name ${name}`), command);
+}
+
+function resultJson({ found }: Run, { model, evaluation, seconds }: Result, warnings: readonly string[]): object {
+  const { rows: testRows, version, metrics, baseline, confusion, residuals } = evaluation;
+  const served = model.status?.servedVersion;
+  return {
+    model: model.metadata.name,
+    namespace: model.metadata.namespace,
+    task: found.task,
+    rows: found.rows,
+    version: { ...version, updates: storedVersionNamed(model, version.cid ?? '')?.updates },
+    servedVersion: served && { cid: served.cid, age: served.age },
+    heldBack: heldBackJson(model),
+    testRows,
+    metrics,
+    baseline: baseline.metrics,
+    mistakes: confusion?.mistakes,
+    residuals,
+    warnings,
+    seconds,
+  };
+}
