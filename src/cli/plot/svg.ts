@@ -117,7 +117,8 @@ function drawPanel({ metric, lines, marks }: Panel, box: Box, span: number, inde
   const isScore = metric !== 'divergence' && isHigherBetter(metric);
   const axis = valueAxis({
     curves: lines.map(({ spots }) => spots.map((spot) => spot.y)),
-    marked: marks.flatMap(({ value }) => value ?? []),
+    // A divergence says most beside 0, where validators agree.
+    marked: metric === 'divergence' ? [0] : marks.flatMap(({ value }) => value ?? []),
     isScore,
     steps: Math.min(8, (box.bottom - box.top) / TICK_HEIGHT),
   });
@@ -127,6 +128,7 @@ function drawPanel({ metric, lines, marks }: Panel, box: Box, span: number, inde
     const points = spots.map((spot) => [spot.t, spot.y] as const);
     return linePath(points, x, y);
   };
+  const mean = meanOf(lines, span);
   const clip = `clip${index}`;
   return [
     `<clipPath id="${clip}"><rect x="${box.left}" y="${px(box.top - 2)}" width="${px(box.right - box.left)}" height="${px(box.bottom - box.top + 4)}"/></clipPath>`,
@@ -145,9 +147,9 @@ function drawPanel({ metric, lines, marks }: Panel, box: Box, span: number, inde
       ({ validator, spots }, nth) =>
         `<path class="one" stroke="${colourOf(nth)}" d="${path(spots)}"><title>${escaped(validator)}</title></path>`,
     ),
-    `<path class="mean" d="${path(meanOf(lines, span))}"/>`,
+    `<path class="mean" d="${path(mean)}"/>`,
     '</g>',
-    ...marksSvg(drawMarks(marks, { ...box, x, y }, isScore)),
+    ...marksSvg(drawMarks(marks, { ...box, x, y, mean: mean.map((spot) => [spot.t, spot.y]) }, isScore)),
     '</g>',
   ];
 }

@@ -74,7 +74,7 @@ export function drawingOf(
   return {
     single: series.length > 1 ? series.map((points) => linePath(points, x, y)) : [],
     mean: linePath(mean, x, y),
-    marks: drawMarks(marks, { ...box, x, y }, isScore(metric)),
+    marks: drawMarks(marks, { ...box, x, y, mean }, isScore(metric)),
     cutsOff: axis.cutsOff,
     ...(last === undefined ? {} : { end: { x: x(last[0]), y: y(last[1]), value: last[1] } }),
     rows: axis.ticks.map(({ value, text }) => ({ y: y(value), text })),

@@ -22,23 +22,34 @@ export interface DrawnMark {
   readonly kind: Mark['kind'];
   /** Path data of its line: level from the mark to the right edge, or upright if it has no value. */
   readonly line: string;
-  readonly dot?: { readonly x: number; readonly y: number };
+  readonly dot?: Point;
   /** The start of the label's baseline. */
-  readonly label: { readonly x: number; readonly y: number; readonly text: string };
+  readonly label: Point & { readonly text: string };
 }
 
-/** The area of the curves, and how times and values are mapped to it. */
-export interface Frame {
+interface Point {
+  readonly x: number;
+  readonly y: number;
+}
+
+interface Box {
   readonly left: number;
   readonly top: number;
   readonly right: number;
   readonly bottom: number;
-  readonly x: Scale;
-  readonly y: Scale;
 }
 
-/** Estimated size of the letters of a label, in pixels. */
-const LETTER = { width: 6.6, height: 14 };
+/** The area of the curves, and how times and values are mapped to it. */
+export interface Frame extends Box {
+  readonly x: Scale;
+  readonly y: Scale;
+  /** The bold line, which labels avoid. */
+  readonly mean: readonly (readonly [at: number, value: number])[];
+}
+
+/** Estimated size of the letters of a label, and its distance from its mark, in pixels. */
+const LETTER = { width: 6.6, height: 14, descent: 3 };
+const LABEL_GAP = 5;
 
 /** The marks for one metric. A version has the value that was measured for it, which need not be on any validator's curve. */
 export function marksOf(
@@ -76,33 +87,53 @@ function timeOfUpdates(updates: number, curves: readonly UpdateCurve[]): number 
 
 /** @param isScore labels go above their marks for a score and below for an error, where curves rarely are */
 export function drawMarks(marks: readonly Mark[], frame: Frame, isScore: boolean): readonly DrawnMark[] {
-  const drawn: DrawnMark[] = [];
-  for (const { kind, text, at, value } of marks) {
-    const x = at === undefined ? frame.left : Math.max(frame.left, Math.min(frame.right, frame.x(at)));
-    const y = value === undefined ? frame.top : frame.y(value);
-    const line = `M${px(x)} ${px(y)}${value === undefined ? `V${px(frame.bottom)}` : `H${px(frame.right)}`}`;
-    const others = drawn.map(({ label }) => label);
-    const label = placeLabel({ x, y, text }, others, frame, isScore);
-    drawn.push({ kind, line, label, ...(at !== undefined && value !== undefined && { dot: { x, y } }) });
-  }
-  return drawn;
-}
-
-type Label = DrawnMark['label'];
-
-const widthOf = ({ text }: Label): number => text.length * LETTER.width;
-
-/** The nearest place above or below a mark that is inside the frame, and that no other label has. */
-function placeLabel(mark: Label, others: readonly Label[], frame: Frame, prefersAbove: boolean): Label {
-  const width = widthOf(mark);
-  const x = Math.max(frame.left + 4, Math.min(mark.x - width / 2, frame.right - width));
-  const heights = [0, 1, 2].flatMap((row) => {
-    const [above, below] = [mark.y - 8 - row * LETTER.height, mark.y + 17 + row * LETTER.height];
-    return prefersAbove ? [above, below] : [below, above];
+  const placed = marks.map((mark) => ({
+    ...mark,
+    x: mark.at === undefined ? frame.left : Math.max(frame.left, Math.min(frame.right, frame.x(mark.at))),
+    y: mark.value === undefined ? frame.top : frame.y(mark.value),
+  }));
+  const mean = frame.mean.map(([at, value]) => ({ x: frame.x(at), y: frame.y(value) }));
+  const lines = [
+    ...mean.map((point, index) => boxBetween(point, mean[index + 1] ?? point)),
+    ...placed.map(({ x, y }) => boxBetween({ x, y }, { x: frame.right, y })),
+  ];
+  const labels: Box[] = [];
+  return placed.map(({ kind, text, at, value, x, y }) => {
+    const places = placesFor({ x, y }, text.length * LETTER.width, isScore, frame);
+    const free = places.filter((place) => !labels.some((label) => overlap(place, label)));
+    const box = free.find((place) => !lines.some((line) => overlap(place, line))) ?? free[0] ?? places[0];
+    if (box !== undefined) labels.push(box);
+    return {
+      kind,
+      line: `M${px(x)} ${px(y)}${value === undefined ? `V${px(frame.bottom)}` : `H${px(frame.right)}`}`,
+      label: { x: box?.left ?? x, y: (box?.bottom ?? y) - LETTER.descent, text },
+      ...(at !== undefined && value !== undefined && { dot: { x, y } }),
+    };
   });
-  const overlaps = (other: Label, y: number): boolean =>
-    Math.abs(other.y - y) < LETTER.height && x < other.x + widthOf(other) + 4 && other.x < x + width + 4;
-  const isFree = (y: number): boolean =>
-    y >= frame.top + 8 && y <= frame.bottom - 2 && !others.some((other) => overlaps(other, y));
-  return { x, y: heights.find(isFree) ?? mark.y, text: mark.text };
 }
+
+/** Where the label of a mark can be, best first: beside the mark, further along its line, and then a row further away. */
+function placesFor(mark: Point, width: number, prefersAbove: boolean, frame: Box): readonly Box[] {
+  const centres = [0, 0.25, 0.5, 0.75, 1].map((share) => mark.x + share * (frame.right - mark.x));
+  const lefts = centres.map((centre) => Math.max(frame.left + 4, Math.min(centre - width / 2, frame.right - width)));
+  return [0, 1, 2].flatMap((row) => {
+    const gap = LABEL_GAP + row * LETTER.height;
+    const [above, below] = [mark.y - gap - LETTER.height, mark.y + gap];
+    const tops = (prefersAbove ? [above, below] : [below, above]).filter(
+      (top) => top >= frame.top - LABEL_GAP && top + LETTER.height <= frame.bottom,
+    );
+    return lefts.flatMap((left) =>
+      tops.map((top) => ({ left, top, right: left + width, bottom: top + LETTER.height })),
+    );
+  });
+}
+
+const boxBetween = (a: Point, b: Point): Box => ({
+  left: Math.min(a.x, b.x),
+  top: Math.min(a.y, b.y),
+  right: Math.max(a.x, b.x),
+  bottom: Math.max(a.y, b.y),
+});
+
+const overlap = (a: Box, b: Box): boolean =>
+  a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;

@@ -9,7 +9,15 @@ const version = (updates: number, metrics: Metrics = { accuracy: 0.86 }): Versio
 });
 /** Makes 10 updates in each unit of time. */
 const curve: UpdateCurve = [50, 100, 200].map((at) => [at, at * 10]);
-const frame: Frame = { left: 50, right: 400, top: 0, bottom: 200, x: (at) => at, y: (value) => 200 - 200 * value };
+const frame: Frame = {
+  left: 50,
+  right: 400,
+  top: 0,
+  bottom: 200,
+  x: (at) => at,
+  y: (value) => 200 - 200 * value,
+  mean: [],
+};
 const drawn = (servedVersion: VersionFigures) =>
   drawMarks(marksOf('accuracy', undefined, { servedVersion }, [curve]), frame, true);
 
@@ -37,6 +45,27 @@ describe('the mark of the served version', () => {
   it('has its label apart from others at the same place', () => {
     const versions = { servedVersion: version(500, { accuracy: 0.5 }), heldBack: version(510, { accuracy: 0.5 }) };
     const marks = marksOf('accuracy', { metric: 'accuracy', value: 0.5 }, versions, [curve]);
-    expect(drawMarks(marks, frame, true).map(({ label }) => label.y)).toEqual([92, 117, 78]);
+    const places = drawMarks(marks, frame, true).map(({ label }) => [Math.round(label.x), label.y]);
+    expect(places).toEqual([
+      [54, 92],
+      [54, 116],
+      [153, 92],
+    ]);
+  });
+
+  it('has its label where the mean is not', () => {
+    const marks = marksOf('accuracy', undefined, { servedVersion: version(800) }, [curve]);
+    const [mark] = drawMarks(
+      marks,
+      {
+        ...frame,
+        mean: [
+          [50, 0.92],
+          [400, 0.92],
+        ],
+      },
+      true,
+    );
+    expect(mark?.label.y).toBeGreaterThan(28);
   });
 });
