@@ -205,7 +205,9 @@ function modelOf(
 }
 
 function rollbackCommandOf({ metadata }: Model, { versions, servedVersion }: VersionsOfModel): string | undefined {
-  const earlier = versions?.find(({ cid, roles }) => roles.includes('earlier') && cid !== servedVersion?.cid);
+  // The version that a rollback has replaced is an earlier one too, but going to it would undo the rollback.
+  const below = servedVersion?.age ?? Number.POSITIVE_INFINITY;
+  const earlier = versions?.find(({ age, roles }) => roles.includes('earlier') && age < below);
   return earlier && `murmur rollback ${metadata.name} --to ${earlier.age} --namespace ${metadata.namespace}`;
 }
 

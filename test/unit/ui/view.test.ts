@@ -96,6 +96,11 @@ describe('the view of a namespace', () => {
     });
   });
 
+  it('does not offer to roll back to the version that a rollback has replaced', () => {
+    const [shown] = view({ models: [model(badExportStatus('pinned'))] }).networks[0]?.models ?? [];
+    expect(shown?.rollbackCommand).toBe('murmur rollback digits --to 500 --namespace default');
+  });
+
   it('shows nothing as served after the served version is lost', () => {
     const [shown] = view({ models: [model(lostStatus())] }).networks[0]?.models ?? [];
     expect([shown?.servedVersion, shown?.isTrainingServed, shown?.lostVersion?.age]).toEqual([

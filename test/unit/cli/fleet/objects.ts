@@ -150,7 +150,7 @@ export function badExportStatus(state: 'heldBack' | 'pinned'): object {
       {
         ...bad,
         metrics: badMetrics,
-        roles: [...(isHeldBack ? ['heldBack'] : []), 'best', 'newest'],
+        roles: isHeldBack ? ['heldBack', 'best', 'newest'] : ['best', 'newest', 'earlier'],
         certifiedAt: ago(10),
         voters: 4,
         data: { name: HOSTILE_FILE, digest: '9f2c01ab77e0' },
