@@ -34,6 +34,7 @@ export { Comparison, compareLeads, type Gate, isGoodEnough, Lead, leadOf, type S
 export * from './model/held-out.ts';
 export {
   historyLengthOf,
+  isVersionNumber,
   MAX_HISTORY,
   MAX_LISTED_VERSIONS,
   type StoredVersionStatus,

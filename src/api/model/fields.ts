@@ -1,8 +1,8 @@
 /** What each field of a Model's spec affects. The schemas define types and defaults. See ADR 52. */
 import { isWebUrl } from '../grants.ts';
 import { fieldAt } from '../rules.ts';
+import { isVersionNumber } from './history.ts';
 import { ALL_LINEAR } from './pretrained.ts';
-import { isVersionNumber } from './version-names.ts';
 
 /** Oldest first. */
 export const RELEASES = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0'] as const;

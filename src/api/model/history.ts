@@ -15,6 +15,9 @@ export const historyLengthOf = (spec: { readonly versions: { readonly history?: 
 /** The source of a regular expression for a version in a spec: its number, or its CID. */
 export const VERSION_NAME = '[1-9][0-9]{0,14}|bafy[a-z2-7]{55}';
 
+/** Whether a name is the number of a version, such as "700", and neither a CID nor a word such as best. */
+export const isVersionNumber = (name: string): boolean => /^[1-9][0-9]{0,14}$/.test(name);
+
 /** A field that names a stored version. */
 export const versionName = (field: string) =>
   text(

@@ -1,11 +1,8 @@
 /** Finds the stored version that a user names by its number or its CID. Pure. */
-import type { StoredVersionStatus } from './history.ts';
+import { isVersionNumber, type StoredVersionStatus } from './history.ts';
 import type { ModelSpec, ModelStatus } from './model.ts';
 
 type Listing = Pick<ModelStatus, 'versions'> | undefined;
-
-/** Whether a name is the number of a version, such as "700", and neither a CID nor a word such as best. */
-export const isVersionNumber = (name: string): boolean => /^[1-9][0-9]{0,14}$/.test(name);
 
 /** The entry of `status.versions` with this number or CID. */
 export const findVersion = (status: Listing, name: string): StoredVersionStatus | undefined =>
