@@ -3,6 +3,7 @@ import { toCommandError, withConnection } from '../../client/cluster/connection.
 import { listFleets } from '../../client/cluster/list.ts';
 import { failed } from '../../client/errors.ts';
 import { bytes, count } from '../../client/numbers.ts';
+import { signersText } from '../../client/pull/check-certificate.ts';
 import { parseVersion } from '../../client/pull/choose-version.ts';
 import { chooseFormat, FORMATS, type Format } from '../../client/pull/formats.ts';
 import { type Pulled, targetFolder } from '../../client/pull/pull-version.ts';
@@ -76,8 +77,7 @@ function pulledText(
       `version ${version.cid}`,
       next,
     ];
-  const names = signedBy.length > 4 ? `${count(signedBy.length)} validators` : signedBy.join(', ');
-  const by = vouchedFor ? [names, 'validators that have left'].filter((some) => some !== '').join(' and ') : names;
+  const by = signersText(signedBy, vouchedFor);
   const how = verifiedThrough === undefined ? 'signed' : 'named as the best in a later version that was signed';
   return [
     `${model} at ${count(version.updates)} updates, ${how} by ${by}: ${merged ? 'merged into its base' : bytes(version.bytes)} in ${shown}`,

@@ -142,7 +142,10 @@ export function addPull(program: Command, io: Io): void {
     )
     .argument('<model>', 'name of the Model')
     .option('--out <folder>', 'folder to create (default: the name of the model)')
-    .option('--version <version>', 'best, latest, a CID or a number (default: the version that answers predictions)')
+    .option(
+      '--version <version>',
+      'best, latest, or a number or CID from murmur versions (default: the version that answers predictions)',
+    )
     .addOption(
       new Option(
         '--format <format>',
@@ -157,7 +160,7 @@ export function addPull(program: Command, io: Io): void {
     ['murmur pull digits', 'save the version that answers predictions in ./digits'],
     ['murmur pull digits --format onnx', 'the same version as ./digits/model.onnx'],
     ['murmur pull support --merge', 'a fine-tuned model that needs no peft'],
-    ['murmur pull digits --out model-7 --version bafyrei...', 'save a version listed by murmur search -o wide'],
+    ['murmur pull digits --out model-700 --version 700', 'save a version listed by murmur versions digits'],
   ]).action(async (model, flags) =>
     (await import('../commands/pull.ts')).pull({ ...flags, model, release: releaseVersion() }, io),
   );

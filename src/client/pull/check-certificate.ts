@@ -21,6 +21,7 @@ import {
   verifyCertificate,
   votesOf,
 } from '../../network/trust/index.ts';
+import { count as countText } from '../numbers.ts';
 import { chunkRanges, count, printableText } from '../pod/shapes.ts';
 import { inputSchema } from './agree-input.ts';
 import { readSetAnswer, setAnswerFields } from './set-answer.ts';
@@ -50,6 +51,7 @@ const certificateSchema = z
 /** The used part of `GET /v1/models/<name>/certificate`. Members and quorum are taken from the charter, not from this answer. */
 const answerFields = z.object({
   input: inputSchema.optional(),
+  served: z.object({ cid: printableText(128) }).optional(),
   holders: z.array(z.object({ name: printableText(253), chunks: count, ranges: chunkRanges.optional() })).max(2000),
 });
 
@@ -67,6 +69,11 @@ export interface Expected {
   /** Unix seconds. */
   readonly now: number;
 }
+
+/** The name of a signer that the charter no longer lists. */
+const FORMER_VALIDATOR = 'a validator that has left';
+/** More signers than this are counted, not named. */
+const MAX_NAMES = 4;
 
 /** A validator of the charter, and whether it signed. */
 export interface Signer {
@@ -110,7 +117,7 @@ function checkInSet(
   const members = new Map(charter.members.map((member) => [member.stakeKey, member]));
   const voters = new Set(votesOf(certificate, set).map(({ vote }) => vote.voter));
   const signers = (set?.voters ?? []).map(({ stakeKey, weight }) => ({
-    name: members.get(stakeKey)?.name ?? 'a validator that has left',
+    name: members.get(stakeKey)?.name ?? FORMER_VALIDATOR,
     peerId: members.get(stakeKey)?.peerId ?? '',
     stakeKey,
     weight,
@@ -166,6 +173,19 @@ const tooFew = (signers: readonly Signer[], { spec: { versions } }: CharterModel
 export function signedText(signers: readonly Signer[], quorum: string): string {
   const { numerator, denominator } = parseQuorum(quorum);
   return `${votesText(signers)}, ${numerator}/${denominator} needed`;
+}
+
+/**
+ * Who signed, as in `flock-0, flock-1 and 2 validators that have left`.
+ * @param isVouchedFor some signers have left, also if the certificate does not tell how many
+ */
+export function signersText(signedBy: readonly string[], isVouchedFor: boolean): string {
+  const names = signedBy.filter((name) => name !== FORMER_VALIDATOR);
+  const former = signedBy.length - names.length;
+  const parts = [names.length > MAX_NAMES ? `${countText(names.length)} validators` : names.join(', ')];
+  if (former > 0) parts.push(former === 1 ? FORMER_VALIDATOR : `${countText(former)} validators that have left`);
+  else if (isVouchedFor) parts.push('validators that have left');
+  return parts.filter((part) => part !== '').join(' and ');
 }
 
 function votesText(signers: readonly Signer[]): string {

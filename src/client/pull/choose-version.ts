@@ -1,6 +1,8 @@
 /** Finds the version that was asked for, or the one that answers predictions, and the proof that it is certified. */
 import { hasOwnProbe, servingPolicyOf } from '../../api/index.ts';
 import { bestVersionOf, parseBlockCid } from '../../network/chunks/index.ts';
+import { vouchedVersions } from '../../network/membership/index.ts';
+import type { Certificate } from '../../network/trust/index.ts';
 import { type CommandError, failed, usageError } from '../errors.ts';
 import type { Certified } from './check-certificate.ts';
 import { cidOf, type FetchedManifest, type PullContext, readManifest } from './fetch-version.ts';
@@ -23,19 +25,24 @@ export function parseVersion(text: string): WantedVersion {
   if (cid !== undefined) return { kind: 'cid', cid: cid.toString() };
   throw usageError(
     `"${text}" is not the CID of a version, its number, best or latest.`,
-    'Get the CID of a version with: murmur search -o wide',
+    'List the versions of a model with: murmur versions MODEL',
   );
 }
 
 /** A version that is known to be certified. */
-export interface VerifiedVersion extends FetchedManifest, Certified, Pick<Answers, 'claims' | 'sources'> {
+export interface VerifiedVersion
+  extends FetchedManifest,
+    Omit<Certified, 'certificate'>,
+    Pick<Answers, 'claims' | 'sources'> {
   /** Its CID. */
   readonly version: string;
+  /** Absent if it has left with the validators that had it. The charter vouches for the version then. */
+  readonly certificate?: Certificate;
   /** Present if the certificate is that of a later version: the manifest of that version, which names this one as the best. */
   readonly namedBy?: Uint8Array;
 }
 
-/** @param wanted undefined: the version that the Model's `serving.version` chooses @throws CommandError */
+/** @param wanted undefined: the version that the Model's `serving.version` chooses, and that has passed its gate @throws CommandError */
 export async function chooseVersion(
   wanted: WantedVersion | undefined,
   from: AskOptions,
@@ -44,6 +51,8 @@ export async function chooseVersion(
   const choice = wanted ?? servingPolicyOf(from.model.spec);
   if (choice.kind === 'number') return byNumber(choice.age, from, context);
   if ('cid' in choice) return byCid(choice.cid, from, context);
+  if (wanted === undefined && choice.kind === 'best' && from.model.spec.serving?.gate !== undefined)
+    return approved(from, context);
   const chosen = choice.kind === 'best' && hasOwnProbe(from.model.spec.data) ? await findChosen(from) : undefined;
   if (chosen !== undefined) return byCid(chosen, from, context);
   const answers = await findCertificate(from);
@@ -61,6 +70,16 @@ export async function chooseVersion(
   return (await verified(own, from, context)) ?? throughLink(best, newest, own, from, context);
 }
 
+/** The version that has passed the gate. No manifest names it, and the charter may be some versions behind the validators. */
+async function approved(from: AskOptions, context: PullContext): Promise<VerifiedVersion> {
+  const { served = from.model.history?.approved?.version } = await findCertificate(from);
+  if (served !== undefined && parseBlockCid(served) !== undefined) return byCid(served, from, context);
+  throw failed(
+    `No validator names the version of model ${from.model.name} that answers.`,
+    'A fleet that has just started does so within a minute. Try again, or use --version best.',
+  );
+}
+
 async function byCid(cid: string, from: AskOptions, context: PullContext): Promise<VerifiedVersion> {
   const answers = await findCertificate(from, cid);
   const found = await prove(cid, answers, from, context);
@@ -70,13 +89,14 @@ async function byCid(cid: string, from: AskOptions, context: PullContext): Promi
     from,
     isPinned(cid, from)
       ? 'serving.version of the Model names this version. Set it to one that validators store, or use --version best.'
-      : 'Validators keep only the best and the newest few versions. Use --version latest to get the newest.',
+      : `Use --version latest to get the newest, or list the stored versions with: murmur versions ${from.model.name}`,
   );
 }
 
 async function byNumber(age: number, from: AskOptions, context: PullContext): Promise<VerifiedVersion> {
+  const vouched = vouchedVersions(from.model).map((one) => ({ cid: one.version, age: one.age }));
   const stored = await findStored(from);
-  for (const { cid } of stored.filter((one) => one.age === age).slice(0, MAX_CANDIDATES)) {
+  for (const { cid } of [...vouched, ...stored].filter((one) => one.age === age).slice(0, MAX_CANDIDATES)) {
     const found = await prove(cid, await findCertificate(from, cid), from, context);
     if (found?.manifest.age === age) return found;
   }
@@ -87,7 +107,7 @@ async function byNumber(age: number, from: AskOptions, context: PullContext): Pr
   );
 }
 
-/** Verifies a version by its own certificate, else through the newest version, else through the charter that pins it. */
+/** Verifies a version by its own certificate, else through the newest version, else through the charter that names or pins it. */
 async function prove(
   cid: string,
   answers: Answers,
@@ -99,6 +119,12 @@ async function prove(
   const newest = await verified(await findCertificate(from), from, context);
   const best = newest && earlierBest(newest);
   if (newest !== undefined && best?.version === cid) return throughLink(best, newest, answers, from, context);
+  const vouched = vouchedVersions(from.model).find(({ version }) => version === cid);
+  if (vouched !== undefined) {
+    const { sources, claims } = answers;
+    const manifest = await readManifest(vouched, sources, from, context);
+    return { ...manifest, version: cid, signers: [], isVouchedFor: true, sources, claims };
+  }
   if (!isPinned(cid, from) || !answers.isKnown) return undefined;
   // Its signers have left. Validators still serve it, and the signed charter names it.
   const { manifest } = await readManifest({ version: cid }, answers.sources, from, context);

@@ -237,7 +237,7 @@ function missing(error: unknown, model: string, context: FetchContext): unknown 
   if ('fix' in context) return failed(error.message, context.fix);
   return failed(
     error.message,
-    `Validators keep only the best and the newest few versions. Pull the newest one: murmur pull ${model} --version latest ${context.connection.where}`,
+    `Validators may have deleted this version meanwhile. Pull the newest one: murmur pull ${model} --version latest ${context.connection.where}`,
   );
 }
 

@@ -28,6 +28,8 @@ export interface Answers {
   readonly certified: Certified | undefined;
   /** Some validator has a certificate, valid or not. */
   readonly isKnown: boolean;
+  /** The CID of the version that most validators say they serve. */
+  readonly served: string | undefined;
   /** Why other answers were of no use, each with the name of its pod. */
   readonly refusals: readonly string[];
   /** What validators say about the present input of the model. */
@@ -59,6 +61,7 @@ export async function findCertificate(from: AskOptions, version?: string): Promi
   return {
     certified,
     isKnown: values.length > 0,
+    served: mostNamed(values.flatMap((value) => value.served?.cid ?? [])),
     refusals,
     claims: values.flatMap((value) => value.input ?? []),
     sources: [...from.pods].map(([node, pod]) => ({ name: pod, ranges: holders.get(node)?.ranges })),
@@ -101,8 +104,11 @@ export async function findChosen(from: AskOptions): Promise<string | undefined> 
   const named = (await askAll(from, '/status', bestSchema)).flatMap(({ response }) =>
     'value' in response ? (response.value.models.find(({ name }) => name === from.model.name)?.best?.cid ?? []) : [],
   );
-  return [...Map.groupBy(named, (cid) => cid).values()].sort((a, b) => b.length - a.length)[0]?.[0];
+  return mostNamed(named);
 }
+
+const mostNamed = (cids: readonly string[]): string | undefined =>
+  [...Map.groupBy(cids, (cid) => cid).values()].sort((a, b) => b.length - a.length)[0]?.[0];
 
 function askAll<S extends z.ZodType>({ transport, namespace, pods, signal }: AskOptions, path: string, schema: S) {
   return Promise.all(

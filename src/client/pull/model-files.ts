@@ -95,10 +95,16 @@ function metadataOf(pulled: PulledVersion): object {
   const through = verifiedThrough(pulled);
   return {
     apiVersion: 'murmuration.dev/pulled/v1',
-    model: { namespace, network: certificate.network, name: model.name, uid: model.uid, labels: model.labels ?? {} },
+    model: {
+      namespace,
+      network: (certificate ?? manifest).network,
+      name: model.name,
+      uid: model.uid,
+      labels: model.labels ?? {},
+    },
     task: pulled.description.task,
     version: versionJson(version, manifest),
-    certificate: showCertificate(certificate, votingSet),
+    ...(certificate && { certificate: showCertificate(certificate, votingSet) }),
     ...(through === undefined ? {} : { verifiedThrough: { version: through, manifest: linkName, link: 'best' } }),
     vouchedFor: pulled.isVouchedFor,
     checkedAgainst: {

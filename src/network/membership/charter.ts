@@ -116,7 +116,7 @@ export interface CharteredVersion {
 
 /** What validators that are new, or were away, need to know about the versions that have answered. */
 export interface CharterHistory {
-  /** Only with `serving.gate`: the version that answered when the charter was issued. Better ones may have replaced it since. */
+  /** Only with `serving.gate` or a pin: the version that answered when the charter was issued. Better ones may have replaced it since. */
   readonly approved?: CharteredVersion;
   /** Present while the gate holds a later version back. */
   readonly isHeld?: true;
@@ -154,8 +154,12 @@ export const MAX_CHARTER_MODELS = 256;
 /** Whether the charter names this version as certified. */
 export const isVouchedFor = (
   { version, age }: { readonly version: string; readonly age: number },
-  { certified }: CharterModel,
-): boolean => certified?.version === version && certified.age === age;
+  model: CharterModel,
+): boolean => vouchedVersions(model).some((one) => one.version === version && one.age === age);
+
+/** The versions that the charter names as certified: the newest, the approved one, and the earlier ones. */
+export const vouchedVersions = ({ certified, history }: CharterModel): readonly CharteredVersion[] =>
+  [certified, history?.approved, ...(history?.earlier ?? [])].filter((version) => version !== undefined);
 
 /** A model that has data. Others are pretrained models that are only stored and served. */
 export type TrainingModel = CharterModel & { readonly spec: TrainingSpec };

@@ -14,7 +14,7 @@ export function charterHistoryOf({ spec, status }: Pick<Model, 'spec' | 'status'
   const earlier = lastServedFirst(status?.versions ?? []).slice(0, historyLengthOf(spec));
   const { servedVersion, heldBack } = spec.serving?.gate === undefined ? {} : (status ?? {});
   const isApproved = servedVersion !== undefined && servedVersion.cid !== heldBack?.cid;
-  const approved = isApproved ? findVersion(status, servedVersion.cid) : undefined;
+  const approved = isApproved ? findVersion(status, servedVersion.cid) : certifiedPin({ spec, status });
   if (earlier.length === 0 && approved === undefined && heldBack === undefined) return undefined;
   return {
     ...(approved && { approved: chartered(approved) }),
@@ -27,6 +27,12 @@ export function charterHistoryOf({ spec, status }: Pick<Model, 'spec' | 'status'
 export function urgentPartOf(history: CharterHistory | undefined): CharterHistory | undefined {
   if (history === undefined || history.isHeld) return history;
   return history.earlier.length === 0 ? undefined : { earlier: history.earlier };
+}
+
+/** After a rollback, the charter goes on vouching for that version, whose certificate may leave with its signers. */
+function certifiedPin({ spec, status }: Pick<Model, 'spec' | 'status'>): StoredVersionStatus | undefined {
+  const pinned = findVersion(status, spec.serving?.version ?? '');
+  return pinned?.voters === undefined ? undefined : pinned;
 }
 
 function chartered({ cid, age, lead }: StoredVersionStatus): CharteredVersion {

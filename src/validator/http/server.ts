@@ -27,7 +27,7 @@ export interface HttpOptions {
 
 /** `?q=` of the search index: words to find models by. */
 const SearchQuery = z.object({ q: z.string().max(256).default('') });
-/** `?version=` of a certificate: CID of the version. */
+/** `?version=` of a certificate: CID or number of the version. */
 const CertificateQuery = z.object({ version: z.string().max(128).optional() });
 
 /**
@@ -69,7 +69,7 @@ function serveCatalog(http: FastifyInstance, { catalog, serving }: HttpOptions):
   http.get<{ Params: { name: string } }>('/v1/models/:name/certificate', async (request, reply) => {
     const { name } = request.params;
     const query = CertificateQuery.safeParse(request.query);
-    if (!query.success) return refuse(reply, 400, 'version must be one CID.');
+    if (!query.success) return refuse(reply, 400, 'version must be one CID or number.');
     const { version } = query.data;
     const answer = catalog.certificate(name, version);
     if (answer !== undefined) return answer;

@@ -130,16 +130,16 @@ export class Catalog {
       .map((model) => this.#indexed(model));
   }
 
-  /** The newest certificate of a model, or that of one version; undefined where none is known here. */
+  /** The newest certificate of a model, or that of the version with this CID or number; undefined where none is known here. */
   certificate(name: string, version?: string): CertificateAnswer | undefined {
     const { charter, validators, latest, kept, task, votingSet } = this.#options;
     const model = charter()?.models.find((one) => one.name === name);
     if (model === undefined) return undefined;
     const newest = latest(model.uid);
     const certificate =
-      version === undefined || newest?.version === version
+      version === undefined
         ? newest
-        : kept(model.uid).find((one) => one.version === version);
+        : [newest ?? [], kept(model.uid)].flat().find((one) => one.version === version || String(one.age) === version);
     if (certificate === undefined) return undefined;
     const { quorum, minimumVoters } = model.spec.versions;
     const input = task(model.uid)?.learner?.input;

@@ -235,6 +235,29 @@ describe('the version that is pulled', () => {
     expect((await pull()).result).toMatchObject({ version: { cid: old }, vouchedFor: true, signedBy: [] });
   });
 
+  it.each(['former', 'nobody'] as const)(
+    'is confirmed by the history in the charter if it was signed by %s',
+    async (signedBy) => {
+      const { old } = history({}, { signedBy });
+      await stored.setSpec(spec, { history: { earlier: [{ version: old, age: 200 }] } });
+      const { result, json } = await pull('--version', '200');
+      expect(result).toMatchObject({ version: { cid: old }, vouchedFor: true, signedBy: [] });
+      expect('certificate' in (await json('murmuration.json'))).toBe(signedBy === 'former');
+      expect(await pulledCid('--version', old)).toBe(old);
+    },
+  );
+
+  it('is the served one while a gate holds the best one back', async () => {
+    const { old, best } = history();
+    const gated = { ...spec, serving: { version: 'best', gate: {} } };
+    await stored.setSpec(gated);
+    expect(await pulledCid()).toContain('No validator names the version of model digits that answers.');
+    await stored.setSpec(gated, { history: { approved: { version: old, age: 200 }, isHeld: true, earlier: [] } });
+    expect([await pulledCid(), await pulledCid('--version', 'best')]).toEqual([old, best]);
+    stored.served = best;
+    expect(await pulledCid()).toBe(best);
+  });
+
   it('is refused if it is pinned but was never certified', async () => {
     await serve(history({}, { signedBy: 'nobody' }).old);
     expect(await pulledCid()).toContain('serving.version of the Model names this version.');

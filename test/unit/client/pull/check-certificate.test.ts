@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { check, responseSchema, signedText } from '../../../../src/client/pull/check-certificate.ts';
+import { check, responseSchema, signedText, signersText } from '../../../../src/client/pull/check-certificate.ts';
 import type { Charter, CharterModel } from '../../../../src/network/membership/index.ts';
 import {
   certificateOf,
@@ -217,4 +217,13 @@ describe('a certificate of a voting set', () => {
     const voters = set.voters.map((one, index) => ({ ...one, weight: index < 2 ? 2 : 1 }));
     expect(() => checkAnswer({ votingSet: { digest: set.digest, voters } }, named)).toThrow('does not fit');
   });
+});
+
+it.each([
+  [['flock-0', 'flock-1'], false, 'flock-0, flock-1'],
+  [['a validator that has left', 'a validator that has left'], true, '2 validators that have left'],
+  [['flock-0', 'a validator that has left'], false, 'flock-0 and a validator that has left'],
+  [['a', 'b', 'c', 'd', 'e'], true, '5 validators and validators that have left'],
+])('names or counts the signers %j', (signedBy, isVouchedFor, text) => {
+  expect(signersText(signedBy, isVouchedFor)).toBe(text);
 });

@@ -35,6 +35,8 @@ export class StoredModel implements AsyncDisposable {
   cluster!: FakeApiServer;
   /** What the validator says about the present data. */
   input: ModelInput | undefined;
+  /** The CID of the version that the validator says it serves. */
+  served: string | undefined;
   #model: CharterModel = digits();
   #stored: { readonly built: BuiltVersion; readonly certificate: Certificate | undefined }[] = [];
   readonly #stakers: Staker[] = [];
@@ -72,8 +74,8 @@ export class StoredModel implements AsyncDisposable {
   }
 
   /** Signs a charter in which the spec of the model `digits` has these fields. */
-  async setSpec(fields: Record<string, unknown>): Promise<void> {
-    this.#model = digits(fields);
+  async setSpec(fields: Record<string, unknown>, more: Partial<CharterModel> = {}): Promise<void> {
+    this.#model = { ...digits(fields), ...more };
     const charter = { network: 'test/default', seq: 1, issuedAt: 0, members: this.#members, placements: [] };
     const signed = await signCharter({ ...charter, models: [this.#model] }, this.#authority.key);
     await writeFile(join(this.#folder, 'charter.bin'), encodeSignedCharter(signed));
@@ -93,6 +95,7 @@ export class StoredModel implements AsyncDisposable {
   clear(): void {
     this.#stored = [];
     this.input = undefined;
+    this.served = undefined;
   }
 
   #answer({ pathname, searchParams }: URL): object | undefined {
@@ -108,7 +111,8 @@ export class StoredModel implements AsyncDisposable {
     const found = this.#stored
       .flatMap(({ certificate }) => certificate ?? [])
       .findLast(({ version }) => wanted === null || version === wanted);
-    return found && { certificate: showCertificate(found), input: this.input, holders: [] };
+    const served = this.served && { cid: this.served };
+    return found && { certificate: showCertificate(found), input: this.input, served, holders: [] };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -134,3 +134,12 @@ it('one validator cannot say that a version is held back', () => {
   const model = judged(open, four(PASSING, holding('worse')));
   expect([stateOf(model, 'Promoted'), model.status.heldBack]).toEqual(['True Reconciled', undefined]);
 });
+
+it('lets the charter vouch for a pinned version without a gate, if that is known to be certified', () => {
+  const pinning = (voters: number | undefined) =>
+    charterHistoryOf({
+      spec: { serving: { version: '100' }, versions: {} },
+      status: { versions: [{ cid: 'old', age: 100, voters }] },
+    } as never);
+  expect([pinning(3)?.approved, pinning(undefined)]).toEqual([{ version: 'old', age: 100 }, undefined]);
+});
