@@ -153,12 +153,12 @@ spec:
                     - from
                     - to
                 versionCid:
-                  description: "CID of the version to keep. Default: always the newest certified version."
+                  description: "CID or number of the version to keep. Default: always the newest certified version."
                   type: string
                   maxLength: 59
                   x-kubernetes-validations:
-                    - rule: self.matches(r'^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$')
-                      message: versionCid must be the whole CID of a version, "bafyrei..." with 59 characters, as `kubectl get mdl -o yaml` shows it.
+                    - rule: self.matches(r'^(bafyrei[a-h][a-z2-7]{50}[aeimquy4]|[1-9][0-9]{0,14})$')
+                      message: versionCid must be the whole CID of a version, "bafyrei..." with 59 characters, or its number in quotes, as murmur versions lists them.
               required:
                 - modelRef
                 - index
@@ -241,6 +241,11 @@ spec:
                   description: CID of the version that the shard belongs to.
                   type: string
                   maxLength: 128
+                versionAge:
+                  description: Number of that version, if spec.versionCid names it by its number.
+                  type: integer
+                  minimum: 0
+                  format: int64
                 chunks:
                   description: "Number of chunks in the shard: of the version, and of its pretrained model."
                   type: integer
@@ -297,7 +302,7 @@ spec:
                     - loadedBy
                     - summary
                 retainedChunks:
-                  description: Number of chunks of the best and the pinned version that holders keep in addition. Absent if there are none.
+                  description: Number of chunks of the best, the served, the pinned and earlier versions that holders keep in addition. Absent if there are none.
                   type: integer
                   minimum: 0
                   format: int64

@@ -719,6 +719,25 @@ spec:
                   description: Space that all files of the validator take on it, such as 1041Mi.
                   type: string
                   maxLength: 32
+                givenUpVersions:
+                  description: Earlier versions that it does not hold, since its volume has no room for them. Absent if there are none.
+                  maxItems: 32
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      model:
+                        type: string
+                        maxLength: 253
+                        description: Name of the Model.
+                      age:
+                        type: integer
+                        minimum: 0
+                        description: Number of the version.
+                        format: int64
+                    required:
+                      - model
+                      - age
                 peers:
                   description: Number of validators that it is connected to, including seats of other owners.
                   type: integer

@@ -719,6 +719,25 @@ spec:
                   description: Space that all files of the validator take on it, such as 1041Mi.
                   type: string
                   maxLength: 32
+                givenUpVersions:
+                  description: Earlier versions that it does not hold, since its volume has no room for them. Absent if there are none.
+                  maxItems: 32
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      model:
+                        type: string
+                        maxLength: 253
+                        description: Name of the Model.
+                      age:
+                        type: integer
+                        minimum: 0
+                        description: Number of the version.
+                        format: int64
+                    required:
+                      - model
+                      - age
                 peers:
                   description: Number of validators that it is connected to, including seats of other owners.
                   type: integer
@@ -5365,12 +5384,12 @@ spec:
                     - from
                     - to
                 versionCid:
-                  description: "CID of the version to keep. Default: always the newest certified version."
+                  description: "CID or number of the version to keep. Default: always the newest certified version."
                   type: string
                   maxLength: 59
                   x-kubernetes-validations:
-                    - rule: self.matches(r'^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$')
-                      message: versionCid must be the whole CID of a version, "bafyrei..." with 59 characters, as `kubectl get mdl -o yaml` shows it.
+                    - rule: self.matches(r'^(bafyrei[a-h][a-z2-7]{50}[aeimquy4]|[1-9][0-9]{0,14})$')
+                      message: versionCid must be the whole CID of a version, "bafyrei..." with 59 characters, or its number in quotes, as murmur versions lists them.
               required:
                 - modelRef
                 - index
@@ -5453,6 +5472,11 @@ spec:
                   description: CID of the version that the shard belongs to.
                   type: string
                   maxLength: 128
+                versionAge:
+                  description: Number of that version, if spec.versionCid names it by its number.
+                  type: integer
+                  minimum: 0
+                  format: int64
                 chunks:
                   description: "Number of chunks in the shard: of the version, and of its pretrained model."
                   type: integer
@@ -5509,7 +5533,7 @@ spec:
                     - loadedBy
                     - summary
                 retainedChunks:
-                  description: Number of chunks of the best and the pinned version that holders keep in addition. Absent if there are none.
+                  description: Number of chunks of the best, the served, the pinned and earlier versions that holders keep in addition. Absent if there are none.
                   type: integer
                   minimum: 0
                   format: int64

@@ -35,6 +35,7 @@ export * from './model/held-out.ts';
 export {
   historyLengthOf,
   isVersionNumber,
+  MAX_GIVEN_UP,
   MAX_HISTORY,
   MAX_LISTED_VERSIONS,
   type StoredVersionStatus,

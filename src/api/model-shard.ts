@@ -5,13 +5,13 @@ import { LayerRange } from './model/pipeline.ts';
 import { immutable, integer, type Transition, text, withRules } from './rules.ts';
 
 /**
- * CID of a manifest (CIDv1, DAG-CBOR, sha2-256) in base32. Validators reject a whole charter with a malformed CID, so it is
- * checked here.
+ * CID of a manifest (CIDv1, DAG-CBOR, sha2-256) in base32, or the number of a version. Validators reject a whole charter with a
+ * malformed CID, so it is checked here.
  */
-const cid = text(
-  /^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$/,
+const cidOrNumber = text(
+  /^(bafyrei[a-h][a-z2-7]{50}[aeimquy4]|[1-9][0-9]{0,14})$/,
   59,
-  'versionCid must be the whole CID of a version, "bafyrei..." with 59 characters, as `kubectl get mdl -o yaml` shows it.',
+  'versionCid must be the whole CID of a version, "bafyrei..." with 59 characters, or its number in quotes, as murmur versions lists them.',
 );
 
 /** Rules about changes of a shard's spec. */
@@ -45,7 +45,9 @@ export const ModelShardSpec = withRules(
     layers: LayerRange.optional().describe(
       'For a Model with a pipeline: the stage that the holders run. The operator sets it.',
     ),
-    versionCid: cid.optional().describe('CID of the version to keep. Default: always the newest certified version.'),
+    versionCid: cidOrNumber
+      .optional()
+      .describe('CID or number of the version to keep. Default: always the newest certified version.'),
   }),
   [
     {
@@ -78,6 +80,7 @@ const shardStatus = z.object({
   ...statusBase,
   ready,
   versionCid: z.string().max(128).optional().describe('CID of the version that the shard belongs to.'),
+  versionAge: count.optional().describe('Number of that version, if spec.versionCid names it by its number.'),
   chunks: count.optional().describe('Number of chunks in the shard: of the version, and of its pretrained model.'),
   base: z
     .object({
@@ -102,7 +105,7 @@ const shardStatus = z.object({
   retainedChunks: count
     .optional()
     .describe(
-      'Number of chunks of the best and the pinned version that holders keep in addition. Absent if there are none.',
+      'Number of chunks of the best, the served, the pinned and earlier versions that holders keep in addition. Absent if there are none.',
     ),
   bytes: count.optional().describe('Size of one copy, in bytes.'),
   holders: z

@@ -5,6 +5,7 @@ import { GrantList } from './grants.ts';
 import { annotations, filePath, label, labels, localRef, object, objectName, plainName } from './metadata.ts';
 import { WorkStatus } from './model/audit.ts';
 import { OwnReading } from './model/data.ts';
+import { MAX_GIVEN_UP } from './model/history.ts';
 import { DEFAULT_NETWORK, KEY_SECRET_NAMES, NAME_MAX } from './names.ts';
 import { amounts, size } from './quantity.ts';
 import {
@@ -317,6 +318,18 @@ const nodeStatus = z.object({
     .max(32)
     .optional()
     .describe('Space that all files of the validator take on it, such as 1041Mi.'),
+  givenUpVersions: z
+    .array(
+      z.object({
+        model: z.string().max(253).describe('Name of the Model.'),
+        age: count.describe('Number of the version.'),
+      }),
+    )
+    .max(MAX_GIVEN_UP)
+    .optional()
+    .describe(
+      'Earlier versions that it does not hold, since its volume has no room for them. Absent if there are none.',
+    ),
   peers: count.optional().describe('Number of validators that it is connected to, including seats of other owners.'),
   foreignPeers: count.optional().describe('How many of these are seats of other owners. Absent if none is.'),
   updates: count.optional().describe('Age of its model: the number of training updates in it.'),

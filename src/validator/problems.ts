@@ -60,6 +60,11 @@ export class Problems {
     }
   }
 
+  /** The sizes of the writes that wait for room, where they are known. */
+  refusedBytes(): readonly number[] {
+    return [...this.#neededBytes].flatMap(([where, bytes]) => (this.#by.has(where) ? bytes : []));
+  }
+
   /** Clears the problem of a write that would fit now. */
   clearIfFits(where: string, freeBytes: number): void {
     if (freeBytes >= (this.#neededBytes.get(where) ?? 1)) this.clear(where);

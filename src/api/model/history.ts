@@ -8,6 +8,9 @@ export const MAX_HISTORY = 10;
 /** Lists have room for a whole history, for the versions with another role, and for the newest ten. */
 export const MAX_LISTED_VERSIONS = 24;
 
+/** The status of a ValidatorNode lists at most this many versions that it has no room for. */
+export const MAX_GIVEN_UP = 32;
+
 /** How many versions are kept that answered before a change of data or spec. */
 export const historyLengthOf = (spec: { readonly versions: { readonly history?: number | undefined } }): number =>
   spec.versions.history ?? DEFAULT_HISTORY;

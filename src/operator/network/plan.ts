@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { isTraining, modelUid, PORTS } from '../../api/index.ts';
+import { isTraining, isVersionNumber, modelUid, PORTS } from '../../api/index.ts';
 import {
   type CharterModel,
   hasData,
@@ -15,6 +15,7 @@ import { fittingModels, labelsOf, pretrainedOf } from '../model/charter-room.ts'
 import { withoutService } from '../model/service.ts';
 import { effectiveSpec } from '../objects/effective-spec.ts';
 import { isPodReady } from '../objects/pod.ts';
+import { numberedCidOf } from '../objects/shard.ts';
 import { withdrawn } from '../objects/stopped.ts';
 import { urgentPartOf } from '../objects/version-history.ts';
 import { digestOf } from '../reconcile/digest.ts';
@@ -186,18 +187,20 @@ export const probeSeed = (uid: string): number =>
   createHash('sha256').update(uid).digest().readUInt32BE(0) & 0x7f_ff_ff_ff;
 
 function placementsOf({ models, shards }: NetworkWorld, peers: ReadonlyMap<string, string>): readonly Placement[] {
-  const uids = new Map(models.map((model) => [model.metadata.name, modelUid(model)]));
+  const named = new Map(models.map((model) => [model.metadata.name, model]));
   return [...shards].sort(byName).flatMap((shard) => {
-    const model = uids.get(shard.spec.modelRef.name);
+    const model = named.get(shard.spec.modelRef.name);
     if (model === undefined || shard.metadata.deletionTimestamp !== undefined) return [];
-    const { index, of, versionCid, layers } = shard.spec;
+    const { index, of, layers } = shard.spec;
+    const versionCid = numberedCidOf(shard, model) ?? shard.spec.versionCid;
+    if (versionCid !== undefined && isVersionNumber(versionCid)) return []; // no stored version has that number
     const holders = (shard.status?.holders ?? [])
       .map(({ node }) => peers.get(node))
       .filter((peer) => peer !== undefined)
       .sort();
     return [
       {
-        model,
+        model: modelUid(model),
         index,
         of,
         holders,

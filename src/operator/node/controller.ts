@@ -40,6 +40,7 @@ import { keysOf, labelledNode, lookup, watched } from '../watch/watched.ts';
 import { changedField } from './changed-field.ts';
 import { buildPod } from './children/pod.ts';
 import { FORCE_DELETED_POLL_MS } from './force-deleted-pod.ts';
+import { givenUpEvents, givenUpVersions } from './given-up-versions.ts';
 import { sourcesOf } from './model-sources.ts';
 import { type NodeDependencies, observeNode } from './observe.ts';
 import { isControlledBy } from './ownership.ts';
@@ -70,6 +71,7 @@ export function nodeController(deps: NodeDependencies, features: readonly NodeFe
     (status) => [importantFields(status), features.map((feature) => feature.importantFields?.(status))],
     (_, before, next) => [
       ...conditionEvents(WITH_EVENTS, before?.conditions, next.conditions),
+      ...givenUpEvents(before, next),
       ...features.flatMap((feature) => feature.events?.(before, next) ?? []),
     ],
   );
@@ -131,6 +133,7 @@ const importantFields = (status: ValidatorNodeStatus): unknown => [
   status.volumeSize,
   status.stake,
   status.chunks?.assigned,
+  status.givenUpVersions,
   status.models?.flatMap(({ name, loading }) => (loading === undefined ? [] : [name, loading])) ?? [],
   status.evidence?.id,
   status.conviction?.id,
@@ -268,10 +271,11 @@ const waitsForUserSecret = (conditions: readonly Condition[] | undefined): boole
 
 /** A drain, a backoff or a wait for a force-deleted pod can end without a watch event. */
 const pollDelayMs = (world: NodeWorld): number | undefined => {
-  const { node, forceDeleted, failed, now } = world;
+  const { node, forceDeleted, failed, uploads = [], now } = world;
   if (forceDeleted !== undefined) return FORCE_DELETED_POLL_MS;
   if (failed !== undefined && failed.replaceAt > now) return failed.replaceAt - now;
-  return node.metadata.deletionTimestamp !== undefined || whyUpdateWaits(world) !== undefined ? 5_000 : undefined;
+  const isLeaving = node.metadata.deletionTimestamp !== undefined || uploads.length > 0;
+  return isLeaving || whyUpdateWaits(world) !== undefined ? 5_000 : undefined;
 };
 
 function statusOf(
@@ -286,5 +290,6 @@ function statusOf(
     new Map(models.filter(isTrained).map((model) => [modelUid(model), model.metadata.name])),
     new Map(models.map((model) => [modelUid(model), isTrained(model) ? whyPaused(model) : 'NoData'])),
   );
-  return deps.features.reduce((next, feature) => feature.status(next, world, models), status);
+  const whole: ValidatorNodeStatus = { ...status, ...givenUpVersions(world, models) };
+  return deps.features.reduce((next, feature) => feature.status(next, world, models), whole);
 }

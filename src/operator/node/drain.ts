@@ -4,6 +4,7 @@ import { isCertified, isWanted } from '../objects/shard.ts';
 import { mustStop } from '../objects/stopped.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { DELETION_WARNING } from '../reconcile/deletion-warning.ts';
+import type { UploadHandover } from './upload-handover.ts';
 import type { NodeWorld } from './world.ts';
 
 /** Whether other validators hold everything that a validator holds. */
@@ -14,13 +15,13 @@ export interface Drain {
 }
 
 /**
- * A validator is drained once every shard that it holds has all its replicas on others. A cordoned validator waits for that
+ * A validator is drained once every shard that it holds has all its replicas on others, and so has every upload. A cordoned validator waits for that
  * without limit, and stays if there is no other place. One that is being deleted can also go when every other validator that
  * can hold its shards does, even if these are too few, or when a user sets the skip-drain annotation. The same holds for
  * one that is stopped, whose copies stay on its volume.
  */
 export function drainOf(world: NodeWorld): Drain {
-  const { node, holding, namespaceTerminating } = world;
+  const { node, holding, uploads = [], namespaceTerminating } = world;
   const { name, uid, annotations, deletionTimestamp } = node.metadata;
   const isDeleted = deletionTimestamp !== undefined;
   if (!node.spec.cordon && !isDeleted) {
@@ -35,13 +36,16 @@ export function drainOf(world: NodeWorld): Drain {
       condition: trueCondition('Drained', REASONS.Deleting, 'The namespace is being deleted.'),
     };
   const all = holding.filter(isCertified).map((shard) => handoverOf(shard, name));
-  if (all.length === 0) {
+  if (all.length === 0 && uploads.length === 0) {
     return {
       canTerminate: true,
       condition: trueCondition('Drained', REASONS.Drained, 'Other validators hold copies of all its chunks.'),
     };
   }
-  const open = all.filter(({ isDone }) => !isDone);
+  const open = [
+    ...all.filter(({ isDone }) => !isDone).map(progressText),
+    ...uploads.filter(({ wanted }) => wanted > 0).map(uploadText),
+  ];
   const canTerminate = open.length === 0 || annotations?.[ANNOTATIONS.skipDrain] === uid;
   const unplaceable = all.filter(({ isShort }) => isShort).map(({ shard }) => shard);
   const isStopping = mustStop(node) && !isDeleted;
@@ -50,10 +54,11 @@ export function drainOf(world: NodeWorld): Drain {
       'The fleet is scaled to zero. The chunks stay on the volume, and others cannot fetch them until it is scaled up.';
     return { canTerminate, condition: falseCondition('Drained', REASONS.Reconciled, message) };
   }
-  if (unplaceable.length > 0 && (open.length === 0 || !(isDeleted || isStopping))) {
-    return { canTerminate, condition: falseCondition('Drained', ...whyUnplaceable(unplaceable)) };
+  const whyStuck = unplaceable.length > 0 ? whyUnplaceable(unplaceable) : whyUploadsStay(uploads);
+  if (whyStuck !== undefined && (open.length === 0 || !(isDeleted || isStopping))) {
+    return { canTerminate, condition: falseCondition('Drained', ...whyStuck) };
   }
-  const waiting = open.length === 0 ? all.map(({ shard }) => shard.metadata.name) : open.map(progressText);
+  const waiting = open.length === 0 ? all.map(({ shard }) => shard.metadata.name) : open;
   const how = isDeleted
     ? ` To delete it without waiting, and lose what only it holds: kubectl annotate vn ${name} ${ANNOTATIONS.skipDrain}=${uid}`
     : '';
@@ -93,9 +98,30 @@ function handoverOf(shard: ModelShard, name: string): Handover {
 const progressText = ({ shard, verified, others }: Handover): string =>
   `${shard.metadata.name} (${verified} of ${Math.max(others, shard.spec.replicas)} hold it)`;
 
+const uploadText = ({ model, copies, wanted }: UploadHandover): string =>
+  `the upload of Model ${model} (${copies} of ${wanted} hold it)`;
+
+/** A reason of the condition Drained, and its message. */
+type Stuck = readonly ['UnderReplicated' | 'CapacityExceeded', string];
+
+function whyUploadsStay(uploads: readonly UploadHandover[]): Stuck | undefined {
+  const upload = uploads.find(({ wanted }) => wanted === 0);
+  if (upload === undefined) return undefined;
+  const otherwise = `To continue without it, delete this ValidatorNode, and send the file again with murmur train. ${DELETION_WARNING}`;
+  return upload.lacksRoom
+    ? [
+        REASONS.CapacityExceeded,
+        `Other validators have no room for the upload of Model ${upload.model}. Enlarge their storage.size. ${otherwise}`,
+      ]
+    : [
+        REASONS.UnderReplicated,
+        `No other validator can take the upload of Model ${upload.model}. Add validators. ${otherwise}`,
+      ];
+}
+
 const BY_DELETION = `To continue with fewer replicas, delete this ValidatorNode. ${DELETION_WARNING}`;
 
-function whyUnplaceable(shards: readonly ModelShard[]): readonly ['UnderReplicated' | 'CapacityExceeded', string] {
+function whyUnplaceable(shards: readonly ModelShard[]): Stuck {
   const names = shards.map((shard) => shard.metadata.name).join(', ');
   const full = shards.find((shard) => findCondition(shard, 'Ready')?.reason === REASONS.CapacityExceeded);
   if (full !== undefined) {

@@ -40,6 +40,7 @@ import type { NodeMetrics } from './metrics.ts';
 import type { PodFailures } from './pod-failures.ts';
 import type { PodSettings } from './pod-settings.ts';
 import type { ReleasedKeys } from './released-keys.ts';
+import { type UploadHandover, uploadHandovers } from './upload-handover.ts';
 import type { NodeWorld } from './world.ts';
 
 /** What the controller of ValidatorNodes needs. */
@@ -110,6 +111,7 @@ export async function observeNode(
     vote: deps.chartered.voteOf(network, node.status?.peerId ?? ''),
     charterTaken: deps.chartered.isNameTaken(network) ? names.charter(node.spec.network) : undefined,
     holding: lookup.heldBy(stores, namespace, name),
+    uploads: uploadsOf(context, deps, node),
     others: lookup.runningCount(stores, namespace, node.spec.network) - (mustStop(node) || isServer(node) ? 0 : 1),
     received: deps.reports.received(network, name),
     evidence: publicKey === undefined ? undefined : deps.reports.evidenceAgainst(network, publicKey),
@@ -130,6 +132,23 @@ export async function observeNode(
     listening: deps.reports.isListening(network),
     refused,
   };
+}
+
+function uploadsOf(
+  { stores, key }: ReconcileContext,
+  deps: NodeDependencies,
+  node: ValidatorNode,
+): readonly UploadHandover[] {
+  if (isServer(node) || (!node.spec.cordon && node.metadata.deletionTimestamp === undefined)) return [];
+  const network = `${key.namespace}/${node.spec.network}`;
+  return uploadHandovers({
+    now: deps.now(),
+    listening: deps.reports.isListening(network),
+    models: lookup.modelsOf(stores, key.namespace, node.spec.network),
+    own: deps.reports.received(network, key.name),
+    others: () =>
+      candidatesOf(stores, deps, key.namespace, node.spec.network).map((name) => deps.reports.received(network, name)),
+  });
 }
 
 /** Another ValidatorNode that used this identity first. Two peers with the same id would disconnect each other. */

@@ -10,6 +10,7 @@ import type { ForceDeletedPod } from './force-deleted-pod.ts';
 import type { KeyHolder } from './key-holder.ts';
 import type { KeySecret } from './keys.ts';
 import type { FailedPod } from './pod-failures.ts';
+import type { UploadHandover } from './upload-handover.ts';
 
 /** Everything known about one validator at one moment. Its plan and its status depend on nothing else. */
 export interface NodeWorld {
@@ -51,6 +52,8 @@ export interface NodeWorld {
   readonly charterTaken?: string | undefined;
   /** Shards whose status lists this validator as a holder. */
   readonly holding: readonly ModelShard[];
+  /** Only while it is cordoned or being deleted: its uploads that too few others have. */
+  readonly uploads?: readonly UploadHandover[];
   /** Number of other validators in the network, without those of fleets that are scaled to zero. */
   readonly others: number;
   /** Its last report, and how others rate it; undefined if it has not reported. */

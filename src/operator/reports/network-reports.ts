@@ -237,7 +237,7 @@ export class NetworkReports {
 const withoutNumbers = ({ backend, peers, models, held, problems }: Report): unknown => [
   backend,
   peers > 0,
-  models.map(({ uid, age, certified, problem, loading, unaudited, serves, heldBack }) => [
+  models.map(({ uid, age, certified, problem, loading, unaudited, serves, heldBack, givenUp, upload }) => [
     uid,
     age > 0,
     certified,
@@ -246,6 +246,8 @@ const withoutNumbers = ({ backend, peers, models, held, problems }: Report): unk
     unaudited,
     serves,
     heldBack?.state,
+    givenUp,
+    upload,
   ]),
   held,
   problems,

@@ -23,7 +23,7 @@ import { shardEvents } from './events.ts';
 import type { ShardMetrics } from './metrics.ts';
 import { type KubeNodeInfo, type Outcome, shardStatuses } from './observe.ts';
 import { planShards } from './plan.ts';
-import { retainedCids } from './retained.ts';
+import { earlierVersions, retainedCids } from './retained.ts';
 
 /** The shards of a network are reconciled at most this often. */
 const THROTTLE_MS = 250;
@@ -45,9 +45,10 @@ export interface ShardDependencies {
 export function shardController(deps: ShardDependencies): Controller<ConfigMap> {
   const writer = new StatusWriter<ModelShard, ModelShardStatus>(
     // The charter names the holders, so they are written at once. Numbers of chunks change with every version.
-    ({ versionCid, base, holders, repair, retainedChunks, stage }) => [
+    ({ versionCid, versionAge, base, holders, repair, retainedChunks, stage }) => [
       stage?.loadedBy,
       versionCid,
+      versionAge,
       base,
       retainedChunks,
       holders?.map((one) => [one.node, isWanted(one)]),
@@ -72,7 +73,12 @@ export function shardController(deps: ShardDependencies): Controller<ConfigMap> 
       ],
       {
         ...watched.models,
-        on: (model) => [relevant.version(model), model.status?.lostVersion, retainedCids(model)],
+        on: (model) => [
+          relevant.version(model),
+          model.status?.lostVersion,
+          retainedCids(model),
+          earlierVersions(model),
+        ],
       },
     )
     .watches(ValidatorNode, ({ metadata, spec }) => [networkKey(metadata.namespace, spec.network)], {

@@ -5,7 +5,7 @@ import { type Holder, isWanted } from '../objects/shard.ts';
 export interface Copy {
   /** Number of chunks that it reports. */
   readonly chunks: number;
-  /** Number of chunks of the best and the pinned version that others have, and it has not. Default: 0. */
+  /** Number of chunks of retained versions that others have, and it has not. Default: 0. */
   readonly lacking?: number;
   /** Its last report is recent, so others can fetch the copy now. */
   readonly live: boolean;
@@ -40,7 +40,7 @@ export interface HoldersInput {
   readonly failed: ReadonlyMap<string, 'Lost' | 'Corrupt'>;
   /** The operator has listened for long enough to call a validator silent. */
   readonly listening: boolean;
-  /** A holder that has not reported yet may have the last copies of chunks of the best or the pinned version. */
+  /** A holder that has not reported yet may have the last copies of chunks of retained versions. */
   readonly isRetainedUnknown?: boolean;
   readonly locations: ReadonlyMap<string, Location>;
 }

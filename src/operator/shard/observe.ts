@@ -2,7 +2,7 @@ import { findCondition, type ModelShardStatus, REASONS } from '../../api/index.t
 import { parseQuantity } from '../../lib/base/index.ts';
 import type { Report } from '../../network/overlay/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
-import { isWanted } from '../objects/shard.ts';
+import { isWanted, numberedCidOf } from '../objects/shard.ts';
 import { isConvicted } from '../objects/stake.ts';
 import { areAllStopped } from '../objects/stopped.ts';
 import { isFresh, type ReceivedReport } from '../reports/received-report.ts';
@@ -12,7 +12,7 @@ import type { Copy, Location } from './holders.ts';
 import { reportedChunks, type ShardVersion, sizeOf } from './parts.ts';
 import type { Demand, Place, planShards, ShardAssignment } from './plan.ts';
 import { type Retained, retainedOf } from './retained.ts';
-import { baseOf, type Room, replicaBytes, roomOf } from './sizes.ts';
+import { baseOf, historyBytes, type Room, replicaBytes, roomOf } from './sizes.ts';
 import { convertedOn, nearStage } from './stage-chunks.ts';
 import { driverMemoryOf, memoryLimitOf, stageMemoryOf } from './stage-memory.ts';
 import { reportedStage } from './stage-status.ts';
@@ -86,7 +86,12 @@ export function shardStatuses<S extends ModelShard>(network: NetworkShards<S>, p
   );
   const contexts = shards
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-    .map((shard) => contextOf(network, shard, ofModel.get(shard.spec.modelRef.name), eligibilities, sources))
+    .map((stored) => {
+      const model = ofModel.get(stored.spec.modelRef.name);
+      const versionCid = numberedCidOf(stored, model);
+      const shard = versionCid === undefined ? stored : { ...stored, spec: { ...stored.spec, versionCid } };
+      return { ...contextOf(network, shard, model, eligibilities, sources), stored };
+    })
     .sort(byAge);
   const room = roomOf(models);
   const reserved = driverMemoryOf(models);
@@ -107,7 +112,7 @@ export function shardStatuses<S extends ModelShard>(network: NetworkShards<S>, p
     if (is === 'corrupt') failed.set(node, 'Corrupt');
   }
   const isScaledToZero = areAllStopped(nodes);
-  const judged = contexts.map(({ shard, model, version, live, retained }) => {
+  const judged = contexts.map(({ shard, stored, model, version, live, retained }) => {
     const assignment = assignments.get(shard.metadata.name) ?? UNASSIGNED;
     const copies = new Map<string, Copy>();
     for (const node of new Set([...assignment.wanted, ...(shard.status?.holders ?? []).map((holder) => holder.node)])) {
@@ -125,7 +130,13 @@ export function shardStatuses<S extends ModelShard>(network: NetworkShards<S>, p
       isLost: version === undefined && isLost(network, shard, model),
       existing: model === undefined ? new Set() : existing,
     };
-    return { shard, live, status: shardStatus(world) };
+    const status = shardStatus(world);
+    const isNumbered = shard !== stored && status.versionCid === shard.spec.versionCid;
+    return {
+      shard: stored,
+      live,
+      status: { ...status, ...(isNumbered && { versionAge: Number(stored.spec.versionCid) }) },
+    };
   });
   return { shards: judged.sort((a, b) => a.live - b.live), requeueAt: nextLoss(eligibilities, shards, now) };
 }
@@ -177,6 +188,7 @@ function contextOf<S extends ModelShard>(
     group: shard.spec.versionCid === undefined ? `model ${model.metadata.name}` : `shard ${shard.metadata.name}`,
     replicas,
     bytes: replicaBytes(shard, model, version, retained),
+    historyBytes: historyBytes(model, retained),
     memory: stageMemoryOf(shard, model),
     near: nearStage(network, shard, model),
     spread: placement.spread,

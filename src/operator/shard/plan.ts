@@ -33,6 +33,8 @@ export interface Demand {
   readonly replicas: number;
   /** Size of one replica for all versions that are kept; 0 while there is no version. */
   readonly bytes: number;
+  /** What earlier versions add to a replica. Validators that have room for that too are preferred as new holders. */
+  readonly historyBytes?: number;
   /** Only for the stage of a pipeline: the memory that it needs. */
   readonly memory?: number | undefined;
   /** Only for a stage: validators that have much of it already. They come first among those with equally many stages. */
@@ -123,6 +125,9 @@ const LAST = 10;
 /** What each other stage on a validator adds to its grade. Half of it keeps a stage where it is, among validators with equally many. */
 const BUSY = 0.001;
 
+/** What a lack of room for earlier versions adds to the grade of a new holder. It is still better than one that has to move. */
+const NO_HISTORY = 0.5;
+
 /** Reserved bytes on the volume of each validator. */
 interface Reserved {
   /** For copies that should stay. */
@@ -135,12 +140,15 @@ interface Reserved {
 class Ledger {
   readonly #places: readonly Place[];
   readonly #memory: StageMemory;
+  /** What the present holders keep of earlier versions. */
+  readonly #history = new Map<string, number>();
   #reserved: Reserved = { staying: new Map(), leaving: new Map() };
 
   constructor(demands: readonly Demand[], places: readonly Place[]) {
     this.#places = places;
     this.#memory = new StageMemory(demands, places);
-    for (const { holders, bytes } of demands) {
+    for (const { holders, bytes, historyBytes = 0 } of demands) {
+      for (const { node, stays } of holders) if (stays) addBytes(this.#history, node, historyBytes);
       for (const { node, stays } of holders) addBytes(this.#reserved[stays ? 'staying' : 'leaving'], node, bytes);
     }
   }
@@ -181,12 +189,14 @@ class Ledger {
     const withSpace = new Set(allowed.filter(fits).map(({ node }) => node));
     const candidates = allowed
       .filter(({ node }) => withSpace.has(node) || held.has(node))
-      .map(({ node, weight, machine, zone, labels, grade }): Candidate => {
+      .map((one): Candidate => {
+        const { node, weight, machine, zone, labels, grade } = one;
         const holds = held.has(node);
         const moving = holds ? 0 : demand.near?.includes(node) ? 0.25 : 0.5;
         // A validator whose volume is too small keeps its copy only if nobody else can take it.
         const load = demand.memory === undefined ? 0 : BUSY * (this.#memory.othersOn(demand, node) + moving);
-        const asItIs = grade + load + (withSpace.has(node) ? 0 : LAST);
+        const tight = holds || this.#hasRoomForHistory(demand, one) ? 0 : NO_HISTORY;
+        const asItIs = grade + load + tight + (withSpace.has(node) ? 0 : LAST);
         return {
           ...{ node, weight, machine, zone, holds },
           domain: labels?.[spread],
@@ -206,6 +216,11 @@ class Ledger {
       ? { of: 'memory', candidates: selected.length, bytes: demand.memory ?? 0 }
       : this.#shortage(demand, allowed.length, withSpace, wanted);
     return { wanted, shortage, isPlaced: true, ...(replicas < demand.replicas && { replicas }) };
+  }
+
+  #hasRoomForHistory({ bytes, historyBytes = 0 }: Demand, { node, capacity, reserve }: Place): boolean {
+    const taken = (this.#reserved.staying.get(node) ?? 0) + (this.#history.get(node) ?? 0);
+    return historyBytes === 0 || capacity - taken - reserve >= bytes + historyBytes;
   }
 
   #shortage(

@@ -16,7 +16,7 @@ export function convertedBytesOf({ spec: { layers } }: ModelShard, { spec, statu
   return layers && base?.sizes ? convertedStageBytes(spec, { ...base, sizes: base.sizes }, layers) : 0;
 }
 
-/** Size of one replica of a shard for all versions that are kept. Without a pipeline its base adds nothing, since every validator has that. */
+/** Size of one replica of a shard for all versions that must be kept. Without a pipeline its base adds nothing, since every validator has that. */
 export function replicaBytes(
   shard: ModelShard,
   model: Model,
@@ -30,6 +30,10 @@ export function replicaBytes(
   if (shard.spec.versionCid !== undefined) return bytes;
   return bytes * (model.spec.versions.keep + retained.versions) + ofBase;
 }
+
+/** What one replica of a shard takes for earlier versions, at most. Holders give these up if they need the room. */
+export const historyBytes = ({ spec }: Model, retained: Retained): number =>
+  retained.earlierChunks * spec.shards.chunkBytes;
 
 /** Bytes that each validator needs besides its shards. */
 export interface Room {

@@ -38,7 +38,7 @@ export interface ShardWorld {
   readonly locations: ReadonlyMap<string, Location>;
   /** The operator has listened for long enough to call a validator silent. */
   readonly listening: boolean;
-  /** Number of chunks of the best and the pinned version that holders keep in addition. */
+  /** Number of chunks of other versions than the newest that holders keep in addition. */
   readonly retainedChunks?: number;
   /** No validator has the shard's version any more. */
   readonly isLost?: boolean;

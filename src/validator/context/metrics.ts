@@ -174,6 +174,17 @@ export function createValidatorMetrics(release?: string) {
       labelNames: ['content'] as const,
       registers,
     }),
+    historyBytes: new Gauge({
+      name: 'murmuration_history_bytes',
+      help: 'Space that chunks of earlier versions take on the volume. They are given up before it is full.',
+      registers,
+    }),
+    givenUpVersions: new Counter({
+      name: 'murmuration_versions_given_up_total',
+      help: 'Earlier versions whose chunks this validator has deleted, or not fetched, to keep room on its volume.',
+      labelNames: ['model'] as const,
+      registers,
+    }),
     scrubbedChunks: new Counter({
       name: 'murmuration_chunks_scrubbed_total',
       help: 'Files of the chunk store that were read and hashed to find damage.',

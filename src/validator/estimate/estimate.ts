@@ -19,7 +19,7 @@ import {
   stageBytes,
 } from '../../ml/pipeline/index.ts';
 import { EMBEDDING_TABLE, filesBytes, memoryFor, type SizedFiles, trainingMemory } from '../../ml/pretrained/index.ts';
-import { footprintOf } from '../pretrained/footprint.ts';
+import { adapterHistoryBytes, footprintOf } from '../pretrained/footprint.ts';
 import { neededSize } from '../volume/budget.ts';
 
 /** An existing adapter is in memory as it was read, as it was fitted, and in the thread that computes. */
@@ -130,7 +130,8 @@ export function modelMemory(options: Pick<EstimateOptions, 'spec' | 'layout' | '
 function diskBytesOf(options: EstimateOptions, layers: WantedLayers): number {
   const { spec, pin, layout, vllm } = options;
   const { converted, ...stored } = footprintOf(pin, layout, [spec], undefined, layers);
-  return sumOf(Object.values(stored), Number) + (vllm?.isTrainedHere === false ? 0 : converted) + adapterBytes(options);
+  const adapters = adapterBytes(options) + adapterHistoryBytes(layout, spec);
+  return sumOf(Object.values(stored), Number) + (vllm?.isTrainedHere === false ? 0 : converted) + adapters;
 }
 
 const needOf = (memoryBytes: number, diskBytes: number): Need => ({

@@ -9,6 +9,7 @@ import type { ValidatorContext } from '../context/context.ts';
 import { keptModels } from '../duties.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
+import type { HistoryReplicas } from '../replicas/history-replicas.ts';
 import type { Service } from '../service.ts';
 import type { Versions } from '../versions/versions.ts';
 import { Wakeup } from '../wakeup.ts';
@@ -27,6 +28,7 @@ export interface HistoryComponents
   > {
   readonly chunks: Pick<Chunks, 'holdings'>;
   readonly versions: Pick<Versions, 'stored' | 'reports'>;
+  readonly replicas: { readonly historyReplicas: Pick<HistoryReplicas, 'isOutOfReach'> };
   readonly tasks: Tasks;
 }
 
@@ -112,7 +114,9 @@ export function buildHistory(components: HistoryComponents): Service {
       if (model === undefined || !hasData(model)) return {};
       // Without this, a version that was certified a moment ago would be reported as held back.
       const observed = advance(model);
-      const versions = listVersions(model, history.of(uid), sources);
+      const versions = listVersions(model, history.of(uid), sources).filter(
+        ({ cid }) => !components.replicas.historyReplicas.isOutOfReach(cid),
+      );
       return {
         ...(versions.length > 0 && { versions }),
         ...(observed.ownWeight > 0n && opinionOf(history.of(uid), observed)),

@@ -3,7 +3,7 @@ import { NoRoomError, refusalOf } from '../volume/budget.ts';
 import type { Volume } from '../volume/volume.ts';
 import { covers, unionOf } from './base-needs.ts';
 
-type Budgeted = Pick<Volume, 'measure' | 'budget' | 'limitChunks'>;
+type Budgeted = Pick<Volume, 'measure' | 'budget' | 'limitChunks' | 'makeRoom'>;
 
 const ABSENT_PEERS =
   'Other validators do not download their shares, so this one would hold them too. See kubectl get vn, and repair those first.';
@@ -41,6 +41,7 @@ export class BaseRoom {
     this.isGranted = this.refusal === undefined;
     this.#volume.limitChunks();
     if (this.refusal !== undefined) throw new NoRoomError(this.refusal);
+    await this.#volume.makeRoom();
   }
 
   /** The size in the refusal follows the other Models. @returns whether there is room now for what was refused */

@@ -26,7 +26,7 @@ export interface BasesOptions
   extends Pick<ValidatorContext, 'overlay' | 'charter' | 'roster' | 'neighbours' | 'world' | 'log'>,
     Pick<BaseContext, 'store' | 'fetcher' | 'ask' | 'onReceived' | 'onChange'>,
     Pick<PretrainedModelOptions, 'source'> {
-  readonly volume: Pick<Volume, 'measure' | 'budget' | 'limitChunks'>;
+  readonly volume: Pick<Volume, 'measure' | 'budget' | 'limitChunks' | 'makeRoom'>;
   /** The stages of a Model that run here. */
   readonly stagesOf: (model: CharterModel) => readonly LayerRange[];
   /** Has a folder for the files of each pin. */

@@ -1,4 +1,4 @@
-import type { ModelSpec } from '../../api/index.ts';
+import { historyLengthOf, type ModelSpec } from '../../api/index.ts';
 import { BLOCK_BYTES, inBlocks } from '../../lib/disk/index.ts';
 import {
   type BaseLayout,
@@ -100,6 +100,12 @@ function conversionsOf(weights: readonly Weight[], specs: readonly Spec[], forms
   const threads = sum(specs.map(({ data }) => (data === undefined ? 1 : 2)));
   const largest = sizes.reduce((a, b) => Math.max(a, b), 0);
   return sum(sizes) + Math.max(0, threads - 1) * largest + inBlocks(ENTRY_BYTES * sizes.length);
+}
+
+/** What the earlier versions of a Model's adapter take. They give way to all else, so only advice on sizes counts them. */
+export function adapterHistoryBytes(layout: BaseLayout, spec: Spec): number {
+  const parameters = adapterParameters(layout.pieces, spec.architecture.pretrained?.lora);
+  return FLOAT_BYTES.float32 * parameters * historyLengthOf(spec);
 }
 
 function adaptersOf(weights: readonly Weight[], { architecture, versions }: Spec): number {

@@ -5,7 +5,8 @@ import type { Bases } from '../pretrained/bases.ts';
 import type { Service } from '../service.ts';
 import { sourcesOf } from '../topology.ts';
 import { BaseReplicas } from './base-replicas.ts';
-import type { Chunks } from './build-chunks.ts';
+import { buildHistoryReplicas, type HistoryReplicasComponents } from './build-history-replicas.ts';
+import type { HistoryReplicas } from './history-replicas.ts';
 import { Replicas } from './replicas.ts';
 import { challengeRandomPeer } from './storage-challenges.ts';
 import type { StoredVersions } from './stored-versions.ts';
@@ -15,15 +16,11 @@ import { sweepPace } from './sweep-pace.ts';
 export interface ReplicaService extends Service {
   readonly replicas: Replicas;
   readonly baseReplicas: BaseReplicas;
+  readonly historyReplicas: HistoryReplicas;
 }
 
-export interface ReplicasComponents
-  extends Pick<
-    ValidatorContext,
-    'world' | 'log' | 'state' | 'overlay' | 'charter' | 'roster' | 'neighbours' | 'topology' | 'problems' | 'services'
-  > {
-  readonly chunks: Pick<Chunks, 'holdings' | 'fetcher'>;
-  readonly stored: Pick<StoredVersions, 'kept' | 'selected'>;
+export interface ReplicasComponents extends HistoryReplicasComponents, Pick<ValidatorContext, 'services'> {
+  readonly stored: HistoryReplicasComponents['stored'] & Pick<StoredVersions, 'kept' | 'selected'>;
   readonly bases: Pick<Bases, 'list' | 'isSettled'>;
 }
 
@@ -48,12 +45,15 @@ export function buildReplicas(components: ReplicasComponents): ReplicaService {
     bases,
     ask: basePeers(overlay),
   });
+  const holdsAll = (uid: string): boolean =>
+    topology().isRelay() ||
+    (roster.self() === undefined && keptModels({ charter, roster }).some((model) => model.uid === uid));
+  const historyReplicas = buildHistoryReplicas(components, holdsAll);
   const replicas = new Replicas({
     ...shared,
     peers: () => sourcesOf(topology(), roster),
-    holdsAll: (uid) =>
-      topology().isRelay() ||
-      (roster.self() === undefined && keptModels({ charter, roster }).some((model) => model.uid === uid)),
+    holdsAll,
+    history: () => historyReplicas.list(),
     maySkip: (uid) => roster.trainersOf(uid).self() === undefined,
     bases: baseReplicas,
     kept: () => stored.kept(),
@@ -68,10 +68,30 @@ export function buildReplicas(components: ReplicasComponents): ReplicaService {
   const challenge = (until: AbortSignal) => challengeRandomPeer(challenged, until);
   const isSweepDue = sweepPace(store);
   const syncBases = (until: AbortSignal) => isSweepDue() && baseReplicas.sync(until);
+  const makeRoom = async (): Promise<void> => {
+    if (historyReplicas.review()) await replicas.drop();
+  };
+  state.volume.makeRoom = makeRoom;
+  const syncHistory = async (): Promise<void> => {
+    await makeRoom();
+    void historyReplicas.sync();
+  };
   const loops: Service['loops'] = [
     { what: 'fetch or delete chunks as the charter places them', everyMs: 1_000, run: (until) => replicas.sync(until) },
     { what: 'hold the chunks of pretrained models', everyMs: 1_000, run: syncBases },
+    { what: 'hold earlier versions', everyMs: 1_000, run: syncHistory },
     { what: 'challenge the storage of a neighbour', everyMs: 5_000, run: challenge },
   ];
-  return { replicas, baseReplicas, loops };
+  return {
+    replicas,
+    baseReplicas,
+    historyReplicas,
+    loops,
+    report: () => ({ keepsHistory: true }),
+    modelReport({ uid }) {
+      const givenUp = historyReplicas.list().flatMap((one) => (one.model === uid && one.isGivenUp ? one.age : []));
+      return givenUp.length === 0 ? {} : { givenUp };
+    },
+    stop: () => historyReplicas.stop(),
+  };
 }

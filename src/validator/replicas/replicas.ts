@@ -1,5 +1,6 @@
 import type { CID } from 'multiformats/cid';
 import type { Logger } from 'pino';
+import { oneAtATime } from '../../lib/base/index.ts';
 import {
   type ChunkFetcher,
   type ChunkStore,
@@ -48,6 +49,8 @@ export interface ReplicasOptions {
   readonly kept: () => readonly CertifiedVersion[];
   /** Older versions that are replicated like the newest: the best one of a model, and the one that its spec pins. */
   readonly selected: () => readonly Pick<CertifiedVersion, 'cid' | 'model'>[];
+  /** Those of the selected versions that history-replicas.ts fetches. All chunks of one that is given up are deleted. */
+  readonly history?: () => readonly { readonly cid: CID; readonly model: string; readonly isGivenUp: boolean }[];
   /** Blocks in use though no certified version names them; undefined while that is not known. */
   readonly inUse: () => ReadonlySet<string> | undefined;
   /** Holds the base versions of pretrained models. */
@@ -70,6 +73,7 @@ interface Wanted {
 export class Replicas {
   readonly #options: ReplicasOptions;
   readonly #isSweepDue: () => boolean;
+  readonly #inTurn = oneAtATime();
 
   constructor(options: ReplicasOptions) {
     this.#options = options;
@@ -100,8 +104,13 @@ export class Replicas {
         for (const fetch of await Promise.allSettled(fetches)) if (fetch.status === 'rejected') throw fetch.reason;
       });
     } finally {
-      if (!signal.aborted && this.#isSweepDue()) await this.#drop();
+      if (!signal.aborted && this.#isSweepDue()) await this.drop();
     }
+  }
+
+  /** Deletes the chunks that may go. */
+  drop(): Promise<void> {
+    return this.#inTurn(() => this.#drop());
   }
 
   /** Versions whose placed chunks are fetched: the newest and the best of each model, and pinned ones. */
@@ -112,6 +121,7 @@ export class Replicas {
     const wanted = new Map(
       [...newest, ...selected()].map(({ cid, model }) => [cid.toString(), { cid, model, isCertified: true }]),
     );
+    for (const { cid } of this.#history()) wanted.delete(cid.toString());
     for (const { cid: name, model } of pinnedVersions(charter())) {
       const cid = parseBlockCid(name);
       const isCertified = certified.some((version) => version.cid.toString() === name);
@@ -119,6 +129,10 @@ export class Replicas {
     }
     for (const { base } of charter()?.models ?? []) if (base !== undefined) wanted.delete(base.cid);
     return [...wanted.values()];
+  }
+
+  #history(): ReturnType<NonNullable<ReplicasOptions['history']>> {
+    return this.#options.history?.() ?? [];
   }
 
   /** Chunks of older versions are kept but not fetched: their manifests are read from the disk only. */
@@ -166,9 +180,14 @@ export class Replicas {
     const inUse = this.#inUse();
     // Without a charter, or without the manifest of a kept version, it is not known what may be deleted.
     if (charter() === undefined || versions === undefined || inUse === undefined) return;
-    const whole = this.#wanted().flatMap(({ cid, model }) => (this.#options.holdsAll?.(model) ? cid.toString() : []));
+    const history = this.#history();
+    const whole = [...this.#wanted(), ...history].flatMap(({ cid, model }) =>
+      this.#options.holdsAll?.(model) ? cid.toString() : [],
+    );
+    const givenUp = history.flatMap(({ cid, isGivenUp }) => (isGivenUp ? cid.toString() : []));
     const kept = versions.map(({ manifest, ...version }): KeptVersion => {
       const cid = version.cid.toString();
+      if (givenUp.includes(cid)) return { cid, manifest, needed: new Set() };
       if (whole.includes(cid)) return { cid, manifest, needed: new Set(manifest.chunks.keys()) };
       const placed = { ...version, cid, chunks: manifest.chunks.length };
       const mine = assignedChunks(charter(), placed, self);
@@ -218,7 +237,8 @@ export class Replicas {
 
   #isSkipped(cid: CID, model: string): boolean {
     const { maySkip, store } = this.#options;
-    return maySkip?.(model) === true && !store.has(cid) && !this.#wanted().some((one) => one.cid.equals(cid));
+    const mayLack = maySkip?.(model) === true || this.#history().some((one) => one.cid.equals(cid));
+    return mayLack && !store.has(cid) && !this.#wanted().some((one) => one.cid.equals(cid));
   }
 
   #assigned(version: Wanted, { manifest }: Holding): ReadonlySet<number> {

@@ -23,8 +23,10 @@ export async function challengeRandomPeer(
   const { overlay, store, holdings, neighbours, peers, reputation, random, nonce } = options;
   const pick = <T>(from: readonly T[]): T | undefined => from[Math.floor(random() * from.length)];
   const peer = pick(peers());
-  const holding = pick(holdings.list());
-  if (peer === undefined || holding === undefined) return;
+  if (peer === undefined) return;
+  // A map that is reported in turn may be from before the peer gave that version up.
+  const holding = pick(holdings.list().filter(({ cid }) => neighbours.held(peer, cid.toString())?.inTurn !== true));
+  if (holding === undefined) return;
   const version = holding.cid.toString();
   const held = neighbours.held(peer, version);
   const map = neighbours.map(peer, version, holding.map.length);

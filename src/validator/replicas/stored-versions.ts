@@ -16,6 +16,7 @@ import {
 import type { Charter, CharterModel } from '../../network/membership/index.ts';
 import type { CertificateStore } from '../volume/certificates.ts';
 import type { HistoryStore } from '../volume/history-store.ts';
+import { pinnedVersions } from './placement.ts';
 import type { CertifiedVersion } from './replicas.ts';
 
 /** This many lost versions are remembered. */
@@ -36,6 +37,12 @@ export interface StoredVersionsOptions {
 
 /** The best version. Its validation loss is absent if each validator measures another one. */
 type Best = Omit<BestVersion, 'validationLoss'> & Partial<Pick<BestVersion, 'validationLoss'>>;
+
+/** A version that has answered before, and has no other role. */
+export interface EarlierVersion extends CertifiedVersion {
+  /** 0 for the one of its model that has answered last. */
+  readonly position: number;
+}
 
 /** A version and its manifest. */
 export interface KnownVersion {
@@ -152,9 +159,34 @@ export class StoredVersions {
 
   /** The versions that answered before a change or a rollback, as this validator or the charter knows them. The last one comes first. */
   earlier(uid: string): readonly CID[] {
-    const own = this.#options.history.of(uid).earlier.map(({ cid }) => cid);
-    const named = this.#model(uid)?.history?.earlier.map(({ version }) => version) ?? [];
-    return [...new Set([...own, ...named])].flatMap((text) => parseBlockCid(text) ?? []);
+    return this.#earlier(uid).map(({ cid }) => cid);
+  }
+
+  /** The versions of all models that are kept only as history, also lost ones. Those that have answered last come first. */
+  history(): readonly EarlierVersion[] {
+    const inShards = pinnedVersions(this.#options.charter()).map(({ cid }) => cid);
+    const ofModel = (uid: string): readonly EarlierVersion[] => {
+      const earlier = this.#earlier(uid);
+      if (earlier.length === 0) return [];
+      const newest = [this.certified(uid)[0]?.cid, this.newest(uid)?.cid];
+      const served = this.#model(uid)?.history?.approved?.version;
+      const needed = new Set([...this.#needed(uid), ...newest, served, ...inShards].map(String));
+      return earlier.filter(({ cid }) => !needed.has(cid.toString()));
+    };
+    return this.#uids()
+      .flatMap(ofModel)
+      .sort((a, b) => a.position - b.position);
+  }
+
+  /** Fetches a chunk that no validator reports, to find out whether its version is lost. @throws as {@link StoredVersions.read} */
+  async lookFor(cid: CID, chunk: number, signal: AbortSignal): Promise<void> {
+    const { fetcher, peers: sources } = this.#options;
+    await this.#noticingLoss(cid, () => fetcher.fetch(cid, { chunks: [chunk], sources, signal }));
+  }
+
+  /** Validators report all chunks of a version that counted as lost. */
+  markFound(cid: CID): void {
+    this.#lost.delete(cid.toString());
   }
 
   /** Whether the last attempt to read a version failed although all validators were there. */
@@ -228,12 +260,25 @@ export class StoredVersions {
     });
   }
 
-  #selected(uid: string): readonly CID[] {
+  #earlier(uid: string): readonly EarlierVersion[] {
+    const own = this.#options.history.of(uid).earlier.map(({ cid, age }) => [cid, age] as const);
+    const named = this.#model(uid)?.history?.earlier.map(({ version, age }) => [version, age] as const) ?? [];
+    return [...new Map([...own, ...named])].flatMap(([text, age], position) => {
+      const cid = parseBlockCid(text);
+      return cid === undefined ? [] : [{ cid, model: uid, age, position }];
+    });
+  }
+
+  /** The versions with a role that are never given up. */
+  #needed(uid: string): readonly CID[] {
     const spec = this.#model(uid)?.spec;
     const resumeFrom = spec?.learning.resumeFrom;
     const named = [spec && pinnedCidOf(spec), resumeFrom === undefined ? undefined : parseBlockCid(resumeFrom)];
-    const earlier = this.earlier(uid).filter((cid) => !this.isLost(cid));
-    const all = [this.best(uid)?.cid, ...named, this.approved(uid)?.cid, ...earlier].filter((cid) => cid !== undefined);
+    return [this.best(uid)?.cid, ...named, this.approved(uid)?.cid].filter((cid) => cid !== undefined);
+  }
+
+  #selected(uid: string): readonly CID[] {
+    const all = [...this.#needed(uid), ...this.earlier(uid).filter((cid) => !this.isLost(cid))];
     return all.filter((cid, at) => all.findIndex((other) => other.equals(cid)) === at);
   }
 

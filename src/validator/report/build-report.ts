@@ -10,7 +10,7 @@ import type { Serving } from '../serving/build-serving.ts';
 import { closedHeights } from '../versions/closed-heights.ts';
 import type { Versions } from '../versions/versions.ts';
 import { withOwnData } from './own-data-report.ts';
-import { composeReport, type ReportOptions } from './report.ts';
+import { composeReport, MAX_EARLIER, type ReportOptions } from './report.ts';
 import { Reporter } from './reporter.ts';
 
 /** What a validator reports, and what sends the reports. */
@@ -59,6 +59,8 @@ export function buildReporting(components: ReportingComponents): Reporting {
     serves: (uid) => (api.drain.isDraining ? undefined : server.serves(uid)),
     servingProblem: (uid) => server.problem(uid),
     holdings,
+    stored: versions.stored,
+    earlierInTurn: roundRobin(MAX_EARLIER),
     volume: state.volume,
     usedBytes: () => state.chunks.usedBytes,
     reputation: state.reputation,

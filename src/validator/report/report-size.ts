@@ -7,6 +7,8 @@ const MAX_SHORT_MESSAGE = 120;
 const PIN_TURN_MS = 20_000;
 /** The same for lists of stored versions. */
 const LIST_TURN_MS = 6_000;
+/** This many buffer maps of earlier versions are kept as long as those of the newest. */
+const MIN_EARLIER = 2;
 /** This many tallies and commitments are kept longer than reputation and metrics. */
 const MIN_AUDITS = 4;
 const MIN_COMMITMENTS = 8;
@@ -54,7 +56,8 @@ function smallerThan(report: Report): Report | undefined {
   if (models.some(({ estimate }) => estimate !== undefined))
     return { ...report, models: models.map(({ estimate, ...model }) => model) };
   if (models.some(({ workers }) => workers?.peers.length)) return { ...report, models: models.map(withFewerWorkers) };
-  if (held.length > models.length) return { ...report, held: held.slice(0, -1) };
+  const fewerMaps = withFewerMaps(report);
+  if (fewerMaps !== undefined) return fewerMaps;
   if (models.some(({ versions }) => versions !== undefined))
     return { ...report, models: models.map(({ versions, ...model }) => model) };
   if (audits.length > MIN_AUDITS)
@@ -100,6 +103,17 @@ function smallerThan(report: Report): Report | undefined {
   if (last === undefined) return undefined;
   const { pretrained, ...plain } = last;
   return { ...report, models: models.map((model) => (model === last ? plain : model)) };
+}
+
+/** Leaves out a buffer map that can be spared; undefined if there is none. The maps of earlier versions are at the end of the list. */
+function withFewerMaps(report: Report): Report | undefined {
+  const { held, models, at } = report;
+  const earlier = held.filter(({ inTurn }) => inTurn).length;
+  const others = held.length - earlier;
+  // About two for each model are those of its newest and its best version. The digits of the time choose among the earlier ones.
+  if (earlier > MIN_EARLIER && others <= 2 * models.length)
+    return { ...report, held: held.toSpliced(others + (at % earlier), 1) };
+  return others > models.length ? { ...report, held: held.toSpliced(others - 1, 1) } : undefined;
 }
 
 /** Keeps half of the lists of versions. Each model has its turn in which its list is the last to go. */

@@ -16,12 +16,15 @@ import { finiteOrNull } from '../learn/measurements.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import { fittingProblem, type Problems } from '../problems.ts';
+import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { Service } from '../service.ts';
 import type { ClosedHeights } from '../versions/closed-heights.ts';
 import type { Volume } from '../volume/volume.ts';
 
-/** Maximum number of versions whose buffer maps are reported. Fewer fit if the maps are long, see report-size.ts. */
+/** Versions without a role fill the list of buffer maps up to this length. Fewer fit if the maps are long, see report-size.ts. */
 const MAX_HELD = 12;
+/** Maximum number of buffer maps of earlier versions in one report. */
+export const MAX_EARLIER = 12;
 
 /** The newest version of votes that this release understands: those with a voting set. */
 const VOTES_VERSION = 2;
@@ -46,6 +49,9 @@ export interface ReportOptions {
   /** Why the base of a pretrained model cannot be loaded for requests. */
   readonly servingProblem?: (uid: string) => ModelReport['problem'];
   readonly holdings: Holdings;
+  readonly stored?: Pick<StoredVersions, 'selected' | 'history'>;
+  /** Chooses the earlier versions whose buffer maps are reported this time, at most {@link MAX_EARLIER}. */
+  readonly earlierInTurn?: (all: readonly Holding[]) => readonly Holding[];
   readonly usedBytes: () => number;
   readonly volume?: Pick<Volume, 'usedBytes' | 'contents'>;
   readonly reputation: ReputationBook;
@@ -166,14 +172,26 @@ function heldReports(options: ReportOptions): readonly HeldReport[] {
       .at(0);
     return owner === undefined ? [] : report(owner.uid, holding);
   });
-  const trained = byImportance(options).flatMap((holding) => report(holding.manifest.model, holding));
-  return [...ofBases.slice(0, reportLimits.held - MAX_HELD), ...trained.slice(0, MAX_HELD)];
+  const ofTrained = (holding: Holding): readonly HeldReport[] => report(holding.manifest.model, holding);
+  const history = (options.stored?.history() ?? []).flatMap(({ cid }) => options.holdings.get(cid) ?? []);
+  const earlier = (options.earlierInTurn?.(history) ?? []).flatMap(ofTrained);
+  const trained = byImportance(options)
+    .filter(({ holding }) => !history.some(({ cid }) => cid.equals(holding.cid)))
+    .filter(({ hasRole }, at) => hasRole || at < MAX_HELD)
+    .flatMap(({ holding }) => ofTrained(holding));
+  const room = reportLimits.held - earlier.length;
+  return [
+    ...[...ofBases.slice(0, room - MAX_HELD), ...trained].slice(0, room),
+    ...earlier.map((held): HeldReport => ({ ...held, inTurn: true })),
+  ];
 }
 
-/** Held versions, most important first: the newest certified one of each model, best and pinned ones, then the others by age. */
-function byImportance({ holdings, latest, selected, tasks, trainedElsewhere }: ReportOptions): readonly Holding[] {
+/** Held versions, most important first: the newest certified one of each model, those with another role, then the others by age. */
+function byImportance(options: ReportOptions): readonly { readonly holding: Holding; readonly hasRole: boolean }[] {
+  const { holdings, latest, selected, stored, tasks, trainedElsewhere } = options;
   const roles = [...tasks().map(({ model }) => model), ...(trainedElsewhere?.() ?? [])].map(selected);
   const isSelected = new Set(roles.flatMap(({ best, pinned }) => [best?.cid, pinned?.cid]));
+  for (const { cid } of stored?.selected() ?? []) isSelected.add(cid.toString());
   const ranks = new Map<string, number>();
   return holdings
     .list()
@@ -187,7 +205,7 @@ function byImportance({ holdings, latest, selected, tasks, trainedElsewhere }: R
       return { holding, rank: latest(model)?.version === cid ? -2 : isSelected.has(cid) ? -1 : rank };
     })
     .sort((a, b) => a.rank - b.rank)
-    .map(({ holding }) => holding);
+    .map(({ holding, rank }) => ({ holding, hasRole: rank < 0 }));
 }
 
 const STARTED_AGAIN =

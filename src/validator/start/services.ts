@@ -177,7 +177,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     votingSets: votingSetsService(votingSets),
     joint,
     // Before all that ask which version answers.
-    history: buildHistory({ ...context, chunks, versions, tasks }),
+    history: buildHistory({ ...context, chunks, replicas, versions, tasks }),
     replicas,
     uploads,
     announcer,

@@ -1,12 +1,13 @@
 import path from 'node:path';
 import type { FastifyInstance } from 'fastify';
+import { isVolumeFull } from '../../lib/disk/index.ts';
 import type { OpenUpload } from '../../ml/data/index.ts';
 import { ChunkStore, DATA_PROTOCOL } from '../../network/chunks/index.ts';
-import { serve } from '../../network/overlay/index.ts';
+import { type ModelReport, serve } from '../../network/overlay/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import { step, VOLUME_FIX } from '../context/start-error.ts';
 import type { Service } from '../service.ts';
-import { reservedBytes } from '../volume/budget.ts';
+import { NoRoomError, reservedBytes } from '../volume/budget.ts';
 import { uploadOpener } from './open-upload.ts';
 import { Replication } from './replication.ts';
 import { Retention } from './retention.ts';
@@ -25,12 +26,12 @@ export interface Uploads extends Service {
 
 export type UploadsComponents = Pick<
   ValidatorContext,
-  'options' | 'world' | 'log' | 'state' | 'overlay' | 'charter' | 'roster'
+  'options' | 'world' | 'log' | 'state' | 'overlay' | 'charter' | 'roster' | 'events'
 >;
 
 /** @throws StartError */
 export async function buildUploads(components: UploadsComponents, opened: AsyncDisposableStack): Promise<Uploads> {
-  const { overlay, roster, world, log } = components;
+  const { overlay, roster, world, log, events } = components;
   const store = await openStore(components, opened);
   const operators = (): readonly string[] =>
     (components.charter()?.members ?? [])
@@ -49,9 +50,19 @@ export async function buildUploads(components: UploadsComponents, opened: AsyncD
     const blocks = await store.sweep();
     if (blocks > 0) log.info({ blocks }, 'deleted data that no model names');
   };
+  const stateOf = (upload: string): NonNullable<ModelReport['upload']>['state'] => {
+    if (store.isWhole(upload)) return 'whole';
+    const failure = replication.failure(upload);
+    return failure instanceof NoRoomError || isVolumeFull(failure) ? 'noRoom' : 'incomplete';
+  };
   return {
     open: uploadOpener(store, replication, world.sleep),
-    gatewayRoutes: (http) => serveUploads(http, store),
+    // The operator must know at once that this validator has the only copy, since it may be deleted in the next second.
+    gatewayRoutes: (http) => serveUploads(http, store, () => events.emit('news')),
+    modelReport({ spec }) {
+      const cid = spec.data?.source.upload?.cid;
+      return cid === undefined ? {} : { upload: { cid, state: stateOf(cid) } };
+    },
     onCharter(charter) {
       const models = charter.models.map(({ uid }) => uid);
       store.follow(wantedUploads(charter, overlay.peerId), namesAllUploads(charter, overlay.peerId), models);

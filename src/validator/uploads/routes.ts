@@ -13,8 +13,9 @@ const BYTES = 'application/octet-stream';
 /**
  * `PUT /uploads/<upload>/<block>` stores a block. The answer to the manifest, whose CID is that of the upload, lists the missing chunks; all
  * others are on disk then. No route reads data.
+ * @param onWhole called when a client has finished an upload
  */
-export function serveUploads(http: FastifyInstance, store: UploadStore): void {
+export function serveUploads(http: FastifyInstance, store: UploadStore, onWhole?: () => void): void {
   http.addContentTypeParser(BYTES, { parseAs: 'buffer' }, (_request, body, done) => done(null, body));
   http.put<{ Params: { upload: string; block: string } }>(
     '/uploads/:upload/:block',
@@ -25,7 +26,9 @@ export function serveUploads(http: FastifyInstance, store: UploadStore): void {
         await store.put(upload, block, body);
         if (block !== upload) return {};
         await store.flush();
-        return { missing: store.missing(upload) };
+        const missing = store.missing(upload);
+        if (missing.length === 0) onWhole?.();
+        return { missing };
       } catch (error) {
         return refuse(reply, statusOf(error), errorMessage(error));
       }

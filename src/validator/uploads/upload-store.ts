@@ -30,7 +30,7 @@ interface Known {
 export interface UploadStoreOptions {
   /** Not the store of versions, which every member may read. */
   readonly blocks: ChunkStore;
-  readonly volume: Pick<Volume, 'addDemands' | 'measure' | 'budget'>;
+  readonly volume: Pick<Volume, 'addDemands' | 'measure' | 'budget' | 'makeRoom'>;
   readonly retention: Retention;
 }
 
@@ -149,6 +149,7 @@ export class UploadStore {
       if (why !== undefined && (await this.#sweep({ isFull: true })) > 0) why = await refusal();
       if (why !== undefined) throw new NoRoomError(why);
       known.hasRoom = true;
+      await this.#volume.makeRoom();
     });
   }
 

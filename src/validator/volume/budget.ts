@@ -54,6 +54,8 @@ export interface Budget {
   readonly used: number;
   /** The length of all chunks that are not inside the files of a pretrained model. */
   readonly chunks: number;
+  /** The part of `used` that earlier versions take. They give way to all else. Default: 0. */
+  readonly history?: number;
   readonly demands: readonly Demand[];
   /** The volume is from a release that held only chunks and pretrained files to `size`, so it may be above that and work. */
   readonly isLegacy: boolean;
@@ -91,6 +93,12 @@ export function roomForChunks(budget: Budget): number {
   return room({ ...budget, used: budget.chunks + sum(files) });
 }
 
+/** How much earlier versions may take together, when all that has room is written. */
+export const roomForHistory = (budget: Budget): number =>
+  roomForChunks(budget) +
+  (budget.history ?? 0) -
+  unwritten(granted(budget), ['chunks', 'adapters', 'embeddings', 'data']);
+
 /** A `storage.size` for what is on the volume, and for all demands at once. */
 export function neededSize({ used, demands }: Pick<Budget, 'used' | 'demands'>): number {
   // Models with the same files share their chunks, but the placement counts them for each.
@@ -111,17 +119,18 @@ export function refusalOf(budget: Budget, key: string): string | undefined {
 
 function fits(own: Demand, budget: Budget): boolean {
   if (unwritten([own]) === 0) return true;
+  const { history = 0 } = budget;
   // Changed data must not stop a Model that works above the size.
   if (budget.isLegacy && (own.kind === 'embeddings' || own.kind === 'upload'))
-    return unwritten([own]) <= roomForChunks(budget);
-  return unwritten([...new Set([own, ...granted(budget)])]) <= room(budget);
+    return unwritten([own]) <= roomForChunks(budget) + history;
+  return unwritten([...new Set([own, ...granted(budget)])]) <= room(budget) + history;
 }
 
 /** Why the volume is full; undefined if it is not. */
 export function overflowOf(budget: Budget): string | undefined {
-  const { size, space, used, isLegacy } = budget;
+  const { size, space, used, history = 0, isLegacy } = budget;
   const promised = promisedBytes(budget);
-  if ((isLegacy ? space.freeBytes : Math.min(size - used, space.freeBytes) - promised) > 0) return undefined;
+  if ((isLegacy ? space.freeBytes : Math.min(size - used, space.freeBytes) - promised) + history > 0) return undefined;
   const more = promised > 0 ? `, and pretrained models need ${mebibytes(promised)} more` : '';
   return `The volume is full: it holds ${mebibytes(used)}${more}. ${adviceOn(budget)}`;
 }

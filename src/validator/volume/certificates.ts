@@ -47,6 +47,17 @@ export class CertificateStore {
     for (const old of dropped) await removeIfThere(realDisk, this.#file(old));
   }
 
+  /** Deletes the certificate of a version, if it is here. */
+  async remove(model: string, version: string): Promise<void> {
+    const certificate = this.list(model).find((one) => one.version === version);
+    if (certificate === undefined) return;
+    this.#kept.set(
+      model,
+      this.list(model).filter((one) => one !== certificate),
+    );
+    await removeIfThere(realDisk, this.#file(certificate));
+  }
+
   #keep(certificate: Certificate): Certificate[] {
     const kept = (this.#kept.get(certificate.model) ?? []).filter(({ age }) => age !== certificate.age);
     kept.push(certificate);

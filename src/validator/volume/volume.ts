@@ -29,6 +29,10 @@ type Chunks = Pick<ChunkStore, 'usedBytes' | 'linkedBytes' | 'allocatedBytes' | 
 export class Volume {
   /** `storage.size` in bytes. */
   size = Number.POSITIVE_INFINITY;
+  /** What earlier versions take. A budget counts it as room for all else. */
+  historyBytes = 0;
+  /** Deletes the earlier versions whose room was given to a demand. Await it before writing much at once. */
+  makeRoom = (): Promise<void> => Promise.resolve();
   readonly #demands: (() => readonly Demand[])[] = [];
   readonly #root: string;
   readonly #disk: Disk;
@@ -87,6 +91,7 @@ export class Volume {
       space: { ...this.#space, freeBytes },
       used: this.usedBytes,
       chunks: this.#chunks.usedBytes - this.#chunks.linkedBytes,
+      history: this.historyBytes,
       demands: this.#demands.flatMap((list) => list()),
       isLegacy: this.#isLegacy,
     };

@@ -4,6 +4,7 @@ import {
   BaseVersion,
   HeldOutReport,
   LayerRange,
+  MAX_HISTORY,
   MAX_LISTED_VERSIONS,
   MAX_STAGES,
   PretrainedPin,
@@ -60,7 +61,13 @@ const pretrained = z.object({
 });
 
 const held = z
-  .object({ model: uidText, cid: cidText, chunks: count, bitmap: bytesUpTo(reportLimits.bitmapBytes) })
+  .object({
+    model: uidText,
+    cid: cidText,
+    chunks: count,
+    bitmap: bytesUpTo(reportLimits.bitmapBytes),
+    inTurn: z.literal(true).exactOptional(),
+  })
   .refine((h) => h.bitmap.byteLength === Math.ceil(h.chunks / 8), 'the bitmap does not have one bit for each chunk');
 
 const owner = z.object({
@@ -108,6 +115,12 @@ const report = z.object({
         best: version.exactOptional(),
         pinned: version.exactOptional(),
         versions: z.array(StoredVersionReport).max(MAX_LISTED_VERSIONS).exactOptional(),
+        // The sender's own history may differ from that in the charter.
+        givenUp: z
+          .array(count)
+          .max(2 * MAX_HISTORY)
+          .exactOptional(),
+        upload: z.object({ cid: cidText, state: z.enum(['whole', 'incomplete', 'noRoom']) }).exactOptional(),
         approves: count.exactOptional(),
         heldBack: HeldBackReport.exactOptional(),
         serves: z.union([cidText, z.literal('training')]).exactOptional(),
@@ -144,6 +157,7 @@ const report = z.object({
   countsFactors: z.boolean().exactOptional(),
   splits: count.min(1).exactOptional(),
   manifests: count.min(1).exactOptional(),
+  keepsHistory: z.literal(true).exactOptional(),
   closed: z
     .array(z.object({ uid: uidText, from: count }))
     .max(reportLimits.closed)

@@ -104,6 +104,10 @@ export interface ModelReport {
   readonly pinned?: VersionReport;
   /** The versions that are kept here, newest first. Models take turns if their lists do not fit into one report. */
   readonly versions?: readonly StoredVersionReport[];
+  /** The numbers of the earlier versions for which the sender's volume has no room. */
+  readonly givenUp?: readonly number[];
+  /** From training validators: how far they are with the upload that the spec names. */
+  readonly upload?: { readonly cid: string; readonly state: 'whole' | 'incomplete' | 'noRoom' };
   /** From trainers of a model with `serving.gate`: the number of the version that the sender would let answer. */
   readonly approves?: number;
   readonly heldBack?: HeldBackReport;
@@ -170,6 +174,8 @@ export interface HeldReport {
   readonly chunks: number;
   /** ceil(chunks / 8) bytes. Chunk i is bit i % 8 (lowest first) of byte floor(i / 8). */
   readonly bitmap: Uint8Array;
+  /** The maps of earlier versions take turns if they are many. Such a map counts until the next one arrives. */
+  readonly inTurn?: true;
 }
 
 /** Heights of a model at which the sender no longer votes with the voting set that it has used so far. */
@@ -237,6 +243,8 @@ export interface Report {
   readonly manifests?: number;
   /** The newest way to split rows that the sender knows. Towards its own fleet, a seat speaks for the other owners too. Absent: 1. */
   readonly splits?: number;
+  /** Present if the sender replicates earlier versions, and reports on uploads. */
+  readonly keepsHistory?: true;
   readonly closed?: readonly ClosedReport[];
   /** Encoded evidence of double votes by members. Receivers verify it; it may be different in each report. */
   readonly evidence?: readonly Uint8Array[];

@@ -32,6 +32,7 @@ export class EmbeddingRoom {
     const refusal = refusalOf(this.#volume.budget(), keyOf(uid));
     if (refusal !== undefined) throw new NoRoomError(refusal);
     wanted.isGranted = true;
+    await this.#volume.makeRoom();
   }
 
   written(key: string): void {

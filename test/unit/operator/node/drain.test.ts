@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { HOLDER_STATES, type ModelShard } from '../../../../src/api/index.ts';
 import { drainOf } from '../../../../src/operator/node/drain.ts';
 import { planNode } from '../../../../src/operator/node/plan.ts';
+import { uploadHandovers } from '../../../../src/operator/node/upload-handover.ts';
 import type { NodeWorld } from '../../../../src/operator/node/world.ts';
 import { Cluster, NOW, nodeOf } from '../cluster.ts';
 
@@ -101,5 +102,56 @@ describe('the drain of a ValidatorNode', () => {
         },
       ),
     );
+  });
+});
+
+describe('the drain of a validator with an upload', () => {
+  const spec = { data: { source: { upload: { cid: 'rows' } } }, shards: { replicas: 2 } };
+  const models = [{ metadata: { name: 'churn', uid: 'uid-churn' }, spec }] as never;
+  const reported = (state: string, at = NOW) =>
+    ({ at, report: { keepsHistory: true, models: [{ uid: 'uid-churn', upload: { cid: 'rows', state } }] } }) as never;
+
+  function drains(own: ReturnType<typeof reported> | undefined, others: readonly string[], listening = true) {
+    const uploads = uploadHandovers({
+      now: NOW,
+      listening,
+      models,
+      own,
+      others: () => others.map((one) => reported(one)),
+    });
+    const { condition } = drainOf(world({ holding: [], uploads }, { cordon: true }));
+    return { ...condition, canBeDeleted: drainOf(world({ holding: [], uploads }, {}, true)).canTerminate };
+  }
+
+  it('waits until as many others have it as shards have replicas, and says so', () => {
+    expect(drains(reported('whole'), ['whole', 'incomplete', 'incomplete'])).toMatchObject({
+      reason: 'Draining',
+      message: 'Waiting for the upload of Model churn (1 of 2 hold it) to be copied to other validators.',
+      canBeDeleted: false,
+    });
+    expect(drains(reported('whole'), ['whole', 'whole', 'incomplete'])).toMatchObject({
+      status: 'True',
+      canBeDeleted: true,
+    });
+    expect(drains(reported('whole'), ['whole', 'noRoom']).status).toBe('True');
+  });
+
+  it('does not wait for an upload that it lacks too, or after it is lost', () => {
+    expect(drains(reported('incomplete'), ['incomplete']).status).toBe('True');
+    expect(drains(reported('whole', NOW - 120_000), ['incomplete']).status).toBe('True');
+  });
+
+  it('does not end because a new operator has not heard of it yet', () => {
+    expect([false, true].map((listening) => drains(undefined, ['incomplete'], listening).status)).toEqual([
+      'False',
+      'True',
+    ]);
+  });
+
+  it.each([
+    ['UnderReplicated', []],
+    ['CapacityExceeded', ['noRoom']],
+  ])('stays with the reason %s if there is nowhere to copy it to, unless it is deleted', (reason, others) => {
+    expect(drains(reported('whole'), others)).toMatchObject({ status: 'False', reason, canBeDeleted: true });
   });
 });

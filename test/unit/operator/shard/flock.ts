@@ -1,4 +1,5 @@
 import { Model, ModelShard, ValidatorNode } from '../../../../src/api/index.ts';
+import type { Report } from '../../../../src/network/overlay/index.ts';
 import { isWanted } from '../../../../src/operator/objects/shard.ts';
 import type { ReceivedReport } from '../../../../src/operator/reports/received-report.ts';
 import type { Reception } from '../../../../src/operator/shard/candidates.ts';
@@ -27,6 +28,8 @@ export interface Bird {
   /** It takes no further chunk. */
   isFull: boolean;
   size: string;
+  /** Further fields of its reports. */
+  says?: Partial<Report>;
   memory?: string;
   /** Chunks on its disk by version. */
   readonly held: Map<string, Set<number>>;
@@ -259,7 +262,7 @@ export class ShardFlock {
     }));
     const { storage } = bird;
     return {
-      report: { ...reportOf(node, bird.heardAt), disk: bird.disk, held },
+      report: { ...reportOf(node, bird.heardAt), disk: bird.disk, held, keepsHistory: true, ...bird.says },
       at: bird.heardAt,
       reputation:
         storage === undefined ? undefined : { score: storage, storage, learning: storage, interactions: storage },

@@ -68,7 +68,12 @@ it.each([
     for (const shard of flock.shards) {
       expect(flock.wanted(shard.metadata.name)).toHaveLength(replicas);
       const version = { ...model.status!.pretrained!.base!, certifiedAt: 0 };
-      const reserved = replicaBytes(shard, model, version, { versions: 0, chunks: 0, lackedBy: () => 0 });
+      const reserved = replicaBytes(shard, model, version, {
+        versions: 0,
+        chunks: 0,
+        earlierChunks: 0,
+        lackedBy: () => 0,
+      });
       const taken = sum(Object.values(footprintOf(pin, layout, [model.spec], undefined, [shard.spec.layers!])));
       // The footprint is an upper bound, and the division leaves a quarter of each volume free.
       expect(reserved / taken).toBeGreaterThan(0.85);
