@@ -22,6 +22,8 @@ export interface Engine {
 export interface PretrainedPredictor {
   /** Loads the base. */
   load(): Promise<BaseInfo>;
+  /** Hands the adapter to an engine that could refuse it. It needs no memory in this process. */
+  loadAdapter?(): Promise<void>;
   /** Embeddings, or predictions if there is a head or a classifier. */
   encode(inputs: readonly RawInput[], options: CallOptions): Promise<Encoded>;
   /** Resolves with the last piece. `onPiece` gets those before it, also those without text. */

@@ -1,6 +1,7 @@
+import { REASONS } from '../../api/index.ts';
 import { backoffMs, type Clock, deadline, errorMessage, type Log } from '../../lib/base/index.ts';
 import { type Manifest, updatesOf } from '../../network/chunks/index.ts';
-import { NoMemoryError, type TrainedWeights } from '../inference/index.ts';
+import { BaseUnusableError, NoMemoryError, type TrainedWeights } from '../inference/index.ts';
 import { descriptionOf, type ModelDescription } from '../learning/index.ts';
 import type { Servable, VersionId, VersionName, VersionStore } from './types.ts';
 
@@ -40,7 +41,8 @@ export interface LoadedVersionsOptions {
 /** Why an attempt to load a version failed. */
 export interface LoadFailure {
   readonly message: string;
-  readonly lacksMemory: boolean;
+  /** For the Model's status, if the fault is with this validator's memory or engine. */
+  readonly reason: string | undefined;
 }
 
 interface Entry {
@@ -140,9 +142,14 @@ export class LoadedVersions {
       const count = entry.failure?.count ?? 0;
       if (entry.failure?.message !== message) log.warn({ cid, age }, message);
       const retryAt = clock.monotonic() + backoffMs(count, BACKOFF_MS, MAX_BACKOFF_MS);
-      entry.failure = { message, lacksMemory: error instanceof NoMemoryError, count: count + 1, retryAt };
+      entry.failure = { message, reason: reasonOf(error), count: count + 1, retryAt };
     } finally {
       limit.done();
     }
   }
+}
+
+function reasonOf(error: unknown): string | undefined {
+  if (error instanceof NoMemoryError) return REASONS.InsufficientMemory;
+  return error instanceof BaseUnusableError ? error.reason : undefined;
 }

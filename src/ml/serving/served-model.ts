@@ -1,4 +1,4 @@
-import { REASONS, servingPolicyOf } from '../../api/index.ts';
+import { servingPolicyOf } from '../../api/index.ts';
 import { type Clock, deepEqual, type Log } from '../../lib/base/index.ts';
 import { type CharterModel, hasData } from '../../network/membership/index.ts';
 import type { ProblemReport } from '../../network/overlay/index.ts';
@@ -98,12 +98,12 @@ export class ServedModel {
     this.#hasBase = base !== undefined;
   }
 
-  /** Why its base cannot be loaded, or that no version answers for lack of memory. */
+  /** Why its base cannot be loaded, or that no version answers since its memory or engine cannot take one. */
   get problem(): ProblemReport | undefined {
     const { current, next } = this.#served;
     const failure = current === undefined && next !== undefined ? this.#versions.failure(next.cid) : undefined;
-    if (failure?.lacksMemory === true) return { reason: REASONS.InsufficientMemory, message: failure.message };
-    return this.#weights.problem;
+    const ofVersion = failure?.reason === undefined ? undefined : { reason: failure.reason, message: failure.message };
+    return this.#weights.problem ?? ofVersion;
   }
 
   /** Whether its base has never been loaded. */
@@ -172,8 +172,9 @@ export class ServedModel {
     this.#weights.check?.();
     const selection = this.#byPolicy(model);
     const { next } = this.#served;
+    const isBaseUsable = !this.isUnchecked && this.#weights.problem === undefined;
     // An evicted version is loaded again only by a request: models that do not fit into the cache together would evict each other.
-    if (next !== undefined && (mayPrepare || !this.isIdle)) void this.#versions.load(next);
+    if (next !== undefined && ((mayPrepare && isBaseUsable) || !this.isIdle)) void this.#versions.load(next);
     if (this.isPreparing) this.#preparedAt = clock.monotonic();
     this.#versions.drop((cid, idleMs) => cid !== next?.cid && (this.isResting || idleMs > IDLE_MS));
     const answering = selection.kind === 'ready' ? selection.servable.version : undefined;

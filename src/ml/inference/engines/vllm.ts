@@ -48,13 +48,22 @@ export class VllmEngine implements Engine {
     const scope = randomUUID();
     const inWorker = cache.predictor({ ...use, isInSidecar: true }, undefined, () => this.#passes({ ...held }, scope));
     sidecar.held.add(held);
+    // Meanwhile, `problem` says what is wrong.
+    const started = async (): Promise<Running> => {
+      while (sidecar.runningFor(use) === undefined && isWanted(use)) await sidecar.reconciled();
+      return this.#running(use);
+    };
     return {
       ...inWorker,
       load: async () => {
         const info = await inWorker.load();
-        // Meanwhile, `problem` says what is wrong.
-        while (sidecar.runningFor(use) === undefined && isWanted(use)) await sidecar.reconciled();
-        return { ...info, contextLength: Math.min(info.contextLength, this.#running(use).contextLength) };
+        return { ...info, contextLength: Math.min(info.contextLength, (await started()).contextLength) };
+      },
+      // A refusal is no problem of the whole Model, whose previous adapter goes on answering.
+      loadAdapter: async () => {
+        const { adapters } = await started();
+        if (trained !== undefined)
+          await adapters.nameOf(trained).catch((error: unknown) => Promise.reject(this.#refusalOf(error)));
       },
       unload() {
         sidecar.held.delete(held);
@@ -94,11 +103,17 @@ export class VllmEngine implements Engine {
     const { launch, adapters } = this.#running(use);
     if (trained === undefined) return launch.id;
     return adapters.nameOf(trained).catch((error: unknown) => {
-      const { sidecar, clock } = this.#options;
-      const message = `vLLM cannot load the adapter: ${errorMessage(error)}. Set serving.version to another version, or check the disk of the node. ${sidecar.seeLog}`;
-      if (!signal.aborted) this.#refused = { message, until: clock.monotonic() + REFUSED_MS };
-      throw unavailable(message);
+      const refusal = this.#refusalOf(error);
+      const until = this.#options.clock.monotonic() + REFUSED_MS;
+      if (!signal.aborted) this.#refused = { message: refusal.message, until };
+      throw refusal;
     });
+  }
+
+  #refusalOf(error: unknown): BaseUnusableError {
+    return unavailable(
+      `vLLM cannot load the adapter: ${errorMessage(error)}. Set serving.version to another version, or check the disk of the node. ${this.#options.sidecar.seeLog}`,
+    );
   }
 
   #running(use: BaseUse): Running {

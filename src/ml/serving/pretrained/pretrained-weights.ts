@@ -93,13 +93,17 @@ export class PretrainedWeights implements ModelWeights {
   /** Versions of pretrained models always have their own. */
   description(): undefined {}
 
-  /** @throws ModelError, or an Error if the version belongs to another base */
-  load({ version, manifest, description, tensors }: StoredWeights): LoadedVersion {
+  /** @throws ModelError, BaseUnusableError, or an Error if the version belongs to another base */
+  async load({ version, manifest, description, tensors }: StoredWeights): Promise<LoadedVersion> {
     const { cid } = this.#use.base;
     const base = 'base' in manifest ? manifest.base?.toString() : undefined;
     if (base !== cid)
       throw new Error(`it was trained on the base ${base ?? 'of no pretrained model'}, and this model has ${cid}`);
     const opened = this.#opened(version, { description, tensors });
+    await opened.predictor.loadAdapter?.().catch((error: unknown) => {
+      opened.predictor.unload();
+      throw error;
+    });
     return { servable: this.#servable(version, () => opened), isLoaded: () => true, unload: opened.predictor.unload };
   }
 

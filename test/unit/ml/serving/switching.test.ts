@@ -75,7 +75,7 @@ describe('an adapter', () => {
 
   it('does not keep its base loaded when it was only loaded in advance', async () => {
     const stand = new AdapterStand(new ManualClock()).serve('best', STORED, 400);
-    for (let i = 0; i < 2; i++) {
+    for (let i = 0; i < 3; i++) {
       stand.server.refresh();
       await settled();
     }

@@ -169,6 +169,16 @@ it('never passes off a broken stream or a refused adapter as an answer', async (
   expect(engine.problem!(use)?.message).toContain('serving.version');
 });
 
+it('loads an adapter without a request, and keeps the Model answering if that is refused', async () => {
+  const { version, answers, fault, seen, problem } = await validator();
+  await answers(version());
+  await version().loadAdapter!();
+  expect([seen('/v1/load_lora_adapter').length, seen('/v1/completions').length]).toEqual([2, 1]);
+  fault('/v1/load_lora_adapter');
+  await expect(version().loadAdapter!()).rejects.toMatchObject({ reason: 'EngineUnavailable' });
+  expect(problem()).toBeUndefined();
+});
+
 it('leaves nothing on a full disk, and goes on when there is room', async () => {
   const { world, tick, problem, list, answers } = await validator();
   world.disk.open = (path, flags) =>
