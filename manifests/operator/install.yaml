@@ -2239,7 +2239,7 @@ spec:
                       minLength: 1
                       maxLength: 262144
                     from:
-                      description: "A model to start from, with its weights: a version that murmur pull has saved, or a TensorFlow.js layers model."
+                      description: "A model to start from, with its weights: a version that murmur pull or a backup has saved, also a head or a LoRA adapter, or a TensorFlow.js layers model."
                       type: object
                       properties:
                         url:
@@ -2463,9 +2463,6 @@ spec:
                     - rule: "!has(self.pretrained) || !(has(self.preset) || has(self.layers) || has(self.keras))"
                       message: "architecture.pretrained cannot be used with preset, layers or keras: remove one of them."
                       fieldPath: .pretrained
-                    - rule: "!has(self.from) || !has(self.pretrained) || !has(self.pretrained.lora)"
-                      message: "architecture.from cannot be used with architecture.pretrained.lora, since adapters cannot be restored from it: set architecture.pretrained.adapter instead."
-                      fieldPath: .from
                     - rule: has(self.vocabulary) == (has(self.preset) && self.preset == 'text')
                       message: "architecture.vocabulary is required with preset: text and must not be set otherwise: set it to the number of tokens."
                       fieldPath: .vocabulary
@@ -3720,7 +3717,7 @@ spec:
                             - rule: self.all(name, !name.startsWith('murmuration.dev/'))
                               message: "names must not begin with murmuration.dev/, which the operator alone sets: choose another name."
                 backup:
-                  description: Writes each best version to a bucket, from which architecture.from can restore it.
+                  description: "Writes each version that is to answer to a bucket, from which architecture.from can restore it: the best, the approved or the pinned one."
                   type: object
                   properties:
                     url:
@@ -3991,9 +3988,6 @@ spec:
                 - rule: "!(has(self.serving) && has(self.serving.gate)) || has(self.data)"
                   message: "serving.gate needs data, since a Model without data has only one version: remove it."
                   fieldPath: .serving.gate
-                - rule: "!(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora)) || !(has(self.backup))"
-                  message: "backup cannot be used with architecture.pretrained.lora, since adapters cannot be restored from it: remove it, and save them with murmur pull."
-                  fieldPath: .backup
                 - rule: "!has(self.pipeline) || (has(self.architecture) && has(self.architecture.pretrained))"
                   message: "pipeline needs a transformer: set architecture.pretrained, or remove pipeline."
                   fieldPath: .pipeline
@@ -4015,6 +4009,9 @@ spec:
                 - rule: "!((has(self.serving) && has(self.serving.receipts)) && self.serving.receipts == 'always' && (has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.adapter)))"
                   message: "serving.receipts always cannot be used with architecture.pretrained.adapter, which no receipt names: remove one of them."
                   fieldPath: .serving.receipts
+                - rule: "!((has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.adapter)) && (has(self.architecture) && has(self.architecture.from)))"
+                  message: "architecture.pretrained.adapter cannot be used with architecture.from, since a saved version contains the adapter that it started from: remove adapter."
+                  fieldPath: .architecture.pretrained.adapter
                 - rule: "!((has(self.learning) && has(self.learning.pace)) && self.learning.pace == 'adaptive' && (has(self.learning) && has(self.learning.privacy)))"
                   message: "learning.pace cannot be adaptive with learning.privacy, since the pace would reveal the number of rows: remove it."
                   fieldPath: .learning.pace

@@ -116,7 +116,7 @@ export const architecture = withRules(
     from: from
       .optional()
       .describe(
-        'A model to start from, with its weights: a version that murmur pull has saved, or a TensorFlow.js layers model.',
+        'A model to start from, with its weights: a version that murmur pull or a backup has saved, also a head or a LoRA adapter, or a TensorFlow.js layers model.',
       ),
     pretrained: pretrained.optional().describe('A pretrained transformer from a hub or a volume.'),
     vocabulary: integer(2, 10_000_000)
@@ -140,11 +140,6 @@ export const architecture = withRules(
       cel: '!has(self.pretrained) || !(has(self.preset) || has(self.layers) || has(self.keras))',
       says: 'architecture.pretrained cannot be used with preset, layers or keras: remove one of them.',
       at: '.pretrained',
-    },
-    {
-      cel: '!has(self.from) || !has(self.pretrained) || !has(self.pretrained.lora)',
-      says: 'architecture.from cannot be used with architecture.pretrained.lora, since adapters cannot be restored from it: set architecture.pretrained.adapter instead.',
-      at: '.from',
     },
     {
       cel: `has(self.vocabulary) == (has(self.preset) && self.preset == 'text')`,

@@ -1,26 +1,24 @@
 import { z } from 'zod';
 import { bucketUrl } from '../grants.ts';
-import { has } from '../rules.ts';
-import { refuse } from './pretrained-rules.ts';
 
-/** Where the best versions are written. */
+/** Where the versions that answer are written. */
 export const backup = z.object({
   url: bucketUrl('backup.url').describe(
     'A folder for this Model alone, such as s3://models/loans. Validators need a grant for it with write: true.',
   ),
 });
 
-export const backupRules = refuse(
-  ['backup'],
-  {
-    cel: has('architecture.pretrained.lora'),
-    words: 'with architecture.pretrained.lora',
-  },
-  ', since adapters cannot be restored from it: remove it, and save them with murmur pull.',
-);
-
-/** A version in a backup. `sha256` is the digest of its manifest. */
-export const SavedVersion = z.object({ age: z.int().min(0), sha256: z.string().regex(/^[0-9a-f]{64}$/) });
+/** A version in a backup. */
+export const SavedVersion = z.object({
+  age: z.int().min(0),
+  /** The digest of its manifest. */
+  sha256: z.string().regex(/^[0-9a-f]{64}$/),
+  /** The commit of its pretrained base, if that is from a hub. A branch may have moved on when the version is restored. */
+  revision: z
+    .string()
+    .regex(/^[0-9a-f]{40,64}$/)
+    .exactOptional(),
+});
 export type SavedVersion = z.output<typeof SavedVersion>;
 
 /** The folder of a version below `backup.url`. */

@@ -14,6 +14,7 @@ const features = {
   audits: { title: 'audits', path: 'learning.audit' },
   lora: { title: 'LoRA', path: 'architecture.pretrained.lora' },
   adapter: { title: 'existing adapter', path: 'architecture.pretrained.adapter' },
+  restore: { title: 'restore', path: 'architecture.from' },
   pipeline: { title: 'pipeline', path: 'pipeline' },
   quantization: { title: 'quantization', path: 'architecture.pretrained.quantize' },
   compression: { title: 'compression', path: 'learning.compression' },
@@ -70,6 +71,11 @@ export const PAIRS: readonly Pair[] = [
     is: 'refused',
     says: 'serving.receipts always cannot be used with architecture.pretrained.adapter, which no receipt names: remove one of them.',
     onRequest: 'has an existing adapter, which no receipt names. Merge it into the base, and serve the result.',
+  },
+  {
+    of: ['adapter', 'restore'],
+    is: 'refused',
+    says: 'architecture.pretrained.adapter cannot be used with architecture.from, since a saved version contains the adapter that it started from: remove adapter.',
   },
   {
     of: ['adapter', 'agreement'],
@@ -145,6 +151,16 @@ export const PAIRS: readonly Pair[] = [
     of: ['workers', 'job'],
     is: 'refused',
     says: 'learning.workers cannot be used in a job, whose validators are paid for their own work: remove it.',
+  },
+  {
+    of: ['restore', 'privacy'],
+    is: 'limited',
+    says: 'The Model has a new budget. What the saved version has spent is not counted.',
+  },
+  {
+    of: ['restore', 'quantization'],
+    is: 'limited',
+    says: 'quantize and lora.quantizedBase must be those of the saved version.',
   },
   { of: ['workers', 'agreement'], is: 'limited', says: 'Workers must be Invited.' },
   { of: ['workers', 'trainers'], is: 'limited', says: 'Workers must be Invited.' },

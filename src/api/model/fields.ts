@@ -51,6 +51,7 @@ const ORIGIN: readonly View[] = ['training', 'evidence'];
 const CLAIM: Details = { access: 'volume', fields: ['claimName', 'path'] };
 const SECRET: Details = { access: 'secret', fields: ['name', 'key'] };
 const FILE_URL: Details = { access: 'url', newValues: { '0.4.0': (url) => !isWebUrl(String(url)) } };
+const withLora = (_: unknown, spec: object): boolean => fieldAt(spec, 'architecture.pretrained.lora') !== undefined;
 const USE_URL = 'use data.source.url, or remove data.source and set data.schema';
 
 /** A parent comes before its fields. The items of a list have the path of the list. */
@@ -78,7 +79,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'architecture.from': agreed('0.1.0', {
     views: ORIGIN,
     fields: ['sha256'],
-    newValues: { '0.4.0': (_, spec) => fieldAt(spec, 'architecture.pretrained') !== undefined },
+    newValues: { '0.4.0': (_, spec) => fieldAt(spec, 'architecture.pretrained') !== undefined, '0.5.0': withLora },
   }),
   'architecture.from.url': agreed('0.1.0', FILE_URL),
   'architecture.from.claim': { since: '0.1.0', ...CLAIM, instead: 'use architecture.from.url' },
@@ -166,7 +167,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'learning.aggregator': agreed('0.1.0', { fields: ['groups', 'waitSeconds', 'silentSeconds'] }),
   'learning.privacy': agreed('0.3.0', {
     fields: ['epsilon', 'delta', 'clip', 'steps', 'samplingRate'],
-    newValues: { '0.4.0': (_, spec) => fieldAt(spec, 'architecture.pretrained.lora') !== undefined },
+    newValues: { '0.4.0': withLora },
   }),
   'learning.audit': agreed('0.3.0', { fields: [] }),
   // It decides only who computes steps. features.ts refuses it in jobs.
@@ -216,7 +217,13 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'serving.service': local('0.4.0', { olderReaders: 'ignore', fields: ['type', 'annotations'] }),
 
   // One validator that knows it is enough.
-  backup: local('0.4.0', { views: [], keepsTrainer: true, olderReaders: 'ignore', fields: [] }),
+  backup: local('0.4.0', {
+    views: [],
+    keepsTrainer: true,
+    olderReaders: 'ignore',
+    fields: [],
+    newValues: { '0.5.0': withLora },
+  }),
   'backup.url': local('0.4.0', { access: 'url', olderReaders: 'ignore' }),
 };
 

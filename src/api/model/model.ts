@@ -6,7 +6,7 @@ import { immutable, integer, type Transition, text, withRules } from '../rules.t
 import { UNSTORED_DEFAULT } from '../structural.ts';
 import { architecture } from './architecture.ts';
 import { auditRules } from './audit.ts';
-import { backup, backupRules } from './backup.ts';
+import { backup } from './backup.ts';
 import { data, type ModelData } from './data.ts';
 import { explicit, GENERAL_DEFAULTS } from './explicit.ts';
 import { featureRules } from './features.ts';
@@ -97,7 +97,9 @@ export const ModelSpec = withRules(
     serving: serving.optional().describe('Which version answers requests for predictions, and who may ask.'),
     backup: backup
       .optional()
-      .describe('Writes each best version to a bucket, from which architecture.from can restore it.'),
+      .describe(
+        'Writes each version that is to answer to a bucket, from which architecture.from can restore it: the best, the approved or the pinned one.',
+      ),
   }),
   [
     {
@@ -125,7 +127,6 @@ export const ModelSpec = withRules(
     ...workerRules,
     ...receiptRules,
     ...gateRules,
-    ...backupRules,
     ...pipelineRules,
     ...featureRules,
   ],

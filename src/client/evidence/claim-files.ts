@@ -70,11 +70,12 @@ export async function dataOf(
 
 /** The model of `architecture.from`, if the spec has one. @throws CommandError, DataError, ModelError */
 export async function startOf(
-  { architecture: { from } }: TrainingSpec,
-  { given, folder, ...context }: FileOptions,
+  { architecture: { from, pretrained } }: TrainingSpec,
+  { given, folder, ...reading }: FileOptions,
 ): Promise<LearnerInit['start']> {
   if (from === undefined) return undefined;
   const { sha256, url } = from;
+  const context = { ...reading, allowsLargeAdapter: pretrained?.lora !== undefined };
   if (given.from !== undefined) {
     const file = resolve(folder, given.from);
     const claim = { claimName: 'local', path: basename(file) };

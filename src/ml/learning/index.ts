@@ -40,7 +40,7 @@ export { checkData } from './thread/check-data.ts';
 export { CheckpointStore } from './thread/checkpoint.ts';
 export { repeatOffline } from './thread/features/audits/repeat-offline.ts';
 export type { RoundHost } from './thread/features/workers/operations.ts';
-export { freeSnapshot } from './thread/free-memory.ts';
+export { freeSnapshot, freeStart } from './thread/free-memory.ts';
 export { createLearner, type Learner } from './thread/learner.ts';
 export { memoryOf } from './thread/protocol.ts';
 export { TrainingThreads } from './thread/sharing.ts';

@@ -29,6 +29,6 @@ export interface PulledModel {
   readonly version: string;
   readonly description: ModelDescription;
   readonly tensors: readonly NamedTensor[];
-  /** For a head: CID of its pretrained model. */
+  /** For a head or an adapter: CID of its pretrained model. */
   readonly base?: string | undefined;
 }

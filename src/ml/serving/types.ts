@@ -42,7 +42,7 @@ export interface Training {
   /** The spec that the learner was started with. It can be older than the charter's. */
   readonly spec: CharterModel['spec'];
   /** Absent while the model is not loaded. */
-  readonly learner: Pick<Learner, 'input' | 'maxMessageBytes' | 'predict' | 'snapshot'> | undefined;
+  readonly learner: Pick<Learner, 'input' | 'maxMessageBytes' | 'predict' | 'snapshot' | 'best'> | undefined;
   /** They answer until the next learner is loaded. */
   readonly last?: LastWeights | undefined;
   /** Why the model cannot be trained. */

@@ -16,19 +16,21 @@ export interface BackupComponents
   readonly stored: StoredVersions;
 }
 
-/** Writes the best versions of Models with `backup` to their buckets. Of the validators that can, the one with the first peer id does. */
+/** Writes the versions of Models with `backup` to their buckets. Of the validators that can, the one with the first peer id does. */
 export function buildBackup(components: BackupComponents): Service {
   const { options, overlay, charter, neighbours, roster, state, world, log, events, stored } = components;
   const hasSaved = (peer: string, uid: string): boolean =>
     neighbours.report(peer)?.models.find((one) => one.uid === uid)?.backup?.state === 'saved';
   const backups = new Backups({
+    charter,
     stored,
-    async read(cid, signal) {
-      const weights = await stored.read(cid, signal);
-      const manifestBlock = await state.chunks.get(cid);
-      if (manifestBlock === undefined) throw new Error('The version was deleted meanwhile. Wait for the next attempt.');
-      return { ...weights, manifestBlock };
-    },
+    read: (cid, signal, use) =>
+      stored.withChunks(cid, signal, async (manifest, getChunk) => {
+        const manifestBlock = await state.chunks.get(cid);
+        if (manifestBlock === undefined)
+          throw new Error('The version was deleted meanwhile. Wait for the next attempt.');
+        return use({ manifest, manifestBlock, getChunk });
+      }),
     // `backup` is a local field, so the URL is never that of another owner or of a buyer.
     open: (url) => openBucket(url, 'write', grantsOf(options)),
     isDoneByOther: (uid) => roster.validators().some(({ peerId }) => peerId < overlay.peerId && hasSaved(peerId, uid)),
@@ -37,7 +39,7 @@ export function buildBackup(components: BackupComponents): Service {
     log,
   });
   const backupOf = (model: CharterModel) => defined({ backup: backups.reportOf(model) });
-  const run = (until: AbortSignal) => backups.update(charter()?.models ?? [], until);
+  const run = (until: AbortSignal) => backups.update(until);
   return {
     loops: [{ what: 'back up versions', everyMs: CHECK_MS, run }],
     modelReport: backupOf,

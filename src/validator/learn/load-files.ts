@@ -12,7 +12,7 @@ import {
   type SourceContext,
 } from '../../ml/data/index.ts';
 import { dataFetcher, type Reach } from '../../ml/downloads/index.ts';
-import { loadStart } from '../../ml/learning/index.ts';
+import { freeStart, loadStart } from '../../ml/learning/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 import type { ValidatorOptions } from '../context/options.ts';
 import type { ModelLimits } from '../model-limits.ts';
@@ -44,7 +44,12 @@ export async function loadFiles(
   signal: AbortSignal,
 ): Promise<LoadedData> {
   await using fetcher = dataFetcher(options);
-  return await load(model, options, { ...fetcher, signal });
+  const loaded = await load(model, options, { ...fetcher, signal });
+  const release = async (): Promise<void> => {
+    freeStart(loaded.start);
+    await loaded.release?.();
+  };
+  return { ...loaded, release };
 }
 
 /** Notices when the shared data of a model change. */
@@ -93,9 +98,11 @@ async function load(
   const { mounts, scratch, onProgress, limits, uploads } = options;
   const maxBytes = limits?.data.fileBytes;
   const common = { dataDir: dataDirOf(options), fetch, list, uploads, signal, scratch, onProgress, maxBytes };
-  const { from } = spec.architecture;
+  const { from, pretrained } = spec.architecture;
   const startClaim = from?.claim && path.join(mounts, 'claim', from.claim.claimName);
-  const start = from && (await loadStart(from, { fetch, list, signal, claim: startClaim }));
+  // The buyer of a job must not choose how much memory is taken.
+  const allowsLargeAdapter = pretrained?.lora !== undefined && limits === undefined;
+  const start = from && (await loadStart(from, { fetch, list, signal, claim: startClaim, allowsLargeAdapter }));
   const ownFile = ownSourceOf(model, options);
   const ownReading = ownFile?.reading;
   const loadOwn = (source: OwnSource) =>

@@ -9,6 +9,7 @@ import {
   type ChunkFetcher,
   type ChunkStore,
   FetchStalledError,
+  type GetChunk,
   type Holdings,
   type Manifest,
   parseBlockCid,
@@ -204,10 +205,22 @@ export class StoredVersions {
    * The weights of a version. Chunks that are not here are fetched from neighbours.
    * @throws FetchStalledError, MalformedError, VolumeFullError, or the signal's reason
    */
-  async read(
+  read(
     cid: CID,
     signal: AbortSignal,
   ): Promise<{ readonly manifest: Manifest; readonly tensors: readonly NamedTensor[] }> {
+    return this.withChunks(cid, signal, async (manifest, getChunk) => ({
+      manifest,
+      tensors: await assemble(manifest, getChunk),
+    }));
+  }
+
+  /** Fetches the chunks of a version, and keeps them on the volume while `use` runs. @throws as {@link StoredVersions.read} */
+  async withChunks<T>(
+    cid: CID,
+    signal: AbortSignal,
+    use: (manifest: Manifest, getChunk: GetChunk) => Promise<T>,
+  ): Promise<T> {
     const { fetcher, store, peers: sources } = this.#options;
     const blocks = [cid.toString()];
     this.#reading.add(blocks);
@@ -215,9 +228,9 @@ export class StoredVersions {
       const manifest = await this.manifest(cid, signal);
       for (const chunk of manifest.chunks) blocks.push(chunk.toString());
       await this.#noticingLoss(cid, () => fetcher.fetch(cid, { chunks: 'all', sources, signal }));
-      const tensors = await assemble(manifest, (chunk) => store.get(chunk));
+      const result = await use(manifest, (chunk) => store.get(chunk));
       this.#lost.delete(cid.toString());
-      return { manifest, tensors };
+      return result;
     } finally {
       this.#reading.delete(blocks);
     }

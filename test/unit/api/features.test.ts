@@ -15,6 +15,7 @@ const USES: Readonly<Record<FeatureName, Values>> = {
   audits: { 'learning.audit': {} },
   lora: LORA,
   adapter: { ...LORA, 'architecture.pretrained.adapter.hub': 'birds/owls' },
+  restore: { 'architecture.from': { url: 'https://models.test/manifest.cbor', sha256: 'a'.repeat(64) } },
   pipeline: { ...LORA, pipeline: {} },
   quantization: { ...BASE, 'architecture.pretrained.quantize': 'int8' },
   compression: { 'learning.compression.partitions': 2 },

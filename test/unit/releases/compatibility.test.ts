@@ -24,8 +24,9 @@ describe.each(readdirSync(RECORDED))('as in release %s', (release) => {
 
   test('the same specs are accepted and refused', () => {
     const changed = specs.filter((one) => (storedSpec(one) === undefined) !== (one.stored === undefined));
-    // LoRA with privacy is accepted since 0.4.0.
-    expect(changed.filter(({ title, stored }) => stored || !/^with privacy and .*"lora"/.test(title))).toEqual([]);
+    // LoRA with privacy is accepted since 0.4.0, and the restore of an adapter since 0.5.0.
+    const acceptedLater = /^with privacy and .*"lora"|^that restores an adapter$/;
+    expect(changed.filter(({ title, stored }) => stored || !acceptedLater.test(title))).toEqual([]);
   });
 
   test('manifests get the same defaults', () => {

@@ -92,7 +92,7 @@ describe.each(RELEASES)('what release %s has written', (release) => {
         run,
         liveRuns: [run],
         restoredFrom: undefined,
-        best: undefined,
+        wanted: undefined,
         read: () => Promise.reject(new Error('There is no version to read.')),
         signal,
       };

@@ -69,8 +69,8 @@ async function recordBackup(folder: string): Promise<object> {
     run: 'uid',
     liveRuns: ['uid'],
     restoredFrom: undefined,
-    best: { cid: built.cid, height: snapshot.age },
-    read: async () => ({ ...built, tensors: snapshot.tensors }),
+    wanted: { cid: built.cid, height: snapshot.age },
+    read: (_cid, _signal, use) => use({ ...built, getChunk: async (_, index) => built.chunks[index]?.bytes }),
     signal,
   });
   const rows = [

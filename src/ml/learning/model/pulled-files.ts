@@ -11,15 +11,11 @@ import {
 import { DataError, ModelError } from '../../data/index.ts';
 import type { PulledModel } from '../types.ts';
 import { descriptionOf, type ModelDescription } from './description.ts';
-import { MAX_WEIGHTS } from './layer-sizes.ts';
 import { sha256OfJson } from './spec-digest.ts';
 
 /** The manifest, which describes the model and lists the chunks. The version's CID has its sha2-256. */
 export const MANIFEST_FILE = 'manifest.cbor';
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
-
-export const ADAPTER_REFUSED =
-  'architecture.from names a LoRA adapter. Name its folder in architecture.pretrained.adapter.claim instead.';
 
 /** The files with the weights of a version, and the size of each but the last. They are cut at chunk boundaries. */
 export function weightFilesOf(manifest: Manifest): { readonly names: readonly string[]; readonly bytes: number } {
@@ -31,11 +27,13 @@ export function weightFilesOf(manifest: Manifest): { readonly names: readonly st
 /**
  * The version of a manifest. Each chunk is checked against its CID.
  * @param read loads a file from the folder of the manifest
+ * @param maxWeights the most that the Model can have
  * @throws DataError, ModelError
  */
 export async function pulledByManifest(
   block: Uint8Array,
   read: (file: string, maxBytes: number) => Promise<Uint8Array>,
+  maxWeights: number,
 ): Promise<PulledModel> {
   try {
     const manifest = decodeManifest(block);
@@ -46,14 +44,15 @@ export async function pulledByManifest(
       );
     }
     const description = restorable(manifest.description);
-    if (manifest.bytes > MAX_WEIGHTS * Float32Array.BYTES_PER_ELEMENT)
-      throw new MalformedError('a version', `it has more than ${MAX_WEIGHTS} weights`);
+    if (manifest.bytes > maxWeights * Float32Array.BYTES_PER_ELEMENT)
+      throw new MalformedError('a version', `it has more than ${maxWeights} weights`);
     const { names, bytes } = weightFilesOf(manifest);
-    const files: Uint8Array[] = [];
-    for (const name of names) files.push(await read(name, bytes));
+    // Chunks are asked for in their order, so only one file at a time is in memory.
+    let file: Uint8Array | undefined;
     const tensors = await assemble(manifest, async (_, index) => {
       const at = index * manifest.chunkBytes;
-      return files[Math.floor(at / bytes)]?.subarray(at % bytes, (at % bytes) + manifest.chunkBytes);
+      if (at % bytes === 0) file = await read(names[at / bytes] as string, bytes);
+      return file?.subarray(at % bytes, (at % bytes) + manifest.chunkBytes);
     });
     return { version: manifestCid(block).toString(), description, tensors, base: manifest.base?.toString() };
   } catch (error) {
@@ -106,7 +105,6 @@ function restorable(given: Readonly<Record<string, unknown>>): ModelDescription 
     throw new ModelError(
       'architecture.from names a pretrained model. Name its folder in architecture.pretrained.claim.',
     );
-  if (description.architecture.pretrained?.lora !== undefined) throw new ModelError(ADAPTER_REFUSED);
   return description;
 }
 

@@ -15,11 +15,13 @@ import {
 } from '../../data/index.ts';
 import type { PulledModel, StartModel } from '../types.ts';
 import { MAX_WEIGHTS } from './layer-sizes.ts';
-import { ADAPTER_REFUSED, MANIFEST_FILE, pulledByJson, pulledByManifest } from './pulled-files.ts';
+import { MANIFEST_FILE, pulledByJson, pulledByManifest } from './pulled-files.ts';
 import { jsonOf } from './start-json.ts';
 
 const MAX_JSON_BYTES = 4 * 1024 * 1024;
 const MAX_FILES = 1024;
+/** 4 GiB. LoRA has no limit of its own but the memory of a validator, and every backup must be restorable. */
+const MAX_ADAPTER_WEIGHTS = 2 ** 30;
 
 /** The part of model.json that names files. The rest is read by start-model.ts in the worker. */
 const manifest = z.object({
@@ -29,6 +31,8 @@ const manifest = z.object({
 export type StartContext = Pick<SourceContext, 'fetch' | 'list' | 'signal' | 'deadlineMilliseconds'> & {
   /** Directory in which the claim is mounted. */
   readonly claim?: string | undefined;
+  /** Whether the version may be a LoRA adapter with more weights than a model of layers can have. */
+  readonly allowsLargeAdapter?: boolean;
 };
 
 /**
@@ -46,7 +50,7 @@ export async function loadStart(from: ArchitectureSource, context: StartContext)
   const digest = createHash('sha256').update(named);
   if (name.endsWith('.cbor')) {
     checkDigest(from, digest.digest('hex'), `${name} has`, `sha256sum ${name}`);
-    return pulledByManifest(named, read);
+    return pulledByManifest(named, read, context.allowsLargeAdapter === true ? MAX_ADAPTER_WEIGHTS : MAX_WEIGHTS);
   }
   const json = jsonOf(named);
   const parts: Uint8Array[] = [];
@@ -80,7 +84,12 @@ function filesOf(json: unknown): readonly string[] {
 
 /** @throws ModelError if this is the name of a file of another format */
 function checkFormat(file: string): void {
-  if (/^adapter_(config\.json|model\.safetensors)$/.test(file)) throw new ModelError(ADAPTER_REFUSED);
+  if (/^adapter_(config\.json|model\.safetensors)$/.test(file)) {
+    throw new ModelError(
+      `architecture.from names a LoRA adapter in the format of peft. Create a new Model with the ${MANIFEST_FILE} that murmur pull ` +
+        'writes beside it, or with its folder in architecture.pretrained.adapter.claim instead.',
+    );
+  }
   if (!/\.(keras|h5|onnx|safetensors)$|^head_config\.json$/.test(file)) return;
   throw new ModelError(
     `architecture.from cannot read ${file}. Create a new Model with the ${MANIFEST_FILE} that murmur pull writes beside it, or with ` +

@@ -1,6 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import type { Snapshot } from '../types.ts';
+import type { LearnerInit, Snapshot } from '../types.ts';
 import { memoryOf } from './protocol.ts';
 
 /** From this size of the weights on, garbage is collected after each call. It takes about 15 ms, which is little beside such a call. */
@@ -23,4 +23,9 @@ export function collectGarbage(weightBytes = LARGE_BYTES): void {
 /** Frees the memory of a snapshot at once. Its weights are empty afterwards. */
 export function freeSnapshot(snapshot: Snapshot): void {
   for (const memory of memoryOf(snapshot)) memory.transfer(0);
+}
+
+/** Frees the weights of a restored version once a learner has copied them. Whatever still refers to the version keeps only its description. */
+export function freeStart(start: LearnerInit['start']): void {
+  if (start !== undefined && 'tensors' in start) freeSnapshot({ age: 0, tensors: start.tensors });
 }

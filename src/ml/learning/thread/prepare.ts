@@ -8,7 +8,7 @@ import { prepareLora } from './lora/prepare-lora.ts';
 import { prepareHead } from './prepare-head.ts';
 import { prepareLayers } from './prepare-layers.ts';
 import type { EngineOptions, Prepared } from './prepared.ts';
-import { explained, noHead, pulledOf, restoring } from './restore.ts';
+import { checkBase, explained, notForPretrained, pulledOf, restoring } from './restore.ts';
 
 /**
  * Reads the data and builds the model: layers, a head on frozen embeddings, or a LoRA adapter.
@@ -19,9 +19,10 @@ export async function prepare(loadBackend: () => Promise<Backend>, given: Engine
   const pulled = pulledOf(given);
   if (pulled === undefined) {
     const { from, pretrained } = given.model.spec.architecture;
-    if (from !== undefined && pretrained !== undefined) throw noHead();
+    if (from !== undefined && pretrained !== undefined) throw notForPretrained(pretrained.lora);
     return prepareByKind(loadBackend, given);
   }
+  checkBase(given, pulled);
   try {
     return await prepareByKind(loadBackend, restoring(given, pulled));
   } catch (error) {

@@ -1,5 +1,6 @@
 /** Makes a Model continue a pulled version: with its architecture, columns, classes and scaling; see docs/adr/0040. */
 
+import type { Lora } from '../../../api/index.ts';
 import { deepEqual } from '../../../lib/base/index.ts';
 import {
   DataError,
@@ -27,7 +28,6 @@ export function restoring(given: EngineOptions, pulled: PulledModel): EngineOpti
   const { spec } = given.model;
   const { description } = pulled;
   const { classes, scaling, encoding, targetScaling } = description;
-  checkBase(given, pulled);
   checkSpec(spec, description);
   const { from, pretrained } = spec.architecture;
   const architecture = pretrained === undefined ? { ...description.architecture, from } : spec.architecture;
@@ -47,7 +47,7 @@ export function explained(error: unknown): unknown {
 
 /** @throws ModelError if the records, or what the spec says about them, are not those of the version */
 export function checkTables(tables: Tables, spec: LearnableModelSpec, description: ModelDescription): void {
-  const { shape, schema, classes } = tables.shared;
+  const { shape } = tables.shared;
   const wanted = description.shape ?? [description.columns];
   // Layers that came from a model.json reshape flat rows themselves.
   const isFlat = description.shape === undefined && tables.shared.columns === description.columns;
@@ -57,16 +57,7 @@ export function checkTables(tables: Tables, spec: LearnableModelSpec, descriptio
         'Use data of this shape, or set data.shape to it.',
     );
   }
-  if (spec.data.schema !== undefined) {
-    const numbers = (length: number): string[] => Array.from({ length }, (_, label) => String(label));
-    const names = description.schema?.classes ?? numbers(description.classes);
-    same('data.schema.classes', schema?.classes ?? numbers(classes), names);
-    for (const [i, column] of (description.schema?.columns ?? []).entries()) {
-      if (column.name === undefined) continue;
-      for (const key of ['name', 'kind', 'categories', 'unit'] as const)
-        same(`data.schema.columns[${i}].${key}`, schema?.columns[i]?.[key], column[key]);
-    }
-  }
+  checkDeclaredSchema(tables, spec, description);
   checkScaling(tables, spec, description.scaling);
   const declared = spec.data.schema?.columns ?? [];
   if (
@@ -76,6 +67,20 @@ export function checkTables(tables: Tables, spec: LearnableModelSpec, descriptio
     throw new ModelError(
       'The model of architecture.from was not trained with these bins. Remove bins from data.schema.columns.',
     );
+}
+
+/** @throws ModelError if `data.schema` has other classes or columns than the version, or has them in another order */
+export function checkDeclaredSchema(tables: Tables, spec: LearnableModelSpec, description: ModelDescription): void {
+  if (spec.data.schema === undefined) return;
+  const { schema, classes } = tables.shared;
+  const numbers = (length: number): string[] => Array.from({ length }, (_, label) => String(label));
+  const names = description.schema?.classes ?? numbers(description.classes);
+  same('data.schema.classes', schema?.classes ?? numbers(classes), names);
+  for (const [i, column] of (description.schema?.columns ?? []).entries()) {
+    if (column.name === undefined) continue;
+    for (const key of ['name', 'kind', 'categories', 'unit'] as const)
+      same(`data.schema.columns[${i}].${key}`, schema?.columns[i]?.[key], column[key]);
+  }
 }
 
 /** @throws ModelError if the spec states another scaling than that of the pulled model. It may state that it adds none */
@@ -89,26 +94,58 @@ export function checkScaling(tables: Tables, { data }: LearnableModelSpec, pulle
   );
 }
 
-function checkBase({ model, base }: EngineOptions, pulled: PulledModel): void {
+/** @throws ModelError unless the Model has the pretrained base and the LoRA settings of the version */
+export function checkBase({ model, base }: EngineOptions, pulled: PulledModel): void {
   const [given, wanted] = [model.spec.architecture.pretrained, pulled.description.architecture.pretrained];
   if (wanted === undefined) {
-    if (given !== undefined) throw noHead();
-  } else if (given === undefined || base?.cid !== pulled.base || given.quantize !== wanted.quantize) {
+    if (given !== undefined) throw notForPretrained(given.lora);
+    return;
+  }
+  const kind = wanted.lora === undefined ? 'a head' : 'a LoRA adapter';
+  if (given === undefined || base?.cid !== pulled.base || given.quantize !== wanted.quantize) {
+    const { adapter, lora, ...files } = wanted;
+    const revision = `, and with the revision in ${lora === undefined ? 'head' : 'adapter'}_config.json, or in latest.json of its backup`;
     throw new ModelError(
-      'architecture.from is a head, and needs the very pretrained model that it was trained on. Create a new Model with ' +
-        `architecture.pretrained ${shown(wanted)}${wanted.hub === undefined ? '' : ', and with the revision in head_config.json'}.`,
+      `architecture.from is ${kind}, and needs the very pretrained model that it was trained on. Create a new Model with ` +
+        `architecture.pretrained ${shown({ ...files, lora })}${wanted.hub === undefined ? '' : revision}.`,
     );
   }
+  if (wanted.lora === undefined) {
+    if (given.lora === undefined) return;
+    throw new ModelError('architecture.from is a head. Create a new Model without architecture.pretrained.lora.');
+  }
+  const [ours, theirs] = [given.lora && meaningOf(given.lora), meaningOf(wanted.lora)];
+  const other = Object.keys(theirs).find((name) => !deepEqual(ours?.[name], theirs[name]));
+  if (other === undefined) return;
+  throw new ModelError(
+    `architecture.from is ${kind}${ours === undefined ? '' : ` with another lora.${other}`}. ` +
+      `Create a new Model with architecture.pretrained.lora ${JSON.stringify(wanted.lora)}.`,
+  );
 }
 
-export const noHead = (): ModelError =>
+/** The settings that give the weights of an adapter their meaning. `maxLength` is not one of them. */
+const meaningOf = ({
+  rank,
+  alpha = 2 * rank,
+  targetModules,
+  quantizedBase = false,
+}: Lora): Record<string, unknown> => ({
+  rank,
+  alpha,
+  targetModules: targetModules && [...new Set(targetModules)].sort(),
+  quantizedBase,
+});
+
+export const notForPretrained = (lora: Lora | undefined): ModelError =>
   new ModelError(
-    'architecture.from is not the manifest.cbor of a pulled head. Create a new Model without architecture.pretrained.',
+    `architecture.from is not the manifest.cbor of a pulled ${lora === undefined ? 'head' : 'adapter'}. ` +
+      'Create a new Model without architecture.pretrained.',
   );
 
 function checkSpec({ task = 'classification', data, learning }: LearnableModelSpec, pulled: ModelDescription): void {
   same('task', task, pulled.task);
-  same('data.text', data.text, pulled.text);
+  // A language model reads any text, whatever its key in the file.
+  if (task !== 'generation') same('data.text', data.text, pulled.text);
   same('data.classes', data.classes ?? pulled.classes, pulled.classes);
   const target = data.schema?.target;
   if (target !== undefined && pulled.targetScaling !== undefined && !isNear(target, pulled.targetScaling))

@@ -7,7 +7,7 @@ import { type Backend, loadBackend } from '../runtime/tensorflow/backend.ts';
 import type { LearnerLog } from '../types.ts';
 import { cpuSeconds } from './cpu-time.ts';
 import { createEngine, type Engine } from './engine.ts';
-import { collectGarbage } from './free-memory.ts';
+import { collectGarbage, freeStart } from './free-memory.ts';
 import {
   type Answer,
   type Command,
@@ -78,6 +78,7 @@ async function start(learner: number, init: WorkerOptions): Promise<Started> {
   const { notes = [], ownNotes = [] } = engine.inputWithNotes;
   for (const note of [...notes, ...ownNotes.map((own) => `Own data: ${own}`)]) log('info', note, { model });
   // Only the start needs the data files and the checkpoint, and they would stay in memory as long as the engine.
+  freeStart(init.start);
   for (const field of Object.keys(init)) Reflect.deleteProperty(init, field);
   const { maxMessageBytes, input, misfits, audit, split, maxStateBytes } = engine;
   collectGarbage(maxMessageBytes);

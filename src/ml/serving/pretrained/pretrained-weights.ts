@@ -27,6 +27,13 @@ export function useOf({ uid, spec, pin }: CharterModel, base: BaseModel): BaseUs
   return { base, output, quantize, lora, hasPrefixCache: serving?.prefixCache, ...(pipeline && { pipeline: uid }) };
 }
 
+/** A restored Model stands for weights that were trained already, so the bare base never answers in its place. */
+const isRestored = ({ spec }: CharterModel): boolean => spec.architecture.from !== undefined;
+
+/** Its optimizer starts again, and the first steps can make it worse. So it answers with its best weights, at first the restored ones. */
+const keepsRestored = (model: CharterModel): boolean =>
+  isRestored(model) && servingPolicyOf(model.spec).kind !== 'latest';
+
 /** The weights of one model whose base is on this validator: the base alone, with a version, or with a copy of the weights in training. */
 export class PretrainedWeights implements ModelWeights {
   readonly #check: BaseCheck;
@@ -82,9 +89,10 @@ export class PretrainedWeights implements ModelWeights {
   /** What answers before the first version. For generation that is the base, unless the policy asks for the weights in training. */
   servable(training: Training | undefined, model: CharterModel): PretrainedServable | undefined {
     const learner = training?.learner;
-    const prefersBase = answersAlone(model) && servingPolicyOf(model.spec).kind !== 'latest';
+    const prefersBase = answersAlone(model) && !isRestored(model) && servingPolicyOf(model.spec).kind !== 'latest';
     if (!prefersBase && learner === undefined && training?.last !== undefined) return this.#ofLast(training.last);
-    if (prefersBase || training === undefined || learner?.input === undefined) return this.#base();
+    if (prefersBase || training === undefined || learner?.input === undefined)
+      return isRestored(model) ? undefined : this.#base();
     return this.#servable({ training: true, age: training.age }, () =>
       this.#copy?.learner === learner ? this.#copy : this.#copyOf(training, learner),
     );
@@ -118,7 +126,7 @@ export class PretrainedWeights implements ModelWeights {
     const training = answering !== undefined && 'training' in answering ? given : undefined;
     if (training?.learner === undefined || training.learner !== this.#copy?.learner)
       return this.#dropCopyOfOthers(training);
-    if (training.age === this.#copy.version.age) return;
+    if (training.age === this.#copy.version.age || keepsRestored(this.#model)) return;
     await this.#copyOf(training, training.learner).catch((error: unknown) =>
       this.#log.debug({ reason: errorMessage(error) }, 'could not copy the weights in training'),
     );
@@ -190,8 +198,10 @@ export class PretrainedWeights implements ModelWeights {
 
   #copyOf({ spec }: Training, learner: Learner): Promise<Opened> {
     if (this.#copying?.learner === learner) return this.#copying.done;
-    const done: Promise<Opened> = learner
-      .snapshot()
+    const weights = keepsRestored(this.#model)
+      ? learner.best(Number.POSITIVE_INFINITY).then((best) => best ?? learner.snapshot())
+      : learner.snapshot();
+    const done: Promise<Opened> = weights
       .then(({ age, tensors }) => {
         if (learner.input === undefined) throw new TypeError('the learner is not ready');
         const copy = this.#opened(

@@ -31,6 +31,7 @@ export const learnerOf = (input: Partial<ModelInput> = {}, more: Partial<Learner
   maxMessageBytes: Number.POSITIVE_INFINITY,
   predict: async (rows) => rows.map(() => [0.25, 0.75]),
   snapshot: async () => ({ age: 1100, tensors: weightsOf(1100) }),
+  best: async () => undefined,
   ...more,
 });
 

@@ -183,6 +183,31 @@ describe('a language model', () => {
     expect(await text()).toBe(completion);
   });
 
+  it('answers with its restored adapter until a version is certified, and never with its base unless that is asked for', async () => {
+    const pretrained = { hub: 'test/llama', lora: { rank: 2, targetModules: ['v_proj'] } };
+    const from = { url: 'https://models.test/manifest.cbor', sha256: 'a'.repeat(64) };
+    const spec = {
+      task: 'generation',
+      architecture: { pretrained, from },
+      data: { source: data.source },
+      serving: best,
+    };
+    const stand = standOf(tinyModel('llama', spec));
+    const { ask } = await stand.listen();
+    stand.training = { age: 0, spec: stand.model.spec, learner: undefined, problem: 'The bucket cannot be reached.' };
+    expect((await ask('/v1/completions', greedy)).status).toBe(503);
+    const tensors = [0, 1].flatMap((layer) => [
+      sines(`model.layers.${layer}.self_attn.v_proj.lora_A.weight`, [2, 32], 0),
+      sines(`model.layers.${layer}.self_attn.v_proj.lora_B.weight`, [32, 2], 1),
+    ]);
+    // The weights in training do not even fit.
+    const learner = learnerOf({ columns: 32 }, { best: async () => ({ age: 0, tensors, validationLoss: 1 }) });
+    stand.training = { age: 7, spec: stand.model.spec, learner };
+    expect((await ask('/v1/completions', greedy)).choices[0].text).not.toBe(completion);
+    stand.model = { ...stand.model, spec: { ...stand.model.spec, serving: { version: baseCidOf('llama') } } };
+    expect((await ask('/v1/completions', greedy)).choices[0].text).toBe(completion);
+  });
+
   it('repeats a sampled text for the same seed only, and ends at a stop text', async () => {
     const { client } = await standOf(llama).listen();
     const choice = async (more: object) => (await client.completions.create({ ...greedy, ...more })).choices[0]!;

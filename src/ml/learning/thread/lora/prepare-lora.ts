@@ -22,6 +22,7 @@ import {
   readAdapter,
   type TokenSequence,
 } from '../../../pretrained/index.ts';
+import { fromTensors, layoutOf } from '../../model/weight-layout.ts';
 import { generation } from '../../task/generation.ts';
 import type { Task } from '../../task/task.ts';
 import type { ModelInput } from '../../types.ts';
@@ -29,6 +30,7 @@ import { fitTask } from '../fit-task.ts';
 import { heldOutRows } from '../held-out-rows.ts';
 import { tokenizationFor } from '../inherited-tokens.ts';
 import { closeTables, type EngineOptions, type Prepared, type PretrainedContext, withProgress } from '../prepared.ts';
+import { checkDeclaredSchema, pulledOf } from '../restore.ts';
 import { encoderHeadOf, labelledInputOf } from './encoder-rows.ts';
 import { type EvaluationPlan, evaluationPlanOf } from './evaluation-plan.ts';
 import { LoraModel } from './lora-model.ts';
@@ -57,7 +59,7 @@ interface Kind<Example> {
   exampleOf(row: Float32Array, label: number, task: Task): Example;
 }
 
-/** Tokenizes the data, and loads the base with a new adapter. @throws DataError, ModelError, PretrainedError */
+/** Tokenizes the data, and loads the base with a new or a restored adapter. @throws DataError, ModelError, PretrainedError */
 export async function prepareLora(
   options: EngineOptions,
   lora: Lora,
@@ -133,6 +135,9 @@ async function assemble<Example>(
   const { spec, uid } = options.model;
   try {
     const network = kind.network();
+    const pulled = pulledOf(options);
+    if (pulled !== undefined) checkDeclaredSchema(tables, spec, pulled.description);
+    const restored = pulled && fromTensors(pulled.tensors, layoutOf(network.parameters));
     const settings = loraSettingsOf(spec);
     const { work } = network.costs;
     const workload = { isGeneration: spec.task === 'generation', rows, meanTokens: tables.meanTokens, work };
@@ -164,6 +169,7 @@ async function assemble<Example>(
       },
       random: seeded(seedOf(uid)),
     });
+    if (restored !== undefined) compiled.write(restored);
     const ownNotes = tables.own?.notes;
     const input: ModelInput = {
       columns: kind.dimensions,

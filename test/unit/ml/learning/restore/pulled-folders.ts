@@ -18,7 +18,7 @@ import { buildVersion, cidOf } from '../../../../../src/network/chunks/index.ts'
 import { trainingRunOf } from '../../../../../src/validator/learn/training-run.ts';
 import { scratch } from '../../data/read-data.ts';
 import { wasm } from '../fleet.ts';
-import { tinyModel } from '../head/tickets.ts';
+import { modelFolder } from '../lora/engines.ts';
 
 /** A Model's spec, and the files that it reads. */
 export interface Case {
@@ -28,7 +28,9 @@ export interface Case {
   readonly data?: object;
   readonly learning?: object;
   readonly serving?: object;
-  readonly encoder?: 'bert' | 'vit';
+  /** The tiny pretrained model, and further fields of `architecture.pretrained`. */
+  readonly encoder?: 'bert' | 'vit' | 'llama' | 'qwen2';
+  readonly pretrained?: object;
   readonly options?: Partial<EngineOptions>;
 }
 
@@ -42,13 +44,16 @@ export interface Running {
 /** Files by their names. */
 export type Folder = Readonly<Record<string, Uint8Array>>;
 
-export async function started({ file, encoder, options, ...written }: Case, uid = 'first'): Promise<Running> {
+export async function started(
+  { file, encoder, pretrained, options, ...written }: Case,
+  uid = 'first',
+): Promise<Running> {
   const spec = TrainingSpec.parse({
     ...written,
-    architecture: { ...(encoder && { pretrained: { hub: 'tiny/model' } }), ...written.architecture },
+    architecture: { ...(encoder && { pretrained: { hub: 'tiny/model', ...pretrained } }), ...written.architecture },
     data: { source: { configMap: { name: 'rows' } }, split: { testRows: 6 }, ...written.data },
   });
-  const base = encoder && { cid: String(cidOf(Buffer.from(encoder))), folder: tinyModel(encoder), cache: scratch };
+  const base = encoder && { cid: String(cidOf(Buffer.from(encoder))), folder: modelFolder(encoder), cache: scratch };
   const model = { uid, name: 'loans', spec, probeSeed: 7 };
   const engine = await createEngine(wasm, { model, partition: { index: 0, of: 1 }, data: file, base, ...options });
   onTestFinished(() => engine.dispose());

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { loadStart } from '../../../../../src/ml/learning/index.ts';
-import { buildVersion, decodeManifest, encodeManifest, manifestCid } from '../../../../../src/network/chunks/index.ts';
+import { buildVersion, manifestCid } from '../../../../../src/network/chunks/index.ts';
 import { BestOffers } from '../../../../../src/validator/versions/best-offers.ts';
 import { asked, csv, loans } from './loans.ts';
 import { type Case, pull, restore, serving, started, train } from './pulled-folders.ts';
@@ -101,16 +101,8 @@ describe('the files of architecture.from', () => {
       ),
   );
 
-  it('cannot be a LoRA adapter', async () => {
-    const manifest = decodeManifest((await pulledGrades())['manifest.cbor']!);
-    if (manifest.v !== 2) throw new Error('it has no description');
-    const architecture = { pretrained: { hub: 'tiny/model', lora: { rank: 2 } } };
-    const folder = {
-      'manifest.cbor': encodeManifest({ ...manifest, description: { ...manifest.description, architecture } }),
-    };
-    for (const file of ['manifest.cbor', 'adapter_config.json'])
-      await expect(restore(folder, GRADES, file)).rejects.toThrow('names a LoRA adapter');
-  });
+  it('cannot be an adapter in the format of peft', () =>
+    expect(restore({}, GRADES, 'adapter_config.json')).rejects.toThrow(/names a LoRA adapter.*manifest.cbor/));
 
   it('cannot be a manifest without a description, or other bytes', async () => {
     const { manifestBlock } = buildVersion({ model: 'first', network: 'default', age: 1, tensors: [] });
