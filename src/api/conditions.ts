@@ -335,7 +335,7 @@ export const REASONS = {
   QuorumLost: 'QuorumLost',
   /** No version has been certified yet. */
   NoVersion: 'NoVersion',
-  /** A version was certified, but no validator of the network has its chunks any more. */
+  /** A version was certified, but some or all of its chunks are on no validator or server of the network any more. */
   VersionLost: 'VersionLost',
   /** There are fewer complete copies than the spec asks for. */
   UnderReplicated: 'UnderReplicated',

@@ -57,13 +57,13 @@ export const PARTS: Readonly<Record<string, Part>> = {
     forgeProfile: 'default',
   },
   data: {
-    about: 'file formats and their limits, buckets, uploads, and new exports',
+    about: 'file formats and their limits, buckets, uploads, new exports, and lost volumes',
     tests: [
       'unit/ml/{data,downloads}/**/*',
       'unit/client/upload/*',
       'unit/validator/uploads/*',
       'unit/validator/{new-export,own-data,own-export}.long',
-      'scenario/{bad-input,bucket,later-data,long-life}.long',
+      'scenario/{bad-input,bucket,later-data,long-life,lost-volumes}.long',
     ],
     sources: [
       'src/ml/data',

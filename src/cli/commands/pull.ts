@@ -1,6 +1,7 @@
 import { chooseModel } from '../../client/cluster/choose.ts';
 import { toCommandError, withConnection } from '../../client/cluster/connection.ts';
 import { listFleets } from '../../client/cluster/list.ts';
+import { checkNotLost } from '../../client/cluster/lost-version.ts';
 import { failed } from '../../client/errors.ts';
 import { bytes, count } from '../../client/numbers.ts';
 import { signersText } from '../../client/pull/check-certificate.ts';
@@ -35,8 +36,11 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
   const target = await targetFolder(shown, io.folder);
   const pulled = await withConnection(flags, io, async (connection) => {
     const listed = await listFleets(connection.client, connection.namespace, io.signal);
-    const { spec } = chooseModel(listed, model, connection);
+    const chosen = chooseModel(listed, model, connection);
+    const { spec, status } = chosen;
     const format = chooseFormat(model, spec, flags.format);
+    const isOnlyBase = format === 'transformers' && flags.merge !== true;
+    if (!isOnlyBase && status?.version === undefined) checkNotLost(chosen, 'Replicated');
     const pullOptions = { ...target, model, version, format, authority, release };
     const stepsOf = format === 'transformers' ? baseSteps : pullSteps;
     const abort = new AbortController();
@@ -48,6 +52,7 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
       await runSteps(run.steps, io, (reason) => abort.abort(reason));
       return await run.outcome();
     } catch (error) {
+      if (!io.signal.aborted && !isOnlyBase && version === undefined) checkNotLost(chosen, 'Replicated');
       if (!io.signal.aborted) throw toCommandError(error, connection);
       const cid = run.version() ?? flags.version;
       const resumeFlags = [

@@ -147,7 +147,10 @@ function workersProblemOf(object: Resource): Problem | undefined {
 /** A lost version: a problem of its own, also while new validators make the Model ready. */
 function lostVersionOf(object: Resource): Problem | undefined {
   const replicated = findCondition(object, MODEL_CONDITIONS.Replicated);
-  return replicated?.reason === REASONS.VersionLost ? toProblem(object, replicated) : undefined;
+  const isListed = [COMMON_CONDITIONS.Ready, MODEL_CONDITIONS.Serving].some(
+    (type) => findCondition(object, type)?.message === replicated?.message,
+  );
+  return replicated?.reason === REASONS.VersionLost && !isListed ? toProblem(object, replicated) : undefined;
 }
 
 /** Why a model is not served as its spec says. Missing validators are left to the other conditions. */

@@ -77,11 +77,12 @@ export function learningChanges(
  * @param served what its version takes, if it has one
  * @throws CommandError if the file is about something else
  */
-export function continuation(model: Model, found: FileInspection, served: Description | undefined): string {
+export function continuation(model: Model, found: FileInspection, served: Description | 'lost' | undefined): string {
   const { architecture, data, task } = model.spec;
   const takesImages = architecture.pretrained !== undefined && task !== 'generation' && data?.text === undefined;
   const takesTables = architecture.preset === 'tabular' || data?.text !== undefined;
   if (found.kind === 'images' ? takesTables : takesImages) throw nameTaken(model, 'learns from another kind of file.');
+  if (served === 'lost') return 'starts again, since its trained weights are lost';
   if (model.status?.version === undefined) return 'exists, and has no version yet';
   const { inputs, raw } = served ?? {};
   if (inputs !== undefined)

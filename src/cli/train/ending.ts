@@ -1,5 +1,6 @@
 /** Decides from the status of a Model whether its training has ended, and what has become of the last version. Pure. */
 import { findCondition, MODEL_CONDITIONS, type Model, REASONS } from '../../api/index.ts';
+import { hasLostVersion } from '../../client/cluster/lost-version.ts';
 import { isServedByAll, servingText } from '../versions/serving-watch.ts';
 import { candidateOf, hasHistory } from '../versions/stored.ts';
 
@@ -18,7 +19,7 @@ export function hasStopped(model: Model): boolean {
   const [improving, learning] = [MODEL_CONDITIONS.Improving, MODEL_CONDITIONS.Learning].map((type) =>
     findCondition(model, type),
   );
-  if (model.status?.version === undefined) return false;
+  if (model.status?.version === undefined || hasLostVersion(model)) return false;
   // Until a validator has read a new own file, the status shows the plateau of the earlier one.
   const hasReadFile = findCondition(model, MODEL_CONDITIONS.Ready)?.status === 'True' && Boolean(model.status?.updates);
   if (model.spec.data?.ownFiles !== undefined && !hasReadFile) return false;

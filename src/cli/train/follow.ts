@@ -16,6 +16,7 @@ import { CommandError, failed, reasonOf, timedOut } from '../../client/errors.ts
 import { duration, plural } from '../../client/numbers.ts';
 import { presentEvaluation } from '../../client/train/ask-validators.ts';
 import { deepEqual } from '../../lib/base/index.ts';
+import { heightAfterLoss } from '../../network/membership/index.ts';
 import { type FleetState, fleetState } from '../fleet/state.ts';
 import type { Io } from '../io.ts';
 import { problemsText } from '../render/fleet.ts';
@@ -86,6 +87,8 @@ async function untilDone(
   io: Io,
 ): Promise<Trained> {
   const seen = new Set<string>();
+  // Unless a pin has to be removed, the advice about a lost version is to run this command.
+  if (written.status?.serving?.policy !== 'pinned') seen.add(`${written.metadata.name} ${REASONS.VersionLost}`);
   let [advancedAt, healthyAt, undecidedAt] = [io.now(), io.now(), io.now()];
   let awaited: string | undefined;
   for (; io.now() - advancedAt < timeout; await io.wait(POLL_MS, io.signal)) {
@@ -153,7 +156,8 @@ async function measure(
 
 /** Updates count only until the second version is overdue: without certified versions, they would never end. */
 function progressOf({ spec, status }: Model): string {
-  const certified = status?.version?.age ?? 0;
+  const lost = status?.lostVersion;
+  const certified = status?.version?.age ?? (lost === undefined ? 0 : heightAfterLoss(lost.age, spec));
   return `${certified} ${Math.min(status?.updates ?? 0, certified + 2 * everyAgeOf(spec))}`;
 }
 

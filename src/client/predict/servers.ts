@@ -5,6 +5,7 @@ import { chooseModel, chooseValidators } from '../cluster/choose.ts';
 import type { Connection } from '../cluster/connection.ts';
 import type { ClusterOptions } from '../cluster/find-kubeconfig.ts';
 import { listFleets } from '../cluster/list.ts';
+import { checkNotLost } from '../cluster/lost-version.ts';
 import { CommandError, failed, usageError, withSource } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import { fetchJson, type Pod, type Refused, type Result } from '../pod/exchange.ts';
@@ -57,6 +58,8 @@ export async function findServed(
   const listed = await listFleets(connection.client, connection.namespace, io.signal);
   const model = chooseModel(listed, options.model, connection);
   checkCommand(model, command);
+  // Another version, or the base of an adapter, may still be there.
+  if (!('version' in options && options.version !== undefined)) checkNotLost(model, 'Serving');
   const pods = chooseValidators(listed, options.model, connection);
   return { model, pods, apiKey: await apiKeyOf(model, options.apiKeyFile, connection, io) };
 }

@@ -3,6 +3,7 @@ import type { Model, ModelEvaluation } from '../../api/index.ts';
 import { chooseValidators, runningIn } from '../cluster/choose.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { type Listed, listFleets } from '../cluster/list.ts';
+import { hasLostVersion } from '../cluster/lost-version.ts';
 import { failed } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import type { Result } from '../pod/exchange.ts';
@@ -20,10 +21,14 @@ async function firstAnswer<T>(
   { metadata, spec }: Model,
   ask: Ask<T>,
   io: ClientIo,
+  ifLost?: (model: Model) => T | undefined,
 ): Promise<T> {
   let refusal = 'no validator runs';
   for (const end = io.now() + TIMEOUT_MS; io.now() < end; await io.wait(RETRY_MS, io.signal)) {
     const listed = await listFleets(connection.client, connection.namespace, io.signal);
+    const present = listed.models.find((one) => one.metadata.uid === metadata.uid);
+    const instead = present && hasLostVersion(present) ? ifLost?.(present) : undefined;
+    if (instead !== undefined) return instead;
     if (runningIn(spec.network, listed).length === 0) continue;
     for (const pod of chooseValidators(listed, metadata.name, connection)) {
       const result = await ask(pod);
@@ -34,18 +39,20 @@ async function firstAnswer<T>(
   throw failed(`The Model ${metadata.name} does not answer: ${refusal}`, `See why: murmur status ${connection.where}`);
 }
 
-/** The columns and classes of the served version; undefined if there is none. */
+/** The columns and classes of the served version; undefined if there is none. The loss of the version may show only while it is asked. */
 export async function servedInputs(
   connection: Connection,
   model: Model,
   io: ClientIo,
-): Promise<Description | undefined> {
+): Promise<Description | 'lost' | undefined> {
   const { metadata, spec, status } = model;
+  if (status?.version === undefined && hasLostVersion(model)) return 'lost';
   if (status?.version === undefined || spec.task === 'generation') return undefined;
   const isPretrained = spec.architecture.pretrained !== undefined;
   const ask: Ask<Description> = (pod) =>
     describeVersion({ ...connection, pod }, metadata.name, undefined, io.signal, isPretrained);
-  return firstAnswer(connection, model, ask, io);
+  const ifLost = (present: Model): 'lost' | undefined => (present.status?.version === undefined ? 'lost' : undefined);
+  return firstAnswer<Description | 'lost'>(connection, model, ask, io, ifLost);
 }
 
 /**

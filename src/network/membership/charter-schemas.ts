@@ -147,6 +147,7 @@ export const modelsSchema = z
       previousApiKeyDigest: keyDigest.exactOptional(),
       configMapCid: cidText.exactOptional(),
       voting: votingEntries.exactOptional(),
+      isLost: z.literal(true).exactOptional(),
       lostAt: count.exactOptional(),
       trained: TrainedRows.exactOptional(),
       factorsFrom: count.exactOptional(),

@@ -91,7 +91,12 @@ export interface CharterModel {
   readonly previousApiKeyDigest?: string;
   /** CID of its files in `data.source.configMap`, as an upload. Present while a pod does not mount them. */
   readonly configMapCid?: string;
-  /** With `backup`: when its versions were last lost, in unix seconds. Later ones must not replace the backup of earlier ones. */
+  /** Present while `certified` names a version that nobody has, only so that no key votes twice for a height. See after-loss.ts. */
+  readonly isLost?: true;
+  /**
+   * When its versions were last lost, in unix seconds. It stays when later ones are certified, since they must not replace the backup of
+   * earlier ones. Absent for an agreed model, which comes back from the other owners.
+   */
   readonly lostAt?: number;
   /** Present if the spec has `learning.epochs`. */
   readonly trained?: TrainedRows;

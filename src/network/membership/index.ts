@@ -1,6 +1,7 @@
 // Who belongs to a network: identities, the authority, and the charter that it signs. It does not use the network.
 // It imports base, api, codec and disk. Other modules import only this file.
 export * from './addresses.ts';
+export * from './after-loss.ts';
 export * from './api-key.ts';
 export * from './authority.ts';
 export * from './chain-charter.ts';

@@ -17,6 +17,7 @@ import { shardCountOf } from './division.ts';
 import type { Findings } from './findings.ts';
 import { heldOutCondition } from './held-out-status.ts';
 import { EARLY_STOPPED, EPOCHS_COMPLETED, isEarlyStopped, JOB_PAUSED } from './improving.ts';
+import { lostReplicas } from './lost-conditions.ts';
 import { isPinStored, unknownResumeFrom } from './missing-version.ts';
 import type { ModelPart } from './part.ts';
 import { notStored, reportedProblem } from './pretrained-condition.ts';
@@ -113,7 +114,7 @@ function trainingCondition(found: Findings, serving: DesiredCondition): DesiredC
   }
   if (reports.length > 0 && reportingVotes(found, reports).isEnough)
     return (
-      stillLoading(found) ??
+      (serving.reason === REASONS.VersionLost ? undefined : stillLoading(found)) ??
       notServing(found, serving) ??
       trueCondition(
         'Ready',
@@ -254,19 +255,13 @@ const isUpToDate = (
 
 function replicatedCondition(found: Findings): DesiredCondition {
   const { model, shards, versions } = found;
-  const { version, lostVersion } = versions;
-  if (version === undefined) {
-    if (!isTraining(model.spec))
-      return unknownCondition('Replicated', REASONS.NoVersion, 'The pretrained model is not stored yet.');
-    if (lostVersion === undefined)
-      return unknownCondition('Replicated', REASONS.NoVersion, 'No version has been certified yet.');
-    return falseCondition(
-      'Replicated',
-      REASONS.VersionLost,
-      `Version ${lostVersion.short} with ${lostVersion.age} updates is lost: no validator of network ${model.spec.network} has its chunks. ` +
-        'New validators train the model from the start. If one of their stake keys may have voted before, no version with fewer updates ' +
-        'is certified: then delete the Model and create it again.',
-    );
+  const lost = lostReplicas(found);
+  if (lost !== undefined) return lost;
+  if (versions.version === undefined) {
+    const why = isTraining(model.spec)
+      ? 'No version has been certified yet.'
+      : 'The pretrained model is not stored yet.';
+    return unknownCondition('Replicated', REASONS.NoVersion, why);
   }
   if (isScaledToZero(found)) return stopped('Replicated', found);
   if (found.hasNoShards) return trueCondition('Replicated', REASONS.Reconciled, 'Each server keeps all files.');

@@ -33,9 +33,6 @@ import { type ModelWorld, modelStatus, worstValue } from './status.ts';
 /** A Model is reconciled at most this often. */
 const THROTTLE_MS = 500;
 
-/** For this long after the loss of a version, each reconcile of the Model also enqueues its network. */
-const NEW_LOSS_MS = 60_000;
-
 /** Retry delay after the API server has refused a child, or while a foreign object has its name. */
 const REFUSED_RETRY_MS = 10_000;
 
@@ -163,9 +160,6 @@ async function reconcileModel(
   };
   const status = modelStatus(world, refused, parts);
   const afterMs = await writer.write(context, model, status, deps.now());
-  // The charter must stop naming a lost version.
-  const isLossNew = deps.now() - Date.parse(model.status?.lostVersion?.lostAt ?? '') < NEW_LOSS_MS;
-  if (isLossNew) deps.reports.networks.wake(networkKey(namespace, model.spec.network));
   deps.metrics.observeModel(world, status);
   const [refusal] = refused;
   if (refusal !== undefined) {

@@ -2,6 +2,7 @@
 import { findCondition, findVersion, isVersionNumber, REASONS } from '../../api/index.ts';
 import { type DesiredCondition, falseCondition, unknownCondition } from '../reconcile/conditions.ts';
 import type { Findings } from './findings.ts';
+import { unpinCommand } from './lost-conditions.ts';
 import { listedIn } from './version-details.ts';
 
 /** Time that validators get to find a pinned version among their own and those of their neighbours, and to load it. */
@@ -45,7 +46,7 @@ export function unservedPin(found: Findings): DesiredCondition | undefined {
   return falseCondition(
     'Serving',
     REASONS.VersionNotFound,
-    `No validator has ${name} as a certified version of this model. ${cause} Set serving.version to best${orStored(found, name, 'to')}.`,
+    `No validator has ${name} as a certified version of this model. ${cause} Set serving.version to best${orStored(found, name, 'to')}. For best: ${unpinCommand(model)}`,
   );
 }
 

@@ -3,6 +3,7 @@ import { type DesiredCondition, falseCondition } from '../reconcile/conditions.t
 import { knownReason } from '../reconcile/reported-conditions.ts';
 import { isFresh } from '../reports/received-report.ts';
 import type { Findings } from './findings.ts';
+import { withTrainCommand } from './lost-conditions.ts';
 import { counts, currentReports, type RecentReport, recentReports } from './world.ts';
 
 /** Problems that do not matter while validators can get the files from each other. */
@@ -23,7 +24,11 @@ export function reportedProblem(found: Findings): DesiredCondition | undefined {
     if (report.problem === undefined || (hasOtherSource && needsBase && OF_THE_HUB.has(report.problem.reason)))
       continue;
     const { reason, message } = report.problem;
-    return falseCondition('Ready', knownReason(reason, REASONS.SpecInvalid), `${node}: ${message}`);
+    return falseCondition(
+      'Ready',
+      knownReason(reason, REASONS.SpecInvalid),
+      `${node}: ${withTrainCommand(message, found.model)}`,
+    );
   }
   return undefined;
 }

@@ -11,6 +11,7 @@ import { type DesiredCondition, falseCondition, trueCondition, unknownCondition 
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import { isFresh, oldReleaseOf } from '../reports/received-report.ts';
 import type { Findings } from './findings.ts';
+import { lostServing } from './lost-conditions.ts';
 import { unservedPin } from './missing-version.ts';
 import { reportedProblem } from './pretrained-condition.ts';
 import { missingStage } from './stages-condition.ts';
@@ -37,6 +38,8 @@ export function servingCondition(all: Findings): DesiredCondition {
     return pin?.reason === REASONS.VersionNotFound && isVersionNumber(model.spec.serving?.version ?? '')
       ? { ...outdated, message: `${outdated.message} ${pin.message}` }
       : outdated;
+  const lost = lostServing(all);
+  if (lost !== undefined) return lost;
   if (pin?.reason === REASONS.VersionNotFound) return pin;
   if (serviceRefusal !== undefined) return falseCondition('Serving', serviceRefusal.reason, serviceRefusal.message);
   if (found.learners.length === 0 && (all.learners.length > 0 || all.hasNoShards))

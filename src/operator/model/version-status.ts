@@ -1,9 +1,9 @@
-import { type BaseVersion, type ModelStatus, modelUid, shortCid } from '../../api/index.ts';
-import type { ModelReport } from '../../network/overlay/index.ts';
+import { agreedUidOf, type BaseVersion, type ModelStatus, modelUid, shortCid } from '../../api/index.ts';
+import { inventoryTag, type ModelReport } from '../../network/overlay/index.ts';
 import { timeText } from '../reconcile/time-text.ts';
 import type { CertifiedVersion } from '../reports/certified-versions.ts';
 import { isFresh, modelReport } from '../reports/received-report.ts';
-import { type Learner, type ModelWorld, recentReports } from './world.ts';
+import { keepsNothing, type Learner, type ModelWorld, recentReports } from './world.ts';
 
 /** The part of a Model's status that is about its versions. */
 export type VersionStatus = Pick<ModelStatus, 'version' | 'lostVersion'>;
@@ -16,10 +16,7 @@ type Version = NonNullable<ModelStatus['version']>;
  */
 export function versionStatus(world: ModelWorld): VersionStatus {
   const before = world.model.status;
-  const isLost =
-    before?.version !== undefined &&
-    world.learners.every(lacks(world, before.version)) &&
-    !isKeptByOthers(world, before.version);
+  const isLost = before?.version !== undefined && isNowhere(world, before.version);
   const lost = isLost && before.version !== undefined ? lossOf(before.version, world.now) : before?.lostVersion;
   // Reports of deleted validators are remembered until the next charter.
   const reported = lost === undefined || isReportedNow(world) ? world.version : undefined;
@@ -43,27 +40,25 @@ const lossOf = ({ cid, short, age, certifiedAt }: Version, now: number): NonNull
   lostAt: timeText(now),
 });
 
-/**
- * Whether a validator says itself that it has nothing of a version: it has looked for the version and then trained from fewer updates. A validator
- * that is silent, stopped or still starting may have it on its volume.
- */
-const lacks =
-  ({ model, now }: ModelWorld, { cid, age }: Version) =>
-  ({ received }: Learner): boolean => {
-    if (!isFresh(received, now)) return false;
+/** Whether every validator and server says itself that it has nothing of a version. One that is silent or stopped may have it on its volume. */
+function isNowhere(world: ModelWorld, version: Version): boolean {
+  const { model, learners, others = [], now } = world;
+  const lacks = (node: Learner, isTrainer: boolean): boolean => {
+    const { received } = node;
+    if (!isFresh(received, now) || received.report.held.some(({ cid }) => cid === version.cid)) return false;
     const report = modelReport(received, modelUid(model));
-    if (report === undefined || report.loss === null) return false;
-    return (
-      report.age < age && (report.certified?.age ?? 0) < age && !received.report.held.some((one) => one.cid === cid)
-    );
+    if (report === undefined) return !isTrainer && keepsNothing(world, node);
+    // The version may only have been replaced by a newer one.
+    const known = [report.certified, report.best, ...(report.versions ?? [])];
+    if (known.some((one) => one !== undefined && one.age >= version.age)) return false;
+    // An agreed model comes back from the other owners, so its trainers must have looked for it there.
+    if (report.inventory !== undefined && !(isTrainer && agreedUidOf(model) !== undefined))
+      return !report.inventory.includes(inventoryTag(version.cid));
+    // Without an inventory, only this is proof: a trainer has looked for the version and then trained from fewer updates.
+    return isTrainer ? report.loss !== null && report.age < version.age : received.report.disk.usedBytes === 0;
   };
-
-/** Whether one that does not train the model may have the version. A selector that matches nobody must not lose it. */
-const isKeptByOthers = ({ others = [], learners, now }: ModelWorld, { cid }: Version): boolean =>
-  others.some(
-    ({ received }) =>
-      learners.length === 0 || (isFresh(received, now) && received.report.held.some((one) => one.cid === cid)),
-  );
+  return learners.every((node) => lacks(node, true)) && others.every((node) => lacks(node, false));
+}
 
 const isReportedNow = ({ model, learners, version }: ModelWorld): boolean =>
   learners.some(({ received }) => received && modelReport(received, modelUid(model))?.certified?.cid === version?.cid);

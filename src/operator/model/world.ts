@@ -69,6 +69,13 @@ export interface RecentReport {
 export const counts = ({ leaving, stopped, received }: Learner): boolean =>
   !leaving && stopped !== true && !isDistrusted(received);
 
+/** Whether it is a server that is not to serve the model, and reports without naming it. */
+export const keepsNothing = ({ model, learners, now }: Reported, node: Learner): boolean =>
+  !learners.includes(node) &&
+  node.onlyForwards === true &&
+  isFresh(node.received, now) &&
+  modelReport(node.received, modelUid(model)) === undefined;
+
 /** Validators of releases up to 0.2.0. Their reports name no format of manifests. */
 export const outdatedLearners = ({ learners, now }: Reported): readonly Learner[] =>
   learners.filter(counts).filter(({ received }) => isFresh(received, now) && received.report.manifests === undefined);

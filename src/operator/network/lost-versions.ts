@@ -2,24 +2,24 @@ import { agreedUidOf, modelUid } from '../../api/index.ts';
 import type { CharterModel, Member, RecordedCharter } from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
 
-type Certified = CharterModel['certified'];
-
 /**
  * The certified version that a charter names. A validator without a record of its votes does not vote up to the height of this version. So a lost
  * version stays in the charter unless all stake keys were created after it: any other key could vote twice for one height.
  */
-export function certifiedOf({ status }: Model, members: readonly Member[]): Certified {
-  const { version, lostVersion } = status ?? {};
+export function certifiedOf(model: Model, members: readonly Member[]): Pick<CharterModel, 'certified' | 'isLost'> {
+  const { version, lostVersion } = model.status ?? {};
   const isEmpty = members.every(({ role }) => role !== 'validator');
   const isOver =
     lostVersion === undefined || (isEmpty ? version !== undefined : areAllNewer(members, lostVersion.certifiedAt));
   const named = isOver ? version : lostVersion;
-  return named && { version: named.cid, age: named.age };
+  if (named === undefined) return {};
+  const isLost = !isOver && agreedUidOf(model) === undefined;
+  return { certified: { version: named.cid, age: named.age }, ...(isLost && { isLost }) };
 }
 
 /** The charter remembers a loss, since the status forgets it with the next version. An agreed model comes back from the other owners. */
 export function lossOf(model: Model, recorded: readonly CharterModel[]): Pick<CharterModel, 'lostAt'> {
-  const lost = model.spec.backup && agreedUidOf(model) === undefined ? model.status?.lostVersion : undefined;
+  const lost = agreedUidOf(model) === undefined ? model.status?.lostVersion : undefined;
   const lostAt = lost
     ? Math.floor(Date.parse(lost.lostAt) / 1000)
     : recorded.find(({ uid }) => uid === modelUid(model))?.lostAt;

@@ -168,7 +168,7 @@ function charterModel(model: Model, members: readonly Member[], apiKeys: ApiKeyD
   const { name, generation = 0 } = model.metadata;
   const uid = modelUid(model);
   const labels = labelsOf(model);
-  const certified = isTraining(model.spec) ? certifiedOf(model, members) : undefined;
+  const certified = isTraining(model.spec) ? certifiedOf(model, members) : {};
   return {
     uid,
     name,
@@ -177,7 +177,7 @@ function charterModel(model: Model, members: readonly Member[], apiKeys: ApiKeyD
     ...pretrainedOf(model),
     probeSeed: probeSeed(uid),
     ...(Object.keys(labels).length === 0 ? {} : { labels }),
-    ...(certified === undefined ? {} : { certified }),
+    ...certified,
     ...apiKeys,
   };
 }

@@ -164,6 +164,7 @@ export const relevant = {
       agreedUidOf(model),
       defaultVersionOf(model),
       status?.version !== undefined,
+      status?.lostVersion,
       pretrained,
       namedVersions(spec).map((name) => resolveVersion(status, name)),
       urgentPartOf(charterHistoryOf(model)),

@@ -1,7 +1,7 @@
 import type { OnDataProgress, OpenUpload } from '../../ml/data/index.ts';
 import { CheckpointStore, type TrainingSlot } from '../../ml/learning/index.ts';
 import type { Charter } from '../../network/membership/index.ts';
-import { hasData, type TrainingModel } from '../../network/membership/index.ts';
+import { hasData, startAgeOf, type TrainingModel } from '../../network/membership/index.ts';
 import { askWithoutDecoding } from '../../network/protocol/index.ts';
 import { trustInModels } from '../../network/trust/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
@@ -78,7 +78,7 @@ export function buildLearning(components: LearningComponents): Learning {
     members: trainers,
     report: (peer) => topology().report(peer),
     tasks: () => tasks.list(),
-    certifiedAge: (uid) => versions.latest(uid)?.age,
+    certifiedAge: (uid) => (versions.stored.needsNewVersion(uid) ? undefined : versions.latest(uid)?.age),
     best: (model) => versions.reports.of(model).best,
     monotonic: world.monotonic,
     log,
@@ -87,8 +87,8 @@ export function buildLearning(components: LearningComponents): Learning {
   const epochs = epochsGate({
     task: (uid) => tasks.get(uid),
     ages: (uid) => topology().ages(uid, overlay.peerId),
-    manifest: (uid) => versions.stored.newest(uid)?.manifest,
-    certifyAt: (uid, height) => versions.advance(uid, height),
+    manifest: (uid) => (versions.stored.needsNewVersion(uid) ? undefined : versions.stored.newest(uid)?.manifest),
+    certifyAt: (uid, height) => versions.certifyLast(uid, height),
   });
   const describe: Service['modelReport'] = ({ uid }) => (epochs.hasEnded(uid) ? { hasEnded: true } : {});
   const gate = allGates(() => [epochs, pause, plateau, ...services().flatMap((service) => service.gate ?? [])]);
@@ -182,6 +182,10 @@ function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions
       const certified = await versions.catchUp(model, age, signal);
       if (certified === undefined || model.spec.learning.epochs === undefined) return certified;
       return withTrainedAge(certified, age, topology().ages(model.uid, overlay.peerId));
+    },
+    startAge(uid) {
+      const model = charter()?.models.find((one) => one.uid === uid);
+      return model === undefined ? 0 : startAgeOf(model);
     },
     async readBest(uid, signal) {
       const best = versions.stored.best(uid);

@@ -12,6 +12,8 @@ export interface CertifiedVersions {
   latest(uid: string): Certificate | undefined;
   /** The age of a model has grown, so a new version may be due. */
   advance(uid: string, age: number): void;
+  /** Has the last weights of a run certified at a height that no update will reach. */
+  certifyLast(uid: string, height: number): void;
   /** The weights of the newest certified version, if its age is above `age`. */
   catchUp(model: CharterModel, age: number, signal: AbortSignal): Promise<Snapshot | undefined>;
 }

@@ -14,7 +14,7 @@ export function earlyStopping(
 ): TrainingGate & { readonly isAtPlateau: (uid: string) => boolean } {
   const isAtPlateau = (uid: string): boolean => {
     const task = tasks.get(uid);
-    if (task === undefined) return false;
+    if (task === undefined || stored.needsNewVersion(uid)) return false;
     const isJoint = charter()?.joint !== undefined;
     const ages = [task.ownData?.findings.age, ...neighbours.reportsOf(uid).map(({ ownDataAge }) => ownDataAge)];
     const newRowsAge = task.ownData && Math.max(...ages.map((age = 0) => age));

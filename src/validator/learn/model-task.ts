@@ -24,6 +24,7 @@ import { OwnData } from './own/own-data.ts';
 import { resumeBest } from './resume-best.ts';
 import { SameData } from './same-data.ts';
 import { CheckpointSaver } from './save-checkpoints.ts';
+import { AgeOutdatedError, ageToSkipTo, skipLostAges } from './skip-lost-ages.ts';
 import { type SplitKeeper, SplitOutdatedError } from './split/split-keeper.ts';
 import { chooseStart, type Origin, startLearner } from './start-learner.ts';
 import type { ModelTaskOptions } from './task-options.ts';
@@ -179,7 +180,7 @@ export class ModelTask {
         await this.#learn(signal);
       } catch (error) {
         if (signal.aborted) break;
-        if (error instanceof SplitOutdatedError) this.#log.info(error.message);
+        if (error instanceof SplitOutdatedError || error instanceof AgeOutdatedError) this.#log.info(error.message);
         else if (error instanceof LearnerMovedError) this.#log.warn(error.message);
         else await this.#options.sleep(this.#progress.failed(error), signal).catch(() => undefined);
       }
@@ -230,6 +231,8 @@ export class ModelTask {
       // A learner takes over the memory of weights, even of those that it refuses.
       const kept = learner.input?.encoding && structuredClone(certified);
       this.#origin = await chooseStart(learner, resumed, certified, this.#log);
+      const { age: trainedAge } = this.#origin;
+      this.#origin = await skipLostAges(learner, this.#origin, this.#ageToSkipTo(trainedAge), this.#log);
       const newest = await options.newestManifest?.(model.uid, end);
       const readBest = async () => options.readBest?.(model.uid, end);
       const earlier = { spec: model.spec, age: this.#origin.age, dataSha256, newest, readBest, log: this.#log };
@@ -241,7 +244,7 @@ export class ModelTask {
       this.sameData.check();
       const loop = this.#exchangeLoop(learner);
       const run = learner.input && trainingRunOf(model.spec, learner.input, dataSha256, loaded.base?.cid);
-      this.#run = (run && learner.split && (await this.split?.adopt(learner.split, this.#origin.age, run))) ?? run;
+      this.#run = (run && learner.split && (await this.split?.adopt(learner.split, trainedAge, run))) ?? run;
       this.#learner = learner;
       this.#loop = loop;
       this.#last = undefined;
@@ -324,9 +327,17 @@ export class ModelTask {
     }
   }
 
+  #ageToSkipTo(age: number): number | undefined {
+    return ageToSkipTo(this.model.spec, age, this.#options.startAge?.(this.model.uid) ?? 0);
+  }
+
   async #evaluate(learner: Learner): Promise<number> {
     this.sameData.check();
     await this.split?.check();
+    if (this.#ageToSkipTo(this.progress.age) !== undefined) {
+      await this.#checkpoints.save(learner);
+      throw new AgeOutdatedError('the versions are lost; starting the learner again at an age above theirs');
+    }
     const { loss, accuracy, metrics, alone, milliseconds } = await learner.evaluate();
     if (learner !== this.#learner) return EVALUATE_MS;
     const needsTraining = (): boolean => this.#options.gate?.state(this.model.uid) !== 'paused';

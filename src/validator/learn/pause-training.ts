@@ -17,7 +17,7 @@ export interface TrainingPauseOptions {
     readonly firstGeneration?: number;
     readonly sameData?: Pick<SameData, 'digest'>;
   })[];
-  /** Age of the newest certified version of a model. */
+  /** Age of the newest certified version of a model; undefined if there is none, or if it is lost. */
   readonly certifiedAge: (uid: string) => number | undefined;
   /** The best version of a model; undefined if versions are not compared. */
   readonly best?: (model: TrainingModel) => ModelReport['best'];
@@ -89,8 +89,11 @@ export class TrainingPause implements TrainingGate {
         best === undefined
           ? youngest < (certified ?? 0) + everyAgeOf(model.spec)
           : meets(target, best.metrics?.[target.metric]);
-      const isFetchable = (since: number): boolean => certified !== undefined && (isGoodEnough || certified >= since);
-      const isPaused = reachedAge !== undefined && (onSameData?.isPaused === true || isFetchable(reachedAge));
+      const isFetchable = (since: number): boolean => isGoodEnough || (certified ?? 0) >= since;
+      const isPaused =
+        reachedAge !== undefined &&
+        certified !== undefined &&
+        (onSameData?.isPaused === true || isFetchable(reachedAge));
       this.#standings.set(model.uid, { data, target: named, standing, reachedAge, isPaused });
       if (isPaused === (last?.isPaused ?? false)) continue;
       log.info(

@@ -26,6 +26,8 @@ export interface ModelTaskOptions
   readonly split?: (model: TrainingModel) => SplitKeeper;
   /** The newest certified version that neighbours know, if its age is above `age`. */
   readonly catchUp: (model: TrainingModel, age: number, signal: AbortSignal) => Promise<Snapshot | undefined>;
+  /** The age from which a model counts its updates after its versions were lost; 0 at other times. */
+  readonly startAge?: (uid: string) => number;
   /** The manifest of the newest certified version that is stored here. */
   readonly newestManifest?: (uid: string, signal: AbortSignal) => Promise<Manifest | undefined>;
   /** The weights of the best version, if there is one. */

@@ -10,7 +10,7 @@ import { StepLeases } from './step-leases.ts';
 
 export interface PrivacyComponents extends Pick<ValidatorContext, 'neighbours' | 'topology'> {
   readonly tasks: Tasks;
-  readonly versions: Pick<Versions, 'advance'>;
+  readonly versions: Pick<Versions, 'certifyLast'>;
 }
 
 /** Trains models with `learning.privacy` on the steps that the operator leases, and reports how many are left. */
@@ -23,7 +23,7 @@ export function buildPrivacy(components: PrivacyComponents): Service {
     lease: (uid) => leases.of(uid),
     reports: (uid) => neighbours.reportsOf(uid),
     isAwaited: (uid) => topology().isAwaited(uid),
-    certifyAt: (uid, height) => versions.advance(uid, height),
+    certifyAt: (uid, height) => versions.certifyLast(uid, height),
   });
   const leaseOf = ({ uid }: CharterModel): Pick<ModelReport, 'privacy'> => {
     const task = tasks.get(uid);

@@ -34,6 +34,8 @@ export interface StoredVersionsOptions {
   readonly peers: () => readonly string[];
   /** Whether every other validator is reporting. */
   readonly isFleetComplete: () => boolean;
+  /** Whether reports or the charter show that a chunk of a version is on no volume. */
+  readonly isGone?: (cid: CID) => boolean;
 }
 
 /** The best version. Its validation loss is absent if each validator measures another one. */
@@ -190,9 +192,14 @@ export class StoredVersions {
     this.#lost.delete(cid.toString());
   }
 
-  /** Whether the last attempt to read a version failed although all validators were there. */
+  /** Whether a version is known to be gone, or the last attempt to read it failed although all validators were there. */
   isLost(cid: CID): boolean {
-    return this.#lost.has(cid.toString());
+    return this.#lost.has(cid.toString()) || this.#options.isGone?.(cid) === true;
+  }
+
+  /** Whether the newest or the best version is lost. Another one must be certified then, even if training has stopped. */
+  needsNewVersion(uid: string): boolean {
+    return [this.newest(uid), this.best(uid)].some((version) => version !== undefined && this.isLost(version.cid));
   }
 
   /** The manifest of a version, without its chunks. @throws as {@link StoredVersions.read} */
@@ -262,14 +269,16 @@ export class StoredVersions {
     for (const uid of this.#chosen.keys()) if (!uids.includes(uid)) this.#chosen.delete(uid);
   }
 
-  /** Versions that are known by a certificate or named in the charter, newest first. */
+  /** Versions that are known by a certificate or named in the charter, newest first. Nobody waits for a manifest that is gone. */
   certified(uid: string): readonly CertifiedVersion[] {
     const proven = this.#options.certificates.list(uid);
     const vouchedFor = this.#model(uid)?.certified;
     const isNewer = vouchedFor !== undefined && vouchedFor.age > (proven[0]?.age ?? -1);
     return [...(isNewer ? [vouchedFor] : []), ...proven].flatMap(({ version, age }) => {
       const cid = parseBlockCid(version);
-      return cid === undefined ? [] : [{ cid, model: uid, age }];
+      if (cid === undefined) return [];
+      const isGone = this.#options.isGone?.(cid) === true && this.#options.holdings.get(cid) === undefined;
+      return isGone ? [] : [{ cid, model: uid, age }];
     });
   }
 

@@ -60,6 +60,7 @@ function smallerThan(report: Report): Report | undefined {
   if (fewerMaps !== undefined) return fewerMaps;
   if (models.some(({ versions }) => versions !== undefined))
     return { ...report, models: models.map(({ versions, ...model }) => model) };
+  if (models.some(({ inventory }) => inventory?.length)) return { ...report, models: models.map(withoutInventory) };
   if (audits.length > MIN_AUDITS)
     return { ...report, audits: audits.slice(0, Math.max(MIN_AUDITS, audits.length >> 1)) };
   if (models.some(({ notes }) => notes !== undefined)) {
@@ -126,6 +127,12 @@ function withFewerLists(report: Report): Report {
   const staying = listing.slice(0, listing.length >> 1);
   const without = ({ versions, ...rest }: ModelReport): ModelReport => rest;
   return { ...report, models: models.map((model) => (staying.includes(model.uid) ? model : without(model))) };
+}
+
+/** An empty inventory stays: it is small, and shows that a volume was lost. */
+function withoutInventory(model: ModelReport): ModelReport {
+  const { inventory, ...rest } = model;
+  return inventory?.length === 0 ? model : rest;
 }
 
 function withFewerWorkers(model: ModelReport): ModelReport {

@@ -31,8 +31,10 @@ import { buildAnswerChecks } from '../receipts/build-answer-checks.ts';
 import { buildReceipts } from '../receipts/build-receipts.ts';
 import { buildAnnouncer } from '../replicas/build-announcer.ts';
 import { buildChunks } from '../replicas/build-chunks.ts';
+import { buildInventory } from '../replicas/build-inventory.ts';
 import { buildReplicas } from '../replicas/build-replicas.ts';
 import { buildStoredVersions } from '../replicas/build-stored-versions.ts';
+import { GoneVersions } from '../replicas/gone-versions.ts';
 import { buildReporting } from '../report/build-report.ts';
 import { buildServing } from '../serving/build-serving.ts';
 import { vllmOf } from '../serving/build-vllm.ts';
@@ -86,7 +88,9 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
   // Storage.
   const votingSets = await openVotingSets(context, opened);
   const chunks = buildChunks({ ...context, holdings }, opened);
-  const stored = buildStoredVersions({ ...context, chunks });
+  const gone = new GoneVersions(world.monotonic);
+  const stored = buildStoredVersions({ ...context, chunks, gone });
+  const inventory = buildInventory({ ...context, chunks, stored, gone });
   const stagesOf: BasesOptions['stagesOf'] = (model) => stagesOn(charter(), model, overlay.peerId);
   const bases = buildBases({ ...context, fetcher: chunks.fetcher, stagesOf }, opened);
   const adapters = buildAdapters({ ...context, bases }, opened);
@@ -179,6 +183,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     // Before all that ask which version answers.
     history: buildHistory({ ...context, chunks, replicas, versions, tasks }),
     replicas,
+    inventory,
     uploads,
     announcer,
     reporting,

@@ -34,6 +34,8 @@ export interface CatchUpOptions {
   /** The voting set of a height of a model, where the charter names one and it is known here. */
   readonly votingSet: (uid: string, height: number) => VotingSet | undefined;
   readonly peers: () => readonly string[];
+  /** Whether it is known that nobody can send a version. */
+  readonly isLost?: (version: string) => boolean;
   /** Fetches a version and assembles its weights. Rejects when nothing arrives any more. */
   readonly open: (certificate: Certificate, signal: AbortSignal) => Promise<Snapshot>;
   readonly sleep: (milliseconds: number, signal: AbortSignal) => Promise<void>;
@@ -54,14 +56,14 @@ export async function catchUp(
   signal: AbortSignal,
 ): Promise<Snapshot | undefined> {
   const { monotonic, sleep, open, log } = options;
-  const isVouched = (model.certified?.age ?? 0) > age;
+  const isVouched = (model.certified?.age ?? 0) > age && model.isLost !== true;
   const lastAttempt = monotonic() + LAST_ATTEMPT_MS;
   const idle = new IdleTimeout(isVouched ? VOUCHED_IDLE_TIMEOUT_MS : IDLE_TIMEOUT_MS, monotonic);
   for (let known = options.latest(model.uid); ; known = undefined) {
     const certificate = await newest(model, { idle, isVouched, known }, options, signal);
     if (certificate === undefined && isVouched)
       log.warn('no neighbour has sent a valid certificate; learning from neighbours instead');
-    if (certificate === undefined || certificate.age <= age) return undefined;
+    if (certificate === undefined || certificate.age <= age || options.isLost?.(certificate.version)) return undefined;
     try {
       return await open(certificate, signal);
     } catch (error) {

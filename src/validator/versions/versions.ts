@@ -1,14 +1,22 @@
 import { everyAgeOf } from '../../api/index.ts';
 import type { Snapshot } from '../../ml/learning/index.ts';
-import { versionOfDigest } from '../../network/chunks/index.ts';
+import { parseBlockCid, versionOfDigest } from '../../network/chunks/index.ts';
 import type { Charter } from '../../network/membership/index.ts';
-import { type CharterModel, factorsOfHeight, isVersionName } from '../../network/membership/index.ts';
+import {
+  type CharterModel,
+  factorsOfHeight,
+  firstHeightOf,
+  heightAfterLoss,
+  isVersionName,
+  startAgeOf,
+} from '../../network/membership/index.ts';
 import { serve } from '../../network/overlay/index.ts';
 import {
   type Certificate,
   Certifier,
   encodeCertificate,
   VOTES_TOPIC,
+  type Vote,
   type VotingSet,
 } from '../../network/trust/index.ts';
 import { VERSIONS_PROTOCOL } from '../member-protocols.ts';
@@ -82,7 +90,7 @@ export class Versions {
         return model && active ? factorsOfHeight(active, model, height) : [];
       },
       onOwnVote: (vote) => key?.onOwnVote(vote),
-      sign: (vote) => key?.sign(vote) ?? Promise.reject(new Error('this validator has no signer')),
+      sign: (vote) => this.#sign(vote),
       publish: (bytes) => overlay.publish(VOTES_TOPIC, bytes),
       propose: (uid, height) => this.#proposals.propose(uid, height),
       score: (proposal) => this.#proposals.judge(proposal),
@@ -156,7 +164,20 @@ export class Versions {
 
   /** The age of a model has grown: a new version may be due. In a joint network the local age alone opens no height. */
   advance(uid: string, age: number): void {
-    if (this.#options.charter()?.joint === undefined) this.#certifier.advance(uid, age);
+    if (this.#options.charter()?.joint === undefined && age >= this.#firstHeight(uid))
+      this.#certifier.advance(uid, age);
+  }
+
+  /**
+   * Has the last weights of a run certified at a height that no update will reach: at this one, or above a version that is lost. Weights
+   * that were not trained since a loss are not certified.
+   */
+  certifyLast(uid: string, height: number): void {
+    const model = this.#model(uid);
+    if (model === undefined || height <= startAgeOf(model)) return;
+    const lost = this.stored.needsNewVersion(uid) ? this.latest(uid) : undefined;
+    const lowest = lost === undefined ? 0 : heightAfterLoss(lost.age, model.spec);
+    this.advance(uid, Math.max(height, lowest, firstHeightOf(model)));
   }
 
   /** A quorum of the seats has reached this age. */
@@ -202,6 +223,10 @@ export class Versions {
         keepers: this.#options.keepers,
         votingSet: (uid, height) => this.votingSet(uid, height),
         peers,
+        isLost: (version) => {
+          const cid = parseBlockCid(version);
+          return cid !== undefined && this.stored.isLost(cid);
+        },
         open: async (certificate, until) => (await this.#proposals.open(certificate, [], until)).snapshot(),
         sleep: world.sleep,
         monotonic: world.monotonic,
@@ -216,6 +241,20 @@ export class Versions {
     const { task, certificates } = this.#options;
     const held = task(uid) === undefined ? this.stored.newest(uid)?.cid.toString() : undefined;
     return certificates.list(uid).find(({ version }) => version === held) ?? this.latest(uid);
+  }
+
+  /** The records of earlier votes were lost with the versions. A key that is only minutes old would not skip those heights by itself. */
+  async #sign(vote: Vote): Promise<Uint8Array> {
+    const { key } = this.#options;
+    if (key === undefined) throw new Error('this validator has no signer');
+    if (vote.age < this.#firstHeight(vote.model))
+      throw new NotVotingError('DoubleVote', 'this key may have voted for the height before the versions were lost');
+    return key.sign(vote);
+  }
+
+  #firstHeight(uid: string): number {
+    const model = this.#model(uid);
+    return model === undefined ? 0 : firstHeightOf(model);
   }
 
   #certified(certificate: Certificate): void {

@@ -30,6 +30,8 @@ export const reportLimits = {
   reputation: 64,
   audits: 24,
   held: 48,
+  inventory: 64,
+  inventoryTag: 4,
   problems: 16,
   closed: 64,
   evidence: 2,
@@ -121,6 +123,7 @@ const report = z.object({
           .max(2 * MAX_HISTORY)
           .exactOptional(),
         upload: z.object({ cid: cidText, state: z.enum(['whole', 'incomplete', 'noRoom']) }).exactOptional(),
+        inventory: z.array(z.string().max(reportLimits.inventoryTag)).max(reportLimits.inventory).exactOptional(),
         approves: count.exactOptional(),
         heldBack: HeldBackReport.exactOptional(),
         serves: z.union([cidText, z.literal('training')]).exactOptional(),

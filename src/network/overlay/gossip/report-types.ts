@@ -108,6 +108,11 @@ export interface ModelReport {
   readonly givenUp?: readonly number[];
   /** From training validators: how far they are with the upload that the spec names. */
   readonly upload?: { readonly cid: string; readonly state: 'whole' | 'incomplete' | 'noRoom' };
+  /**
+   * The end of the CID of every version of which the sender has anything. So it has nothing of any other. Absent until it has checked its
+   * volume, and before release 0.5.0.
+   */
+  readonly inventory?: readonly string[];
   /** From trainers of a model with `serving.gate`: the number of the version that the sender would let answer. */
   readonly approves?: number;
   readonly heldBack?: HeldBackReport;

@@ -85,9 +85,9 @@ describe('the version of a Model', () => {
     expect(is(status, 'Replicated')).toBe('False VersionLost');
   });
 
-  it('is a problem for `murmur status` while it is lost, although new validators make the Model ready', () => {
+  it('is a problem for `murmur status` while it is lost, and is listed once', () => {
     const status = next({ learners: both({ age: 100 }) });
-    expect(is(status, 'Ready')).toBe('True Reconciled');
+    expect(is(status, 'Ready')).toBe('False VersionLost');
     const problems = problemsOf({ models: [model(status)], fleets: [], nodes: [], shards: [] } as never, NOW);
     expect(problems).toMatchObject([{ kind: 'Model', reason: 'VersionLost' }]);
   });

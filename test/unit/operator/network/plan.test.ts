@@ -366,11 +366,16 @@ describe('the charter of a model whose version is lost', () => {
     expect(planned([fresh], {})).toEqual([undefined, voting]);
   });
 
-  it('remembers the loss of a Model with a backup after its status has forgotten it', () => {
-    const saved = { ...model, spec: { ...model.spec, backup: { url: 's3://lake/digits' } } };
-    const { models: recordedModels } = charterContent(world({ models: [{ ...saved, status: { lostVersion } }] }));
-    const { models } = charterContent(world({ models: [saved], recordedModels }));
+  it('remembers the loss of a Model after its status has forgotten it', () => {
+    const { models: recordedModels } = charterContent(world({ models: [{ ...model, status: { lostVersion } }] }));
+    const { models } = charterContent(world({ models: [model], recordedModels }));
     expect(models[0]?.lostAt).toBe(Date.parse(lostVersion.lostAt) / 1000);
+  });
+
+  it('says that the version it names is lost, so that nobody waits for it', () => {
+    const isLost = (nodes: NetworkWorld['nodes']) =>
+      charterContent(world({ nodes, models: [{ ...model, status: { lostVersion } }] })).models[0]?.isLost;
+    expect([isLost([{ ...validator('b'), hasOwnKey: false }]), isLost([fresh])]).toEqual([true, undefined]);
   });
 
   it('names the lost version while a key may have voted before (invariant 9)', () => {

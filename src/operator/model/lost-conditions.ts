@@ -1,0 +1,133 @@
+/** What the conditions of a Model say about a loss of versions, and the command that helps. Pure. */
+import { findCondition, modelUid, REASONS } from '../../api/index.ts';
+import { needsTrueAge } from '../../network/membership/index.ts';
+import { completenessOf, stockOf } from '../../network/overlay/index.ts';
+import type { Model } from '../kinds.ts';
+import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
+import { isFresh, STALE_MS } from '../reports/received-report.ts';
+import type { Findings } from './findings.ts';
+import { amongServing, isAnswered } from './working-condition.ts';
+import { currentReports, keepsNothing, recentReports } from './world.ts';
+
+/** What validators advise if an upload is missing. They do not know the namespace. */
+const GENERAL_TRAIN_COMMAND = 'murmur train FILE --name MODEL';
+
+interface Version {
+  readonly cid: string;
+  readonly age: number;
+}
+
+/** Condition Replicated while all versions are lost, or chunks of one that has a role. */
+export function lostReplicas(found: Findings): DesiredCondition | undefined {
+  const [incomplete] = incompleteVersions(found);
+  const message = allLostText(found) ?? (incomplete && incompleteText(found, incomplete));
+  return message === undefined ? undefined : falseCondition('Replicated', REASONS.VersionLost, message);
+}
+
+/** Condition Serving while the version that is to answer is lost. With `latest`, the weights in training answer as always. */
+export function lostServing(found: Findings): DesiredCondition | undefined {
+  const message = found.policy.kind === 'latest' ? undefined : whyNoAnswer(found);
+  return message === undefined ? undefined : falseCondition('Serving', REASONS.VersionLost, message);
+}
+
+/** The message of a validator, with the names in the command that it advises. */
+export const withTrainCommand = (message: string, model: Model): string =>
+  message.replace(GENERAL_TRAIN_COMMAND, () => trainCommand(model));
+
+/** The command that lets the best version answer instead of a pinned one. */
+export const unpinCommand = (model: Model): string =>
+  `kubectl patch mdl ${nameOf(model)} --type merge -p '{"spec":{"serving":{"version":"best"}}}'`;
+
+function whyNoAnswer(found: Findings): string | undefined {
+  const { model, policy, versions, served } = found;
+  const isAllLost = versions.version === undefined && versions.lostVersion !== undefined;
+  const incomplete = incompleteVersions(found);
+  if (policy.kind === 'pinned') {
+    const isLost = isAllLost || incomplete.some(({ cid }) => cid === policy.cid);
+    return isLost ? `The version that serving.version pins is lost. Remove the pin: ${unpinCommand(model)}` : undefined;
+  }
+  // Those that have loaded the version still answer with it.
+  const lost = incomplete.find(({ cid }) => cid === served.servedVersion?.cid);
+  return allLostText(found) ?? (lost && !isAnswered(amongServing(found)) ? incompleteText(found, lost) : undefined);
+}
+
+function allLostText(found: Findings): string | undefined {
+  const { model, versions } = found;
+  const { version, lostVersion } = versions;
+  if (version !== undefined || lostVersion === undefined) return undefined;
+  const lost = `Version ${lostVersion.age} (${lostVersion.short}) is lost: no validator or server of network ${model.spec.network} has its chunks.`;
+  const restoring =
+    model.spec.backup === undefined
+      ? []
+      : [`To go on from the backup, follow condition BackedUp: kubectl describe mdl ${nameOf(model)}\nOtherwise:`];
+  return [lost, ...restoring, startAgainText(found)].join(' ');
+}
+
+function startAgainText(found: Findings): string {
+  const { model, learners } = found;
+  const { epochs, privacy } = model.spec.learning;
+  if (learners.length === 0)
+    return `The Model starts again once its network has validators. Apply their ValidatorFleet, and check with: murmur status -n ${model.metadata.namespace}`;
+  if (findCondition(model, 'Learning')?.reason === REASONS.PrivacyBudgetSpent)
+    return `The privacy budget is spent, so the Model cannot start again. A new Model would spend a second budget on the same rows. Delete this one: kubectl delete mdl ${nameOf(model)}`;
+  const sending = sendingText(found);
+  if (sending !== undefined) return sending;
+  const isSlow = needsTrueAge(model.spec) && epochs === undefined && privacy === undefined;
+  const delay = isSlow
+    ? ' Unless all stake keys are new, the next version needs more updates than the lost one had.'
+    : '';
+  return `Validators train the Model from the start.${delay} Wait for its next version: ${waitCommand(model, "jsonpath='{.status.version.cid}'")}`;
+}
+
+/** Undefined unless the data were sent to the validators, and none has read them. */
+function sendingText(found: Findings): string | undefined {
+  const { model } = found;
+  const { data } = model.spec;
+  if (recentReports(found).some(({ report }) => report.loss !== null || report.age > 0)) return undefined;
+  if (data?.ownFiles !== undefined)
+    return `To start again, send each validator its own file: murmur own-data ${nameOf(model)} FILE --validator NAME`;
+  return data?.source.upload === undefined ? undefined : `To start again, send the data: ${trainCommand(model)}`;
+}
+
+function incompleteText(found: Findings, { cid, age }: Version): string {
+  const { model, policy } = found;
+  const lost = `Chunks of version ${age} are lost, since more volumes were lost than shards.replicas allows for.`;
+  if (policy.kind === 'pinned' && policy.cid === cid) return `${lost} Remove the pin: ${unpinCommand(model)}`;
+  if (cid !== found.versions.version?.cid && cid !== found.served.bestVersion?.cid)
+    return `${lost} Let the best version answer instead: murmur promote ${nameOf(model)}`;
+  const then = `Validators certify a new version from their weights. Wait for it: ${waitCommand(model, 'condition=Replicated')}`;
+  return `${lost} ${sendingText(found) ?? then}`;
+}
+
+/** Those of the served, the best and the newest version of which a chunk is on no volume. */
+function incompleteVersions(found: Findings): readonly Version[] {
+  const { model, learners, others = [], now, policy, served } = found;
+  const { version } = found.versions;
+  if (version === undefined || model.spec.data === undefined || model.status?.agreedUid !== undefined) return [];
+  const reports = currentReports(found).map(({ report }) => report);
+  const pinned = policy.kind === 'pinned' ? reports.flatMap((report) => report.pinned ?? []).slice(0, 1) : [];
+  // A recorded version may have been replaced and deleted. And the chunks of a new one move faster than reports arrive.
+  const isNamed = ({ cid }: Version): boolean =>
+    reports.some(({ certified, best, heldBack }) =>
+      [certified, best, heldBack?.approved].some((one) => one?.cid === cid),
+    );
+  const isSettled = now - Date.parse(version.certifiedAt) > STALE_MS;
+  const withRole = [served.servedVersion, served.bestVersion, version].filter((one) => one !== undefined);
+  const keepers = [...learners, ...others]
+    .filter((one) => !keepsNothing(found, one))
+    .map(({ received }) => (isFresh(received, now) ? received.report : undefined));
+  return [...pinned, ...(isSettled ? withRole.filter(isNamed) : [])].filter(
+    ({ cid }) => completenessOf(keepers.map((report) => stockOf(report, modelUid(model), cid))) === 'incomplete',
+  );
+}
+
+const nameOf = ({ metadata }: Model): string => `${metadata.name} -n ${metadata.namespace}`;
+
+const waitCommand = (model: Model, until: string): string =>
+  `kubectl wait mdl ${nameOf(model)} --for=${until} --timeout=1h`;
+
+/** The name of the file comes from a user, so it is given only if a shell reads it as it is. */
+function trainCommand(model: Model): string {
+  const file = model.spec.data?.source.upload?.file ?? '';
+  return `murmur train ${/^\w[\w.+-]*$/.test(file) ? file : 'FILE'} --name ${nameOf(model)}`;
+}
