@@ -1,0 +1,198 @@
+/** A fleet loses one volume, and then all of them. Each command that a condition advises is run, and must end in a served version. */
+import { execFile } from 'node:child_process';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { kubeconfigOf } from '../../src/client/cluster/find-kubeconfig.ts';
+import { seeded } from '../../src/lib/base/index.ts';
+import { PersistentVolumeClaim, Pod, Secret } from '../../src/lib/kube/index.ts';
+import { Model, ValidatorNode } from '../../src/operator/kinds.ts';
+import { MADE_FOR } from '../../src/operator/labels.ts';
+import { patient } from '../time-limits.ts';
+import { jsonLines, modelFolder, TEXTS } from '../unit/ml/learning/lora/engines.ts';
+import { MockHub } from '../unit/ml/pretrained/mock-hub.ts';
+import { condition, eventually, Home } from './cluster.ts';
+
+const namespace = 'default';
+const VALIDATORS = ['tern-0', 'tern-1'];
+const PROGRAM = join(import.meta.dirname, '..', '..', 'src', 'cli', 'main.ts');
+
+const object = (kind: string, name: string, spec: object): string =>
+  JSON.stringify({ apiVersion: 'murmuration.dev/v1alpha1', kind, metadata: { name }, spec });
+
+/** Each validator holds half of its chunks, and nobody holds a second copy. */
+const digits = (learning: object): object => ({
+  data: { source: { builtin: 'digits' }, classes: 10, scale: '16' },
+  learning: { pace: 'adaptive', ...learning },
+  versions: { everyAge: 100 },
+  shards: { count: 2, replicas: 1, chunkBytes: 4096 },
+});
+
+function loansCsv(): string {
+  const random = seeded(1);
+  const rows = Array.from({ length: 600 }, () => {
+    const [income, debt, noise] = [random(), random(), random()];
+    return `${income.toFixed(3)},${debt.toFixed(3)},${income - debt + (noise - 0.5) / 2 > 0 ? 'repaid' : 'late'}`;
+  });
+  return ['income,debt,outcome', ...rows].join('\n');
+}
+
+let home: Home;
+let hub: MockHub;
+
+/** Runs a line in a shell, in the folder with the data files. @throws if it fails */
+async function shell(line: string): Promise<string> {
+  const env = { ...home.env, KUBECONFIG: kubeconfigOf('murmuration', home.env), HF_ENDPOINT: hub.url };
+  const script = `murmur() { "${process.execPath}" "${PROGRAM}" "$@"; }; ${line}`;
+  const { stdout, stderr } = await promisify(execFile)('sh', ['-c', script], {
+    cwd: home.folder,
+    env,
+    timeout: patient(180_000),
+  });
+  return stdout + stderr;
+}
+
+const modelWhere = (name: string, what: string, holds: (model: Model) => unknown): Promise<Model> =>
+  eventually(`${name} ${what}`, 120, async () => {
+    const model = await home.find(Model, name);
+    if (model === undefined || !holds(model)) throw new Error(JSON.stringify(model?.status));
+    return model;
+  });
+
+const hasReason = (name: string, type: string, reason: string): Promise<Model> =>
+  modelWhere(name, `to have ${type}: ${reason}`, (model) => condition(model, type).reason === reason);
+
+/** A Model that has stopped training, and serves its best version from volumes that have all of its chunks. */
+const atRest = (name: string): Promise<Model> =>
+  modelWhere(
+    name,
+    'to be at rest',
+    (model) =>
+      ['Ready', 'Serving', 'Replicated'].every((type) => condition(model, type).status === 'True') &&
+      ['EarlyStopped', 'TargetReached', 'EpochsCompleted'].includes(condition(model, 'Learning').reason) &&
+      model.status?.servedVersion !== undefined,
+  );
+
+/** The command at the end of a condition's message. */
+const adviceOf = (model: Model, type: string): string =>
+  /: ((?:murmur|kubectl) [^\n]+)$/.exec(condition(model, type).message)![1]!;
+
+async function loseVolumes(names: readonly string[]): Promise<void> {
+  for (const name of names) await home.client.delete(PersistentVolumeClaim, { namespace, name: `${name}-data` });
+  await Promise.all(names.map((name) => home.client.delete(Pod, { namespace, name }, { gracePeriodSeconds: 0 })));
+}
+
+/** Keys that were not made for their ValidatorNodes count as old, and listen before they vote again. */
+async function ageKeys(): Promise<void> {
+  const { items } = await home.client.list(Secret, { namespace });
+  for (const { metadata } of items.filter((secret) => secret.metadata.annotations?.[MADE_FOR] !== undefined)) {
+    const patch = { metadata: { annotations: { [MADE_FOR]: 'another' } } };
+    await home.client.patch(Secret, { namespace, name: metadata.name }, patch, { fieldManager: 'test' });
+  }
+}
+
+describe('a fleet that loses volumes', { timeout: patient(600_000) }, () => {
+  const NAMES = ['plateau', 'target', 'loans', 'notes'];
+  const numbers = new Map<string, number>();
+
+  /** Waits until a Model is at rest again, and checks that its heights have gone on. */
+  async function hasRecovered(name: string): Promise<Model> {
+    await modelWhere(name, 'to have a later version', ({ status }) => (status?.version?.age ?? 0) > numbers.get(name)!);
+    const model = await atRest(name);
+    expect(model.status?.lostVersion).toBeUndefined();
+    return model;
+  }
+
+  async function noteNumbers(): Promise<void> {
+    for (const name of NAMES) numbers.set(name, (await atRest(name)).status!.version!.age);
+  }
+
+  beforeAll(async () => {
+    hub = await MockHub.start({ 'birds/tiny': modelFolder('llama') });
+    home = await Home.make();
+    const manifest = join(home.folder, 'fleet.yaml');
+    await writeFile(manifest, object('ValidatorFleet', 'tern', { replicas: VALIDATORS.length }));
+    await writeFile(join(home.folder, 'loans.csv'), loansCsv());
+    await writeFile(join(home.folder, 'notes.jsonl'), jsonLines(TEXTS));
+    await writeFile(join(home.folder, 'ask.csv'), 'income,debt\n0.9,0.1\n');
+    await home.done('up', '--cluster', 'embedded', '--manifest', manifest);
+    await ageKeys();
+    await home.apply(object('Model', 'plateau', digits({ earlyStopping: { patience: 200, minDelta: '0.05' } })));
+    await home.apply(object('Model', 'target', digits({ target: { value: '0.85' }, stopAtTarget: true })));
+    await shell('murmur train loans.csv --label outcome');
+    await shell('murmur train notes.jsonl --task generation --base birds/tiny --epochs 2');
+    await noteNumbers();
+  }, patient(600_000));
+
+  afterAll(async () => {
+    await home.remove();
+    await hub[Symbol.asyncDispose]();
+  });
+
+  test('certifies new versions where the only copy of a chunk was on the lost volume', async () => {
+    await loseVolumes(['tern-1']);
+    const incomplete = await hasReason('plateau', 'Replicated', 'VersionLost');
+    expect(incomplete.status?.lostVersion).toBeUndefined();
+    await shell(adviceOf(incomplete, 'Replicated'));
+    await hasRecovered('plateau');
+    await hasRecovered('target');
+    await shell('murmur pull plateau');
+  });
+
+  test('copies the other versions to the new volume', async () => {
+    for (const name of ['loans', 'notes']) expect((await atRest(name)).status?.version?.age).toBe(numbers.get(name));
+  });
+
+  test('says at once that all versions are lost, while the uploads are missing too', async () => {
+    await noteNumbers();
+    const { cid } = (await atRest('target')).status!.servedVersion!;
+    await shell(`kubectl patch mdl target --type merge -p '{"spec":{"serving":{"version":"${cid}"}}}'`);
+    await loseVolumes(VALIDATORS);
+    const { status } = await hasReason('loans', 'Serving', 'VersionLost');
+    expect(status?.lostVersion?.age).toBe(numbers.get('loans'));
+    expect([status?.version, status?.servedVersion, status?.bestVersion, status?.versions]).toEqual(
+      new Array(4).fill(undefined),
+    );
+    expect(condition({ status }, 'Ready').status).toBe('False');
+    for (const command of ['predict loans --file ask.csv', 'pull loans'])
+      await expect(shell(`murmur ${command}`)).rejects.toThrow('The version of model loans is lost');
+  });
+
+  test('certifies again where the data are still there, without training up to the lost version', async () => {
+    const { status } = await hasRecovered('plateau');
+    expect(status?.servedVersion?.age).toBeGreaterThanOrEqual(numbers.get('plateau')! + 400);
+    expect((await home.status('tern-0')).models.find(({ name }) => name === 'plateau')?.startedAtAge).toBeGreaterThan(
+      numbers.get('plateau')!,
+    );
+  });
+
+  test('serves again once the pin of a lost version is removed', async () => {
+    const pinned = await modelWhere('target', 'to advise removing the pin', (model) =>
+      condition(model, 'Serving').message.includes('kubectl patch'),
+    );
+    await shell(adviceOf(pinned, 'Serving'));
+    await hasRecovered('target');
+  });
+
+  test.each(['loans', 'notes'])('serves %s again once its file is sent', async (name) => {
+    const output = await shell(adviceOf(await hasReason(name, 'Replicated', 'VersionLost'), 'Replicated'));
+    expect(output).toContain('starts again, since its trained weights are lost');
+    await hasRecovered(name);
+  });
+
+  test('has cast no second vote for any height', async () => {
+    expect(await shell('murmur predict loans --file ask.csv')).toContain('repaid');
+    for (const name of VALIDATORS)
+      expect(condition(await home.find(ValidatorNode, name), 'Trusted').status).not.toBe('False');
+  });
+
+  test('starts at the first heights with a new fleet and its new keys', async () => {
+    await shell('kubectl delete mdl target notes loans && kubectl delete vf tern');
+    const { status } = await hasReason('plateau', 'Replicated', 'VersionLost');
+    await home.apply(object('ValidatorFleet', 'owls', { replicas: 2 }));
+    const first = await modelWhere('plateau', 'to have a version', (model) => model.status?.version);
+    expect(first.status?.version?.age).toBeLessThan(status!.lostVersion!.age);
+    await atRest('plateau');
+  });
+});
