@@ -140,8 +140,8 @@ export class StoredVersions {
   }
 
   /** Whether a version is known here, or the charter tells of one, even if it is lost. Weights in training then no longer answer for `best`. */
-  hasHadVersion({ uid, history, lostAt }: CharterModel): boolean {
-    const isChartered = (history?.approved ?? history?.earlier[0] ?? lostAt) !== undefined;
+  hasHadVersion({ uid, certified, history, lostAt }: CharterModel): boolean {
+    const isChartered = (certified ?? history?.approved ?? history?.earlier[0] ?? lostAt) !== undefined;
     return isChartered || this.approved(uid) !== undefined || this.certified(uid).length > 0;
   }
 
