@@ -82,7 +82,7 @@ export {
 } from './model/status-versions.ts';
 export * from './model/tabular.ts';
 export { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type TargetState } from './model/target.ts';
-export { TrainedRows } from './model/trained-rows.ts';
+export { countsEpochsAnew, EpochsStart, TrainedRows } from './model/trained-rows.ts';
 export { trainerSpecOf, trainsAlike } from './model/trainer-spec.ts';
 export type { ModelUsers } from './model/users.ts';
 export { hasValidationRows, isPlateau, patienceOf } from './model/validation.ts';

@@ -12,6 +12,7 @@ const learn = z.object({
   model: uidText,
   frame: bytesUpTo(MAX_LEARN_BYTES),
   rows: count.exactOptional(),
+  run: z.string().max(64).exactOptional(),
 });
 const learned = z.object({ v: z.literal(1), age: count });
 

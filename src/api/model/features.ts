@@ -22,6 +22,7 @@ const features = {
   pace: { title: 'adaptive pace', path: 'learning.pace', value: 'adaptive' },
   trainers: { title: 'selected trainers', path: 'learning.validatorSelector' },
   workers: { title: 'workers', path: 'learning.workers' },
+  resume: { title: 'resumeFrom', path: 'learning.resumeFrom' },
   agreement: { title: 'joint network' },
   job: { title: 'job' },
 };
@@ -161,6 +162,26 @@ export const PAIRS: readonly Pair[] = [
     of: ['restore', 'quantization'],
     is: 'limited',
     says: 'quantize and lora.quantizedBase must be those of the saved version.',
+  },
+  {
+    of: ['resume', 'privacy'],
+    is: 'refused',
+    says: 'learning.resumeFrom cannot be used with learning.privacy, whose spent steps cannot be taken again: remove learning.resumeFrom.',
+  },
+  {
+    of: ['resume', 'audits'],
+    is: 'refused',
+    says: 'learning.resumeFrom cannot be used with learning.audit, which accounts for each step: remove one of them.',
+  },
+  {
+    of: ['resume', 'agreement'],
+    is: 'refused',
+    says: 'learning.resumeFrom cannot be used in a joint network, whose other owners need not have the version: use architecture.from.',
+  },
+  {
+    of: ['resume', 'job'],
+    is: 'refused',
+    says: 'learning.resumeFrom cannot be used in a job, which has no earlier versions: use architecture.from.',
   },
   { of: ['workers', 'agreement'], is: 'limited', says: 'Workers must be Invited.' },
   { of: ['workers', 'trainers'], is: 'limited', says: 'Workers must be Invited.' },

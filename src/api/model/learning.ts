@@ -174,7 +174,9 @@ export const learning = withRules(
       .describe('For LoRA. A training step adds up the gradients of this many batches. Default: 1.'),
     epochs: integer(1, 10_000)
       .optional()
-      .describe('For LoRA. Training ends after this many passes of the fleet over the rows. Default: it goes on.'),
+      .describe(
+        'For LoRA. Training ends after this many passes of the fleet over the present rows. Default: it goes on.',
+      ),
     explicit: explicit('batchSize', 'localSteps'),
     checkpointSeconds: integer(1, 3600)
       .default(WITNESS_DEFAULTS.checkpointSeconds)

@@ -95,7 +95,14 @@ export const pretrainedRules: readonly Rule[] = [
     at: '.data.partition',
   },
   ...refuse(
-    ['learning.target', 'learning.earlyStopping', 'learning.classWeights', 'architecture.from', 'backup'],
+    [
+      'learning.target',
+      'learning.earlyStopping',
+      'learning.classWeights',
+      'learning.resumeFrom',
+      'architecture.from',
+      'backup',
+    ],
     WITHOUT_DATA,
     ', since nothing is trained: remove it.',
   ),

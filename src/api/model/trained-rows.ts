@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { Learning } from './learning.ts';
 
 const count = z.int().min(0);
 
@@ -11,3 +12,18 @@ export const TrainedRows = z.object({
   rowsPerStep: count,
 });
 export type TrainedRows = z.output<typeof TrainedRows>;
+
+/** Where the epochs of the present data begin. Manifests have it. */
+export const EpochsStart = z.object({
+  age: count,
+  /** The rows that the charter counts up to that age. */
+  rows: count,
+});
+export type EpochsStart = z.output<typeof EpochsStart>;
+
+/**
+ * Whether a Model has epochs that count anew with new data. They do not if audits check a falling learning rate: an auditor computes
+ * it from the age in a claim, which does not say where the data began.
+ */
+export const countsEpochsAnew = ({ epochs, audit, optimizer }: Learning): boolean =>
+  epochs !== undefined && (audit === undefined || optimizer.schedule === undefined);

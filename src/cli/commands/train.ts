@@ -12,7 +12,7 @@ import type { Io } from '../io.ts';
 import { yamlText } from '../render/yaml.ts';
 import { hasOutdatedResume, rollbackToEnd } from '../train/after-rollback.ts';
 import { type Cluster, confirmSending, findCluster, startCluster } from '../train/cluster.ts';
-import { checkEpochs, continuation, learningChanges, specToContinue } from '../train/earlier-model.ts';
+import { checkAuditedEpochs, continuation, learningChanges, specToContinue } from '../train/earlier-model.ts';
 import { chooseFleet, type FleetOptions } from '../train/fleet.ts';
 import { whyGateIsGone, whyNoGate } from '../train/gate.ts';
 import type { InspectFlags } from '../train/inspect.ts';
@@ -175,7 +175,7 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
     machineBytes: totalmem(),
     where: connection.where,
   });
-  if (earlier !== undefined) checkEpochs(earlier, packed.source.cid, settings);
+  if (earlier !== undefined) checkAuditedEpochs(earlier, packed.source.cid, settings);
   const how = earlier && continuation(earlier, found, await servedInputs(connection, earlier, io));
   detail('model', `${settings.name} ${how ?? 'is new'}`, io);
   detail('fleet', `${plural(validators, fleet ? 'new validator' : 'validator')} in network ${network}`, io);

@@ -1,5 +1,5 @@
 /** Decides whether a file is a new export for the Model that has its name. A Model is never replaced. Pure. */
-import { fieldAt, isTraining, type Model, type TrainingSpec } from '../../api/index.ts';
+import { countsEpochsAnew, fieldAt, isTraining, type Model, type TrainingSpec } from '../../api/index.ts';
 import { type CommandError, usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import type { Description } from '../../client/predict/describe.ts';
@@ -52,13 +52,14 @@ export function specToContinue(model: Model, flags: Flags): TrainingSpec {
   return spec;
 }
 
-/** Epochs count from a Model's first step, so a new file would not be learned without more. @throws CommandError */
-export function checkEpochs({ metadata, spec, status }: Model, upload: string, { epochs = 0 }: LoraFlags): void {
+/** With audits and a schedule, epochs count from a Model's first step, so a new file would not be learned without more. @throws CommandError */
+export function checkAuditedEpochs({ metadata, spec, status }: Model, upload: string, { epochs = 0 }: LoraFlags): void {
   const before = spec.learning.epochs;
-  if (before === undefined || epochs > before || !status?.updates || spec.data?.source.upload?.cid === upload) return;
+  if (before === undefined || countsEpochsAnew(spec.learning)) return;
+  if (epochs > before || !status?.updates || spec.data?.source.upload?.cid === upload) return;
   throw usageError(
-    `The Model ${metadata.name} has --epochs ${before}, which count from its first step.`,
-    `To train on with this file, raise them: --epochs ${2 * before}`,
+    `The Model ${metadata.name} has learning.audit and a schedule, so its --epochs ${before} count from its first step.`,
+    'Remove learning.audit or learning.optimizer.schedule from the Model, or train a new one with another --name.',
   );
 }
 

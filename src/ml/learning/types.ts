@@ -1,4 +1,12 @@
-import type { Architecture, Metrics, ModelEvaluation, OwnReading, PinnedFile, TrainedRows } from '../../api/index.ts';
+import type {
+  Architecture,
+  EpochsStart,
+  Metrics,
+  ModelEvaluation,
+  OwnReading,
+  PinnedFile,
+  TrainedRows,
+} from '../../api/index.ts';
 import type { NamedTensor } from '../../lib/codec/index.ts';
 import type {
   DataFile,
@@ -250,4 +258,6 @@ export interface LearnerFacts {
 /** A validator's part of the rows, and with `learning.epochs` what was trained before it got that part. */
 export interface TrainingSlot extends PartitionSlot {
   readonly trained?: TrainedRows;
+  /** Absent: the epochs count from the first step. */
+  readonly epochsFrom?: EpochsStart;
 }

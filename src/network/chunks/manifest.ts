@@ -77,6 +77,8 @@ const provenanceShape = {
   sha256: z.object({ spec: sha256, data: sha256, validation: sha256 }).readonly(),
   /** Which shared rows the weights were never trained on: a HeldOutHistory of the module `api`. Absent up to release 0.3.0. */
   heldOut: z.record(z.string(), z.unknown()).optional(),
+  /** With `learning.epochs`: an EpochsStart of the module `api`. Absent if they count from the first step, and up to release 0.4.0. */
+  epochsFrom: z.object({ age: count, rows: count }).readonly().optional(),
   /** A frozen model that the tensors are added to. */
   base: cidSchema.optional(),
   /** Loss on the validation rows. Present if this version is the best so far. */

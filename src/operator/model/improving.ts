@@ -19,7 +19,7 @@ import type { RecentReport } from './world.ts';
 export const BUDGET_SPENT =
   'Training has stopped because the budget of learning.privacy is spent. Validators still merge, vote and serve.';
 
-export const EPOCHS_COMPLETED = 'Training has ended after learning.epochs. To train on, also on new rows, raise it.';
+export const EPOCHS_COMPLETED = 'Training has ended after learning.epochs. To train on, raise it, or change the data.';
 
 export const JOB_PAUSED =
   'Jobs are trained only while the work is paid. See status.chain.jobs of the Network, and condition Audited of the Model.';

@@ -22,6 +22,8 @@ import type { ModelTasks } from './model-tasks.ts';
 import { ownFilesOf } from './own/own-files.ts';
 import { buildPace } from './pace/build-pace.ts';
 import { TrainingPause } from './pause-training.ts';
+import { buildRuns } from './run/build-runs.ts';
+import { runTagOf } from './run/plan-run.ts';
 import { buildSplits } from './split/build-splits.ts';
 import type { ModelTaskOptions } from './task-options.ts';
 
@@ -187,15 +189,7 @@ function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions
       const model = charter()?.models.find((one) => one.uid === uid);
       return model === undefined ? 0 : startAgeOf(model);
     },
-    async readBest(uid, signal) {
-      const best = versions.stored.best(uid);
-      return best && versions.stored.read(best.cid, signal);
-    },
-    async newestManifest(uid, signal) {
-      const { stored } = versions;
-      const newest = stored.certified(uid).find(({ cid }) => state.chunks.has(cid));
-      return newest && stored.manifest(newest.cid, signal);
-    },
+    runs: buildRuns(components, versions.stored),
     self: overlay.peerId,
     ages: (uid, sender) => topology().ages(uid, sender),
     seat: {
@@ -207,7 +201,13 @@ function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions
     trust: (peer) => trustInModels(reputation, peer, topology().peers()),
     isConvicted: (peer) => reputation.isConvicted(peer),
     send: async (peer, { uid }, frame, signal, rows) => {
-      const request = { model: uid, frame, ...(rows !== undefined && { rows }) };
+      const digests = components.tasks.get(uid)?.run?.sha256;
+      const request = {
+        model: uid,
+        frame,
+        ...(rows !== undefined && { rows }),
+        ...(digests && { run: runTagOf(digests) }),
+      };
       await askWithoutDecoding(overlay, peer, LEARN_PROTOCOL, request, { signal });
     },
     judged: (peer, gain) => reputation.mergeEffect(peer, gain),

@@ -14,7 +14,7 @@ import {
 import type { Manifest } from '../../network/chunks/index.ts';
 
 /**
- * Keeps what a learner's weights have learned, if the data now have another order or scaling than those of the newest version.
+ * Keeps what a learner's weights have learned, if the data now have another order or scaling than those of the version that they are from.
  * The loss on the reference set decides between the conversions, and whether to use one: a checkpoint may be converted already, and
  * another mean can come from other rows or from another unit.
  * @param certified the weights of the newest version. They are used if the number of bins has changed, since no checkpoint fits then
@@ -23,13 +23,13 @@ import type { Manifest } from '../../network/chunks/index.ts';
 export async function followExport(
   learner: Pick<Learner, 'input' | 'snapshot' | 'score' | 'load'>,
   spec: TrainingSpec,
-  newest: Manifest | undefined,
+  version: Manifest | undefined,
   log: Pick<Logger, 'info' | 'warn'>,
   certified?: Snapshot,
 ): Promise<boolean> {
   let isConverted = false;
   try {
-    const from = newest && descriptionOf(newest);
+    const from = version && descriptionOf(version);
     const to = learner.input && describeModel(spec, learner.input);
     if (from === undefined || to === undefined || !needsConversion(from, to)) return false;
     const { age, tensors: own } = await learner.snapshot();

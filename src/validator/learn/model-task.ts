@@ -21,7 +21,7 @@ import { lastWeightsOf } from './last-weights.ts';
 import { progressLogger } from './log-progress.ts';
 import { movedDivergence, reportedLoss } from './measurements.ts';
 import { OwnData } from './own/own-data.ts';
-import { resumeBest } from './resume-best.ts';
+import type { RunKeeper } from './run/run-keeper.ts';
 import { SameData } from './same-data.ts';
 import { CheckpointSaver } from './save-checkpoints.ts';
 import { AgeOutdatedError, ageToSkipTo, skipLostAges } from './skip-lost-ages.ts';
@@ -52,6 +52,7 @@ export class ModelTask {
   /** Present with `data.partition: own`. */
   readonly ownData: OwnData | undefined;
   readonly split: SplitKeeper | undefined;
+  readonly runs: RunKeeper | undefined;
   readonly #options: ModelTaskOptions;
   readonly #log: Logger;
   /** One for all learners: saves of the one that ends and of the next must not overlap. */
@@ -83,6 +84,7 @@ export class ModelTask {
     this.sameData = new SameData(() => this.#model, options.reports, options.watchData?.(model));
     this.#partition = partition;
     this.split = options.split?.(model);
+    this.runs = options.runs?.(() => this.#model);
     this.#options = options;
     this.#log = options.log.child({ model: model.name });
     if (model.spec.data.partition === 'own')
@@ -90,6 +92,7 @@ export class ModelTask {
     this.#checkpoints = new CheckpointSaver(model, {
       store: options.checkpoints(model),
       before: (age) => this.split?.save(age),
+      after: () => this.runs?.save(),
       metrics,
       problems,
       log: this.#log,
@@ -162,9 +165,9 @@ export class ModelTask {
     }
   }
 
-  /** Takes a neighbour's model, which is merged in the next round. */
-  receive(from: string, message: Uint8Array, rows?: number): void {
-    this.#loop?.receive(from, message, rows);
+  /** Takes a neighbour's model, which is merged in the next round. @param run see RunKeeper.admits */
+  receive(from: string, message: Uint8Array, rows?: number, run?: string): void {
+    if (this.runs?.admits(run) !== false) this.#loop?.receive(from, message, rows);
   }
 
   /** Stops learning and saves what was learned. With `keepsWeights`, they stay in {@link ModelTask.last}. */
@@ -233,25 +236,32 @@ export class ModelTask {
       this.#origin = await chooseStart(learner, resumed, certified, this.#log);
       const { age: trainedAge } = this.#origin;
       this.#origin = await skipLostAges(learner, this.#origin, this.#ageToSkipTo(trainedAge), this.#log);
-      const newest = await options.newestManifest?.(model.uid, end);
-      const readBest = async () => options.readBest?.(model.uid, end);
-      const earlier = { spec: model.spec, age: this.#origin.age, dataSha256, newest, readBest, log: this.#log };
-      const isBest = await resumeBest(learner, earlier);
-      const isConverted = await followExport(learner, model.spec, newest, this.#log, isBest ? undefined : kept);
-      if (isBest || (isConverted && kept !== undefined)) this.hasDiscardedWeights = false;
+      const base = loaded.base?.cid;
+      const entering = { learner, origin: this.#origin, dataSha256, base, trained: slot.trained };
+      const {
+        age = this.#origin.age,
+        manifest,
+        isReplaced,
+        needsCheckpoint,
+      } = (await this.runs?.enter(entering, end)) ?? {};
+      this.#origin = { ...this.#origin, age };
+      const isConverted = await followExport(learner, model.spec, manifest, this.#log, isReplaced ? undefined : kept);
+      if (isReplaced || (isConverted && kept !== undefined)) this.hasDiscardedWeights = false;
       this.#progress.set({ age: this.#origin.age });
       await this.ownData?.take(loaded, learner.misfits ?? [], this.#origin.age);
       this.sameData.check();
       const loop = this.#exchangeLoop(learner);
-      const run = learner.input && trainingRunOf(model.spec, learner.input, dataSha256, loaded.base?.cid);
+      const run = learner.input && trainingRunOf(model.spec, learner.input, dataSha256, base);
       this.#run = (run && learner.split && (await this.split?.adopt(learner.split, trainedAge, run))) ?? run;
+      if (needsCheckpoint) await checkpoints.save(learner);
       this.#learner = learner;
       this.#loop = loop;
       this.#last = undefined;
       this.#unsaved = undefined;
       this.#progress.started();
       for (const hooks of options.hooks ?? []) await this.withLearner(() => hooks.loaded?.(model, learner));
-      if (!deepEqual(slot, this.#partition)) await this.#applyPartition(); // the fleet changed while it was loaded
+      // The fleet has changed while it was loaded, or the epochs begin later than at the first step.
+      if (!deepEqual(slot, this.#slot())) await this.#applyPartition();
       await this.#work(learner, loop, end);
     } catch (error) {
       isSound = !(error instanceof TrainingDivergedError);
@@ -298,10 +308,16 @@ export class ModelTask {
     return first.create?.(init, next, this.#stop.signal) ?? next(init);
   }
 
+  #slot(): TrainingSlot {
+    const epochsFrom = this.runs?.epochsFrom;
+    return { ...this.#partition, ...(epochsFrom && { epochsFrom }) };
+  }
+
   #applyPartition(): Promise<void> {
     return this.withLearner(async (learner) => {
-      await learner.repartition(this.#partition);
-      this.#log.info({ ...this.#partition }, 'trains on another part of the data');
+      const slot = this.#slot();
+      await learner.repartition(slot);
+      this.#log.info({ ...slot }, 'trains on another part of the data');
     });
   }
 
@@ -338,6 +354,7 @@ export class ModelTask {
       await this.#checkpoints.save(learner);
       throw new AgeOutdatedError('the versions are lost; starting the learner again at an age above theirs');
     }
+    if (this.runs?.agree()) await this.#applyPartition();
     const { loss, accuracy, metrics, alone, milliseconds } = await learner.evaluate();
     if (learner !== this.#learner) return EVALUATE_MS;
     const needsTraining = (): boolean => this.#options.gate?.state(this.model.uid) !== 'paused';

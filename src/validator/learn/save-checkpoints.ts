@@ -17,6 +17,8 @@ export interface CheckpointSaverOptions {
   readonly store: Pick<CheckpointStore, 'save' | 'load'>;
   /** Saves what must be durable before a checkpoint of this age is. */
   readonly before?: (age: number) => Promise<void> | undefined;
+  /** Saves what may be durable only once the checkpoint is. */
+  readonly after?: () => Promise<void> | undefined;
   readonly metrics: ValidatorMetrics;
   readonly problems: Problems;
   readonly log: Logger;
@@ -52,12 +54,13 @@ export class CheckpointSaver {
 
   /** Returns whether the checkpoint was saved. Rejects only when the learner has stopped. */
   async save(learner: Learner): Promise<boolean> {
-    const { store, before, metrics } = this.#options;
+    const { store, before, after, metrics } = this.#options;
     const snapshot = await learner.snapshot();
     let saved = false;
     try {
       await before?.(snapshot.age);
       await store.save(snapshot);
+      await after?.();
       saved = true;
       this.#reportSuccess(snapshot.age);
     } catch (error) {

@@ -1,12 +1,12 @@
 import type { OnDataProgress } from '../../ml/data/index.ts';
 import type { CheckpointStore, Snapshot } from '../../ml/learning/index.ts';
-import type { Manifest } from '../../network/chunks/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 import type { LearnerHooks } from '../hooks.ts';
 import type { Problems } from '../problems.ts';
 import type { DataWatch } from './data-watch.ts';
 import type { NeighbourOptions } from './exchange-model.ts';
 import type { OwnFiles } from './own/own-files.ts';
+import type { RunKeeper } from './run/run-keeper.ts';
 import type { SplitKeeper } from './split/split-keeper.ts';
 import type { LoadedData, StartLearnerOptions } from './start-learner.ts';
 import type { ModelProgress } from './task-progress.ts';
@@ -28,10 +28,8 @@ export interface ModelTaskOptions
   readonly catchUp: (model: TrainingModel, age: number, signal: AbortSignal) => Promise<Snapshot | undefined>;
   /** The age from which a model counts its updates after its versions were lost; 0 at other times. */
   readonly startAge?: (uid: string) => number;
-  /** The manifest of the newest certified version that is stored here. */
-  readonly newestManifest?: (uid: string, signal: AbortSignal) => Promise<Manifest | undefined>;
-  /** The weights of the best version, if there is one. */
-  readonly readBest?: (uid: string, signal: AbortSignal) => Promise<Pick<Snapshot, 'tensors'> | undefined>;
+  /** Chooses the weights that a new run goes on from; absent: the last ones. */
+  readonly runs?: (model: () => TrainingModel) => RunKeeper;
   /** The age has grown; called after every update. */
   readonly aged: (task: { readonly model: TrainingModel; readonly progress: ModelProgress }) => void;
   readonly hooks?: readonly LearnerHooks[];

@@ -14,6 +14,7 @@ import type { ProblemReport } from '../../network/overlay/index.ts';
 import { NoRoomError } from '../volume/budget.ts';
 import { Crashes } from './crashes.ts';
 import type { OwnData } from './own/own-data.ts';
+import { ResumeError } from './run/first-weights.ts';
 
 /** Initial and maximum backoff before data that could not be used are read again. */
 const BACKOFF_MS = 2000;
@@ -44,6 +45,8 @@ export class TaskProgress {
   #failures = 0;
   /** The age at which training has diverged. The problem is shown until another attempt gets further, or needs no more training. */
   #divergedAt: number | undefined;
+  /** Whether the problem arose after the data were read. Reading them again does not end it. */
+  #cannotResume = false;
 
   constructor(monotonic: () => number, ownData: OwnData | undefined, log: Logger) {
     this.#crashes = new Crashes(monotonic);
@@ -62,12 +65,13 @@ export class TaskProgress {
   /** A learner has read the data. */
   loaded({ age, backend }: Pick<ModelProgress, 'age' | 'backend'>): void {
     this.set({ data: undefined, age, backend });
-    if (this.#divergedAt === undefined) this.#clearProblem();
+    if (this.#divergedAt === undefined && !this.#cannotResume) this.#clearProblem();
   }
 
   /** A learner begins to train. */
   started(): void {
     this.#crashes.started();
+    if (this.#cannotResume) this.#clearProblem();
     if (this.#divergedAt === undefined && this.#crashes.problem === undefined) this.#failures = 0;
   }
 
@@ -97,6 +101,9 @@ export class TaskProgress {
       this.#setProblem(this.#ownData.conceal(error));
     } else if (error instanceof DataError || error instanceof PretrainedError) {
       this.#setProblem({ reason: error.reason, message: error.message });
+    } else if (error instanceof ResumeError) {
+      this.#setProblem(error);
+      this.#cannotResume = true;
     } else if (isVolumeFull(error) || error instanceof NoRoomError) {
       this.#setProblem({ reason: REASONS.VolumeFull, message: error.message });
     } else if (error instanceof ModelError) {
@@ -117,11 +124,13 @@ export class TaskProgress {
   }
 
   #clearProblem(): void {
+    this.#cannotResume = false;
     this.#divergedAt = undefined;
     this.set({ problem: undefined });
   }
 
   #setProblem({ reason, message }: ProblemReport): void {
+    this.#cannotResume = false;
     this.#divergedAt = undefined;
     if (this.#progress.problem?.message !== message) this.#log.error({ reason }, message);
     this.set({ data: undefined, problem: { reason, message: message.slice(0, 500) } });

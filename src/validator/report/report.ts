@@ -212,7 +212,7 @@ const STARTED_AGAIN =
   'Training has started again, since the earlier weights do not fit the columns or classes that are read now. To keep an earlier version, save it with murmur pull before it is deleted.';
 
 function modelReport(
-  { model, progress, learner, sameData, hasDiscardedWeights }: ModelTask,
+  { model, progress, learner, sameData, hasDiscardedWeights, runs }: ModelTask,
   { latest, selected, certifiedAt, holdings }: ReportOptions,
 ): ModelReport {
   const certificate = latest(model.uid);
@@ -243,7 +243,13 @@ function modelReport(
     ...(progress.data === undefined ? {} : { loading: progressText(progress.data) }),
     ...(learner?.input === undefined
       ? {}
-      : { notes: truncateNotes([...(hasDiscardedWeights ? [STARTED_AGAIN] : []), ...(learner.input.notes ?? [])]) }),
+      : {
+          notes: truncateNotes([
+            ...(hasDiscardedWeights ? [STARTED_AGAIN] : []),
+            ...(runs?.note === undefined ? [] : [runs.note]),
+            ...(learner.input.notes ?? []),
+          ]),
+        }),
     ...(sameData.digest === undefined ? {} : { data: { generation: model.generation, digest: sameData.digest } }),
   };
 }

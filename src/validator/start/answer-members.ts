@@ -29,13 +29,13 @@ export function answerMembers(overlay: ProtocolServer, options: AnswerMembersOpt
   serve(overlay, CHALLENGE_PROTOCOL, (request) => answerChallenge(store, self, request));
   /** Peers with a waiting model. Only one per peer may wait, so that its other models are still accepted. */
   const waiting = new Set<string>();
-  serve(overlay, LEARN_PROTOCOL, async ({ model, frame, rows }, from, signal) => {
+  serve(overlay, LEARN_PROTOCOL, async ({ model, frame, rows, run }, from, signal) => {
     if (options.isLeftOut?.(from, model)) throw new Refusal('not-allowed', 'the model selects other trainers');
     if (options.task(model)?.learner === undefined && !waiting.has(from)) {
       waiting.add(from);
       await untilStarted(model, options, signal).finally(() => waiting.delete(from));
     }
-    return { age: takeModel(options.task(model), from, frame, rows) };
+    return { age: takeModel(options.task(model), from, frame, rows, run) };
   });
 }
 
@@ -47,7 +47,7 @@ async function untilStarted(model: string, { task, sleep }: AnswerMembersOptions
 }
 
 /** @returns the age of the own model */
-function takeModel(task: ModelTask | undefined, from: string, frame: Uint8Array, rows?: number): number {
+function takeModel(task: ModelTask | undefined, from: string, frame: Uint8Array, rows?: number, run?: string): number {
   if (task?.learner === undefined)
     throw new Refusal('not-here', 'this validator is not training the model, or not yet');
   if (frame.byteLength > task.learner.maxMessageBytes) {
@@ -56,6 +56,6 @@ function takeModel(task: ModelTask | undefined, from: string, frame: Uint8Array,
       `the message has ${frame.byteLength} bytes, the limit for this model is ${task.learner.maxMessageBytes}`,
     );
   }
-  task.receive(from, frame, rows);
+  task.receive(from, frame, rows, run);
   return task.progress.age;
 }

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { hasOwnProbe } from '../../api/index.ts';
+import { everyAgeOf, hasOwnProbe } from '../../api/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
 import { ModelError } from '../../ml/data/index.ts';
@@ -8,6 +8,7 @@ import { type BestVersion, FetchStalledError, type Manifest, WrongBytesError } f
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { Proposal, Verdict } from '../../network/trust/index.ts';
 import type { Judged, WeightsCheck } from '../hooks.ts';
+import { agreedEpochsStart, type CertifiedRun } from '../learn/run/plan-run.ts';
 import { hasSameBase, heldOutOf } from '../learn/training-run.ts';
 import { canDescribe, type VersionContext } from './propose-version.ts';
 
@@ -24,6 +25,7 @@ export const JUDGE_MS = 10_000;
 export interface VoterContext extends VersionContext {
   /** The best version if it is lost. Proposers that have not noticed still name it. */
   readonly lostBest?: BestVersion | undefined;
+  readonly newestRun?: CertifiedRun | undefined;
   /** Age of the newest certified version that is known here. */
   readonly certifiedAge: number;
   /** Whether the newest certified version has format 2. */
@@ -74,6 +76,7 @@ export async function judge(proposal: Proposal, options: JudgeOptions): Promise<
     const objection =
       checkClaims(manifest, model.spec) ??
       checkManifest(manifest, context) ??
+      checkEpochsStart(manifest, context, model.spec) ??
       (await checkWeights(opened, learner, context, model.spec, options.checks));
     if (objection === undefined) return 'accept';
     const { why, ...numbers } = objection;
@@ -122,6 +125,19 @@ function checkManifest(manifest: Manifest, context: VoterContext): Objection | u
   }
   if (incumbent === undefined || validationLoss <= incumbent.validationLoss) return undefined;
   return { why: 'it is not better than the best version', theirs: validationLoss, ours: incumbent.validationLoss };
+}
+
+/** A wrong start would end the epochs early, or prolong them. Only certified facts count, since voters may have begun at different ages. */
+function checkEpochsStart(
+  manifest: Manifest,
+  { run, newestRun }: VoterContext,
+  spec: CharterModel['spec'],
+): Objection | undefined {
+  const claimed = manifest.v === 2 ? manifest.epochsFrom : undefined;
+  if (claimed === undefined) return undefined;
+  const isPossible = claimed.age <= manifest.age + everyAgeOf(spec);
+  const isAgreed = deepEqual(claimed, agreedEpochsStart(claimed, run.sha256, newestRun));
+  return isPossible && isAgreed ? undefined : { why: 'it counts the epochs from another step' };
 }
 
 const isSame = (a: BestVersion | undefined, b: BestVersion | undefined): boolean =>

@@ -1,3 +1,4 @@
+import type { EpochsStart } from '../../api/index.ts';
 import { encode, type NamedTensor } from '../../lib/codec/index.ts';
 import type { Learner, Snapshot } from '../../ml/learning/index.ts';
 import type { BestVersion, Provenance } from '../../network/chunks/index.ts';
@@ -10,6 +11,8 @@ const MAX_DESCRIPTION_BYTES = 1024 * 1024;
 /** What a proposer and a voter know besides the weights. */
 export interface VersionContext {
   readonly run: TrainingRun;
+  /** Where `learning.epochs` count from, unless that is the first step. */
+  readonly epochsFrom?: EpochsStart | undefined;
   /** The best version so far; undefined if there is none that can be compared with the local model. */
   readonly incumbent: BestVersion | undefined;
   /** Whether manifests must have format 1, because a member cannot read format 2. */
@@ -28,9 +31,16 @@ export const canDescribe = ({ description }: TrainingRun): boolean =>
 export async function contentOf(
   height: number,
   learner: Pick<Learner, 'best' | 'snapshot'>,
-  { run, incumbent, needsFormat1, minDelta }: VersionContext & { readonly minDelta?: string | undefined },
+  {
+    run: trained,
+    epochsFrom,
+    incumbent,
+    needsFormat1,
+    minDelta,
+  }: VersionContext & { readonly minDelta?: string | undefined },
   offer?: () => Promise<Snapshot>,
 ): Promise<{ readonly tensors: readonly NamedTensor[]; readonly provenance?: Provenance }> {
+  const run = { ...trained, ...(epochsFrom && { epochsFrom }) };
   // Format 1 cannot name a base. Members that read only that format cannot train such a model anyway.
   if (run.base === undefined && (needsFormat1 || !canDescribe(run)))
     return { tensors: (await learner.snapshot()).tensors };

@@ -1,6 +1,7 @@
 import { MalformedError } from '../../lib/codec/index.ts';
 import { type ChunkFetcher, FetchStalledError, type Holdings, MANIFEST_FORMAT } from '../../network/chunks/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
+import { agreedEpochsStart, storedRunOf } from '../learn/run/plan-run.ts';
 import { isComparable } from '../learn/training-run.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { VoterContext } from './judge-version.ts';
@@ -10,7 +11,7 @@ export interface VersionContextOptions {
   readonly fetcher: Pick<ChunkFetcher, 'manifest'>;
   readonly holdings: Pick<Holdings, 'follow'>;
   readonly peers: () => readonly string[];
-  readonly task: (uid: string) => Pick<ModelTask, 'run'> | undefined;
+  readonly task: (uid: string) => (Pick<ModelTask, 'run'> & Partial<Pick<ModelTask, 'runs'>>) | undefined;
   readonly manifestFormat: () => number;
 }
 
@@ -42,16 +43,21 @@ export async function versionContext(
       if (!(error instanceof FetchStalledError || error instanceof MalformedError)) throw error;
     }
   }
-  const run = task(uid)?.run;
+  const { run, runs } = task(uid) ?? {};
   if (run === undefined) return undefined;
   const newest = stored.newest(uid)?.manifest;
   const named =
     newest?.v === 2 && isComparable(newest, run) && joint?.hasCertificate !== false ? stored.best(uid) : undefined;
   // A version that was chosen on the owner's own rows is not named in manifests.
   const best = named?.validationLoss === undefined ? undefined : { ...named, validationLoss: named.validationLoss };
-  const isLost = best !== undefined && stored.isLost(best.cid);
+  // The best version of a run that was given up counts as lost, or it would be the one to beat, and patience would count from it.
+  const isLost = best !== undefined && (stored.isLost(best.cid) || runs?.hasGivenUp(newest) === true);
+  const newestRun = storedRunOf(stored.newest(uid), stored);
+  const own = runs?.epochsFrom;
   return {
     run,
+    epochsFrom: own && agreedEpochsStart(own, run.sha256, newestRun),
+    newestRun,
     incumbent: isLost ? undefined : best,
     lostBest: isLost ? best : undefined,
     certifiedAge: latest?.age ?? 0,

@@ -23,6 +23,7 @@ const USES: Readonly<Record<FeatureName, Values>> = {
   pace: { 'learning.pace': 'adaptive' },
   trainers: { 'learning.validatorSelector': { pool: 'gpu' } },
   workers: { 'learning.workers.admit': 'Invited' },
+  resume: { 'learning.resumeFrom': '100' },
   agreement: {},
   job: {},
 };
@@ -56,7 +57,7 @@ describe('the matrix of features', () => {
 
   test('refuses the pairs that release 0.3.0 refuses, except for LoRA with privacy', () => {
     const released = cells.filter(
-      (cell) => !cell.some((name) => ['pace', 'trainers', 'adapter', 'workers'].includes(name)),
+      (cell) => !cell.some((name) => ['pace', 'trainers', 'adapter', 'workers', 'resume'].includes(name)),
     );
     expect(released.filter((cell) => refusals(cell).length > 0).map(String)).toEqual([
       ...['privacy,pipeline', 'privacy,job', 'audits,pipeline'],

@@ -143,6 +143,19 @@ it('certifies the result of the last epoch, and again after one more', async () 
   expect([first.certified.age, (await ended(30)).certified.age]).toEqual([100, 200]);
 });
 
+it('trains the epochs of a second file in full, from the last version on', async () => {
+  const rows = jsonLines(Array.from({ length: 24 }, (_, row) => ({ text: `the wren has ${row} eggs` })));
+  for (const { folder } of birds) await writeFile(join(folder, 'mounts/claim/files/second.jsonl'), rows);
+  const spec = ModelSpec.parse(withValue(models.tuned!.spec, 'data.source', claim('second.jsonl')));
+  models.tuned = { ...models.tuned!, generation: 3, spec };
+  await charter();
+  // Two epochs over 16 training rows, on two validators.
+  expect((await ended(216)).certified.age).toBe(300);
+  await flock.stop('flock-1');
+  await flock.start(birds[1]!);
+  expect((await ended(216)).certified.age).toBe(300);
+});
+
 it('pulls the base with the trained adapter merged into it', async () => {
   await using cluster = await FakeCluster.start({
     pods: () => new Map([...flock.birds].map(([name, { running }]) => [name, running])),

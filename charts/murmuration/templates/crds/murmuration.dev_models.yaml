@@ -1028,7 +1028,7 @@ spec:
                       maximum: 1024
                       format: int32
                     epochs:
-                      description: "For LoRA. Training ends after this many passes of the fleet over the rows. Default: it goes on."
+                      description: "For LoRA. Training ends after this many passes of the fleet over the present rows. Default: it goes on."
                       type: integer
                       minimum: 1
                       maximum: 10000
@@ -1825,6 +1825,9 @@ spec:
                 - rule: "!((has(self.architecture) && has(self.architecture.pretrained)) && !has(self.data)) || !(has(self.learning) && has(self.learning.classWeights))"
                   message: "learning.classWeights cannot be used without data, since nothing is trained: remove it."
                   fieldPath: .learning.classWeights
+                - rule: "!((has(self.architecture) && has(self.architecture.pretrained)) && !has(self.data)) || !(has(self.learning) && has(self.learning.resumeFrom))"
+                  message: "learning.resumeFrom cannot be used without data, since nothing is trained: remove it."
+                  fieldPath: .learning.resumeFrom
                 - rule: "!((has(self.architecture) && has(self.architecture.pretrained)) && !has(self.data)) || !(has(self.architecture) && has(self.architecture.from))"
                   message: "architecture.from cannot be used without data, since nothing is trained: remove it."
                   fieldPath: .architecture.from
@@ -2026,6 +2029,12 @@ spec:
                 - rule: "!((has(self.learning) && has(self.learning.workers)) && (has(self.pipeline)))"
                   message: "learning.workers cannot be used with pipeline, since a worker needs the whole model: remove one of them."
                   fieldPath: .learning.workers
+                - rule: "!((has(self.learning) && has(self.learning.resumeFrom)) && (has(self.learning) && has(self.learning.privacy)))"
+                  message: "learning.resumeFrom cannot be used with learning.privacy, whose spent steps cannot be taken again: remove learning.resumeFrom."
+                  fieldPath: .learning.resumeFrom
+                - rule: "!((has(self.learning) && has(self.learning.resumeFrom)) && (has(self.learning) && has(self.learning.audit)))"
+                  message: "learning.resumeFrom cannot be used with learning.audit, which accounts for each step: remove one of them."
+                  fieldPath: .learning.resumeFrom
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network

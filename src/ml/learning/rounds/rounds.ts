@@ -31,6 +31,8 @@ export interface RoundsOptions {
   /** Takes steps with the optimizer of a task. */
   readonly asTask: <T>(train: () => T) => T;
   readonly validators: () => number;
+  /** Tasks count steps from this age, as the learning rate does. Default: 0. */
+  readonly firstAge?: () => number;
   /** Infinite without `learning.epochs`. */
   readonly lastAge: () => number;
   readonly nextRow: () => Examples;
@@ -73,7 +75,8 @@ export class Rounds {
 
     const steps = updates * localSteps;
     const sizes = shares.map((share) => taskSizeOf(share, steps, batchSize));
-    const start = writeStart({ age: own.age, validators: validators(), weights: own.flat, ...this.#options.state() });
+    const age = Math.max(0, own.age - (this.#options.firstAge?.() ?? 0));
+    const start = writeStart({ age, validators: validators(), weights: own.flat, ...this.#options.state() });
     this.#open = { tasks: sizes, change: new Float32Array(layout.size), steps: 0 };
     const tasks = sizes.map((size) => {
       const seed = Math.floor(random() * 2 ** 32);

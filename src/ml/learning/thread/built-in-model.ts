@@ -99,8 +99,8 @@ export class BuiltInModel implements Trainable {
     return this.evaluator.evaluate(weights, this.#reference);
   }
 
-  repartition({ trained, ...slot }: TrainingSlot): void {
-    this.#epochs?.follow(trained);
+  repartition({ trained, epochsFrom, ...slot }: TrainingSlot): void {
+    this.#epochs?.follow(trained, epochsFrom);
     this.trainingRows.repartition(slot);
   }
 }

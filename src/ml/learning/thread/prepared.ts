@@ -76,7 +76,7 @@ export interface Prepared {
   /** Default: fullOversight. */
   readonly oversight?: Oversight;
   /** Present with `learning.epochs`. */
-  readonly epochs?: Pick<Schedule, 'lastAge' | 'follow' | 'past'>;
+  readonly epochs?: Pick<Schedule, 'firstAge' | 'lastAge' | 'follow' | 'past'>;
 }
 
 export function closeTables({ shared, own }: Tables): void {

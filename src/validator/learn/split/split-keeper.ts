@@ -184,7 +184,10 @@ export class SplitKeeper {
     const { model, dataSha256 } = this.#started();
     if (this.#certified === undefined) return this.#history === undefined && this.#hasEarlierCheckpoint();
     const { heldOut, sha256 } = this.#certified;
-    return heldOut === undefined && sha256.data === dataSha256 && sha256.validation === validationSha256Of(model.spec);
+    // learning.resumeFrom is in that digest only so that losses are compared anew. It holds out no other rows.
+    const { resumeFrom: _resumeFrom, ...learning } = model.spec.learning;
+    const digests = [model.spec, { ...model.spec, learning }].map(validationSha256Of);
+    return heldOut === undefined && sha256.data === dataSha256 && digests.includes(sha256.validation);
   }
 
   #hasEarlierCheckpoint(): boolean {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { Model } from '../../../../src/api/index.ts';
-import { checkEpochs, specToContinue } from '../../../../src/cli/train/earlier-model.ts';
+import { checkAuditedEpochs, specToContinue } from '../../../../src/cli/train/earlier-model.ts';
 import { MockHub } from '../../ml/pretrained/mock-hub.ts';
 import { adapterFolder } from '../../ml/pretrained/recorded-adapters.ts';
 import { CHURN, csv, homeWith, train } from './files.ts';
@@ -55,10 +55,18 @@ it.each([
   expect(await dryRun(words)).toMatchObject({ out: '', err: expect.stringContaining(message) });
 });
 
-it('goes on with more epochs, but not with another rank, or with a new file alone', async () => {
+it('goes on with more epochs, or with a new file, but not with another rank', async () => {
   const model = { ...Model.parse(parse((await dryRun('chats.csv --epochs 2')).out)), status: { updates: 40 } } as Model;
   expect(specToContinue(model, { file: 'chats.csv', epochs: 3, rank: 8 })).toBe(model.spec);
   expect(() => specToContinue(model, { file: 'chats.csv', rank: 4 })).toThrow('has --rank 8');
-  expect(() => checkEpochs(model, 'another', {})).toThrow('has --epochs 2');
-  expect(() => checkEpochs(model, 'another', { epochs: 3 })).not.toThrow();
+  const withLearning = (more: object): Model => ({
+    ...model,
+    spec: { ...model.spec, learning: { ...model.spec.learning, ...more } },
+  });
+  const scheduled = { optimizer: { ...model.spec.learning.optimizer, schedule: 'linear' } };
+  for (const more of [{}, scheduled, { audit: {} }])
+    expect(() => checkAuditedEpochs(withLearning(more), 'another', {})).not.toThrow();
+  expect(() => checkAuditedEpochs(withLearning({ ...scheduled, audit: {} }), 'another', {})).toThrow(
+    'count from its first step',
+  );
 });

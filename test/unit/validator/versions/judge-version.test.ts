@@ -215,3 +215,20 @@ describe('a proposal for a model with own probes', () => {
     expect(await verdictOf(ours, { validationLoss: ours })).toBe('reject');
   });
 });
+
+describe('the start of the epochs', () => {
+  const agreed = { age: 100, rows: 200 };
+  const ofOtherData = { ...run.sha256, data: digest('d'), age: 100, epochsFrom: undefined };
+  const ofSameRun = { ...run.sha256, age: 150, epochsFrom: agreed };
+
+  it.each([
+    ['at the last version of other data', agreed, ofOtherData, 'accept'],
+    ['before that version', { age: 10, rows: 20 }, ofOtherData, 'reject'],
+    ['far after the proposal', { age: 9000, rows: 0 }, ofOtherData, 'reject'],
+    ['where the run has named it', agreed, ofSameRun, 'accept'],
+    ['later than the run has named it', { age: 190, rows: 380 }, ofSameRun, 'reject'],
+  ])('%s', async (_, epochsFrom, newestRun, verdict) => {
+    const manifest = { ...built.manifest, v: 2, ...run, updates: 200, epochsFrom } as Manifest;
+    expect(await judged(ours, { context: async () => ({ ...context, newestRun }) }, manifest).verdict).toBe(verdict);
+  });
+});

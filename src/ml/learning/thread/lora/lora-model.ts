@@ -34,6 +34,8 @@ export interface LoraModelOptions<Example> {
   readonly decaySteps: number | undefined;
   /** See Schedule.factor. Default: 1. */
   readonly rateFactor?: (age: number, validators: number) => number;
+  /** See Schedule.firstAge. Default: 0. */
+  readonly firstAge?: () => number;
   /** Present with `learning.privacy`. */
   readonly privacy?: Pick<RowClippingOptions, 'headRows'> | undefined;
   /** Gives the first weights, and must be seeded equally on all validators. */
@@ -139,10 +141,11 @@ export class LoraModel<Example> implements Compiled {
 
   /** See AdamW.step. */
   #descend(sums: Float32Array, divisor: number, age: number, embeddingNorm: number): boolean {
-    const { settings, decaySteps } = this.#options;
+    const { settings, decaySteps, firstAge } = this.#options;
+    const steps = Math.max(0, age - 1 - (firstAge?.() ?? 0));
     const rate =
-      rateAt(settings.learningRate(this.validators), decaySteps, age - 1) *
-      (this.#options.rateFactor?.(age - 1, this.validators) ?? 1);
+      rateAt(settings.learningRate(this.validators), decaySteps, steps) *
+      (this.#options.rateFactor?.(steps, this.validators) ?? 1);
     const gain = this.task.lossName === 'crossEntropy' ? HEAD_GAIN.crossEntropy : HEAD_GAIN.other;
     const groups = this.layout.slots.map((slot) => ({
       ...slot,

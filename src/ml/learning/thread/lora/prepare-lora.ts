@@ -147,7 +147,7 @@ async function assemble<Example>(
     if (isInheritedSplit(options.split) && !isInheritedSplit(split.summary.record)) throw new RowsChangedError();
     const task = kind.task(split.fitted);
     const schedule = scheduleOf(spec.learning, settings, split.train.length);
-    schedule.follow(options.partition.trained);
+    schedule.follow(options.partition.trained, options.partition.epochsFrom);
     const existing = base.adapter && (await readAdapter(base.adapter));
     const lora = spec.architecture.pretrained?.lora;
     const compiled = new LoraModel({
@@ -163,6 +163,7 @@ async function assemble<Example>(
       settings,
       decaySteps: spec.learning.optimizer.decaySteps,
       rateFactor: schedule.factor,
+      firstAge: schedule.firstAge,
       start: existing && lora && ((tensors) => copyAdapter(existing, tensors, lora)),
       privacy: spec.learning.privacy && {
         headRows: workload.isGeneration ? undefined : headRowsOf(tables.shared, split.fitted),

@@ -1,15 +1,17 @@
 /** The length of a run, and the learning rate in its course. Both follow from the age and the charter. */
-import type { Learning, LoraSettings, TrainedRows } from '../../../../api/index.ts';
+import type { EpochsStart, Learning, LoraSettings, TrainedRows } from '../../../../api/index.ts';
 import { mathOf } from '../../../../lib/base/index.ts';
 
 export interface Schedule {
+  /** The age at which warm-up and decay begin. */
+  firstAge(): number;
   /** The age at which training ends in a fleet of this size. Infinite if the spec sets no end. */
   lastAge(validators: number): number;
-  /** The share of the full learning rate, after `age` steps. */
+  /** The share of the full learning rate, `age` steps after the first age. */
   factor(age: number, validators: number): number;
-  /** Takes into account that earlier steps had another fleet or batch. */
-  follow(trained: Past | undefined): void;
-  /** What it follows. */
+  /** Takes into account that earlier steps had another fleet or batch, and that those before `from` had other data. */
+  follow(trained: Past | undefined, from?: EpochsStart): void;
+  /** What it follows, counted from the start of the epochs. */
   past(): Past;
 }
 
@@ -23,6 +25,7 @@ export function scheduleOf(
   rows: number,
 ): Schedule {
   let known = NO_PAST;
+  let startAge = 0;
   /** A step has each row at most once. */
   const rowsPerStep = (validators: number): number => Math.min(rows, batchSize * validators);
   const rowsOf = (past: Past): number => Math.min(past.rows, past.age * rows);
@@ -37,10 +40,14 @@ export function scheduleOf(
       ? warmupSteps
       : past.age - ((1 - warmupSteps / past.age) * rowsOf(past)) / rowsPerStep(validators);
   return {
-    lastAge: (validators) => lastAge(validators, known),
+    // An auditor knows only the age of a claim.
+    firstAge: () => (audit === undefined ? startAge : 0),
+    lastAge: (validators) => startAge + lastAge(validators, known),
     past: () => known,
-    follow(trained) {
-      known = trained ?? NO_PAST;
+    follow(trained = NO_PAST, from = NO_PAST) {
+      startAge = from.age;
+      const since = { age: trained.age - from.age, rows: Math.max(0, trained.rows - from.rows) };
+      known = since.age > 0 ? since : NO_PAST;
     },
     factor(age, validators) {
       // transformers starts with a rate of 0. An auditor could not tell such a step from one that was left out.

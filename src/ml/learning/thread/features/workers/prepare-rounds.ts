@@ -51,6 +51,7 @@ export function prepareRounds({ prepared, model }: FeatureContext): (participant
       advance: (weights, steps) => participant.advance(weights, steps),
       state: () => ({ optimizer: compiled.state(), past: epochs?.past() ?? NO_PAST }),
       asTask: (steps) => (compiled instanceof LoraModel ? compiled.withoutMomentum(steps) : steps()),
+      firstAge: () => epochs?.firstAge() ?? 0,
       lastAge: () => epochs?.lastAge(validators()) ?? Number.POSITIVE_INFINITY,
       nextRow: () => rows.next(),
       isWorse: lossCheckOf(compiled, validation, random),

@@ -1,0 +1,207 @@
+import type { Logger } from 'pino';
+import { countsEpochsAnew, type EpochsStart, type TrainedRows } from '../../../api/index.ts';
+import { deepEqual } from '../../../lib/base/index.ts';
+import { type Learner, specSha256Of } from '../../../ml/learning/index.ts';
+import type { Manifest } from '../../../network/chunks/index.ts';
+import type { TrainingModel } from '../../../network/membership/index.ts';
+import type { KnownVersion, StoredVersions } from '../../replicas/stored-versions.ts';
+import type { Origin } from '../start-learner.ts';
+import {
+  canGoBack,
+  type FirstWeights,
+  type FirstWeightsOptions,
+  fromApproved,
+  fromBest,
+  fromNamed,
+  fromNewest,
+} from './first-weights.ts';
+import {
+  agreedEpochsStart,
+  beginsEpochs,
+  certifiedRunOf,
+  earlierEpochsStart,
+  entryOf,
+  isSameRun,
+  type RunWorld,
+  runTagOf,
+  storedRunOf,
+  withRows,
+} from './plan-run.ts';
+import type { RunFile, RunRecord } from './run-record.ts';
+
+export interface RunKeeperOptions {
+  /** As in the newest charter. */
+  readonly model: () => TrainingModel;
+  readonly file: RunFile;
+  readonly stored: FirstWeightsOptions['stored'] & Pick<StoredVersions, 'newest'>;
+  /** The newest certified version that is stored here. */
+  readonly findNewest: (signal: AbortSignal) => Promise<KnownVersion | undefined>;
+  /** The approved version, if later weights were held back or rolled back. It waits until that is known. */
+  readonly approvedInstead: (signal: AbortSignal) => Promise<ReturnType<StoredVersions['approved']>>;
+  readonly isJoint: () => boolean;
+  readonly log: Logger;
+}
+
+/** A learner that has its checkpoint or has caught up, and has not trained yet. */
+export interface Entering {
+  readonly learner: Pick<Learner, 'input' | 'load' | 'snapshot'>;
+  readonly origin: Origin;
+  readonly dataSha256: string;
+  /** CID of the pretrained model, if there is one. */
+  readonly base: string | undefined;
+  readonly trained: TrainedRows | undefined;
+}
+
+export interface Entered {
+  /** Of the learner's weights. */
+  readonly age: number;
+  /** The version that says which columns, classes and scaling they were trained with. */
+  readonly manifest: Manifest | undefined;
+  readonly isReplaced: boolean;
+  /** Whether a checkpoint is due at once, so that a restart does not begin the run again. */
+  readonly needsCheckpoint: boolean;
+}
+
+/**
+ * Knows which run the weights of one task belong to, and gives each learner the weights that the run goes on from. Call `enter` for each
+ * learner before it trains, `save` after each checkpoint, and `agree` now and then.
+ */
+export class RunKeeper {
+  readonly #options: RunKeeperOptions;
+  /** Of the present learner. */
+  #record: RunRecord | undefined;
+  #saved: RunRecord | undefined;
+  /** For the report. See FirstWeights.note. */
+  note: string | undefined;
+
+  constructor(options: RunKeeperOptions) {
+    this.#options = options;
+  }
+
+  /** Where `learning.epochs` count from; undefined if that is the first step of the Model. */
+  get epochsFrom(): EpochsStart | undefined {
+    const from = this.#record?.epochsFrom;
+    return from?.rows === undefined || from.age === 0 ? undefined : { age: from.age, rows: from.rows };
+  }
+
+  /** Whether this version is of a run that was given up for the present one. It must not stay the best then. */
+  hasGivenUp(manifest: Manifest | undefined): boolean {
+    return this.#record?.hasGoneBack === true && !isSameRun(certifiedRunOf(manifest), this.#record);
+  }
+
+  /**
+   * Whether the weights of a neighbour may be merged. One that has not noticed the change yet would bring back weights that were given up,
+   * and one that has would use up the epochs of the others with its age.
+   * @param tag see {@link runTagOf}. Releases up to 0.4.0 send none
+   */
+  admits(tag: string | undefined): boolean {
+    if (this.#record === undefined || tag === runTagOf(this.#record)) return true;
+    return !this.#mayGiveUp() && (tag === undefined || this.#options.model().spec.learning.epochs === undefined);
+  }
+
+  /** @throws ResumeError, VolumeFullError, LearnerStoppedError */
+  async enter(entering: Entering, signal: AbortSignal): Promise<Entered> {
+    const { model, stored, findNewest, approvedInstead } = this.#options;
+    const { learner, origin, dataSha256, trained } = entering;
+    const { spec } = model();
+    const [run, record] = [{ spec: specSha256Of(spec), data: dataSha256 }, await this.#read()];
+    const worldOf = (newest: KnownVersion | undefined): RunWorld => ({
+      ...{ run, origin, record },
+      // Fresh weights begin a run of their own if those of the last version are lost.
+      newest: origin.from === 'scratch' ? storedRunOf(newest, stored) : certifiedRunOf(newest?.manifest),
+    });
+    let newest = await findNewest(signal);
+    const asksGate = this.#isGated() && spec.learning.resumeFrom === undefined && entryOf(worldOf(newest)) === 'begins';
+    const approved = asksGate ? await approvedInstead(signal) : undefined;
+    // The others may have certified a version of the run during that wait.
+    if (asksGate) newest = await findNewest(signal);
+    const world = worldOf(newest);
+    const first = await this.#firstWeights(entering, { world, newest, approved }, signal);
+    this.note = first.note;
+
+    const isAnew = beginsEpochs(world, first.hasGoneBack === true);
+    const counts = countsEpochsAnew(spec.learning);
+    // The last version of a finished run is above its steps, and is the one age that all validators know.
+    const firstAge = counts ? Math.max(origin.age, world.newest?.age ?? 0) : origin.age;
+    if (isAnew && firstAge > origin.age && (origin.age > 0 || first.manifest !== undefined))
+      await learner.load({ ...(await learner.snapshot()), age: firstAge });
+    const from = isAnew ? { age: firstAge } : earlierEpochsStart(world);
+    this.#record = {
+      ...run,
+      hasGoneBack: first.hasGoneBack ?? (entryOf(world) === 'continues' && record?.hasGoneBack === true),
+      epochsFrom: counts ? agreedEpochsStart(withRows(from, trained), run, world.newest) : { age: from.age },
+    };
+    const isReplaced = first.manifest !== undefined;
+    const isMoved = isAnew && counts && firstAge > 0;
+    const age = isReplaced || isMoved ? (await learner.snapshot()).age : origin.age;
+    return { age, manifest: first.manifest ?? newest?.manifest, isReplaced, needsCheckpoint: isReplaced || isMoved };
+  }
+
+  /** Follows the start of the epochs that certified versions name. @returns whether it has changed */
+  agree(): boolean {
+    const { model, stored } = this.#options;
+    const record = this.#record;
+    if (record === undefined || !countsEpochsAnew(model().spec.learning)) return false;
+    const own = withRows(record.epochsFrom, undefined);
+    const epochsFrom = agreedEpochsStart(own, record, storedRunOf(stored.newest(model().uid), stored));
+    if (deepEqual(epochsFrom, own)) return false;
+    this.#record = { ...record, epochsFrom };
+    return true;
+  }
+
+  /** To be called after a checkpoint is saved: the record must never claim older weights. @throws VolumeFullError, or the disk's error */
+  async save(): Promise<void> {
+    const record = this.#record;
+    if (record === undefined || deepEqual(record, this.#saved)) return;
+    await this.#options.file.write(record);
+    this.#saved = record;
+  }
+
+  async #firstWeights(
+    { learner, origin, base }: Entering,
+    known: {
+      readonly world: RunWorld;
+      readonly newest: KnownVersion | undefined;
+      readonly approved: ReturnType<StoredVersions['approved']>;
+    },
+    signal: AbortSignal,
+  ): Promise<FirstWeights> {
+    const { world, newest, approved } = known;
+    const { stored, log } = this.#options;
+    const model = this.#options.model();
+    const { uid, spec } = model;
+    const entry = entryOf(world);
+    if (entry === 'continues' || !canGoBack(model)) return {};
+    const options: FirstWeightsOptions = { learner, uid, spec, base, age: origin.age, stored, signal, log };
+    const { resumeFrom, earlyStopping } = spec.learning;
+    if (entry === 'joins') {
+      const joined = newest !== undefined && this.#mayGiveUp() ? await fromNewest(newest, origin, options) : {};
+      const hasWeightsOfRun = joined.manifest !== undefined || origin.from === 'certified';
+      if (hasWeightsOfRun || resumeFrom === undefined) return joined;
+    }
+    if (resumeFrom !== undefined) return fromNamed(resumeFrom, options);
+    if (approved !== undefined) return fromApproved(approved, options);
+    const hasNewData = world.newest !== undefined && world.newest.data !== world.run.data;
+    return earlyStopping !== undefined && hasNewData ? fromBest(options) : {};
+  }
+
+  /** The gate of one owner cannot undo what a joint network has trained. */
+  #isGated(): boolean {
+    const model = this.#options.model();
+    return model.spec.serving?.gate !== undefined && canGoBack(model) && !this.#options.isJoint();
+  }
+
+  #mayGiveUp(): boolean {
+    return this.#options.model().spec.learning.resumeFrom !== undefined || this.#isGated();
+  }
+
+  async #read(): Promise<RunRecord | undefined> {
+    try {
+      this.#saved = await this.#options.file.read();
+    } catch (error) {
+      this.#options.log.warn({ err: error }, 'the record of the run cannot be read; using that of the newest version');
+      this.#saved = undefined;
+    }
+    return this.#saved;
+  }
+}
