@@ -41,7 +41,9 @@ function answeringText(model: ModelLine): string | undefined {
   if (model.servingOnly) return undefined;
   if (servedVersion !== undefined) {
     if (servedVersion.cid === pretrained?.base) return 'the base';
-    return figuresText(servedVersion, `${serving?.policy ?? 'certified'} version`);
+    // The policy is best then too, but the best version is the one that is held back.
+    const role = model.heldBack === undefined ? (serving?.policy ?? 'certified') : 'earlier';
+    return figuresText(servedVersion, `${role} version`);
   }
   if (serving?.training) return updates > 0 ? 'the weights in training' : undefined;
   return serving !== undefined && (version ?? lostVersion) !== undefined ? 'no version' : undefined;

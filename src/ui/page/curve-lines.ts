@@ -68,7 +68,7 @@ export function drawingOf(
   const box = { left: margin.left, right: width - margin.right, top: margin.top, bottom: height - margin.bottom };
   const x = linearScale([from, to], [box.left, box.right]);
   const y = valueScale(axis, [box.bottom, box.top]);
-  const ticks = timeTicks(to - from, Math.max(2, Math.floor(width / TICK_WIDTH)));
+  const ticks = timeTicks(to - from, Math.max(2, Math.floor((box.right - box.left) / TICK_WIDTH)));
   const mean = meanOf(series, from, to);
   const last = mean.at(-1);
   return {

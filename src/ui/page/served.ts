@@ -17,5 +17,7 @@ export function servedText(model: ShownModel): string {
   if (served.cid === pretrained?.base) return 'the base';
   const isLoading = loaded !== undefined && loaded.ready < loaded.total;
   const where = isLoading ? `. Loaded on ${loaded.ready} of ${plural(loaded.total, 'validator')}` : '';
-  return `${policy} ${figuresText(served)}${where}`;
+  // The policy is best then too, but the best version is the one that is held back.
+  const role = model.heldBack === undefined ? policy : 'earlier';
+  return `${role} ${figuresText(served)}${where}`;
 }

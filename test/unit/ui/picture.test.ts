@@ -89,7 +89,7 @@ describe('learning curves', () => {
     expect(drawing?.single).toHaveLength(2);
     expect(drawing?.end?.value).toBeCloseTo(0.75);
     expect(drawing?.marks.map(({ label }) => label.text)).toEqual(['target 0.95']);
-    expect(drawing?.columns.map(({ text }) => text)).toEqual(['0 s', '15 s', '30 s', '45 s', '1 min']);
+    expect(drawing?.columns.map(({ text }) => text)).toEqual(['0 s', '30 s', '1 min']);
   });
 
   it('leave the chart where a value is beyond the axis, and shorten large errors', () => {

@@ -18,7 +18,7 @@ describe('a held-back version', () => {
   it('is a problem, and its figures come after those of the served version', () => {
     expect(linesOf(status)).toEqual([
       'digits   accuracy 0.860 of 0.95  ▕██████████████████  ▏  version 1000 certified by 3   learning',
-      '  serving   best version 1000: accuracy 0.860, loss 0.326  (bafy…ood, 800 updates)',
+      '  serving   earlier version 1000: accuracy 0.860, loss 0.326  (bafy…ood, 800 updates)',
       '  held back version 3000: accuracy 0.440, loss 0.701  (bafy…bad, 2 900 updates)',
       '  training  accuracy 0.430, loss 0.713',
       expect.stringMatching(/^✖ Model digits: HeldBack: .* needs 0\.680\. .*murmur promote digits$/),
