@@ -62,7 +62,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'unit/ml/{data,downloads}/**/*',
       'unit/client/upload/*',
       'unit/validator/uploads/*',
-      'unit/validator/{new-export,own-data,own-export}.long',
+      'unit/validator/{history-replicas,new-export,own-data,own-export}.long',
       'scenario/{bad-input,bucket,later-data,long-life,lost-volumes}.long',
     ],
     sources: [
