@@ -40,7 +40,7 @@ export interface HistoryReplicasOptions {
  * Guarantees
  * - Nothing waits for these fetches, so a version that nobody has delays no other.
  * - A version that has no room is given up here, even if no other validator has it.
- * - A version counts as lost only after all validators were asked for a chunk that none of them reports.
+ * - All validators are asked for a chunk that none of them reports. That finds a loss where reports cannot, as in a joint network.
  */
 export class HistoryReplicas {
   readonly #options: HistoryReplicasOptions;
@@ -48,6 +48,8 @@ export class HistoryReplicas {
   readonly #running = new Map<string, { readonly abort: AbortController; readonly done: Promise<void> }>();
   readonly #retryAt = new Map<string, number>();
   #givenUp: ReadonlySet<string> = new Set();
+  /** Those that were not lost at the last look. A lost one can leave the history before the next look. */
+  #alive: readonly EarlierVersion[] = [];
 
   constructor(options: HistoryReplicasOptions) {
     this.#options = options;
@@ -88,7 +90,10 @@ export class HistoryReplicas {
     for (const [name, { abort }] of this.#running) if (!versions.has(name)) abort.abort();
     for (const [name, at] of this.#retryAt) if (at <= this.#options.monotonic()) this.#retryAt.delete(name);
     const due = [...versions].filter(([name]) => !this.#running.has(name) && !this.#retryAt.has(name));
-    await Promise.all(due.map(([name, version]) => this.#start(name, version)));
+    await Promise.all([
+      this.#noticeLosses([...versions.values()]),
+      ...due.map(([name, version]) => this.#start(name, version)),
+    ]);
   }
 
   async stop(): Promise<void> {
@@ -97,17 +102,27 @@ export class HistoryReplicas {
     await Promise.all(running.map(({ done }) => done));
   }
 
-  #start(name: string, version: EarlierVersion): Promise<void> {
+  /** A loss can also be found by a request for the version, or from the reports alone. */
+  async #noticeLosses(versions: readonly EarlierVersion[]): Promise<void> {
     const { stored, onLost, log } = this.#options;
+    const lost = this.#alive.filter(({ cid }) => stored.isLost(cid));
+    this.#alive = versions.filter(({ cid }) => !stored.isLost(cid));
+    for (const version of lost) {
+      await onLost(version).catch((error: unknown) =>
+        log.warn({ err: error, version: version.cid.toString() }, 'could not forget a lost version'),
+      );
+    }
+  }
+
+  #start(name: string, version: EarlierVersion): Promise<void> {
+    const { log } = this.#options;
     const abort = new AbortController();
     const done = this.#replicate(version, abort.signal)
-      .catch(async (error: unknown) => {
+      .catch((error: unknown) => {
         if (abort.signal.aborted) return;
         this.#pause(version.cid);
-        if (stored.isLost(version.cid)) await onLost(version);
-        else log.debug({ err: error, version: name }, 'could not fetch an earlier version; trying again');
+        log.debug({ err: error, version: name }, 'could not fetch an earlier version; trying again');
       })
-      .catch((error: unknown) => log.warn({ err: error, version: name }, 'could not forget a lost version'))
       .finally(() => this.#running.delete(name));
     this.#running.set(name, { abort, done });
     return done;

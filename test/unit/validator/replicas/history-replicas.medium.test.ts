@@ -65,11 +65,13 @@ async function member(options: { readonly here: Stock; readonly there: Stock; re
     peers: () => [anna],
     holdsAll: () => isServer,
   };
+  const gone = new Set<string>();
   const stored = new StoredVersions({
     ...shared,
     certificates: { list: () => [] },
     history: { of: () => EMPTY_HISTORY },
     isFleetComplete: () => state.isFleetComplete,
+    isGone: (cid) => gone.has(`${cid}`),
   });
   const told = { givenUp: [] as number[], lost: [] as number[] };
   const earlier = new HistoryReplicas({
@@ -100,7 +102,7 @@ async function member(options: { readonly here: Stock; readonly there: Stock; re
     }
   };
   const held = () => [newest, recent, oldest].map(({ chunks }) => ALL.filter((index) => store.has(chunks[index]!.cid)));
-  return { state, stored, earlier, replicas, store, told, lines, settle, held, annaReports };
+  return { state, gone, stored, earlier, replicas, store, told, lines, settle, held, annaReports };
 }
 
 describe('earlier versions', () => {
@@ -129,6 +131,15 @@ describe('earlier versions', () => {
     expect([recent, oldest].map(({ cid }) => one.earlier.isOutOfReach(`${cid}`))).toEqual([false, true]);
     expect(one.told.lost).toEqual([]);
   });
+});
+
+it('notices the loss of an earlier version that reports have shown', async () => {
+  const one = await member({ here: [], there: whole(newest, recent, oldest) });
+  await one.settle();
+  one.annaReports(whole(newest, recent));
+  one.gone.add(`${oldest.cid}`);
+  await one.settle();
+  expect(one.told.lost).toEqual([100]);
 });
 
 describe('an earlier version without room', () => {
