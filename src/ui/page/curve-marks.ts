@@ -71,16 +71,16 @@ export function marksOf(
   return marks;
 }
 
-/** When validators reached a number of updates: the median. If none has, the curves are some seconds old, and it is their end. */
+/**
+ * When validators first reported a number of updates: the median. If none has, the curves are some seconds old, and it is their end. Times
+ * between points are not estimated, since training may have paused there for days.
+ */
 function timeOfUpdates(updates: number, curves: readonly UpdateCurve[]): number | undefined {
   const points = curves.flat();
   if (points.length > 0 && points.every(([, made]) => made < updates)) return Math.max(...points.map(([at]) => at));
   const times = curves.flatMap((curve) => {
-    const index = curve.findIndex(([, made]) => made >= updates);
-    const [before, after] = [curve[index - 1], curve[index]];
-    if (after?.[1] === updates) return [after[0]];
-    if (before === undefined || after === undefined) return [];
-    return [before[0] + ((after[0] - before[0]) * (updates - before[1])) / (after[1] - before[1])];
+    const isEarlier = (curve[0]?.[1] ?? 0) > updates;
+    return isEarlier ? [] : (curve.find(([, made]) => made >= updates)?.[0] ?? []);
   });
   return times.toSorted((a, b) => a - b)[times.length >> 1];
 }

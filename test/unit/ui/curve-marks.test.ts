@@ -22,9 +22,9 @@ const drawn = (servedVersion: VersionFigures) =>
   drawMarks(marksOf('accuracy', undefined, { servedVersion }, [curve]), frame, true);
 
 describe('the mark of the served version', () => {
-  it('is at the updates in its weights, and has its number', () => {
+  it('is at the first point with the updates in its weights, and has its number', () => {
     expect(drawn(version(800))).toMatchObject([
-      { kind: 'served', dot: { x: 80, y: 28 }, line: 'M80 28H400', label: { text: 'served version 1000' } },
+      { kind: 'served', dot: { x: 100, y: 28 }, line: 'M100 28H400', label: { text: 'served version 1000' } },
     ]);
   });
 
@@ -38,18 +38,18 @@ describe('the mark of the served version', () => {
   });
 
   it('is an upright line until the version is measured', () => {
-    expect(drawn(version(800, {}))[0]?.line).toBe('M80 0V200');
+    expect(drawn(version(800, {}))[0]?.line).toBe('M100 0V200');
     expect(drawn(version(100, {}))).toEqual([]);
   });
 
   it('has its label apart from others at the same place', () => {
-    const versions = { servedVersion: version(500, { accuracy: 0.5 }), heldBack: version(510, { accuracy: 0.5 }) };
+    const versions = { servedVersion: version(500, { accuracy: 0.5 }), heldBack: version(500, { accuracy: 0.5 }) };
     const marks = marksOf('accuracy', { metric: 'accuracy', value: 0.5 }, versions, [curve]);
     const places = drawMarks(marks, frame, true).map(({ label }) => [Math.round(label.x), label.y]);
     expect(places).toEqual([
       [54, 92],
       [54, 116],
-      [153, 92],
+      [152, 92],
     ]);
   });
 
