@@ -14,6 +14,7 @@ import type { Connection } from '../../client/cluster/connection.ts';
 import { type Listed, listFleets } from '../../client/cluster/list.ts';
 import { CommandError, failed, reasonOf, timedOut } from '../../client/errors.ts';
 import { duration, plural } from '../../client/numbers.ts';
+import { ONLY_SERVED } from '../../client/predict/fetch-evaluation.ts';
 import { presentEvaluation } from '../../client/train/ask-validators.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import { heightAfterLoss } from '../../network/membership/index.ts';
@@ -151,7 +152,9 @@ async function measure(
   if (cid === undefined) return {};
   const result = await presentEvaluation(connection, model, listed, cid, io);
   if ('value' in result) return { evaluation: result.value };
-  return result.refusal.startsWith('403') ? {} : undefined;
+  // Validators of release 0.4.0 tell nothing about the best version while another one is pinned.
+  const isUntold = model.status?.serving?.policy === 'pinned' && result.refusal.startsWith(ONLY_SERVED);
+  return isUntold || result.refusal.startsWith('403') ? {} : undefined;
 }
 
 /** Updates count only until the second version is overdue: without certified versions, they would never end. */

@@ -3,6 +3,9 @@ import { fetchJson, type Pod, type Refused, type Result } from '../pod/exchange.
 import { modelPath } from './describe.ts';
 import { INFERENCE_TIMEOUT_MS } from './servers.ts';
 
+/** The start of the refusal for a validator that does not know the query `version`. */
+export const ONLY_SERVED = '404 This validator evaluates only the served version';
+
 /**
  * How the served version of a model does on its test rows, from the first of the pods that can tell. A refusal with status 503 means
  * that a later attempt may succeed. Throws only when `signal` is aborted.
@@ -21,7 +24,7 @@ export async function fetchEvaluation(
     if ('refusal' in result) refusals.push(result);
     else if (version === undefined || isVersion(result.value, String(version))) return result;
     // A validator of release 0.4.0 ignores the query.
-    else refusals.push({ refusal: `404 This validator evaluates only the served version, and not ${version}.` });
+    else refusals.push({ refusal: `${ONLY_SERVED}, and not ${version}.` });
   }
   return (
     refusals.find(({ refusal }) => refusal.startsWith('503')) ?? refusals[0] ?? { refusal: '503 No validator runs.' }
