@@ -51,7 +51,11 @@ export function versionsTable(model: Model, { now, isWide = false }: TableOption
     return printable(name === undefined ? shown : `${name} (${shown})`);
   };
   const compared = versions.flatMap(({ lead }) => (lead !== undefined && model.spec.serving?.gate ? lead.metric : []));
-  const metrics = new Set<MetricName>([mainMetricOf(model.spec), ...compared, 'loss']);
+  const metrics = new Set<MetricName>([
+    mainMetricOf(model.spec),
+    ...compared.filter((metric) => metric !== 'loss'),
+    'loss',
+  ]);
   const columns: readonly Column<StoredVersionStatus>[] = [
     { head: 'VERSION', cell: ({ age }) => String(age) },
     { head: 'ROLE', cell: ({ roles = [] }) => roles.map((role) => ROLE_LABELS[role]).join(', ') || unknown },
