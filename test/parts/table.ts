@@ -174,7 +174,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'unit/ml/learning/{lora,privacy}/*',
       'unit/validator/{pretrained,estimate,http,serving,learn/embeddings}/*',
       'unit/cli/{train,pull}/*',
-      'scenario/private-lora.long',
+      'scenario/{private-lora,second-file}.long',
     ],
     sources: [
       'src/ml/graph',

@@ -40,9 +40,11 @@ function pair(overrides: Partial<ExamineOptions> = {}) {
   const clock = { now: 0 };
   const monotonic = () => clock.now;
   const [sender, own] = [new ScriptedLearner(), new ScriptedLearner()];
+  const spec = { generation: MODEL.generation };
+  const taskWith = (learner: ScriptedLearner) => ({ ...taskOf(learner), model: { ...MODEL, ...spec } });
   const claimant = new Claimant({
     identity: IDENTITY,
-    task: () => taskOf(sender),
+    task: () => taskWith(sender),
     runOf: () => 7,
     signer: () => ({ network: CHARTER.network, stakeKey: STAKE_KEY }),
     isAuditor: (from) => from !== peer(9),
@@ -72,7 +74,7 @@ function pair(overrides: Partial<ExamineOptions> = {}) {
     charter: () => CHARTER,
     roles: { partner: () => SENDER, auditorsOf: () => 1 },
     isConvicted: () => false,
-    task: () => taskOf(own),
+    task: () => taskWith(own),
     book,
     examine: (sample, signal) => examine(sample, examining, signal),
     random: seeded(1),
@@ -92,7 +94,19 @@ function pair(overrides: Partial<ExamineOptions> = {}) {
       charterSeq,
       models: [{ uid: MODEL.uid, age: 0, loss: null, accuracy: null, divergence: null, commitment }],
     });
-  return { clock, sender, own, claimant, served, accused, outcomes, commit, hear, found: () => book.findings(subject) };
+  return {
+    clock,
+    spec,
+    sender,
+    own,
+    claimant,
+    served,
+    accused,
+    outcomes,
+    commit,
+    hear,
+    found: () => book.findings(subject),
+  };
 }
 
 const signedWith = (bytes: Uint8Array, change: Partial<Commitment>): Uint8Array =>
@@ -107,6 +121,14 @@ describe('an auditor', () => {
     }
     expect(found()).toMatchObject({ claimed: 130 * STEPS, failed: 0 });
     expect(found().audited).toBeGreaterThan(0);
+  });
+
+  it('goes on counting when the spec changes and the learners keep running', async () => {
+    const { commit, hear, found, spec } = pair();
+    await hear(await commit(1));
+    spec.generation++;
+    await hear(await commit(5));
+    expect(found().updates).toBe(6);
   });
 
   it('does not count claims that were withheld from it', async () => {
