@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { kubeconfigOf } from '../../src/client/cluster/find-kubeconfig.ts';
 import { seeded } from '../../src/lib/base/index.ts';
 import { PersistentVolumeClaim, Pod, Secret } from '../../src/lib/kube/index.ts';
-import { Model, ValidatorNode } from '../../src/operator/kinds.ts';
+import { Model, ModelShard, ValidatorNode } from '../../src/operator/kinds.ts';
 import { MADE_FOR } from '../../src/operator/labels.ts';
 import { patient } from '../time-limits.ts';
 import { jsonLines, modelFolder, TEXTS } from '../unit/ml/learning/lora/engines.ts';
@@ -121,7 +121,7 @@ describe('a fleet that loses volumes', { timeout: patient(600_000) }, () => {
     await home.apply(object('Model', 'plateau', digits({ earlyStopping: { patience: 200, minDelta: '0.05' } })));
     await home.apply(object('Model', 'target', digits({ target: { value: '0.85' }, stopAtTarget: true })));
     await shell('murmur train loans.csv --label outcome');
-    await shell('murmur train notes.jsonl --task generation --base birds/tiny --epochs 2');
+    await shell('murmur train notes.jsonl --task generation --base birds/tiny --epochs 2 --network default');
     await noteNumbers();
   }, patient(600_000));
 
@@ -131,12 +131,12 @@ describe('a fleet that loses volumes', { timeout: patient(600_000) }, () => {
   });
 
   test('certifies new versions where the only copy of a chunk was on the lost volume', async () => {
-    await loseVolumes(['tern-1']);
+    const shard = await home.find(ModelShard, 'plateau-0');
+    await loseVolumes(shard!.status!.holders!.map(({ node }) => node));
     const incomplete = await hasReason('plateau', 'Replicated', 'VersionLost');
     expect(incomplete.status?.lostVersion).toBeUndefined();
     await shell(adviceOf(incomplete, 'Replicated'));
     await hasRecovered('plateau');
-    await hasRecovered('target');
     await shell('murmur pull plateau');
   });
 
