@@ -65,11 +65,13 @@ function allLostText(found: Findings): string | undefined {
 
 function startAgainText(found: Findings): string {
   const { model, learners } = found;
-  const { epochs, privacy } = model.spec.learning;
+  const { epochs, privacy, resumeFrom } = model.spec.learning;
   if (learners.length === 0)
     return `The Model starts again once its network has validators. Apply their ValidatorFleet, and check with: murmur status -n ${model.metadata.namespace}`;
   if (findCondition(model, 'Learning')?.reason === REASONS.PrivacyBudgetSpent)
     return `The privacy budget is spent, so the Model cannot start again. A new Model would spend a second budget on the same rows. Delete this one: kubectl delete mdl ${nameOf(model)}`;
+  if (resumeFrom !== undefined)
+    return `To start again, remove learning.resumeFrom: kubectl patch mdl ${nameOf(model)} --type merge -p '{"spec":{"learning":{"resumeFrom":null}}}'`;
   const sending = sendingText(found);
   if (sending !== undefined) return sending;
   const isSlow = needsTrueAge(model.spec) && epochs === undefined && privacy === undefined;

@@ -107,6 +107,11 @@ describe('a Model that has lost all volumes', () => {
     expect(messageOf(statusAfter(allEmpty, { serving: { version: CID } }), 'Serving')).toContain(UNPIN);
   });
 
+  it('advises removing learning.resumeFrom, with which nothing would be trained', () => {
+    const status = statusAfter(allEmpty, { learning: { resumeFrom: CID } });
+    expect(messageOf(status, 'Replicated')).toContain('{"resumeFrom":null}');
+  });
+
   it('points to its backup', () => {
     const status = statusAfter(allEmpty, { backup: { url: 's3://lake/loans' } });
     expect(messageOf(status, 'Replicated')).toContain('BackedUp: kubectl describe mdl loans -n bank');
