@@ -8,6 +8,7 @@ import {
   shortCid,
 } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { formatMeasurement } from '../reconcile/numbers.ts';
@@ -50,15 +51,17 @@ export function gateStatus(world: ModelWorld, options: GateOptions): GateStatus 
     ({ report }) => (report.generation ?? 0) >= (model.metadata.generation ?? 0),
   );
   const majority = majorityAmong(world, reports);
-  const isHolding = majority(({ approves, heldBack }) => (approves === undefined ? undefined : heldBack !== undefined));
-  if (isHolding?.claim === false) return { promoted: nothingHeld };
-  const before = model.status?.heldBack;
-  const recorded = before !== undefined && before.age <= newest.age ? before : undefined;
-  const heldBack = isHolding && heldBackOf(majority, recorded);
-  if (heldBack !== undefined) return { heldBack, promoted: heldCondition(model, heldBack, majority, options) };
   // A verdict on an earlier spec must not look like one on the present spec, which may have promoted the version.
   const verdict = findCondition(model, 'Promoted');
   const isCurrent = verdict !== undefined && verdict.observedGeneration === model.metadata.generation && !isDataChanged;
+  const stance = majority((report) => stanceOf(report, isCurrent && verdict.status === 'True'))?.claim;
+  if (stance === 'open') return { promoted: nothingHeld };
+  if (stance === 'data') return { promoted: undecided('Trainers are reading the data.') };
+  if (stance === 'version') return { promoted: undecided('No version of the new data is certified yet.') };
+  const before = model.status?.heldBack;
+  const recorded = before !== undefined && before.age <= newest.age ? before : undefined;
+  const heldBack = stance && heldBackOf(majority, recorded);
+  if (heldBack !== undefined) return { heldBack, promoted: heldCondition(model, heldBack, majority, options) };
   const isKept = recorded === before && (isCurrent || (isScaledToZero(world) && recorded !== undefined));
   return {
     heldBack: recorded,
@@ -66,6 +69,16 @@ export function gateStatus(world: ModelWorld, options: GateOptions): GateStatus 
       ? unchangedCondition(model, 'Promoted')
       : undecided('Trainers with more than half of the stake have not yet said whether they hold a version back.'),
   };
+}
+
+/** @param isOpen whether the present spec and data have passed. A trainer that reads its data again has only restarted then */
+function stanceOf(
+  { approves, heldBack, awaits }: ModelReport,
+  isOpen: boolean,
+): 'open' | 'holding' | ModelReport['awaits'] {
+  if (approves === undefined) return undefined;
+  if (heldBack !== undefined) return 'holding';
+  return awaits === undefined || (awaits === 'data' && isOpen) ? 'open' : awaits;
 }
 
 /** While training finds better versions, trainers can name different ones for a moment. Then the recorded one stays. */

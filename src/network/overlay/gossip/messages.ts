@@ -126,6 +126,7 @@ const report = z.object({
         inventory: z.array(z.string().max(reportLimits.inventoryTag)).max(reportLimits.inventory).exactOptional(),
         approves: count.exactOptional(),
         heldBack: HeldBackReport.exactOptional(),
+        awaits: z.enum(['data', 'version']).exactOptional(),
         serves: z.union([cidText, z.literal('training')]).exactOptional(),
         isServingPending: z.literal(true).exactOptional(),
         load: z.object({ isLoaded: z.boolean(), open: count, isFull: z.boolean() }).exactOptional(),

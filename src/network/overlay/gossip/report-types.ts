@@ -116,6 +116,8 @@ export interface ModelReport {
   /** From trainers of a model with `serving.gate`: the number of the version that the sender would let answer. */
   readonly approves?: number;
   readonly heldBack?: HeldBackReport;
+  /** From the same trainers: `data` while the sender reads them, and then `version` while the best version is still one of other data. */
+  readonly awaits?: 'data' | 'version';
   /** CID of the version that answers requests here, or `training` for the weights in training. Absent if none can, or it has never been loaded. */
   readonly serves?: string;
   /** Requests wait here for the served version, which is being looked for or loaded. */

@@ -112,6 +112,27 @@ describe('a version that is worse', () => {
   });
 });
 
+describe('before the gate has anything to judge, condition Promoted', () => {
+  const changed = edited(open, { learning: { batchSize: 8 }, serving: { gate: {} } });
+  const reading = judged(changed, four({ ...PASSING, generation: 2, awaits: 'data' }));
+
+  it('is unknown from a change until the new data have a version', () => {
+    const training = judged(reading, four({ ...PASSING, generation: 2, awaits: 'version' }));
+    expect([reading, training].map((model) => [stateOf(model, 'Promoted'), messageOf(model, 'Promoted')])).toEqual([
+      ['Unknown InProgress', 'Trainers are reading the data.'],
+      ['Unknown InProgress', 'No version of the new data is certified yet.'],
+    ]);
+  });
+
+  it('is true again if the data are the same, since no better version may ever come', () => {
+    expect(stateOf(judged(reading, four({ ...PASSING, generation: 2 })), 'Promoted')).toBe('True Reconciled');
+  });
+
+  it('stays true while the trainers restart', () => {
+    expect(stateOf(judged(open, four({ ...PASSING, awaits: 'data' })), 'Promoted')).toBe('True Reconciled');
+  });
+});
+
 it.each([
   ['measuring', {}, 'Unknown InProgress', 'Trainers are measuring version 1500'],
   ['passed', {}, 'Unknown InProgress', 'is about to answer'],
