@@ -30,7 +30,16 @@ export * from './model/evaluation.ts';
 export { chosen } from './model/explicit.ts';
 export { conflictsOf } from './model/features.ts';
 export { fieldsWhere, type Release } from './model/fields.ts';
-export { Comparison, compareLeads, type Gate, isGoodEnough, Lead, leadOf, type Score } from './model/gate.ts';
+export {
+  Comparison,
+  compareLeads,
+  type Gate,
+  isGoodEnough,
+  Lead,
+  leadOf,
+  leadShareOf,
+  type Score,
+} from './model/gate.ts';
 export * from './model/held-out.ts';
 export {
   historyLengthOf,

@@ -72,7 +72,7 @@ export type Comparison = z.output<typeof Comparison>;
 const perfectValueOf = (metric: MetricName): number => (isHigherBetter(metric) ? 1 : 0);
 
 /** The share of the way from the baseline to a perfect model. Unlike a difference, it can be compared between data sets. */
-function shareOf({ metric, value, baseline }: Lead): number {
+export function leadShareOf({ metric, value, baseline }: Lead): number {
   const way = perfectValueOf(metric) - baseline;
   return way === 0 ? 0 : (value - baseline) / way;
 }
@@ -88,7 +88,7 @@ function leadIn(metric: MetricName, score: Score): Lead | undefined {
  */
 export function leadOf(score: Score): Lead | undefined {
   const usual = leadIn('balancedAccuracy', score) ?? leadIn('r2', score);
-  return usual !== undefined && shareOf(usual) >= CLEAR_LEAD ? usual : leadIn('loss', score);
+  return usual !== undefined && leadShareOf(usual) >= CLEAR_LEAD ? usual : leadIn('loss', score);
 }
 
 /**
@@ -101,7 +101,7 @@ export function compareLeads(served: Lead, score: Score, { minLead = DEFAULT_MIN
   if (lead === undefined) return undefined;
   const { value, baseline } = lead;
   // A served version that was behind the baseline has no lead to lose, so a new one must only not be further behind.
-  const share = Math.min(shareOf(served), shareOf(served) * Number(minLead));
+  const share = Math.min(leadShareOf(served), leadShareOf(served) * Number(minLead));
   return { served, value, baseline, needed: baseline + share * (perfectValueOf(served.metric) - baseline) };
 }
 

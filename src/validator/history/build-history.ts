@@ -1,12 +1,14 @@
 /** Keeps the history of each model up to date, and tells the other members about it. */
 import type { CID } from 'multiformats/cid';
-import { historyLengthOf } from '../../api/index.ts';
+import { hasOwnProbe, historyLengthOf, servingPolicyOf } from '../../api/index.ts';
+import { dropOldest } from '../../lib/base/index.ts';
 import { sha256OfJson } from '../../ml/learning/index.ts';
 import { type Manifest, parseBlockCid } from '../../network/chunks/index.ts';
-import { type CharterModel, hasData } from '../../network/membership/index.ts';
-import { cappedWeights } from '../../network/trust/index.ts';
+import { type CharterModel, hasData, MAX_CHARTER_MODELS } from '../../network/membership/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import { keptModels } from '../duties.ts';
+import type { ModelTask } from '../learn/model-task.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { HistoryReplicas } from '../replicas/history-replicas.ts';
@@ -14,12 +16,10 @@ import type { Service } from '../service.ts';
 import type { Versions } from '../versions/versions.ts';
 import { Wakeup } from '../wakeup.ts';
 import { describeVersion, listVersions, type VersionSources } from './describe-versions.ts';
+import { hearTrainers } from './hear-trainers.ts';
 import { nextHistory } from './next-history.ts';
-import type { Candidate, HistoryWorld, Opinion } from './types.ts';
+import type { Candidate, HistoryWorld } from './types.ts';
 import { opinionOf } from './verdict.ts';
-
-/** A validator that has heard no other trainer for this time after its start decides without them. */
-const LISTEN_MS = 10_000;
 
 export interface HistoryComponents
   extends Pick<
@@ -33,12 +33,20 @@ export interface HistoryComponents
 }
 
 export function buildHistory(components: HistoryComponents): Service {
-  const { world, log, state, problems, events, tasks } = components;
+  const { world, log, state, roster, neighbours, problems, events, tasks } = components;
   const { stored, reports: measured } = components.versions;
   const { holdings } = components.chunks;
   const { history, certificates, times } = state;
   const sources: VersionSources = { holdings, certificates, times, stored, measured, tasks };
-  const startedAt = world.monotonic();
+  /** By uid: when this process first saw the present generation of a model. */
+  const seen = new Map<string, { readonly generation: number; readonly at: number }>();
+
+  const listenedMs = ({ uid, generation }: CharterModel): number => {
+    const known = seen.get(uid);
+    if (known?.generation === generation) return world.monotonic() - known.at;
+    dropOldest(seen.set(uid, { generation, at: world.monotonic() }), MAX_CHARTER_MODELS);
+    return 0;
+  };
 
   const candidateOf = (uid: string, cid: CID): Candidate | undefined => {
     const [version, manifest] = [describeVersion(uid, cid, sources), holdings.get(cid)?.manifest];
@@ -49,17 +57,28 @@ export function buildHistory(components: HistoryComponents): Service {
 
   const observe = (model: CharterModel): HistoryWorld => {
     const { uid, spec } = model;
-    const [candidate, pinned] = [stored.candidate(uid), stored.pinned(model)];
-    const { isAnyHeard, ...trainers } = trainersOf(model, components);
+    const { kind } = servingPolicyOf(spec);
+    // Until the owner's trainers have chosen the best version, the newest one only stands in for it.
+    const isUnchosen = hasOwnProbe(spec.data) && kind !== 'latest' && stored.best(uid) === undefined;
+    const [candidate, pinned] = [isUnchosen ? undefined : stored.candidate(uid), stored.pinned(model)];
+    const trainers = roster.trainersOf(uid);
     return {
-      ...trainers,
+      ...hearTrainers(model, {
+        self: trainers.self()?.peerId,
+        trainers: trainers.validators(),
+        isJoint: components.charter()?.joint !== undefined,
+        isConvicted: (peer) => state.reputation.isConvicted(peer),
+        reportOf: (peer) => neighbours.report(peer),
+        listenedMs: listenedMs(model),
+      }),
+      hasOwnProbe: hasOwnProbe(spec.data),
+      isPinned: kind === 'pinned',
       gate: spec.serving?.gate,
       length: historyLengthOf(spec),
       candidate: candidate && candidateOf(uid, candidate.cid),
       pinned: pinned && describeVersion(uid, pinned.cid, sources),
       newestAge: stored.newest(uid)?.manifest.age ?? 0,
       ownDataAge: tasks.get(uid)?.ownData?.findings.age,
-      isListening: !isAnyHeard && world.monotonic() - startedAt < LISTEN_MS,
       chartered: model.history,
       runDigestOf(text) {
         const cid = parseBlockCid(text);
@@ -117,34 +136,23 @@ export function buildHistory(components: HistoryComponents): Service {
       const versions = listVersions(model, history.of(uid), sources).filter(
         ({ cid }) => !components.replicas.historyReplicas.isOutOfReach(cid),
       );
+      const opinion = observed.ownWeight > 0n ? opinionOf(history.of(uid), observed) : {};
+      const candidate = stored.candidate(uid);
+      const awaits = awaitedBy(tasks.get(uid), candidate && holdings.get(candidate.cid)?.manifest);
       return {
         ...(versions.length > 0 && { versions }),
-        ...(observed.ownWeight > 0n && opinionOf(history.of(uid), observed)),
+        ...opinion,
+        ...(opinion.approves !== undefined && awaits !== undefined && { awaits }),
       };
     },
     stop: save,
   };
 }
 
-/** The trainers of this validator's owner. Other owners have no say in what answers here. */
-function trainersOf(
-  { uid, generation }: CharterModel,
-  { roster, neighbours }: Pick<HistoryComponents, 'roster' | 'neighbours'>,
-): Pick<HistoryWorld, 'opinions' | 'ownWeight' | 'totalWeight'> & { readonly isAnyHeard: boolean } {
-  const trainers = roster.trainersOf(uid);
-  // In a joint network, only the seats of an owner have weight.
-  const weighted = cappedWeights(trainers.validators()).map((one) => ({ ...one, weight: BigInt(one.weight || 1) }));
-  const opinions = weighted.flatMap(({ peerId, weight }): readonly Opinion[] => {
-    const report = neighbours.report(peerId)?.models.find((one) => one.uid === uid);
-    return report?.generation === generation && trainers.isValidator(peerId) ? [{ ...report, weight }] : [];
-  });
-  const others = trainers.others();
-  return {
-    opinions,
-    ownWeight: weighted.find(({ peerId }) => peerId === trainers.self()?.peerId)?.weight ?? 0n,
-    totalWeight: weighted.reduce((sum, { weight }) => sum + weight, 0n),
-    isAnyHeard: others.length === 0 || others.some(({ peerId }) => neighbours.report(peerId) !== undefined),
-  };
+/** What a trainer needs before the gate can judge its present data; see ModelReport.awaits. */
+function awaitedBy(task: Pick<ModelTask, 'run'> | undefined, candidate: Manifest | undefined): ModelReport['awaits'] {
+  if (task?.run === undefined) return 'data';
+  return candidate?.v === 2 && candidate.sha256.data !== task.run.sha256.data ? 'version' : undefined;
 }
 
 const runDigests = new WeakMap<Manifest, string>();

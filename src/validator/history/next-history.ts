@@ -4,10 +4,12 @@
  * A run is the training between two changes of data or spec. Within a run, each better version replaces the approved one at once. The first
  * version of another run must pass the gate, and the version that it replaces becomes an earlier one.
  */
+import { leadShareOf } from '../../api/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import type { CharteredVersion } from '../../network/membership/index.ts';
 import type { StoredVersionReport } from '../../network/overlay/index.ts';
 import type { History, Run } from '../volume/history-store.ts';
+import { weightOf } from './hear-trainers.ts';
 import type { Candidate, HistoryWorld, Opinion } from './types.ts';
 import { verdictOn } from './verdict.ts';
 
@@ -20,17 +22,23 @@ interface Present {
 }
 
 export function nextHistory(history: History, world: HistoryWorld): History {
-  const { candidate, pinned } = world;
-  if (candidate === undefined) return history;
-  const present = { candidate, run: runOf(history.run, candidate, world) };
+  const present = presentOf(history.run, world);
+  if (present === undefined) return history;
   const before = history.approved;
-  const chosen = pinned ?? choose(before, present, world);
+  const chosen = world.isPinned ? (world.pinned ?? before) : choose(before, present, world);
   if (chosen === undefined) return history;
   const isReplaced = before !== undefined && !areOfOneRun(before, chosen, present.run, world);
-  const known = { ...knownAbout(chosen.cid, history, world), ...chosen };
+  const recorded = knownAbout(chosen.cid, history, world);
   // If the data change before a better version is measured, the lead of the one before it stands for the run.
-  const lead = known.lead ?? (isReplaced ? undefined : before?.lead);
-  const { until: _until, ...approved } = { ...known, ...(lead && { lead }) };
+  const recordedLead = recorded?.lead ?? (isReplaced ? undefined : before?.lead);
+  // After new own data, a version is measured again on rows that it was not trained for. Shuffled labels would take its lead away.
+  const isOnLaterRows = recordedLead !== undefined && chosen.age <= (world.ownDataAge ?? -1);
+  const { metrics: _metrics, lead: _lead, ...unmeasured } = chosen;
+  const { until: _until, ...approved } = {
+    ...recorded,
+    ...(recordedLead && { lead: recordedLead }),
+    ...(isOnLaterRows ? unmeasured : chosen),
+  };
   const isHere = before !== undefined && world.runDigestOf(before.cid) !== undefined;
   const earlier = [...(isReplaced && isHere ? [{ ...before, until: world.now }] : []), ...history.earlier]
     .filter(({ cid }) => cid !== approved.cid && !world.isLost(cid))
@@ -39,19 +47,33 @@ export function nextHistory(history: History, world: HistoryWorld): History {
   return deepEqual(next, history) ? history : next;
 }
 
+/** Undefined while there is no candidate, or its run cannot be told. */
+function presentOf(known: Run | undefined, world: HistoryWorld): Present | undefined {
+  const { candidate, hasOwnProbe, isListening, isPinned } = world;
+  if (candidate === undefined) return undefined;
+  // After a restart, nothing shows new own data until the trainers have read them.
+  const mayMissOwnData = hasOwnProbe && (isListening || ownDataAgesOf(world).length === 0);
+  if (known === undefined || !mayMissOwnData) return { candidate, run: runOf(known, candidate, world) };
+  return isPinned || known.best?.cid === candidate.version.cid ? { candidate, run: known } : undefined;
+}
+
+const ownDataAgesOf = ({ ownDataAge, otherOwnDataAges }: HistoryWorld): readonly number[] =>
+  ownDataAge === undefined ? otherOwnDataAges : [ownDataAge, ...otherOwnDataAges];
+
 /** Continues the known run, or begins a new one with the candidate. */
 function runOf(known: Run | undefined, candidate: Candidate, world: HistoryWorld): Run {
   const { runDigest, validationLoss, version } = candidate;
   // Manifests do not show a change of the validators' own data.
-  const hasNewOwnData = (from: number): boolean =>
-    [world, ...world.opinions].some(({ ownDataAge = 0 }) => from <= ownDataAge && ownDataAge < version.age);
+  const hasNewOwnData = (from: number): boolean => ownDataAgesOf(world).some((age) => from <= age && age < version.age);
   // A higher loss means that the comparison has started again, for example with data that were replaced and sent once more.
   const hasHigherLoss = (validationLoss ?? 0) > (known?.validationLoss ?? Number.POSITIVE_INFINITY);
-  const goesOn = known?.digest === runDigest && !hasHigherLoss && !hasNewOwnData(known.from);
+  const goesOn =
+    known?.digest === runDigest && known.from <= version.age && !hasHigherLoss && !hasNewOwnData(known.from);
   const score = candidate.score ?? (goesOn ? known.score : undefined);
   return {
     digest: runDigest,
     from: goesOn ? known.from : version.age,
+    best: { cid: version.cid, age: version.age },
     ...(validationLoss !== undefined && { validationLoss }),
     ...(score && { score }),
   };
@@ -68,7 +90,8 @@ function choose(before: Version | undefined, present: Present, world: HistoryWor
   const { gate, newestAge } = world;
   if (gate === undefined) return candidate.version;
   if (before === undefined) return chooseFirst(candidate, world);
-  const approved = heldByMost(world.opinions, world.totalWeight, world) ?? before;
+  const held = heldByMost(world.opinions, world.totalWeight, world);
+  const approved = held === undefined || (held.cid === before.cid && before.lead !== undefined) ? before : held;
   const isPromoted = gate.promoted !== undefined && run.from <= gate.promoted && gate.promoted <= newestAge;
   const isOwnVote = verdictOn(run, approved, gate).state === 'passed';
   const passing = world.opinions.filter(({ approves = 0 }) => run.from <= approves && approves <= newestAge);
@@ -80,12 +103,15 @@ function choose(before: Version | undefined, present: Present, world: HistoryWor
 
 /** A validator with an empty volume must not mistake a held-back version for the first version of the Model. */
 function chooseFirst(candidate: Candidate, world: HistoryWorld): Version | undefined {
-  const { opinions, chartered, newestAge, isListening } = world;
+  const { opinions, chartered, newestAge, isListening, totalWeight, ownWeight } = world;
   if (isListening) return undefined;
   const informed = opinions.filter(({ approves }) => approves !== undefined);
   const holding = informed.filter(({ heldBack }) => heldBack !== undefined);
   if (2n * weightOf(holding) > weightOf(informed)) return heldByMost(holding, weightOf(holding), world);
-  if (informed.length > 0 || chartered?.isHeld !== true || chartered.approved === undefined) return candidate.version;
+  // A single trainer may lie. It takes most of the others to overrule the charter, or a trainer that holds the version back.
+  if (2n * (weightOf(informed) - weightOf(holding)) > totalWeight - ownWeight) return candidate.version;
+  if (chartered?.approved === undefined) return holding.length === 0 ? candidate.version : undefined;
+  if (chartered.isHeld !== true && holding.length === 0) return candidate.version;
   return chartered.approved.age <= newestAge ? fromCharter(chartered.approved) : undefined;
 }
 
@@ -95,7 +121,11 @@ function heldByMost(opinions: readonly Opinion[], total: bigint, { newestAge }: 
   const holding = opinions.filter(({ heldBack }) => heldBack !== undefined && heldBack.state !== 'passed');
   const groups = Map.groupBy(holding, ({ heldBack }) => `${heldBack?.approved.cid} ${heldBack?.approved.age}`);
   const most = [...groups.values()].find((group) => 2n * weightOf(group) > total);
-  const approved = most?.[0]?.heldBack?.approved;
+  // The greatest of their leads counts, so that none of them can lower the bar.
+  const shareOf = ({ lead }: Version): number => (lead === undefined ? -Number.MAX_VALUE : leadShareOf(lead));
+  const [approved] = (most ?? [])
+    .flatMap(({ heldBack }) => heldBack?.approved ?? [])
+    .sort((a, b) => shareOf(b) - shareOf(a));
   return approved !== undefined && approved.age <= newestAge ? approved : undefined;
 }
 
@@ -114,5 +144,3 @@ function knownAbout(cid: string, { approved, earlier }: History, { chartered }: 
 }
 
 const fromCharter = ({ version, ...rest }: CharteredVersion): Version => ({ cid: version, ...rest });
-
-const weightOf = (opinions: readonly Opinion[]): bigint => opinions.reduce((sum, { weight }) => sum + weight, 0n);

@@ -13,7 +13,7 @@ export interface Candidate {
 }
 
 /** What another trainer of the same owner reports about the present generation of the spec. */
-export interface Opinion extends Pick<ModelReport, 'approves' | 'heldBack' | 'ownDataAge'> {
+export interface Opinion extends Pick<ModelReport, 'approves' | 'heldBack'> {
   readonly weight: bigint;
 }
 
@@ -23,18 +23,23 @@ export interface HistoryWorld {
   /** Maximum number of earlier versions. */
   readonly length: number;
   readonly candidate: Candidate | undefined;
+  readonly isPinned: boolean;
   /** The version that the spec pins, once its manifest is here. */
   readonly pinned: StoredVersionReport | undefined;
   /** The number of the newest version whose manifest is here. */
   readonly newestAge: number;
   /** The age at which this validator first read its present own data. */
   readonly ownDataAge: number | undefined;
+  /** The same, as the other trainers report it. */
+  readonly otherOwnDataAges: readonly number[];
+  /** Whether each trainer measures versions on rows of its own. */
+  readonly hasOwnProbe: boolean;
   readonly opinions: readonly Opinion[];
   /** Of this validator among the trainers; 0 if it does not train the model. */
   readonly ownWeight: bigint;
   /** Of all trainers of the owner, also of those that are silent. */
   readonly totalWeight: bigint;
-  /** Whether the process has just started, and has not heard the other trainers yet. */
+  /** Whether the process has just started or the spec has just changed, and most other trainers have not reported since. */
   readonly isListening: boolean;
   readonly chartered: CharterModel['history'];
   /** The digest of a version's data and spec; undefined if its manifest is not here. */

@@ -18,13 +18,14 @@ export function verdictOn({ score }: Run, { lead }: StoredVersionReport, gate: G
 /** What a trainer tells the other members about the gate. */
 export function opinionOf(
   { approved, run }: History,
-  { gate, candidate, pinned }: Pick<HistoryWorld, 'gate' | 'candidate' | 'pinned'>,
+  { gate, candidate, isPinned }: Pick<HistoryWorld, 'gate' | 'candidate' | 'isPinned'>,
 ): Pick<ModelReport, 'approves' | 'heldBack'> {
   if (gate === undefined || approved === undefined) return {};
-  if (pinned !== undefined || run === undefined || candidate === undefined || candidate.version.cid === approved.cid)
+  if (isPinned || run === undefined || candidate === undefined || candidate.version.cid === approved.cid)
     return { approves: approved.age };
   const { cid, age } = candidate.version;
-  const verdict = verdictOn(run, approved, gate);
+  // The figures of a run say nothing about a version that may belong to the next one.
+  const verdict: Verdict = run.best?.cid === cid ? verdictOn(run, approved, gate) : { state: 'measuring' };
   return {
     approves: verdict.state === 'passed' ? age : approved.age,
     heldBack: {

@@ -63,7 +63,7 @@ export class StoredVersions {
   /** By uid of the model: the newest certified version whose manifest has arrived. */
   readonly #newest = new Map<string, KnownVersion>();
   /** By uid of the model: the best version by the owner's own rows. */
-  readonly #chosen = new Map<string, Best>();
+  readonly #chosen = new Map<string, Best | undefined>();
   /** Versions that could not be fetched although all validators were there. */
   readonly #lost = new Map<string, true>();
   /** Blocks of the versions that are being read. */
@@ -110,16 +110,15 @@ export class StoredVersions {
 
   /** The best version, as the newest names it; undefined if versions are not compared. */
   best(uid: string): Best | undefined {
-    if (hasOwnProbe(this.#model(uid)?.spec.data)) return this.#chosen.get(uid);
+    if (hasOwnProbe(this.#model(uid)?.spec.data))
+      return this.#chosen.has(uid) ? this.#chosen.get(uid) : this.#chosenBefore(uid);
     const newest = this.newest(uid);
     return newest && bestVersionOf(newest.cid, newest.manifest);
   }
 
   /** Sets the best version of a model with `data.probe: own`. Its manifest gives its age as the number of updates. */
   choose(uid: string, version: { readonly cid: string; readonly age: number } | undefined): void {
-    const cid = version && parseBlockCid(version.cid);
-    if (version === undefined || cid === undefined) this.#chosen.delete(uid);
-    else this.#chosen.set(uid, { cid, age: version.age, updates: version.age });
+    this.#chosen.set(uid, chosenOf(version));
   }
 
   /** The version that the spec pins, once its manifest is here. */
@@ -282,6 +281,12 @@ export class StoredVersions {
     });
   }
 
+  /** The version that was the best by the owner's rows when this process last ran, if its certificate is still here. */
+  #chosenBefore(uid: string): Best | undefined {
+    const best = chosenOf(this.#options.history.of(uid).run?.best);
+    return this.certified(uid).some(({ cid }) => cid.equals(best?.cid)) ? best : undefined;
+  }
+
   #earlier(uid: string): readonly EarlierVersion[] {
     const own = this.#options.history.of(uid).earlier.map(({ cid, age }) => [cid, age] as const);
     const named = this.#model(uid)?.history?.earlier.map(({ version, age }) => [version, age] as const) ?? [];
@@ -312,6 +317,11 @@ export class StoredVersions {
     const { models = [], unreadable = [] } = this.#options.charter() ?? {};
     return [...models, ...unreadable].map(({ uid }) => uid);
   }
+}
+
+function chosenOf(version: { readonly cid: string; readonly age: number } | undefined): Best | undefined {
+  const cid = version && parseBlockCid(version.cid);
+  return version && cid && { cid, age: version.age, updates: version.age };
 }
 
 function pinnedCidOf(spec: CharterModel['spec']): CID | undefined {

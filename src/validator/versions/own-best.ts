@@ -14,7 +14,7 @@ const CHALLENGERS = reportLimits.losses - 2;
 const MAX_LOSS = 1e12;
 
 export interface OwnBestOptions {
-  readonly stored: Pick<StoredVersions, 'certified' | 'best' | 'choose' | 'isLost' | 'manifest' | 'read'>;
+  readonly stored: Pick<StoredVersions, 'certified' | 'earlier' | 'best' | 'choose' | 'isLost' | 'manifest' | 'read'>;
   readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'run'> | undefined;
   /** What each other validator of the same owner has lately reported of a model. Other owners have no say. */
   readonly colleagues: (uid: string) => readonly (ModelReport | undefined)[];
@@ -99,10 +99,13 @@ export class OwnBest {
     );
     // Without rows of its own it follows the trainers, and keeps its choice while they are away.
     const follows = task(uid) === undefined && heard.length > 0;
+    // Earlier versions are the oldest that are kept, but were replaced long ago.
+    const replaced = stored.earlier(uid).filter((cid) => !cid.equals(own?.cid));
+    const certified = stored.certified(uid).filter(({ cid }) => !replaced.some((one) => one.equals(cid)));
     return {
       ballots: follows ? heard : [{ best: own && plain(own), losses: this.losses(uid) }, ...heard],
       validators: others.length + (follows ? 0 : 1),
-      certified: stored.certified(uid).map(plain),
+      certified: certified.map(plain),
       isUsable(text) {
         const cid = parseBlockCid(text);
         return cid !== undefined && !stored.isLost(cid) && (!losses.has(text) || losses.get(text) !== undefined);

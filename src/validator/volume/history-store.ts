@@ -12,6 +12,8 @@ const Run = z.object({
   digest: z.string(),
   /** The number of the first of its versions that was the best here. */
   from: z.int(),
+  /** With `data.probe: own`, no manifest names the best version, so this is how a validator knows it after a restart. */
+  best: StoredVersionReport.pick({ cid: true, age: true }).exactOptional(),
   /** That of its best version. It only falls within a run. */
   validationLoss: z.number().exactOptional(),
   /** Of the last of its best versions that was measured. */

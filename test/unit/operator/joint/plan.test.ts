@@ -255,6 +255,18 @@ describe('the terms of a charter', () => {
     return { ...content, models, joint, network: 'garden/ward', seq: 1, issuedAt: 0 };
   };
 
+  it('keep our own gate, pin and history, also when the agreed fields of the Model are put right', () => {
+    const { spec, ...model } = agreedModel();
+    const serving = { version: `bafy${'a'.repeat(55)}`, gate: { promotion: 'Manual', promoted: 700 } } as const;
+    const ours = { ...model, spec: { ...spec, serving, versions: { ...spec.versions, history: 7 } } };
+    expect(planJoint(world({ models: [ours] }))).toEqual([]);
+    const outdated = { ...ours, spec: { ...ours.spec, learning: { ...spec.learning, batchSize: 3 } } };
+    expect(planJoint(world({ models: [outdated] })).map((action) => 'patch' in action && action.patch)).toEqual([
+      { spec: { learning: { batchSize: spec.learning.batchSize } } },
+    ]);
+    expect(contentOf(world(), [outdated]).models).toMatchObject([{ spec: { serving, versions: { history: 7 } } }]);
+  });
+
   it('have our overrides of addresses, and the blocked owners that exist', () => {
     const spec = { blocked: ['c', 'nobody'], addresses: [{ owner: 'b', addresses: ['10.0.0.1:5', '[::1]:6'] }] };
     const { joint, seats } = termsOf(termsWorld(world({ spec })))!;

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { EMPTY_HISTORY } from '../../../../src/validator/volume/history-store.ts';
-import { Fleet } from './fleet.ts';
+import { Fleet, type Member } from './fleet.ts';
 
 /** A fleet that serves version 100, and holds version 200 back. */
 function holding(): Fleet {
@@ -70,12 +70,14 @@ describe('a gate', () => {
     expect(away.history.approved?.age).toBe(100);
   });
 
-  it('applies to new own data, which manifests do not show', () => {
-    const fleet = new Fleet({});
-    fleet.certify('own', 0.86);
-    fleet.ownDataAge = 150;
-    for (const member of fleet.members) member.accuracy = 0.5;
-    fleet.certify('own', 0.9);
+  it('is not lowered by a trainer that reports a small lead of the served version', () => {
+    const fleet = holding();
+    const [liar, honest, other] = fleet.members as [Member, Member, Member];
+    const heldBack = liar.opinion!.heldBack!;
+    const lead = { metric: 'balancedAccuracy', value: 0.1, baseline: 0.5 } as const;
+    liar.opinion = { approves: 200, heldBack: { ...heldBack, approved: { ...heldBack.approved, lead } } };
+    other.history = EMPTY_HISTORY;
+    for (const member of [other, other, honest, other]) fleet.step(member);
     expect(fleet.approved).toEqual([100]);
   });
 
@@ -104,6 +106,46 @@ describe('a gate', () => {
     fleet.certify('next', 0.99);
     expect([fleet.approved, fleet.heldBack?.state]).toEqual([[100], 'incomparable']);
   });
+});
+
+describe('new own data, which manifests do not show,', () => {
+  /** Version 100 answers, and is measured once more, on shuffled labels. */
+  function shuffled(): Fleet {
+    const fleet = Object.assign(new Fleet({}), { ownDataAge: 0 });
+    fleet.certify('own', 0.86);
+    fleet.ownDataAge = 150;
+    for (const member of fleet.members) member.accuracy = 0.5;
+    fleet.settle();
+    return fleet;
+  }
+
+  it('are compared with the lead that the served version had on the earlier rows', () => {
+    const fleet = shuffled();
+    fleet.certify('own', 0.9);
+    expect([fleet.approved, fleet.heldBack?.comparison?.served.value]).toEqual([[100], 0.86]);
+  });
+
+  it.each([
+    ['no trainer has read its data', { otherOwnDataAges: [] }],
+    ['the trainer with the new data has not been heard', { otherOwnDataAges: [0], isListening: true }],
+  ])('are not overlooked after a restart, while %s', (_, heard) => {
+    const fleet = shuffled();
+    const away = fleet.members[0]!;
+    away.isUp = false;
+    fleet.certify('own', 0.9);
+    fleet.step(away, { ownDataAge: undefined, opinions: [], ...heard });
+    expect([away.history.approved?.age, away.opinion?.heldBack?.state]).toEqual([100, 'measuring']);
+  });
+});
+
+it('nothing is approved in place of a pinned version whose manifest has not arrived', () => {
+  const fleet = new Fleet(undefined);
+  for (const data of ['good', 'shuffled']) fleet.certify(data, 0.8);
+  fleet.change({ pinned: 100 });
+  const member = Object.assign(fleet.members[0]!, { history: EMPTY_HISTORY });
+  fleet.step(member, { pinned: undefined });
+  fleet.step(member);
+  expect([fleet.approved, fleet.earlier]).toEqual([[100], []]);
 });
 
 describe('a promotion', () => {
@@ -155,6 +197,19 @@ describe('a validator with an empty volume never approves the held-back version'
     for (const member of fleet.members) Object.assign(member, { history: EMPTY_HISTORY, opinion: undefined });
     fleet.settle(1);
     expect(fleet.approved).toEqual([100]);
+  });
+
+  it.each([
+    ['another trainer', undefined, true],
+    ['the charter', { approved: { version: 'v100', age: 100 }, isHeld: true, earlier: [] } as const, false],
+  ])('if one trainer lies, and %s tells it', (_, chartered, isUp) => {
+    const fleet = Object.assign(holding(), { chartered });
+    const [member, liar, other] = fleet.members as [Member, Member, Member];
+    member.history = EMPTY_HISTORY;
+    liar.opinion = { approves: 200 };
+    other.isUp = isUp;
+    for (let round = 0; round < 2; round++) fleet.step(member);
+    expect(member.history.approved?.age).not.toBe(200);
   });
 
   it('before it has heard the others', () => {

@@ -48,6 +48,8 @@ export interface Owner {
 export class Consortium implements AsyncDisposable {
   /** Every certificate that an operator has heard of. */
   readonly certificates: (Certificate & { readonly heardBy: string })[] = [];
+  /** The model in the next charters of an owner, by its name, if it has changed. */
+  readonly models = new Map<string, TrainingModel>();
   readonly #model: TrainingModel;
   readonly #opened = new AsyncDisposableStack();
   #owners: readonly Owner[] = [];
@@ -116,9 +118,10 @@ export class Consortium implements AsyncDisposable {
         addresses: [],
       },
     ];
-    const { spec, uid } = this.#model;
+    const chartered = this.models.get(name) ?? this.#model;
+    const { spec, uid } = chartered;
     const model = {
-      ...this.#model,
+      ...chartered,
       spec: { ...spec, versions: { ...spec.versions, quorum: quorumOf(agreement) } },
       voting: [{ from: 0, set: this.set.digest }],
     };
