@@ -87,8 +87,8 @@ function sendingText(found: Findings): string | undefined {
   const { data } = model.spec;
   if (recentReports(found).some(({ report }) => report.loss !== null || report.age > 0)) return undefined;
   if (data?.ownFiles !== undefined)
-    return `To start again, send each validator its own file: murmur own-data ${nameOf(model)} FILE --validator NAME`;
-  return data?.source.upload === undefined ? undefined : `To start again, send the data: ${trainCommand(model)}`;
+    return `To train again, send each validator its own file: murmur own-data ${nameOf(model)} FILE --validator NAME`;
+  return data?.source.upload === undefined ? undefined : `To train again, send the data: ${trainCommand(model)}`;
 }
 
 function incompleteText(found: Findings, { cid, age }: Version): string {
