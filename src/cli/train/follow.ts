@@ -77,7 +77,7 @@ export const followTraining = (
     io,
     (report) => untilDone(connection, model, options, report, io),
     ({ model: { spec, status } }) =>
-      `${spec.learning.epochs === undefined ? 'no longer improves' : 'has ended'} after ${plural(status?.updates ?? 0, 'update')}`,
+      `${spec.learning.epochs === undefined ? 'no longer improves' : 'has ended'} after ${plural(status?.updates || (status?.version?.age ?? 0), 'update')}`,
   );
 
 async function untilDone(
