@@ -20,6 +20,18 @@ export const servedAnswer = (life: Life) =>
     return { version, answer: (await life.ask(life.unseen, version.age))[0]! };
   });
 
+/** This Model keeps training, so a better version can appear between reading the status and asking. Then both are repeated. */
+async function checkAnsweringVersion(life: Life): Promise<void> {
+  const uncertified: Answer['version'][] = [];
+  await eventually('every answer to come from the version of the status', 120, async () => {
+    const served = await life.until('a served version', ({ servedVersion }) => servedVersion);
+    const versions = (await life.ask(life.unseen.slice(0, 1))).map(({ version }) => version);
+    uncertified.push(...versions.filter(({ cid }) => cid === undefined));
+    return versions.every(({ cid }) => cid === served.cid);
+  });
+  ok(uncertified.length === 0, `weights in training have answered: ${JSON.stringify(uncertified)}`);
+}
+
 /** Ready means an answer at the first try, new versions are certified, and their metrics hold on unseen rows. Returns the figures. */
 export async function checkStatus(life: Life): Promise<string> {
   await life.ready();
@@ -31,6 +43,7 @@ export async function checkStatus(life: Life): Promise<string> {
     highest = Math.max(highest, Number(accuracy ?? 0));
     return highest > 0 && (version?.age ?? 0) > before;
   });
+  await checkAnsweringVersion(life);
   const model = await life.model();
   // Nobody knows the rows that restored weights were trained on. The status has to say so, or to be right.
   if (life.written.from !== undefined && condition(model, 'HeldOut').status === 'Unknown') return 'HeldOut is Unknown';
@@ -44,12 +57,18 @@ export async function checkStatus(life: Life): Promise<string> {
   return figures;
 }
 
-/** Fails if a request fails during the change. */
+/** Fails if a request fails during the change, or if weights in training answer in place of a version. */
 export async function withoutFailedRequests(life: Life, change: () => Promise<void>): Promise<void> {
   let isOver = false;
   const failures: unknown[] = [];
+  const hasVersion = (await life.model()).status?.servedVersion !== undefined;
   const asking = eventually('the change to end', 600, async () => {
-    await life.ask(life.unseen.slice(0, 1)).catch((error) => failures.push(error));
+    try {
+      for (const { version } of await life.ask(life.unseen.slice(0, 1)))
+        ok(!hasVersion || version.cid !== undefined, 'weights in training have answered');
+    } catch (error) {
+      failures.push(error);
+    }
     return isOver;
   });
   try {

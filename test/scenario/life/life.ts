@@ -1,11 +1,9 @@
 /** A Model and its fleet in an embedded cluster, as their user and a client see them. */
-import { serviceName } from '../../../src/api/index.ts';
-import { type Random, seeded } from '../../../src/lib/base/index.ts';
-import { type Existing, Pod, Service } from '../../../src/lib/kube/index.ts';
 import { Model } from '../../../src/operator/kinds.ts';
 import { patient } from '../../time-limits.ts';
-import { condition, eventually, type Home } from '../cluster.ts';
+import type { Home } from '../cluster.ts';
 import { csvOf, freshRows, type Row } from './table.ts';
+import { WatchedModel } from './watched-model.ts';
 
 export const TEST_ROWS = 300;
 export const VOLUME_BYTES = 64 * 2 ** 20;
@@ -14,11 +12,11 @@ const apiVersion = 'murmuration.dev/v1alpha1';
 export interface Answer {
   readonly predictions: readonly (readonly number[])[];
   readonly classes: readonly string[];
+  /** Without a CID, the weights in training have answered. */
+  readonly version: { readonly cid?: string; readonly age: number };
 }
 
-export class Life {
-  readonly home: Home;
-  readonly random: Random;
+export class Life extends WatchedModel {
   /** Rows that no export has. */
   readonly unseen: readonly Row[];
   /** What the user has written last. */
@@ -32,10 +30,13 @@ export class Life {
   };
 
   constructor(home: Home, seed: number) {
-    this.home = home;
-    this.random = seeded(seed);
+    super(home, seed);
     this.unseen = freshRows(1000, this.random);
     this.written = { name: 'coins', rows: freshRows(900, this.random), replicas: 2, learningRate: '0.05' };
+  }
+
+  get name(): string {
+    return this.written.name;
   }
 
   get manifest(): string {
@@ -63,37 +64,6 @@ export class Life {
     this.written = { ...this.written, ...change };
     await this.home.apply(this.manifest);
     if (this.written.name !== name) await this.home.client.delete(Model, { namespace: 'default', name });
-  }
-
-  model(): Promise<Existing<Model>> {
-    return this.home.client.get(Model, { namespace: 'default', name: this.written.name });
-  }
-
-  /** Waits until `look` finds something in the status of the present spec. */
-  until<T>(what: string, look: (status: NonNullable<Model['status']>) => T | undefined | false): Promise<T> {
-    return eventually(what, 120, async () => {
-      const { metadata, status } = await this.model();
-      const seen = status !== undefined && status.observedGeneration === metadata.generation && look(status);
-      if (seen === undefined || seen === false) throw new Error(JSON.stringify(status?.conditions));
-      return seen;
-    });
-  }
-
-  /** Like `kubectl wait --for=condition=Ready`. */
-  async ready(): Promise<void> {
-    await this.until('the Model to be Ready', (status) => condition({ status }, 'Ready').status === 'True');
-  }
-
-  /** The pods to which the Model's Service sends requests. */
-  async endpoints(): Promise<readonly Existing<Pod>[]> {
-    const service = await this.home.find(Service, serviceName(this.written.name));
-    const { items } = await this.home.client.list(Pod, { namespace: 'default' });
-    return items.filter(
-      (pod) =>
-        Object.entries(service!.spec!.selector!).every(([key, value]) => pod.metadata.labels?.[key] === value) &&
-        pod.metadata.deletionTimestamp === undefined &&
-        condition(pod, 'Ready').status === 'True',
-    );
   }
 
   /** Sends one request to each endpoint, and never repeats it. Pods of the embedded cluster have addresses of loopback. */

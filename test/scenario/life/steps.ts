@@ -11,8 +11,6 @@ import { servedAnswer, withoutFailedRequests } from './checks.ts';
 import { type Life, VOLUME_BYTES } from './life.ts';
 import { exportedAgain } from './table.ts';
 
-const oneOf = <T>({ random }: Life, all: readonly T[]): T => all[Math.floor(random() * all.length)]!;
-
 /** Waits until all validators are endpoints, and the pod with this uid is none. */
 export async function fleetIsUp(life: Life, replaced?: string): Promise<void> {
   await eventually('all validators to be up', 120, async () => {
@@ -31,18 +29,16 @@ const newExport = (life: Life): Promise<void> =>
 
 const editedSpec = (life: Life): Promise<void> =>
   withoutFailedRequests(life, async () => {
-    const batchSize = oneOf(
-      life,
+    const batchSize = life.oneOf(
       [16, 24, 32, 48].filter((size) => size !== life.written.batchSize),
     );
-    await life.apply({ batchSize, learningRate: oneOf(life, ['0.03', '0.05']) });
+    await life.apply({ batchSize, learningRate: life.oneOf(['0.03', '0.05']) });
     await life.ready();
   });
 
 async function scaling(life: Life): Promise<void> {
   await life.apply({
-    replicas: oneOf(
-      life,
+    replicas: life.oneOf(
       [1, 2, 3].filter((count) => count !== life.written.replicas),
     ),
   });
@@ -50,8 +46,8 @@ async function scaling(life: Life): Promise<void> {
 }
 
 async function restart(life: Life): Promise<void> {
-  const { name, uid } = oneOf(life, await life.endpoints()).metadata;
-  await life.home.client.delete(Pod, { namespace: 'default', name }, { gracePeriodSeconds: oneOf(life, [0, 30]) });
+  const { name, uid } = life.oneOf(await life.endpoints()).metadata;
+  await life.home.client.delete(Pod, { namespace: 'default', name }, { gracePeriodSeconds: life.oneOf([0, 30]) });
   await fleetIsUp(life, uid);
 }
 
@@ -83,7 +79,7 @@ async function pullAndRestore(life: Life, origin: string): Promise<void> {
 
 async function fullVolume(life: Life): Promise<void> {
   const { home } = life;
-  const { name } = oneOf(life, await life.endpoints()).metadata;
+  const { name } = life.oneOf(await life.endpoints()).metadata;
   const claim = await home.find(PersistentVolumeClaim, `${name}-data`);
   const [folder] = globSync(`${home.folder}/cache/*/pods/claims/${claim!.metadata.uid}/validator`);
   const filler = join(folder!, 'filler');
