@@ -28,7 +28,7 @@ export async function checkAnswers(life: GatedLife): Promise<string> {
   ok(served.metrics?.loss !== undefined, `version ${served.age} has no metrics`);
   const { heldBack, versions = [] } = (await life.model()).status ?? {};
   const held = heldBack === undefined ? '' : `, ${heldBack.age} is held back`;
-  return `version ${served.age} answers with a loss of ${served.metrics.loss}${held}, ${versions.length} are stored`;
+  return `version ${served.age} answers with a loss of ${served.metrics.loss}${held}, stored are ${versions.map(({ age }) => age).join(' ')}`;
 }
 
 /** Runs the command that a False condition advises, and waits until that condition is no longer False. */

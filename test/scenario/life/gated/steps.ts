@@ -1,6 +1,7 @@
 /** What happens to a Model with a gate. A version that is held back stays so during the steps after it. */
-import { equal, match, notEqual, ok } from 'node:assert/strict';
+import { deepEqual, equal, match, notEqual, ok } from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
+import type { StoredVersionStatus } from '../../../../src/api/index.ts';
 import { PersistentVolumeClaim, Pod } from '../../../../src/lib/kube/index.ts';
 import { Model } from '../../../../src/operator/kinds.ts';
 import { condition, eventually } from '../../cluster.ts';
@@ -131,14 +132,20 @@ const podNames = async (life: GatedLife): Promise<readonly string[]> =>
 const replicated = (life: GatedLife) =>
   life.until('all copies', (status) => condition({ status }, 'Replicated').status === 'True');
 
-/** Requests may fail during a fault, but only the served version may answer. */
+/** Requests may fail during a fault, but only the served version may answer, and the history stays. */
 async function withSameAnswers(life: GatedLife, fault: () => Promise<void>): Promise<void> {
   const { cid } = await servedByAll(life);
+  const earlier = await earlierVersions(life);
   const replies = await underLoad(life, async () => {
     await fault();
     await servedByAll(life);
   });
   checkOnlyFrom([cid], replies);
+  deepEqual(await earlierVersions(life), earlier);
+}
+
+async function earlierVersions(life: GatedLife): Promise<readonly StoredVersionStatus[] | undefined> {
+  return (await life.model()).status?.versions?.filter(({ roles }) => roles?.includes('earlier'));
 }
 
 async function lostVolume(life: GatedLife): Promise<void> {
