@@ -50,20 +50,20 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'unit/validator/users/user-requests.long',
       'unit/ml/downloads/buckets.long',
       'unit/ml/serving/vllm.long',
-      'scenario/{two-owners,hiring}.long',
+      'scenario/{rollback,two-owners,hiring}.long',
       'vulkan/same-results',
     ],
     sources: [],
     forgeProfile: 'default',
   },
   data: {
-    about: 'file formats and their limits, buckets, uploads, new exports, and lost volumes',
+    about: 'file formats and their limits, buckets, uploads, and new exports',
     tests: [
       'unit/ml/{data,downloads}/**/*',
       'unit/client/upload/*',
       'unit/validator/uploads/*',
-      'unit/validator/{history-replicas,new-export,own-data,own-export}.long',
-      'scenario/{bad-input,bucket,later-data,long-life,lost-volumes}.long',
+      'unit/validator/{new-export,own-data,own-export}.long',
+      'scenario/{bad-input,bucket,later-data,long-life}.long',
     ],
     sources: [
       'src/ml/data',
@@ -74,6 +74,16 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'src/operator/config-maps',
       'data',
     ],
+  },
+  versions: {
+    about: 'the history, the gate, rollbacks, and the life of a Model through bad exports, slow disks and servers',
+    tests: ['scenario/{gated-life,second-file}.long', 'unit/validator/{going-back,history-replicas,joint/gate}.long'],
+    sources: ['src/validator/history', 'src/validator/learn/run', 'src/validator/serving', 'src/cli/versions'],
+  },
+  losses: {
+    about: 'lost volumes, and the advice that leads back to a served version',
+    tests: ['scenario/lost-volumes.long'],
+    sources: ['src/validator/replicas', 'src/validator/versions', 'src/operator/model'],
   },
   workers: {
     about: 'lent computers: rounds, replays, verdicts, and hiring',

@@ -11,6 +11,9 @@ const NEARLY_PERFECT = 0.99;
 
 const indented = (lines: readonly string[]): readonly string[] => lines.map((line) => `  ${line}`);
 
+/** As in the status, so that `murmur versions` shows the same figures. */
+const rounded = (value: number | undefined): number | undefined => value && Number(value.toPrecision(3));
+
 /** The metrics beside those of the baseline, and the errors. */
 export function resultText(name: string, evaluation: ModelEvaluation): readonly string[] {
   const { rows, metrics, baseline } = evaluation;
@@ -23,8 +26,8 @@ export function resultText(name: string, evaluation: ModelEvaluation): readonly 
   const scores = table<(typeof names)[number]>(
     [
       { head: '', cell: (one) => METRIC_LABELS[one] },
-      { head: name, cell: (one) => metricValue(one, metrics[one]) },
-      { head: trivial, cell: (one) => metricValue(one, baseline.metrics[one]) },
+      { head: name, cell: (one) => metricValue(one, rounded(metrics[one])) },
+      { head: trivial, cell: (one) => metricValue(one, rounded(baseline.metrics[one])) },
     ],
     names,
   );

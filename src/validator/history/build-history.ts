@@ -62,6 +62,8 @@ export function buildHistory(components: HistoryComponents): Service {
     const isUnchosen = hasOwnProbe(spec.data) && kind !== 'latest' && stored.best(uid) === undefined;
     const [candidate, pinned] = [isUnchosen ? undefined : stored.candidate(uid), stored.pinned(model)];
     const trainers = roster.trainersOf(uid);
+    const task = tasks.get(uid);
+    const awaits = awaitedBy(task, candidate && holdings.get(candidate.cid)?.manifest);
     return {
       ...hearTrainers(model, {
         self: trainers.self()?.peerId,
@@ -76,9 +78,10 @@ export function buildHistory(components: HistoryComponents): Service {
       gate: spec.serving?.gate,
       length: historyLengthOf(spec),
       candidate: candidate && candidateOf(uid, candidate.cid),
+      isOfPresentData: task?.model.generation === model.generation && awaits === undefined,
       pinned: pinned && describeVersion(uid, pinned.cid, sources),
       newestAge: stored.newest(uid)?.manifest.age ?? 0,
-      ownDataAge: tasks.get(uid)?.ownData?.findings.age,
+      ownDataAge: task?.ownData?.findings.age,
       chartered: model.history,
       runDigestOf(text) {
         const cid = parseBlockCid(text);

@@ -93,7 +93,7 @@ function choose(before: Version | undefined, present: Present, world: HistoryWor
   const held = heldByMost(world.opinions, world.totalWeight, world);
   const approved = held === undefined || (held.cid === before.cid && before.lead !== undefined) ? before : held;
   const isPromoted = gate.promoted !== undefined && run.from <= gate.promoted && gate.promoted <= newestAge;
-  const isOwnVote = verdictOn(run, approved, gate).state === 'passed';
+  const isOwnVote = verdictOn(run, approved, gate, world.isOfPresentData).state === 'passed';
   const passing = world.opinions.filter(({ approves = 0 }) => run.from <= approves && approves <= newestAge);
   const hasPassed = 2n * (weightOf(passing) + (isOwnVote ? world.ownWeight : 0n)) > world.totalWeight;
   const goesOn = approved.age >= run.from && world.runDigestOf(approved.cid) === run.digest;

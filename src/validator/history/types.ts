@@ -23,6 +23,8 @@ export interface HistoryWorld {
   /** Maximum number of earlier versions. */
   readonly length: number;
   readonly candidate: Candidate | undefined;
+  /** Whether this validator has read the data of the present spec, and the candidate was trained on them. */
+  readonly isOfPresentData: boolean;
   readonly isPinned: boolean;
   /** The version that the spec pins, once its manifest is here. */
   readonly pinned: StoredVersionReport | undefined;

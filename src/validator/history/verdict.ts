@@ -7,25 +7,33 @@ import type { HistoryWorld } from './types.ts';
 type Verdict = Pick<HeldBackReport, 'state' | 'comparison'>;
 
 /** Compares the present run with the approved version. */
-export function verdictOn({ score }: Run, { lead }: StoredVersionReport, gate: Gate): Verdict {
+export function verdictOn(
+  { score }: Run,
+  { lead }: StoredVersionReport,
+  gate: Gate,
+  isOfPresentData: boolean,
+): Verdict {
   if (score === undefined) return { state: 'measuring' };
   const comparison = lead && compareLeads(lead, score, gate);
   if (comparison === undefined) return { state: 'incomparable' };
   if (!isGoodEnough(comparison)) return { state: 'worse', comparison };
-  return { state: gate.promotion === 'Manual' ? 'manual' : 'passed', comparison };
+  if (gate.promotion === 'Manual') return { state: 'manual', comparison };
+  // One edit can end a rollback and bring new data. The run that was rolled back must not answer again in the meantime.
+  return isOfPresentData ? { state: 'passed', comparison } : { state: 'measuring' };
 }
 
 /** What a trainer tells the other members about the gate. */
 export function opinionOf(
   { approved, run }: History,
-  { gate, candidate, isPinned }: Pick<HistoryWorld, 'gate' | 'candidate' | 'isPinned'>,
+  { gate, candidate, isPinned, isOfPresentData }: HistoryWorld,
 ): Pick<ModelReport, 'approves' | 'heldBack'> {
   if (gate === undefined || approved === undefined) return {};
   if (isPinned || run === undefined || candidate === undefined || candidate.version.cid === approved.cid)
     return { approves: approved.age };
   const { cid, age } = candidate.version;
   // The figures of a run say nothing about a version that may belong to the next one.
-  const verdict: Verdict = run.best?.cid === cid ? verdictOn(run, approved, gate) : { state: 'measuring' };
+  const verdict: Verdict =
+    run.best?.cid === cid ? verdictOn(run, approved, gate, isOfPresentData) : { state: 'measuring' };
   return {
     approves: verdict.state === 'passed' ? age : approved.age,
     heldBack: {

@@ -29,18 +29,14 @@ const newExport = (life: Life): Promise<void> =>
 
 const editedSpec = (life: Life): Promise<void> =>
   withoutFailedRequests(life, async () => {
-    const batchSize = life.oneOf(
-      [16, 24, 32, 48].filter((size) => size !== life.written.batchSize),
-    );
+    const batchSize = life.oneOf([16, 24, 32, 48].filter((size) => size !== life.written.batchSize));
     await life.apply({ batchSize, learningRate: life.oneOf(['0.03', '0.05']) });
     await life.ready();
   });
 
 async function scaling(life: Life): Promise<void> {
   await life.apply({
-    replicas: life.oneOf(
-      [1, 2, 3].filter((count) => count !== life.written.replicas),
-    ),
+    replicas: life.oneOf([1, 2, 3].filter((count) => count !== life.written.replicas)),
   });
   await fleetIsUp(life);
 }

@@ -71,7 +71,9 @@ export async function underLoad(life: GatedLife, change: () => Promise<unknown>)
     isOver = true;
     await clients;
   }
-  const wrong = replies.find(({ status, version }) => status === 200 && (!version?.startsWith('bafy') || version === base));
+  const wrong = replies.find(
+    ({ status, version }) => status === 200 && (!version?.startsWith('bafy') || version === base),
+  );
   ok(wrong === undefined, `no certified version has answered: ${JSON.stringify(wrong)}`);
   return replies;
 }

@@ -5,7 +5,15 @@ import type { StoredVersionStatus } from '../../../../src/api/index.ts';
 import { PersistentVolumeClaim, Pod } from '../../../../src/lib/kube/index.ts';
 import { Model } from '../../../../src/operator/kinds.ts';
 import { condition, eventually } from '../../cluster.ts';
-import { checkAnswers, checkNoneFailed, checkOnlyFrom, followAdvice, followAllAdvice, servedByAll, underLoad } from './checks.ts';
+import {
+  checkAnswers,
+  checkNoneFailed,
+  checkOnlyFrom,
+  followAdvice,
+  followAllAdvice,
+  servedByAll,
+  underLoad,
+} from './checks.ts';
 import type { GatedLife } from './gated-life.ts';
 
 /** A step may return a note for the log. */
@@ -116,7 +124,8 @@ async function replace(life: GatedLife, names: readonly string[], volumes: 'kept
   const gracePeriodSeconds = life.oneOf([0, 30]);
   await Promise.all(
     names.map(async (name) => {
-      if (volumes === 'lost') await client.delete(PersistentVolumeClaim, { namespace: 'default', name: `${name}-data` });
+      if (volumes === 'lost')
+        await client.delete(PersistentVolumeClaim, { namespace: 'default', name: `${name}-data` });
       await client.delete(Pod, { namespace: 'default', name }, { gracePeriodSeconds });
     }),
   );

@@ -29,6 +29,8 @@ export class Fleet {
   pinned: number | undefined;
   ownDataAge: number | undefined;
   chartered: HistoryWorld['chartered'];
+  /** Data that the spec names, and that no version was trained on yet. */
+  nextData: string | undefined;
   length = 3;
   readonly #versions: Version[] = [];
 
@@ -43,6 +45,7 @@ export class Fleet {
 
   /** Certifies the next best version, 100 updates after the last. @returns its number */
   certify(data: string, accuracy: number, isMeasured = true): number {
+    this.nextData = undefined;
     const age = 100 * (this.#versions.length + 1);
     this.#versions.push({ age, data, accuracy, isMeasured });
     this.settle();
@@ -50,7 +53,7 @@ export class Fleet {
   }
 
   /** Changes the spec. Reports about the earlier generation no longer count. */
-  change(spec: Partial<Pick<Fleet, 'gate' | 'pinned'>>): void {
+  change(spec: Partial<Pick<Fleet, 'gate' | 'pinned' | 'nextData'>>): void {
     Object.assign(this, spec);
     for (const member of this.members) member.opinion = undefined;
     this.settle();
@@ -101,6 +104,7 @@ export class Fleet {
         score: isMeasured ? { metrics: { balancedAccuracy: value }, baseline: { balancedAccuracy: 0.5 } } : undefined,
       },
       pinned: this.pinned === undefined ? undefined : { cid: `v${this.pinned}`, age: this.pinned },
+      isOfPresentData: (this.nextData ?? newest.data) === newest.data,
       newestAge: newest.age,
       isPinned: this.pinned !== undefined,
       ownDataAge: member.trains ? this.ownDataAge : undefined,

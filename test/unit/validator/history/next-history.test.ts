@@ -183,6 +183,17 @@ it('after a rollback, the version that was replaced is kept, and the gate compar
   expect([fleet.approved, fleet.heldBack?.state]).toEqual([[100], 'worse']);
 });
 
+it('a version that was rolled back does not return when one edit removes the pin and brings new data', () => {
+  const fleet = new Fleet({});
+  fleet.certify('good', 0.86);
+  fleet.certify('swapped classes', 0.86);
+  fleet.change({ pinned: 100 });
+  fleet.change({ pinned: undefined, nextData: 'corrected' });
+  expect(fleet.approved).toEqual([100]);
+  fleet.certify('corrected', 0.87);
+  expect(fleet.approved).toEqual([300]);
+});
+
 describe('a validator with an empty volume never approves the held-back version', () => {
   it('if the others tell it, even if most have lost theirs', () => {
     const fleet = holding();
