@@ -7,6 +7,7 @@ import { realDisk } from '../../../../src/lib/disk/disk.ts';
 const READ_MS = 2000;
 const WRITE_MS = 200;
 
+/** @public It is imported by the code in {@link slowDiskTemplate}. */
 export function slowDownWhile(flag: string): void {
   const delayed =
     <Arguments extends [string, ...unknown[]], Result>(ms: number, call: (...all: Arguments) => Promise<Result>) =>

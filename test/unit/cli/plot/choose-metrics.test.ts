@@ -28,5 +28,6 @@ it('draws a negative R² and large errors within their axes', () => {
     height: 640,
   });
   const texts = [...svg.matchAll(/>([^<]+)<\/text>/g)].map(([, text]) => text);
-  expect(texts.slice(1, 13)).toEqual(['R²', '-1', '-0.5', '0', '0.5', '1', 'RMSE', '0', '500K', '1M', '1.5M', '2M']);
+  expect(texts.slice(1, 11)).toEqual(['R²', '-40', '-35', '-30', '-25', '-20', '-15', '-10', '-5', '0']);
+  expect(texts.slice(11, 13)).toEqual(['RMSE', '2M']);
 });

@@ -63,7 +63,9 @@ it('continues after content that cannot be used, and reports it once', async () 
   });
   await look();
   await look();
-  await writeFile(file, 'signed');
+  // A read may be under way, and would see an empty file if it were written in place.
+  await writeFile(`${file}.new`, 'signed');
+  await rename(`${file}.new`, file);
   await look();
   await look();
   await end();
