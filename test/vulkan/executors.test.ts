@@ -2,5 +2,5 @@
 import '../unit/ml/graph/graph.medium.test.ts';
 import '../unit/ml/pipeline/same-results.medium.test.ts';
 import '../unit/ml/pretrained/decoders.long.test.ts';
-import '../unit/ml/pretrained/encoder.test.ts';
+import '../unit/ml/pretrained/encoder.medium.test.ts';
 import '../unit/ml/pretrained/lora.medium.test.ts';
