@@ -4484,7 +4484,7 @@ spec:
                     - age
                     - updates
                 servedMetrics:
-                  description: "Metrics of the weights that answer: those of servedVersion, or else those of the weights in training."
+                  description: "Metrics of the weights that answer: those of servedVersion, or else those of the weights in training. For the seconds until a new version is measured, they are those of the one before it, if that had the same data."
                   type: object
                   properties:
                     accuracy:

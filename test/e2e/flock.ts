@@ -80,7 +80,10 @@ export const flock = (): void => {
       expect(vn).toHaveLength(4);
       for (const line of vn)
         expect(line).toMatch(/^flock-\d\s+default\s+yes\s+3\s+\d+\/\d+\s+\d+\s+0\.9\d*\s+0\.\d+\s/);
-      const mdl = await cluster.kubectl('get', 'mdl');
+      const mdl = await eventually('the figures of a served version', 30, async () => {
+        const table = await cluster.kubectl('get', 'mdl');
+        return /yes\s+0\.9\d*\s+0\.\d+\s+\d[\d.]*\s+\d+\s/.test(table) && table;
+      });
       expect(mdl).toMatch(
         /^NAME\s+NETWORK\s+READY\s+ACCURACY\s+LOSS\s+DIVERGENCE\s+UPDATES\s+VERSION\s+REPLICATED\s+AGE/,
       );

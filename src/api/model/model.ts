@@ -180,7 +180,10 @@ const modelStatus = z.object({
     ),
   servedMetrics: metrics
     .optional()
-    .describe('Metrics of the weights that answer: those of servedVersion, or else those of the weights in training.'),
+    .describe(
+      'Metrics of the weights that answer: those of servedVersion, or else those of the weights in training. ' +
+        'For the seconds until a new version is measured, they are those of the one before it, if that had the same data.',
+    ),
   versions: z
     .array(storedVersion)
     .max(MAX_LISTED_VERSIONS)

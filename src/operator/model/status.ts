@@ -101,7 +101,7 @@ export function modelStatus(
           observedData,
           observedTraining: observedTrainingOf(model),
           ...measured,
-          ...defined({ servedMetrics: servedMetricsOf(roles, measured) }),
+          ...defined({ servedMetrics: servedMetricsOf(roles, measured, model.status) }),
           ...dataStatus(reports, before),
           ...heldOutStatus(reports, before),
           ...goal,
@@ -112,11 +112,22 @@ export function modelStatus(
 }
 
 /** The metrics of the weights that answer. There are none while nothing can answer, for example after a loss. */
-function servedMetricsOf({ status, isTrainingServed }: Served, measured: Partial<ModelStatus>): ModelStatus['metrics'] {
+function servedMetricsOf(
+  { status, isTrainingServed }: Served,
+  measured: Partial<ModelStatus>,
+  before: ModelStatus | undefined,
+): ModelStatus['metrics'] {
   const { metrics, accuracy, loss } = measured;
   const ofTraining = { ...metrics, ...defined({ accuracy, loss }) };
-  return isTrainingServed && Object.keys(ofTraining).length > 0 ? ofTraining : status.servedVersion?.metrics;
+  if (isTrainingServed && Object.keys(ofTraining).length > 0) return ofTraining;
+  // Early in training, better versions follow each other faster than they are measured, and the columns would stay empty.
+  const data = servedDataOf(status);
+  const isOfSameData = data !== undefined && data === servedDataOf(before);
+  return status.servedVersion?.metrics ?? (isOfSameData ? before?.servedMetrics : undefined);
 }
+
+const servedDataOf = (status: Pick<ModelStatus, 'versions' | 'servedVersion'> | undefined): string | undefined =>
+  status?.versions?.find(({ cid }) => cid === status.servedVersion?.cid)?.data?.digest;
 
 function toleranceOf({ model, learners, voters }: ModelWorld): Pick<ModelStatus, 'faultTolerance'> {
   const tolerance = voters === undefined ? model.status?.faultTolerance : faultTolerance(voters, model.spec.versions);

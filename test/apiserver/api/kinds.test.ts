@@ -89,8 +89,9 @@ describe('kubectl get', () => {
     };
     const status = {
       ready: 'yes',
-      accuracy: '0.957',
-      loss: '0.141',
+      accuracy: '0.9',
+      loss: '0.713',
+      servedMetrics: { accuracy: '0.957', loss: '0.141' },
       divergence: '0.012',
       updates: 1204,
       version,
