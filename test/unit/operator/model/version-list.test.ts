@@ -172,6 +172,12 @@ describe('the weights that answer', () => {
     ]);
   });
 
+  it('have the metrics of the version before until they are measured, but only if that had the same data', () => {
+    const next = (digest: string) => judged(first, four(keeping([version(800, { data: { digest } })]))).status;
+    expect(next(GOOD.data!.digest)).toMatchObject({ servedVersion: { age: 800 }, servedMetrics: { accuracy: '0.87' } });
+    expect(next('0'.repeat(12)).servedMetrics).toBeUndefined();
+  });
+
   it('keep their metrics when the data change', () => {
     const changed = edited(first, { data: { source: { builtin: 'digits' }, ignore: ['id'] } });
     const { status } = judged(changed, four({ ...keeping([version(700)]), generation: 2 }));
