@@ -14,7 +14,8 @@ async function startAdapter(flock: Flock, s3: SeaweedFs, name: string, changes: 
   const written = loraSpec({
     learning,
     data: { split: { testRows: 4, validationRows: 8 } },
-    versions: { everyAge: 20 },
+    // The best version must not be deleted before the charter that pins it has arrived.
+    versions: { everyAge: 20, keep: 100 },
   });
   const spec = TrainingSpec.parse({ ...written, backup: { url }, ...changes });
   let model: TrainingModel = { ...modelOf(name, {}), spec };
