@@ -91,7 +91,8 @@ export const flock = (): void => {
     });
 
     test('serves predictions of the learned model', async () => {
-      const samples = await rows(40);
+      // A model with an accuracy of 0.95 misses more than a tenth of 40 rows too often.
+      const samples = await rows(400);
       const predictions = await cluster.predict(
         'flock-2',
         'digits',
@@ -101,7 +102,7 @@ export const flock = (): void => {
         const scores = predictions[row]!;
         return scores.indexOf(Math.max(...scores)) === label;
       });
-      expect(right.length).toBeGreaterThanOrEqual(36);
+      expect(right.length).toBeGreaterThanOrEqual(360);
     });
 
     test('exports reputation and convergence as Prometheus metrics', async () => {

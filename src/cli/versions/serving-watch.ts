@@ -23,7 +23,10 @@ export function servingText({ status }: Model): string | undefined {
 /** Whether all validators answer with the served version, as far as the status tells. */
 export function isServedByAll({ status }: Model): boolean {
   const { ready = 0, total = 0 } = status?.serving?.validators ?? {};
-  return status?.servedVersion === undefined || ready >= total;
+  if (status?.servedVersion !== undefined) return ready >= total;
+  // The first version is certified some seconds before validators have loaded it.
+  const isLoadingFirst = status?.version !== undefined && status.serving?.policy !== 'latest' && total > 0;
+  return !isLoadingFirst;
 }
 
 /**
