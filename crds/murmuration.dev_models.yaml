@@ -1645,7 +1645,7 @@ spec:
                             - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
                               message: serving.gate.minLead must be a decimal number in quotes such as "0.5".
                             - rule: self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')
-                              message: serving.gate.minLead must be a share from 0 to 1 such as "0.5".
+                              message: serving.gate.minLead must be from "0" to "1" such as "0.5".
                         promoted:
                           description: Number of a held-back version that may answer anyway, as may the better ones from the same data and spec. murmur promote sets it.
                           type: integer

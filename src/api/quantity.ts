@@ -45,3 +45,12 @@ export const positiveDecimal = (field: string, example: string) =>
       says: `${field} must be more than zero such as "${example}".`,
     },
   ]);
+
+/** A decimal number from zero to one. */
+export const fraction = (field: string, example: string) =>
+  withRules(decimal(field, example), [
+    {
+      cel: `self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')`,
+      says: `${field} must be from "0" to "1" such as "${example}".`,
+    },
+  ]);

@@ -1,7 +1,7 @@
 /** The gate before a worse model: its spec, and the comparison that it makes. Pure. See ADR 97. */
 import { z } from 'zod';
-import { decimal } from '../quantity.ts';
-import { has, integer, type Rule, withRules } from '../rules.ts';
+import { fraction } from '../quantity.ts';
+import { has, integer, type Rule } from '../rules.ts';
 import { isHigherBetter, METRIC_NAMES, type MetricName, type Metrics } from './metrics.ts';
 
 const DEFAULT_MIN_LEAD = '0.5';
@@ -17,12 +17,7 @@ export const gate = z.object({
     .describe(
       'Automatic (default): the new version answers as soon as it keeps minLead. Manual: it waits for murmur promote after every change.',
     ),
-  minLead: withRules(decimal('serving.gate.minLead', DEFAULT_MIN_LEAD), [
-    {
-      cel: `self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')`,
-      says: 'serving.gate.minLead must be a share from 0 to 1 such as "0.5".',
-    },
-  ])
+  minLead: fraction('serving.gate.minLead', DEFAULT_MIN_LEAD)
     .optional()
     .describe(
       "Share of the served version's lead over the trivial baseline that a new version must keep, as decimal text. Default: 0.5.",

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { selector } from '../metadata.ts';
-import { decimal } from '../quantity.ts';
+import { decimal, fraction } from '../quantity.ts';
 import { atMostOne, integer, type Rule, withRules } from '../rules.ts';
 import { UNSTORED_DEFAULT } from '../structural.ts';
 import { audit } from './audit.ts';
@@ -63,14 +63,6 @@ const onlyWith = (field: string, strategies: readonly StrategyName[], instead: s
     at: `.${set === '' ? of : set}`,
   };
 };
-
-const fraction = (field: string, example: string) =>
-  withRules(decimal(field, example), [
-    {
-      cel: `self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')`,
-      says: `${field} must be from "0" to "1" such as "${example}".`,
-    },
-  ]);
 
 const compression = withRules(
   z.object({

@@ -8,7 +8,6 @@ import { type CharterModel, hasData, MAX_CHARTER_MODELS } from '../../network/me
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import { keptModels } from '../duties.ts';
-import type { ModelTask } from '../learn/model-task.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { HistoryReplicas } from '../replicas/history-replicas.ts';
@@ -55,6 +54,14 @@ export function buildHistory(components: HistoryComponents): Service {
     return { version, runDigest: runDigestOf(manifest), validationLoss, score: measured.scoreOf(version.cid) };
   };
 
+  /** What a trainer needs before the gate can judge its present data; see ModelReport.awaits. */
+  const awaitedBy = (uid: string, candidate: CID | undefined): ModelReport['awaits'] => {
+    const run = tasks.get(uid)?.run;
+    if (run === undefined) return 'data';
+    const manifest = candidate && holdings.get(candidate)?.manifest;
+    return manifest?.v === 2 && manifest.sha256.data !== run.sha256.data ? 'version' : undefined;
+  };
+
   const observe = (model: CharterModel): HistoryWorld => {
     const { uid, spec } = model;
     const { kind } = servingPolicyOf(spec);
@@ -63,12 +70,12 @@ export function buildHistory(components: HistoryComponents): Service {
     const [candidate, pinned] = [isUnchosen ? undefined : stored.candidate(uid), stored.pinned(model)];
     const trainers = roster.trainersOf(uid);
     const task = tasks.get(uid);
-    const awaits = awaitedBy(task, candidate && holdings.get(candidate.cid)?.manifest);
     return {
       ...hearTrainers(model, {
         self: trainers.self()?.peerId,
         trainers: trainers.validators(),
         isJoint: components.charter()?.joint !== undefined,
+        hasOwnData: spec.data?.partition === 'own',
         isConvicted: (peer) => state.reputation.isConvicted(peer),
         reportOf: (peer) => neighbours.report(peer),
         listenedMs: listenedMs(model),
@@ -78,7 +85,7 @@ export function buildHistory(components: HistoryComponents): Service {
       gate: spec.serving?.gate,
       length: historyLengthOf(spec),
       candidate: candidate && candidateOf(uid, candidate.cid),
-      isOfPresentData: task?.model.generation === model.generation && awaits === undefined,
+      isOfPresentData: task?.model.generation === model.generation && awaitedBy(uid, candidate?.cid) === undefined,
       pinned: pinned && describeVersion(uid, pinned.cid, sources),
       newestAge: stored.newest(uid)?.manifest.age ?? 0,
       ownDataAge: task?.ownData?.findings.age,
@@ -140,8 +147,7 @@ export function buildHistory(components: HistoryComponents): Service {
         ({ cid }) => !components.replicas.historyReplicas.isOutOfReach(cid),
       );
       const opinion = observed.ownWeight > 0n ? opinionOf(history.of(uid), observed) : {};
-      const candidate = stored.candidate(uid);
-      const awaits = awaitedBy(tasks.get(uid), candidate && holdings.get(candidate.cid)?.manifest);
+      const awaits = awaitedBy(uid, stored.candidate(uid)?.cid);
       return {
         ...(versions.length > 0 && { versions }),
         ...opinion,
@@ -150,12 +156,6 @@ export function buildHistory(components: HistoryComponents): Service {
     },
     stop: save,
   };
-}
-
-/** What a trainer needs before the gate can judge its present data; see ModelReport.awaits. */
-function awaitedBy(task: Pick<ModelTask, 'run'> | undefined, candidate: Manifest | undefined): ModelReport['awaits'] {
-  if (task?.run === undefined) return 'data';
-  return candidate?.v === 2 && candidate.sha256.data !== task.run.sha256.data ? 'version' : undefined;
 }
 
 const runDigests = new WeakMap<Manifest, string>();

@@ -18,7 +18,7 @@ export interface VersionSources {
   readonly holdings: Pick<Holdings, 'get'>;
   readonly certificates: Pick<CertificateStore, 'list'>;
   readonly times: Pick<CertifiedTimes, 'of'>;
-  readonly stored: Pick<StoredVersions, 'list' | 'selected'>;
+  readonly stored: Pick<StoredVersions, 'list' | 'selectedOf'>;
   readonly measured: Pick<VersionReports, 'metricsOf' | 'scoreOf'>;
   readonly tasks: Pick<Tasks, 'get'>;
 }
@@ -61,7 +61,7 @@ export function listVersions(
   { approved, earlier }: History,
   sources: VersionSources,
 ): readonly StoredVersionReport[] {
-  const selected = new Set(sources.stored.selected().map(({ cid }) => cid.toString()));
+  const selected = new Set(sources.stored.selectedOf(uid).map(String));
   const kept = sources.stored.list(uid).map(({ cid }) => ({ cid, hasRole: selected.has(cid.toString()) }));
   return kept
     .toSorted((a, b) => Number(b.hasRole) - Number(a.hasRole))

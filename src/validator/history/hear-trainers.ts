@@ -1,7 +1,7 @@
 /** What the trainers of this validator's owner say about a model, and how much each of them counts. Other owners have no say. Pure. */
 import type { CharterModel, Member } from '../../network/membership/index.ts';
 import { type Report, reportLimits } from '../../network/overlay/index.ts';
-import { cappedWeights } from '../../network/trust/index.ts';
+import { cappedWeights, weightOf } from '../../network/trust/index.ts';
 import type { HistoryWorld, Opinion } from './types.ts';
 
 /** A validator that has not heard most trainers for this time decides without them. */
@@ -14,6 +14,8 @@ export interface HearingOptions {
   readonly self: string | undefined;
   readonly trainers: readonly Pick<Member, 'peerId' | 'weight'>[];
   readonly isJoint: boolean;
+  /** Whether each trainer has data of its own. Otherwise, a trainer that reports new ones is not believed. */
+  readonly hasOwnData: boolean;
   readonly isConvicted: (peer: string) => boolean;
   readonly reportOf: (peer: string) => Pick<Report, 'models'> | undefined;
   /** The time since this process first saw the present generation of the model. */
@@ -24,7 +26,7 @@ type Heard = Pick<HistoryWorld, 'opinions' | 'ownWeight' | 'totalWeight' | 'isLi
 
 export function hearTrainers(
   { uid, generation }: Pick<CharterModel, 'uid' | 'generation'>,
-  { self, trainers, isJoint, isConvicted, reportOf, listenedMs }: HearingOptions,
+  { self, trainers, isJoint, hasOwnData, isConvicted, reportOf, listenedMs }: HearingOptions,
 ): Heard {
   const trusted = trainers.filter(({ peerId }) => peerId === self || !isConvicted(peerId));
   // In a joint network, a seat has the weight of its owner, and the owner's other validators have none. Here they are equals.
@@ -34,7 +36,7 @@ export function hearTrainers(
     .map(({ peerId, weight }) => {
       const { models = [] } = reportOf(peerId) ?? {};
       const report = models.find((one) => one.uid === uid);
-      return { weight: BigInt(weight), report, isInTurn: models.length >= reportLimits.models };
+      return { weight, report, isInTurn: models.length >= reportLimits.models };
     });
   const opinions = others.flatMap(({ report, weight }): readonly Opinion[] =>
     report?.generation === generation ? [{ ...report, weight }] : [],
@@ -48,9 +50,6 @@ export function hearTrainers(
     totalWeight: ownWeight + weightOf(others),
     isListening: !areMostHeard && listenedMs < (isAnyInTurn ? LISTEN_IN_TURN_MS : LISTEN_MS),
     // Of any generation: murmur own-data changes the spec, and a trainer may get that charter earlier.
-    otherOwnDataAges: others.flatMap(({ report }) => report?.ownDataAge ?? []),
+    otherOwnDataAges: hasOwnData ? others.flatMap(({ report }) => report?.ownDataAge ?? []) : [],
   };
 }
-
-export const weightOf = (all: readonly Pick<Opinion, 'weight'>[]): bigint =>
-  all.reduce((sum, { weight }) => sum + weight, 0n);

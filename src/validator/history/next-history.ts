@@ -8,8 +8,8 @@ import { leadShareOf } from '../../api/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import type { CharteredVersion } from '../../network/membership/index.ts';
 import type { StoredVersionReport } from '../../network/overlay/index.ts';
+import { weightOf } from '../../network/trust/index.ts';
 import type { History, Run } from '../volume/history-store.ts';
-import { weightOf } from './hear-trainers.ts';
 import type { Candidate, HistoryWorld, Opinion } from './types.ts';
 import { verdictOn } from './verdict.ts';
 
@@ -65,7 +65,8 @@ function runOf(known: Run | undefined, candidate: Candidate, world: HistoryWorld
   const { runDigest, validationLoss, version } = candidate;
   // Manifests do not show a change of the validators' own data.
   const hasNewOwnData = (from: number): boolean => ownDataAgesOf(world).some((age) => from <= age && age < version.age);
-  // A higher loss means that the comparison has started again, for example with data that were replaced and sent once more.
+  // Within a run, the loss of the best version only falls, so a higher one shows that another run has begun. For example, a user sends file A,
+  // then B, then A again. A validator that was away during B sees the same digest as before, and only the loss tells it of the change.
   const hasHigherLoss = (validationLoss ?? 0) > (known?.validationLoss ?? Number.POSITIVE_INFINITY);
   const goesOn =
     known?.digest === runDigest && known.from <= version.age && !hasHigherLoss && !hasNewOwnData(known.from);

@@ -14,7 +14,7 @@ export interface Candidate {
 
 /** What another trainer of the same owner reports about the present generation of the spec. */
 export interface Opinion extends Pick<ModelReport, 'approves' | 'heldBack'> {
-  readonly weight: bigint;
+  readonly weight: number;
 }
 
 /** All that the next history of one model follows from, besides the present one. */

@@ -77,7 +77,7 @@ export class StoredVersions {
   list(uid: string): readonly CertifiedVersion[] {
     const { holdings } = this.#options;
     const certified = this.certified(uid);
-    const others = this.#selected(uid).flatMap((cid) => {
+    const others = this.selectedOf(uid).flatMap((cid) => {
       const manifest = holdings.get(cid)?.manifest;
       const isListed = certified.some((version) => version.cid.equals(cid));
       return isListed || manifest?.model !== uid ? [] : [{ cid, model: uid, age: manifest.age }];
@@ -92,7 +92,13 @@ export class StoredVersions {
 
   /** The versions of all models that have a role. They are replicated like the newest, whatever their age. */
   selected(): readonly Pick<CertifiedVersion, 'cid' | 'model'>[] {
-    return this.#uids().flatMap((model) => this.#selected(model).map((cid) => ({ cid, model })));
+    return this.#uids().flatMap((model) => this.selectedOf(model).map((cid) => ({ cid, model })));
+  }
+
+  /** The same for one model. */
+  selectedOf(uid: string): readonly CID[] {
+    const all = [...this.#needed(uid), ...this.earlier(uid).filter((cid) => !this.isLost(cid))];
+    return all.filter((cid, at) => all.findIndex((other) => other.equals(cid)) === at);
   }
 
   /** The newest certified version whose manifest is here. */
@@ -302,11 +308,6 @@ export class StoredVersions {
     const resumeFrom = spec?.learning.resumeFrom;
     const named = [spec && pinnedCidOf(spec), resumeFrom === undefined ? undefined : parseBlockCid(resumeFrom)];
     return [this.best(uid)?.cid, ...named, this.approved(uid)?.cid].filter((cid) => cid !== undefined);
-  }
-
-  #selected(uid: string): readonly CID[] {
-    const all = [...this.#needed(uid), ...this.earlier(uid).filter((cid) => !this.isLost(cid))];
-    return all.filter((cid, at) => all.findIndex((other) => other.equals(cid)) === at);
   }
 
   #model(uid: string): CharterModel | undefined {

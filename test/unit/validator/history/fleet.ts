@@ -110,7 +110,7 @@ export class Fleet {
       ownDataAge: member.trains ? this.ownDataAge : undefined,
       otherOwnDataAges: this.ownDataAge === undefined ? [] : [this.ownDataAge],
       hasOwnProbe: this.ownDataAge !== undefined,
-      opinions: this.#running().flatMap((one) => (one !== member && one.opinion ? { ...one.opinion, weight: 1n } : [])),
+      opinions: this.#running().flatMap((one) => (one !== member && one.opinion ? { ...one.opinion, weight: 1 } : [])),
       ownWeight: member.trains ? 1n : 0n,
       totalWeight: BigInt(this.members.filter(({ trains }) => trains).length),
       isListening: false,

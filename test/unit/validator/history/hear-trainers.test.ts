@@ -15,6 +15,7 @@ const heard = (reports: Record<string, readonly ModelReport[]>, more: Partial<He
     self: 'a',
     trainers: ['a', 'b', 'c'].map((peerId) => ({ peerId, weight: 1 })),
     isJoint: false,
+    hasOwnData: true,
     isConvicted: () => false,
     reportOf: (peer) => reports[peer] && { models: reports[peer] },
     listenedMs: 0,
@@ -29,7 +30,7 @@ it('a seat counts as much as each other trainer of its owner', () => {
 it('a convicted trainer has no say, and nobody waits for it', () => {
   const reports = { b: [about()], c: [about({ approves: 200, ownDataAge: 150 })] };
   expect(heard(reports, { isConvicted: (peer) => peer === 'c' })).toMatchObject({
-    opinions: [{ weight: 1n }],
+    opinions: [{ weight: 1 }],
     otherOwnDataAges: [],
     totalWeight: 2n,
     isListening: false,
@@ -39,6 +40,10 @@ it('a convicted trainer has no say, and nobody waits for it', () => {
 it('a report about another generation tells of new own data, but is no opinion', () => {
   const reports = { b: [about({ generation: 3, ownDataAge: 150 })] };
   expect(heard(reports)).toMatchObject({ opinions: [], otherOwnDataAges: [150] });
+});
+
+it('a trainer cannot begin a run by claiming new own data for a model with shared data', () => {
+  expect(heard({ b: [about({ ownDataAge: 150 })] }, { hasOwnData: false }).otherOwnDataAges).toEqual([]);
 });
 
 describe('a validator listens', () => {
