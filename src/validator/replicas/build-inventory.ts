@@ -12,7 +12,7 @@ import type { StoredVersions } from './stored-versions.ts';
 export interface InventoryComponents
   extends Pick<ValidatorContext, 'state' | 'overlay' | 'charter' | 'roster' | 'neighbours'> {
   readonly chunks: Pick<Chunks, 'holdings'>;
-  readonly stored: Pick<StoredVersions, 'list' | 'kept' | 'selected'>;
+  readonly stored: Pick<StoredVersions, 'list' | 'kept' | 'selected' | 'selectedOf'>;
   readonly gone: GoneVersions;
 }
 
@@ -24,8 +24,8 @@ export function buildInventory(components: InventoryComponents): Service {
   /** After a start, blocks count only once they are checked, and versions once their manifests are read. */
   const isKnown = (uid: string): boolean =>
     isChecked &&
-    [...stored.list(uid), ...stored.selected().filter(({ model }) => model === uid)].every(
-      ({ cid }) => !state.chunks.has(cid) || holdings.get(cid) !== undefined,
+    [...stored.list(uid).map(({ cid }) => cid), ...stored.selectedOf(uid)].every(
+      (cid) => !state.chunks.has(cid) || holdings.get(cid) !== undefined,
     );
 
   const ownStock = ({ cid, model }: WatchedVersion): Stock => {

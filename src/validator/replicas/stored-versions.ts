@@ -95,7 +95,7 @@ export class StoredVersions {
     return this.#uids().flatMap((model) => this.selectedOf(model).map((cid) => ({ cid, model })));
   }
 
-  /** The same for one model. */
+  /** The versions of one model that have a role: the best, the approved, those that the spec names, and earlier ones that are not lost. */
   selectedOf(uid: string): readonly CID[] {
     const all = [...this.#needed(uid), ...this.earlier(uid).filter((cid) => !this.isLost(cid))];
     return all.filter((cid, at) => all.findIndex((other) => other.equals(cid)) === at);
