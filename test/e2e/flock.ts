@@ -64,7 +64,9 @@ export const flock = (): void => {
       const shards = await eventually('both shards to be fully replicated', 60, async () => {
         const seen = await cluster.list('ms');
         // A version that was just certified counts as replicated for a short time while it is still being copied.
-        return seen.length === 2 && seen.every((shard) => shard.status?.availableReplicas === 3) && seen;
+        // While a copy moves to another validator, both are listed as holders.
+        const isSettled = seen.every(({ status }) => status?.availableReplicas === 3 && status.holders.length === 3);
+        return seen.length === 2 && isSettled && seen;
       });
       for (const shard of shards) {
         expect(condition(shard, 'FullyReplicated').status).toBe('True');
