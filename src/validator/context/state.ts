@@ -90,7 +90,7 @@ export async function openState(
       embeddings,
       certificates: await CertificateStore.open(path.join(stateDir, 'certificates'), onUnreadable),
       times: await CertifiedTimes.open(path.join(stateDir, 'certified-at.json'), onUnreadable),
-      history: await HistoryStore.open(path.join(stateDir, 'models'), onUnreadable),
+      history: await HistoryStore.open(path.join(stateDir, 'models'), chunks, onUnreadable),
       evidence: await EvidenceStore.open(path.join(stateDir, 'evidence')),
       charters: fileCharterStore(path.join(stateDir, 'charter.bin')),
       reputation: await loadReputation(reputationFile, world.monotonic, log),

@@ -2,6 +2,7 @@ import path from 'node:path';
 import { z } from 'zod';
 import { deepEqual, oneAtATime } from '../../lib/base/index.ts';
 import { namesIn, readIfThere, realDisk, replaceFile } from '../../lib/disk/index.ts';
+import { type ChunkStore, parseBlockCid } from '../../network/chunks/index.ts';
 import { reportedMetrics, StoredVersionReport } from '../../network/overlay/index.ts';
 
 const FILE = 'history.json';
@@ -46,7 +47,11 @@ export class HistoryStore {
   }
 
   /** Opens the folder. A file that cannot be read is ignored, since the charter and the other validators name the same versions. */
-  static async open(folder: string, onUnreadable: (file: string, error: unknown) => void): Promise<HistoryStore> {
+  static async open(
+    folder: string,
+    blocks: Pick<ChunkStore, 'check'>,
+    onUnreadable: (file: string, error: unknown) => void,
+  ): Promise<HistoryStore> {
     const store = new HistoryStore(folder);
     for (const uid of await namesIn(realDisk, folder)) {
       const file = path.join(folder, uid, FILE);
@@ -54,7 +59,7 @@ export class HistoryStore {
         const bytes = await readIfThere(realDisk, file);
         if (bytes === undefined) continue;
         const history = History.parse(JSON.parse(Buffer.from(bytes).toString()));
-        store.#current.set(uid, history);
+        store.#current.set(uid, await withoutDeleted(history, blocks));
         store.#saved.set(uid, history);
       } catch (error) {
         onUnreadable(file, error);
@@ -87,4 +92,23 @@ export class HistoryStore {
       }
     });
   }
+}
+
+/**
+ * Leaves out the versions whose manifests are no longer on the volume. Release 0.4.0 deletes versions and leaves the file as it is, so
+ * after a rollback and another upgrade, a gate would insist on a version that nobody has. A version that has only lost chunks stays.
+ */
+async function withoutDeleted(history: History, blocks: Pick<ChunkStore, 'check'>): Promise<History> {
+  const { approved, earlier, ...rest } = history;
+  const here = new Set<string>();
+  for (const { cid } of [approved ?? [], earlier].flat()) {
+    const manifest = parseBlockCid(cid);
+    if (manifest !== undefined && (await blocks.check(manifest))) here.add(cid);
+  }
+  const next = {
+    ...rest,
+    ...(approved !== undefined && here.has(approved.cid) && { approved }),
+    earlier: earlier.filter(({ cid }) => here.has(cid)),
+  };
+  return deepEqual(next, history) ? history : next;
 }

@@ -18,16 +18,30 @@ const HISTORY: History = {
   },
 };
 
+const ALL_BLOCKS = { check: async () => true };
+
 it('keeps a history over a restart, and has nothing to write until it changes', async () => {
   const [root, onUnreadable] = [await folder(), vi.fn()];
-  const store = await HistoryStore.open(root, onUnreadable);
+  const store = await HistoryStore.open(root, ALL_BLOCKS, onUnreadable);
   store.set('model', HISTORY);
   expect(store.isSaved).toBe(false);
   await store.save();
-  const again = await HistoryStore.open(root, onUnreadable);
+  const again = await HistoryStore.open(root, ALL_BLOCKS, onUnreadable);
   expect([again.of('model'), again.of('other')]).toEqual([HISTORY, EMPTY_HISTORY]);
   again.set('model', structuredClone(HISTORY));
   expect([store.isSaved, again.isSaved, onUnreadable.mock.calls]).toEqual([true, true, []]);
+});
+
+it.each([
+  { kept: 1, expected: { v: 1, earlier: HISTORY.earlier, run: HISTORY.run } },
+  { kept: 2, expected: { ...HISTORY, earlier: [] } },
+])('forgets the versions that another release has deleted, and keeps version $kept', async ({ kept, expected }) => {
+  const root = await folder();
+  const store = await HistoryStore.open(root, ALL_BLOCKS, vi.fn());
+  store.set('model', HISTORY);
+  await store.save();
+  const again = await HistoryStore.open(root, { check: async (cid) => `${cid}` === versionCid(kept) }, vi.fn());
+  expect(again.of('model')).toEqual(expected);
 });
 
 it.each(['{"v":1,"earl', '{"v":2,"earlier":[]}'])(
@@ -38,7 +52,7 @@ it.each(['{"v":1,"earl', '{"v":2,"earlier":[]}'])(
       await mkdir(path.join(root, uid));
       await writeFile(path.join(root, uid, 'history.json'), content);
     }
-    const store = await HistoryStore.open(root, onUnreadable);
+    const store = await HistoryStore.open(root, ALL_BLOCKS, onUnreadable);
     expect([store.of('broken'), store.of('sound')]).toEqual([EMPTY_HISTORY, HISTORY]);
     expect(onUnreadable).toHaveBeenCalledExactlyOnceWith(path.join(root, 'broken/history.json'), expect.any(Error));
   },
