@@ -16,7 +16,7 @@ const MAX_MEASURED = 1024;
 const MAX_OTHERS = 10;
 
 export interface VersionReportsOptions {
-  readonly stored: Pick<StoredVersions, 'best' | 'pinned' | 'candidate' | 'certified' | 'manifest' | 'read'>;
+  readonly stored: Pick<StoredVersions, 'best' | 'pinned' | 'candidate' | 'certified' | 'isLost' | 'manifest' | 'read'>;
   readonly ownBest?: Pick<OwnBest, 'losses' | 'update'>;
   readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'run'> | undefined;
   /** Whether a model has stopped training, so that measuring its other versions slows nothing down. */
@@ -31,6 +31,8 @@ export class VersionReports {
   readonly #metrics = new Map<string, { readonly run: TrainingRun; readonly metrics: Metrics | undefined }>();
   /** The metrics of the trivial baseline on the test rows of each run. */
   readonly #baselines = new WeakMap<TrainingRun, Metrics>();
+  /** The versions that could not be measured, by CID. */
+  readonly #failed = new Map<string, true>();
 
   constructor(options: VersionReportsOptions) {
     this.#options = options;
@@ -58,16 +60,17 @@ export class VersionReports {
     return metrics && baseline && { metrics, baseline };
   }
 
-  /** Measures the versions that have no metrics yet. Never rejects; what fails is tried again in the next call. */
+  /** Measures the versions that have no metrics yet. Never rejects; one with a role that fails is tried again in the next call. */
   async measure(models: readonly CharterModel[], signal: AbortSignal): Promise<void> {
     const { ownBest, task, log } = this.#options;
     for (const model of models) {
       await ownBest?.update(model, signal);
       for (const { cid } of this.#wanted(model)) {
         if (this.#metrics.get(cid.toString())?.run === task(model.uid)?.run) continue;
-        await this.#measure(model.uid, cid, signal).catch((error: unknown) =>
-          log.debug({ err: error, version: cid.toString() }, 'a version cannot be measured yet'),
-        );
+        await this.#measure(model.uid, cid, signal).catch((error: unknown) => {
+          dropOldest(this.#failed.set(cid.toString(), true), MAX_MEASURED);
+          log.debug({ err: error, version: cid.toString() }, 'a version cannot be measured yet');
+        });
       }
     }
   }
@@ -76,7 +79,9 @@ export class VersionReports {
     const { stored, isDone } = this.#options;
     const { uid, spec } = model;
     const candidate = servingPolicyOf(spec).kind === 'latest' ? undefined : stored.candidate(uid);
-    const others = isDone?.(uid) ? stored.certified(uid).slice(0, MAX_OTHERS) : [];
+    const newest = isDone?.(uid) ? stored.certified(uid).slice(0, MAX_OTHERS) : [];
+    // Nobody restores the chunks of a version without a role. Each wait for them would delay the gates of all models by a minute.
+    const others = newest.filter(({ cid }) => !stored.isLost(cid) && !this.#failed.has(cid.toString()));
     return [stored.best(uid), stored.pinned(model), candidate, ...others].filter((version) => version !== undefined);
   }
 

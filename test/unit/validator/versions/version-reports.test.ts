@@ -9,6 +9,7 @@ it('does not fetch the chunks of a version that cannot be measured', async () =>
     best: () => undefined,
     candidate: () => undefined,
     certified: () => [],
+    isLost: () => false,
     pinned: () => ({ cid, manifest }),
     manifest: vi.fn(async () => manifest),
     read: vi.fn(),
@@ -37,4 +38,20 @@ it('measures the best version again after new own data, which its digests do not
     expect(reports.of(digits()).best?.metrics).toEqual({ accuracy });
     expect(reports.scoreOf(`${version(2).cid}`)?.baseline).toEqual({ accuracy: accuracy / 2 });
   }
+});
+
+it('waits at most once for a version without a role, and never for a lost one', async () => {
+  const [best, other, lost] = [version(1), version(2), version(3)];
+  const stored = {
+    best: () => best,
+    pinned: () => undefined,
+    candidate: () => undefined,
+    certified: () => [lost, other],
+    isLost: (cid: unknown) => cid === lost.cid,
+    manifest: vi.fn((_cid: unknown) => Promise.reject(new Error('nobody sends it'))),
+  };
+  const task = () => ({ learner: {}, run: {} }) as never;
+  const reports = new VersionReports({ stored: stored as never, task, isDone: () => true, log: silent });
+  for (let i = 0; i < 2; i++) await reports.measure([digits()], new AbortController().signal);
+  expect(stored.manifest.mock.calls.map(([cid]) => cid)).toEqual([best.cid, other.cid, best.cid]);
 });
