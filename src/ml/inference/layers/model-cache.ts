@@ -75,7 +75,10 @@ export class ModelCache {
       schema: description.schema,
     };
     const isTwin = weights.isExact === true && this.#lastExact?.name === name;
-    this.#evictFor(bytes, isTwin ? this.#lastExact?.id : undefined);
+    const inTheWay = this.#inTheWayOf(bytes, isTwin ? this.#lastExact?.id : undefined);
+    // A served version is tried again and again. If it cannot fit anyway, it must not evict the others each time.
+    this.#checkMemory(bytes, totalOf(inTheWay));
+    for (const id of inTheWay.keys()) this.#unload(id);
     this.#checkMemory(bytes);
     const id = this.#nextId++;
     if (weights.isExact === true) this.#lastExact = { name, id };
@@ -155,9 +158,12 @@ export class ModelCache {
     this.#entries.set(id, 2 * bytes);
   }
 
-  /** A request must not get the pod killed, which would stop its training and its votes too. */
-  #checkMemory(bytes: number): void {
-    const free = (this.#options.freeBytes ?? freeInContainer)();
+  /**
+   * A request must not get the pod killed, which would stop its training and its votes too.
+   * @param evictedBytes what an eviction would free at best
+   */
+  #checkMemory(bytes: number, evictedBytes = 0): void {
+    const free = (this.#options.freeBytes ?? freeInContainer)() + evictedBytes;
     const needed = BUILD_FACTOR * bytes + (this.#thread === undefined ? THREAD_BYTES : 0);
     if (needed <= free) return;
     throw new NoMemoryError(
@@ -165,15 +171,18 @@ export class ModelCache {
     );
   }
 
-  #evictFor(bytes: number, spared: number | undefined): void {
+  /** The entries that must be evicted to make room for weights of this size. */
+  #inTheWayOf(bytes: number, spared: number | undefined): ReadonlyMap<number, number> {
     const { maxBytes = MAX_LOADED_BYTES } = this.#options;
-    let total = [...this.#entries.values()].reduce((sum, size) => sum + size, bytes);
+    const evicted = new Map<number, number>();
+    let total = totalOf(this.#entries) + bytes;
     for (const [id, size] of this.#entries) {
-      if (total <= maxBytes && this.#entries.size < MAX_LOADED) return;
+      if (total <= maxBytes && this.#entries.size - evicted.size < MAX_LOADED) break;
       if (id === spared) continue;
-      this.#unload(id);
+      evicted.set(id, size);
       total -= size;
     }
+    return evicted;
   }
 
   #unload(id: number): void {
@@ -197,6 +206,9 @@ export class ModelCache {
     await thread?.close();
   }
 }
+
+const totalOf = (sizes: ReadonlyMap<number, number>): number =>
+  [...sizes.values()].reduce((sum, size) => sum + size, 0);
 
 /** Not `process.availableMemory`, which counts the page cache as used. */
 const freeInContainer = (): number =>

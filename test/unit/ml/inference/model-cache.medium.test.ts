@@ -162,6 +162,16 @@ describe('the cache of models', () => {
     expect(workers).toEqual([]);
   });
 
+  it('evicts nothing for weights that would exceed the memory limit anyway', async () => {
+    const { weights } = await trained();
+    let free = Number.POSITIVE_INFINITY;
+    const { cache } = setUp({ maxBytes: 1, freeBytes: () => free });
+    const loaded = await cache.load(weights());
+    free = 0;
+    await expect(cache.load(weights())).rejects.toThrow(/more than is free/);
+    expect(loaded.isLoaded).toBe(true);
+  });
+
   it('has a thread only while weights are loaded', async () => {
     const { cache, workers } = setUp();
     expect(workers).toEqual([]);
