@@ -177,7 +177,7 @@ describe('a fleet that loses volumes', { timeout: patient(600_000) }, () => {
 
   test.each(['loans', 'notes'])('serves %s again once its file is sent', async (name) => {
     const output = await shell(adviceOf(await hasReason(name, 'Replicated', 'VersionLost'), 'Replicated'));
-    expect(output).toContain('starts again, since its trained weights are lost');
+    expect(output).toContain('is trained again, since its version is lost');
     await hasRecovered(name);
   });
 

@@ -83,7 +83,7 @@ export function continuation(model: Model, found: FileInspection, served: Descri
   const takesImages = architecture.pretrained !== undefined && task !== 'generation' && data?.text === undefined;
   const takesTables = architecture.preset === 'tabular' || data?.text !== undefined;
   if (found.kind === 'images' ? takesTables : takesImages) throw nameTaken(model, 'learns from another kind of file.');
-  if (served === 'lost') return 'starts again, since its trained weights are lost';
+  if (served === 'lost') return 'is trained again, since its version is lost';
   if (model.status?.version === undefined) return 'exists, and has no version yet';
   const { inputs, raw } = served ?? {};
   if (inputs !== undefined)

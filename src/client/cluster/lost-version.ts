@@ -6,6 +6,11 @@ import { failed } from '../errors.ts';
 export const hasLostVersion = (model: Model): boolean =>
   findCondition(model, 'Replicated')?.reason === REASONS.VersionLost;
 
+/** Whether no version is left, or the one that is to answer is lost. Asking validators about it is then of no use. */
+export const isAnswerLost = (model: Model): boolean =>
+  findCondition(model, 'Serving')?.reason === REASONS.VersionLost ||
+  (model.status?.version === undefined && hasLostVersion(model));
+
 /**
  * Fails with the advice of a condition, if that says that the version is lost.
  * @param type `Serving` for requests, `Replicated` for downloads

@@ -3,7 +3,7 @@ import type { Model, ModelEvaluation } from '../../api/index.ts';
 import { chooseValidators, runningIn } from '../cluster/choose.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { type Listed, listFleets } from '../cluster/list.ts';
-import { hasLostVersion } from '../cluster/lost-version.ts';
+import { isAnswerLost } from '../cluster/lost-version.ts';
 import { failed } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import type { Result } from '../pod/exchange.ts';
@@ -21,14 +21,13 @@ async function firstAnswer<T>(
   { metadata, spec }: Model,
   ask: Ask<T>,
   io: ClientIo,
-  ifLost?: (model: Model) => T | undefined,
+  ifLost?: T,
 ): Promise<T> {
   let refusal = 'no validator runs';
   for (const end = io.now() + TIMEOUT_MS; io.now() < end; await io.wait(RETRY_MS, io.signal)) {
     const listed = await listFleets(connection.client, connection.namespace, io.signal);
     const present = listed.models.find((one) => one.metadata.uid === metadata.uid);
-    const instead = present && hasLostVersion(present) ? ifLost?.(present) : undefined;
-    if (instead !== undefined) return instead;
+    if (ifLost !== undefined && present !== undefined && isAnswerLost(present)) return ifLost;
     if (runningIn(spec.network, listed).length === 0) continue;
     for (const pod of chooseValidators(listed, metadata.name, connection)) {
       const result = await ask(pod);
@@ -46,13 +45,12 @@ export async function servedInputs(
   io: ClientIo,
 ): Promise<Description | 'lost' | undefined> {
   const { metadata, spec, status } = model;
-  if (status?.version === undefined && hasLostVersion(model)) return 'lost';
+  if (isAnswerLost(model)) return 'lost';
   if (status?.version === undefined || spec.task === 'generation') return undefined;
   const isPretrained = spec.architecture.pretrained !== undefined;
   const ask: Ask<Description> = (pod) =>
     describeVersion({ ...connection, pod }, metadata.name, undefined, io.signal, isPretrained);
-  const ifLost = (present: Model): 'lost' | undefined => (present.status?.version === undefined ? 'lost' : undefined);
-  return firstAnswer<Description | 'lost'>(connection, model, ask, io, ifLost);
+  return firstAnswer<Description | 'lost'>(connection, model, ask, io, 'lost');
 }
 
 /**

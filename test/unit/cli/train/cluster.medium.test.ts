@@ -71,6 +71,16 @@ describe('murmur train', () => {
     expect(JSON.parse(writes()[0]!.body).spec).toEqual({ data: expect.anything(), learning: { resumeFrom: null } });
   });
 
+  it.each([
+    ['all versions are lost', undefined, ['Replicated']],
+    ['chunks of the served version are lost', version, ['Replicated', 'Serving']],
+  ])('does not wait for the columns of the version if %s', async (_, newest, types) => {
+    const conditions = types.map((type) => condition(type, 'False', 'VersionLost'));
+    const { run, writes } = await clusterWith([modelWith({}, { version: newest, conditions })], true);
+    expect((await run('--yes')).err).toContain('is trained again, since its version is lost');
+    expect(writes()[0]?.method).toBe('PATCH');
+  });
+
   it('prints the network in which it would create its fleet, in a cluster of its own', async () => {
     const io = await homeWith({ 'rows.csv': csv(CHURN) });
     const empty = { metadata: { resourceVersion: '1' }, items: [] };
