@@ -1,5 +1,12 @@
 /** Finds what still changes although the conditions of a manifest's objects look ready. */
-import { findCondition, LABELS, REASONS, type ValidatorFleet, type ValidatorNode } from '../../api/index.ts';
+import {
+  findCondition,
+  LABELS,
+  type Model,
+  REASONS,
+  type ValidatorFleet,
+  type ValidatorNode,
+} from '../../api/index.ts';
 import { type Connection, unlessForbidden } from '../../client/cluster/connection.ts';
 import type { Listed } from '../../client/cluster/list.ts';
 import { count, plural } from '../../client/numbers.ts';
@@ -33,9 +40,13 @@ function rolloutOf(fleet: ValidatorFleet, image: string | undefined): string | u
 
 /** One phrase for each Model whose served version has not reached all validators. */
 export const unservedOf = ({ models }: Listed, wanted: Wanted, watch: ServingWatch): readonly string[] =>
-  models
-    .filter((model) => wanted.models.includes(model.metadata.name) && !watch.hasArrived(model))
-    .map((model) => `model ${model.metadata.name} is served by ${servingText(model)}`);
+  models.filter((model) => wanted.models.includes(model.metadata.name) && !watch.hasArrived(model)).map(unservedText);
+
+/** Until a version is served, the validators that the status counts are those that answer with their weights in training. */
+const unservedText = (model: Model): string =>
+  model.status?.servedVersion === undefined
+    ? `validators are loading a version of model ${model.metadata.name}`
+    : `model ${model.metadata.name} is served by ${servingText(model)}`;
 
 /** One phrase for each validator whose pod is not ready. After a restart of the cluster or the operator, its status still says that it is. */
 export async function unreadyPodsOf(

@@ -128,8 +128,8 @@ describe('following a fleet whose conditions are all True', () => {
       updatedReplicas: 0,
       conditions: [...ready.status!.conditions!, condition('Converged', 'False', reason)],
     });
-  const serving = (age: number, validators: number): Listed => {
-    const servedVersion = { cid: `bafy${age}`, short: 'bafy', age, updates: age };
+  const serving = (age: number | undefined, validators: number): Listed => {
+    const servedVersion = age === undefined ? undefined : { cid: `bafy${age}`, short: 'bafy', age, updates: age };
     const status = {
       ...converged.status,
       servedVersion,
@@ -145,6 +145,7 @@ describe('following a fleet whose conditions are all True', () => {
     ['fleet flock has 0 of 1 validator updated', updating('InProgress')],
     ['the pod of validator flock-0 is not ready', { ...done, nodes: [readyNode('flock-0', { podUid: 'gone' })] }],
     ['model digits is served by 1 of 4 validators', serving(200, 1)],
+    ['validators are loading a version of model digits', serving(undefined, 4)],
   ])('waits while %s', async (text, listed) => {
     await expect(follow(cluster(listed), options, fakeIo())).rejects.toThrow(text);
   });
