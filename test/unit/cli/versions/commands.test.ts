@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { viewOf } from '../../../../src/ui/view.ts';
 import { ago, condition } from '../fleet/objects.ts';
 import {
   BAD,
@@ -97,6 +98,15 @@ describe('murmur rollback', () => {
     expect(patches()).toEqual([{ ...pin, metadata: { ...pin.metadata, resourceVersion: '7' } }]);
     expect({ code, left: after.length }).toEqual({ code: 0, left: 1 });
     expect(err).toContain('version 700 on 2 of 2 validators');
+  });
+
+  it('pins the earlier version with the command that the web page advises', async () => {
+    const before = modelAt(PROMOTED);
+    const { networks } = viewOf({ models: [before], fleets: [], nodes: [], shards: [] }, [], []);
+    const advised = networks[0]!.models[0]!.rollbackCommand!;
+    const { murmur, patches } = await clusterWith(before, [modelAt({ ...ROLLED_BACK, generation: 3 })]);
+    expect((await murmur(advised.replace(/^murmur /, ''))).code).toBe(0);
+    expect(patches()).toMatchObject([pin]);
   });
 
   it('only prints the change with --dry-run', async () => {
