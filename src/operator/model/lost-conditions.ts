@@ -1,6 +1,6 @@
 /** What the conditions of a Model say about a loss of versions, and the command that helps. Pure. */
-import { findCondition, modelUid, REASONS } from '../../api/index.ts';
-import { needsTrueAge } from '../../network/membership/index.ts';
+import { ANNOTATIONS, agreedUidOf, findCondition, modelUid, REASONS } from '../../api/index.ts';
+import { heightAfterLoss, needsTrueAge } from '../../network/membership/index.ts';
 import { completenessOf, stockOf } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
@@ -60,25 +60,32 @@ function allLostText(found: Findings): string | undefined {
     model.spec.backup === undefined
       ? []
       : [`To go on from the backup, follow condition BackedUp: kubectl describe mdl ${nameOf(model)}\nOtherwise:`];
-  return [lost, ...restoring, startAgainText(found)].join(' ');
+  return [lost, ...restoring, startAgainText(found, lostVersion)].join(' ');
 }
 
-function startAgainText(found: Findings): string {
+function startAgainText(found: Findings, lost: Version): string {
   const { model, learners } = found;
-  const { epochs, privacy, resumeFrom } = model.spec.learning;
+  const { resumeFrom } = model.spec.learning;
   if (learners.length === 0)
     return `The Model starts again once its network has validators. Apply their ValidatorFleet, and check with: murmur status -n ${model.metadata.namespace}`;
   if (findCondition(model, 'Learning')?.reason === REASONS.PrivacyBudgetSpent)
     return `The privacy budget is spent, so the Model cannot start again. A new Model would spend a second budget on the same rows. Delete this one: kubectl delete mdl ${nameOf(model)}`;
   if (resumeFrom !== undefined)
     return `To start again, remove learning.resumeFrom: kubectl patch mdl ${nameOf(model)} --type merge -p '{"spec":{"learning":{"resumeFrom":null}}}'`;
-  const sending = sendingText(found);
-  if (sending !== undefined) return sending;
-  const isSlow = needsTrueAge(model.spec) && epochs === undefined && privacy === undefined;
-  const delay = isSlow
-    ? ' Unless all stake keys are new, the next version needs more updates than the lost one had.'
-    : '';
-  return `Validators train the Model from the start.${delay} Wait for its next version: ${waitCommand(model, "jsonpath='{.status.version.cid}'")}`;
+  const waiting = `Validators train the Model from the start. Wait for its next version: ${waitCommand(model, "jsonpath='{.status.version.cid}'")}`;
+  return [...delaySentences(model, lost), sendingText(found) ?? waiting].join(' ');
+}
+
+/** A Model that needs its true age, and whose run has no end, gets no version until it has been trained for longer than the lost one. */
+function delaySentences(model: Model, lost: Version): readonly string[] {
+  const { spec, metadata } = model;
+  const { epochs, privacy, audit } = spec.learning;
+  const hasEnd = epochs !== undefined || privacy !== undefined;
+  if (!needsTrueAge(spec) || hasEnd || agreedUidOf(model) !== undefined) return [];
+  const field = audit === undefined ? 'learning.optimizer.decaySteps' : 'learning.audit';
+  const delay = `With ${field}, the next version needs ${heightAfterLoss(lost.age, spec)} updates, unless all stake keys are new.`;
+  const isJob = metadata.annotations?.[ANNOTATIONS.job] !== undefined;
+  return isJob ? [delay] : [delay, 'To get one sooner, delete the Model and create it again.'];
 }
 
 /** Undefined unless the data were sent to the validators, and none has read them. */

@@ -97,6 +97,20 @@ describe('a Model that has lost all volumes', () => {
     expect(messageOf(training, 'Replicated')).toContain(': kubectl wait mdl loans -n bank');
   });
 
+  it.each([
+    ['learning.optimizer.decaySteps', { optimizer: { decaySteps: 1000 } }],
+    ['learning.audit', { audit: {} }],
+  ])('says how long the next version takes with %s, also before the file is sent', (field, learning) => {
+    const spec = { ...UPLOAD, learning, versions: { everyAge: 100 } };
+    const training = { learners: [empty('a', { age: 30, loss: 1 }), empty('b')] };
+    for (const change of [allEmpty, training]) {
+      const message = messageOf(statusAfter(change, spec), 'Replicated');
+      expect(message).toContain(`With ${field}, the next version needs 900 updates`);
+      expect(message).toContain('To get one sooner, delete the Model and create it again.');
+    }
+    expect(messageOf(statusAfter(training, UPLOAD), 'Replicated')).not.toContain('sooner');
+  });
+
   it('names the Model where a validator advises sending the file', () => {
     const message = 'loans.csv has not arrived, or only in part. Send it: murmur train FILE --name MODEL';
     const status = statusAfter({ learners: [empty('a', { problem: { reason: 'DataUnreachable', message } })] }, UPLOAD);
