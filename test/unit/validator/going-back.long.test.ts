@@ -69,10 +69,11 @@ test('a run that was held back leaves no trace, also with a late validator, and 
   const late = await until('the late validator', ({ accuracy }) => typeof accuracy === 'number', 'flock-2');
   expect(late.accuracy).toBeGreaterThan(0.9);
 
-  const { origin } = await statusOf('flock-2');
+  const { startedFrom, startedAtAge } = await statusOf('flock-2');
   await apply('fixed', IDLE, { version: fixed.best.cid });
   await until('the pin', ({ pinned }) => pinned?.cid === fixed.best.cid, 'flock-2');
-  expect((await statusOf('flock-2')).origin).toEqual(origin);
+  expect(startedAtAge).toBeGreaterThan(0);
+  expect(await statusOf('flock-2')).toMatchObject({ startedFrom, startedAtAge });
 
   await apply('fixed', { ...IDLE, resumeFrom: '12345' });
   await until('the problem', ({ problem }) => problem?.reason === 'VersionNotFound');
