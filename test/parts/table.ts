@@ -77,7 +77,10 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   versions: {
     about: 'the history, the gate, rollbacks, and the life of a Model through bad exports, slow disks and servers',
-    tests: ['scenario/{gated-life,second-file}.long', 'unit/validator/{going-back,history-replicas,joint/gate}.long'],
+    tests: [
+      'scenario/{gated-life,second-file}.long',
+      'unit/validator/{going-back,resume-pretrained,history-replicas,joint/gate}.long',
+    ],
     sources: ['src/validator/history', 'src/validator/learn/run', 'src/validator/serving', 'src/cli/versions'],
   },
   losses: {
