@@ -2736,6 +2736,22 @@ spec:
                       description: "What an unset spec.serving.version means for this Model: best or latest."
                       type: string
                       maxLength: 16
+                    pinnedVersion:
+                      description: What a pinned number means. If that version is lost, no later one with its number takes its place.
+                      type: object
+                      properties:
+                        age:
+                          type: integer
+                          minimum: 0
+                          description: The number in spec.serving.version.
+                          format: int64
+                        cid:
+                          type: string
+                          maxLength: 128
+                          description: CID of the version.
+                      required:
+                        - age
+                        - cid
                     validators:
                       description: The validators and servers that are to answer.
                       type: object

@@ -202,6 +202,13 @@ const modelStatus = z.object({
         .max(16)
         .optional()
         .describe('What an unset spec.serving.version means for this Model: best or latest.'),
+      pinnedVersion: z
+        .object({
+          age: count.describe('The number in spec.serving.version.'),
+          cid: z.string().max(128).describe('CID of the version.'),
+        })
+        .optional()
+        .describe('What a pinned number means. If that version is lost, no later one with its number takes its place.'),
       validators: z
         .object({
           ready: count.describe('Number of those that have loaded servedVersion and answer with it.'),

@@ -2,14 +2,20 @@
 import { isVersionNumber, type StoredVersionStatus } from './history.ts';
 import type { ModelSpec, ModelStatus } from './model.ts';
 
-type Listing = Pick<ModelStatus, 'versions'> | undefined;
+type Listing = Pick<ModelStatus, 'versions' | 'serving'> | undefined;
 
 /** The entry of `status.versions` with this number or CID. */
 export const findVersion = (status: Listing, name: string): StoredVersionStatus | undefined =>
   status?.versions?.find(({ cid, age }) => cid === name || String(age) === name);
 
-/** The CID of the stored version with this number. Any other name is returned as it is, also a number that is not stored. */
-export const resolveVersion = (status: Listing, name: string): string => findVersion(status, name)?.cid ?? name;
+/**
+ * The CID of the stored version with this number. Any other name is returned as it is, also a number that is not stored. A pinned number keeps
+ * its CID, since numbers are given again after a fleet has lost its volumes and its keys.
+ */
+export function resolveVersion(status: Listing, name: string): string {
+  const pinned = status?.serving?.pinnedVersion;
+  return pinned !== undefined && String(pinned.age) === name ? pinned.cid : (findVersion(status, name)?.cid ?? name);
+}
 
 /** The versions that a spec names in `serving.version` and `learning.resumeFrom`, each by its number or its CID. */
 export const namedVersions = ({ serving, learning }: ModelSpec): readonly string[] =>

@@ -37,6 +37,12 @@ export function unservedPin(found: Findings): DesiredCondition | undefined {
       ? falseCondition('Serving', REASONS.Pending, `${message} See the logs of their pods.`)
       : unknownCondition('Serving', REASONS.InProgress, message);
   }
+  if (findVersion(served, name) !== undefined && findVersion(served, policy.cid) === undefined)
+    return falseCondition(
+      'Serving',
+      REASONS.VersionNotFound,
+      `The version that serving.version pins is lost. The present version ${name} has other weights. Remove the pin: ${unpinCommand(model)}`,
+    );
   if (!hasFailed && !isVersionNumber(policy.cid))
     return unknownCondition('Serving', REASONS.InProgress, `Validators are looking for version ${name}.`);
   const cause =

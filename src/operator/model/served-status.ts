@@ -49,7 +49,7 @@ export function servedStatus(world: ModelWorld, options: ServedOptions): Served 
     isDataChanged: options.isDataChanged,
   });
   const roles = { served: served?.cid, heldBack: heldBack?.cid, best: bestVersion?.cid, newest: newest?.cid };
-  const listed = listVersions(known, roles, world.model.spec);
+  const listed = listVersions(known, roles, world.model);
   const isBeforeFirst = policy.kind === 'best' && newest === undefined && versions.lostVersion === undefined;
   return {
     status: defined({ servedVersion, bestVersion, heldBack, versions: listed.length === 0 ? undefined : [...listed] }),

@@ -2,11 +2,13 @@ import {
   agreedUidOf,
   isHigherBetter,
   isTraining,
+  isVersionNumber,
   MODEL_CONDITIONS,
   type ModelSpec,
   type ModelStatus,
   metricOf,
   readyText,
+  type ServingPolicy,
   serviceName,
   servingPolicyOf,
 } from '../../api/index.ts';
@@ -91,7 +93,7 @@ export function modelStatus(
     ...versions,
     ...served,
     ...Object.fromEntries(parts.flatMap((part) => Object.entries(part.status ?? {}))),
-    serving: { policy: policy.kind, defaultVersion, validators, ...address },
+    serving: { policy: policy.kind, defaultVersion, ...pinnedVersionOf(model.spec, policy), validators, ...address },
     ...defaultedStatus(model),
     ...(warnings.length === 0 ? {} : { warnings: warnings }),
     ...defined({ pretrained }),
@@ -109,6 +111,16 @@ export function modelStatus(
       : {}),
     shards: { ready, total, summary: `${ready}/${total}` },
   };
+}
+
+/** Absent unless the spec pins a number whose CID is known. */
+function pinnedVersionOf(
+  { serving }: ModelSpec,
+  policy: ServingPolicy,
+): Pick<NonNullable<ModelStatus['serving']>, 'pinnedVersion'> {
+  const name = serving?.version ?? '';
+  if (policy.kind !== 'pinned' || !isVersionNumber(name) || isVersionNumber(policy.cid)) return {};
+  return { pinnedVersion: { age: Number(name), cid: policy.cid } };
 }
 
 /** The metrics of the weights that answer. There are none while nothing can answer, for example after a loss. */

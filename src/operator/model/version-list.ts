@@ -2,12 +2,12 @@
 import {
   historyLengthOf,
   MAX_LISTED_VERSIONS,
-  type ModelSpec,
   type ModelStatus,
   namedVersions,
   type StoredVersionStatus,
   VERSION_ROLES,
   type VersionRole,
+  withVersionCids,
 } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import { lastServedFirst } from '../objects/version-history.ts';
@@ -21,8 +21,8 @@ type Newest = NonNullable<ModelStatus['version']>;
 /** The CID of the version with each role. Earlier versions are known by their `servedUntil`. */
 export type Roles = Readonly<Record<Exclude<VersionRole, 'earlier'>, string | undefined>>;
 
-const isNamedBy = (spec: ModelSpec, { cid, age }: VersionIdentity): boolean =>
-  namedVersions(spec).some((name) => name === cid || name === String(age));
+const isNamedBy = ({ spec, status }: ModelWorld['model'], { cid, age }: VersionIdentity): boolean =>
+  namedVersions(withVersionCids(spec, status)).some((name) => name === cid || name === String(age));
 
 /**
  * The versions that validators keep, without their roles. A version gets in when validators with more than half of the stake name it, and
@@ -86,7 +86,7 @@ function isKept(world: ModelWorld, newest: Newest, majority: FindMajority, versi
   if (reports.some(({ report }) => report.serves === version.cid || listedIn(report, version.cid))) return true;
   const isAfterLoss = newest.age < (model.status?.version?.age ?? 0);
   if (isAfterLoss) return false;
-  if (isNamedBy(model.spec, version) || majority(({ versions }) => versions && 'listed') === undefined) return true;
+  if (isNamedBy(model, version) || majority(({ versions }) => versions && 'listed') === undefined) return true;
   // Validators that joined later would not bring an earlier version back into the history, so a silent one may be the last that has it.
   const isAnySilent = learners.some(({ leaving, received }) => !leaving && !isFresh(received, now));
   return version.servedUntil !== undefined && isAnySilent;
@@ -99,8 +99,9 @@ function isKept(world: ModelWorld, newest: Newest, majority: FindMajority, versi
 export function listVersions(
   known: readonly StoredVersionStatus[],
   roles: Roles,
-  spec: ModelSpec,
+  model: ModelWorld['model'],
 ): readonly StoredVersionStatus[] {
+  const { spec } = model;
   const newestFirst = known.toSorted((a, b) => b.age - a.age || (a.cid < b.cid ? -1 : 1));
   const earlier = lastServedFirst(newestFirst.filter(({ cid }) => cid !== roles.served)).slice(
     0,
@@ -112,7 +113,7 @@ export function listVersions(
     const own = VERSION_ROLES.filter((role) => (role === 'earlier' ? isEarlier : roles[role] === version.cid));
     return { ...rest, ...(own.length > 0 && { roles: own }), ...(isEarlier && { servedUntil }) };
   });
-  const needed = entries.filter((entry) => entry.roles !== undefined || isNamedBy(spec, entry));
+  const needed = entries.filter((entry) => entry.roles !== undefined || isNamedBy(model, entry));
   const recent = entries.slice(0, spec.versions.keep);
   const listed = [...new Set([...needed, ...recent])].slice(0, MAX_LISTED_VERSIONS);
   return entries.filter((entry) => listed.includes(entry));

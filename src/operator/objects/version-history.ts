@@ -1,5 +1,5 @@
 /** The history of a Model's versions, as its status records it and a charter repeats it. Pure. See ADR 97. */
-import { findVersion, historyLengthOf, type StoredVersionStatus } from '../../api/index.ts';
+import { findVersion, historyLengthOf, resolveVersion, type StoredVersionStatus } from '../../api/index.ts';
 import type { CharteredVersion, CharterHistory } from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
 
@@ -31,7 +31,7 @@ export function urgentPartOf(history: CharterHistory | undefined): CharterHistor
 
 /** After a rollback, the charter goes on vouching for that version, whose certificate may leave with its signers. */
 function certifiedPin({ spec, status }: Pick<Model, 'spec' | 'status'>): StoredVersionStatus | undefined {
-  const pinned = findVersion(status, spec.serving?.version ?? '');
+  const pinned = findVersion(status, resolveVersion(status, spec.serving?.version ?? ''));
   return pinned?.voters === undefined ? undefined : pinned;
 }
 

@@ -130,6 +130,19 @@ describe('a rollback by number', () => {
     );
   });
 
+  it('does not serve another version that gets the number after a loss, and advises removing the pin', () => {
+    const lost = judged(judged(pinned, four(loaded)), []);
+    const namesake = version(700, { cid: version(7).cid });
+    const learners = four({ ...keeping([version(1600), namesake], ''), generation: 2 });
+    const later = judged(judged(lost, learners), learners);
+    expect(effectiveSpec(later).serving?.version).toBe(GOOD.cid);
+    expect(stateOf(later, 'Serving')).toBe('False VersionNotFound');
+    const { spec } = JSON.parse(/has other weights.* -p '(.*)'$/.exec(messageOf(later, 'Serving')!)![1]!);
+    const unpinned = judged(edited(later, spec), four({ ...keeping([version(1600), namesake]), generation: 3 }));
+    expect([unpinned.status.ready, unpinned.status.servedVersion?.age]).toEqual(['yes', 1600]);
+    expect(effectiveSpec(edited(unpinned, pinned.spec)).serving?.version).toBe(namesake.cid);
+  });
+
   it.each([
     ['Serving', (name: string) => ({ serving: { version: name } })],
     ['Learning', (name: string) => ({ learning: { resumeFrom: name } })],
