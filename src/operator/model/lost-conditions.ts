@@ -1,5 +1,5 @@
 /** What the conditions of a Model say about a loss of versions, and the command that helps. Pure. */
-import { ANNOTATIONS, agreedUidOf, findCondition, modelUid, REASONS } from '../../api/index.ts';
+import { ANNOTATIONS, agreedUidOf, findCondition, modelUid, ownFileOf, REASONS } from '../../api/index.ts';
 import { heightAfterLoss, needsTrueAge } from '../../network/membership/index.ts';
 import { completenessOf, stockOf } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
@@ -7,7 +7,7 @@ import { type DesiredCondition, falseCondition } from '../reconcile/conditions.t
 import { isFresh, STALE_MS } from '../reports/received-report.ts';
 import type { Findings } from './findings.ts';
 import { amongServing, isAnswered } from './working-condition.ts';
-import { currentReports, keepsNothing, recentReports } from './world.ts';
+import { currentReports, keepsNothing, type RecentReport, recentReports } from './world.ts';
 
 /** What validators advise if an upload is missing. They do not know the namespace. */
 const GENERAL_TRAIN_COMMAND = 'murmur train FILE --name MODEL';
@@ -88,22 +88,35 @@ function delaySentences(model: Model, lost: Version): readonly string[] {
   return isJob ? [delay] : [delay, 'To get one sooner, delete the Model and create it again.'];
 }
 
-/** Undefined unless the data were sent to the validators, and none has read them. */
+const hasReadData = ({ report }: RecentReport): boolean => report.loss !== null || report.age > 0;
+
+/** Undefined unless data that were sent to the validators are missing. They pass an upload on, but not their own files. */
 function sendingText(found: Findings): string | undefined {
   const { model } = found;
   const { data } = model.spec;
-  if (recentReports(found).some(({ report }) => report.loss !== null || report.age > 0)) return undefined;
-  if (data?.ownFiles !== undefined)
-    return `To train again, send each validator its own file: murmur own-data ${nameOf(model)} FILE --validator NAME`;
-  return data?.source.upload === undefined ? undefined : `To train again, send the data: ${trainCommand(model)}`;
+  const reports = recentReports(found);
+  if (data?.source.upload !== undefined && !reports.some(hasReadData))
+    return `To train again, send the data: ${trainCommand(model)}`;
+  if (data?.ownFiles === undefined) return undefined;
+  const needsFile = ({ node, report }: RecentReport): boolean =>
+    ownFileOf(data, node) !== undefined || report.problem?.reason === REASONS.DataUnreachable;
+  const [next] = reports
+    .filter((one) => needsFile(one) && !hasReadData(one))
+    .map(({ node }) => node)
+    .sort();
+  if (next === undefined) return undefined;
+  return `To train again, send each validator its own file, next ${next}: murmur own-data ${nameOf(model)} FILE --validator ${next}`;
 }
 
 function incompleteText(found: Findings, { cid, age }: Version): string {
   const { model, policy } = found;
   const lost = `Chunks of version ${age} are lost, since more volumes were lost than shards.replicas allows for.`;
   if (policy.kind === 'pinned' && policy.cid === cid) return `${lost} Remove the pin: ${unpinCommand(model)}`;
-  if (cid !== found.versions.version?.cid && cid !== found.served.bestVersion?.cid)
-    return `${lost} Let the best version answer instead: murmur promote ${nameOf(model)}`;
+  if (cid !== found.versions.version?.cid && cid !== found.served.bestVersion?.cid) {
+    const warning =
+      found.served.heldBack === undefined ? '' : ', although the gate holds it back (see condition Promoted)';
+    return `${lost} Let the best version answer instead${warning}: murmur promote ${nameOf(model)}`;
+  }
   const then = `Validators certify a new version from their weights. Wait for it: ${waitCommand(model, 'condition=Replicated')}`;
   return `${lost} ${sendingText(found) ?? then}`;
 }

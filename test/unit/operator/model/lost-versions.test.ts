@@ -117,6 +117,20 @@ describe('a Model that has lost all volumes', () => {
     expect(messageOf(status, 'Ready')).toMatch(/Send it: murmur train loans\.csv --name loans -n bank$/);
   });
 
+  it('advises sending own files until each validator has read its own', () => {
+    const ownFiles = ['a', 'b'].map((name) => ({ node: name, cid: UPLOAD.data.source.upload.cid }));
+    const spec = { data: { source: { builtin: 'digits' }, partition: 'own', ownFiles } };
+    const adviceAfter = (sent: string) => {
+      const learners = ['a', 'b'].map((name) => empty(name, sent.includes(name) ? { age: 30, loss: 1 } : {}));
+      return messageOf(statusAfter({ learners }, spec), 'Replicated').split(': ').at(-1);
+    };
+    expect(['', 'a', 'ab'].map(adviceAfter)).toEqual([
+      'murmur own-data loans -n bank FILE --validator a',
+      'murmur own-data loans -n bank FILE --validator b',
+      expect.stringContaining('kubectl wait'),
+    ]);
+  });
+
   it('advises removing a pin', () => {
     expect(messageOf(statusAfter(allEmpty, { serving: { version: CID } }), 'Serving')).toContain(UNPIN);
   });
