@@ -1,11 +1,15 @@
 import { describe, expect, it } from 'vitest';
+import { ModelSpec, withValue } from '../../../../src/api/index.ts';
 import { BLOCK_BYTES } from '../../../../src/lib/disk/index.ts';
 import { type BuiltVersion, ChunkStore } from '../../../../src/network/chunks/index.ts';
+import { givenUpEvents } from '../../../../src/operator/node/given-up-versions.ts';
+import { charterHistoryOf } from '../../../../src/operator/objects/version-history.ts';
 import { Neighbours } from '../../../../src/validator/neighbours.ts';
 import { Problems } from '../../../../src/validator/problems.ts';
 import { HistoryReplicas, RETRY_MS } from '../../../../src/validator/replicas/history-replicas.ts';
 import { Replicas } from '../../../../src/validator/replicas/replicas.ts';
 import { StoredVersions } from '../../../../src/validator/replicas/stored-versions.ts';
+import { roomForHistory } from '../../../../src/validator/volume/budget.ts';
 import { EMPTY_HISTORY } from '../../../../src/validator/volume/history-store.ts';
 import { Hub } from '../../network/chunks/swarm/hub.ts';
 import { charterOf, folder, heldOf, keptLog, peer, report, version } from '../fixtures.ts';
@@ -102,8 +106,9 @@ async function member(options: { readonly here: Stock; readonly there: Stock; re
     }
   };
   const held = () => [newest, recent, oldest].map(({ chunks }) => ALL.filter((index) => store.has(chunks[index]!.cid)));
-  return { state, gone, stored, earlier, replicas, store, told, lines, settle, held, annaReports };
+  return { state, history, gone, stored, earlier, replicas, store, told, lines, settle, held, annaReports };
 }
+type Member = Awaited<ReturnType<typeof member>>;
 
 describe('earlier versions', () => {
   it('are fetched by a new validator, as far as they are placed on it', async () => {
@@ -160,6 +165,47 @@ describe('an earlier version without room', () => {
     one.state.room = 6;
     await one.settle();
     expect([one.held()[2], one.told.givenUp]).toEqual([[0, 1], [100]]);
+  });
+
+  describe('has the event HistoryGivenUp', () => {
+    const givenUp = (one: Member) => one.earlier.list().flatMap(({ age, isGivenUp }) => (isGivenUp ? age : []));
+
+    /** The smallest `storage.size` that gives the history room for this many blocks. Half of such a volume is its reserve. */
+    const sizeFor = (blocks: number): number => 2 * blocks * BLOCK_BYTES;
+    const blocksOf = (size: number): number => {
+      const space = { totalBytes: 2 ** 40, freeBytes: 2 ** 40 };
+      return roomForHistory({ size, space, used: 0, chunks: 0, demands: [], isLegacy: false }) / BLOCK_BYTES;
+    };
+
+    async function advisedField(verb: string) {
+      const one = await member({ here: [], there: whole(newest, recent, oldest) });
+      await one.settle();
+      one.state.room = blocksOf(sizeFor(4));
+      await one.settle();
+      const givenUpVersions = givenUp(one).map((age) => ({ model: 'digits', age }));
+      const [event] = givenUpEvents(undefined, { givenUpVersions });
+      return { one, field: new RegExp(`${verb} (\\w+\\.\\w+)`).exec(event!.note)![1]! };
+    }
+
+    it('whose larger volume brings the version back', async () => {
+      const { one, field } = await advisedField('Raise');
+      const { storage } = withValue({}, field, sizeFor(8)) as { storage: { size: number } };
+      one.state.room = blocksOf(storage.size);
+      await one.settle();
+      expect([one.held()[2], givenUp(one)]).toEqual([[0, 1], []]);
+    });
+
+    it('whose shorter history has room, and keeps the version that answered last', async () => {
+      const { one, field } = await advisedField('lower');
+      const versions = [recent, oldest].map(({ cid, manifest: { age } }) => ({
+        ...{ cid: `${cid}`, short: '', age, updates: age },
+        servedUntil: new Date(age * 1000).toISOString(),
+      }));
+      const spec = ModelSpec.parse(withValue(digits().spec, field, 1));
+      one.history.earlier = [...charterHistoryOf({ spec, status: { versions } })!.earlier];
+      await one.settle();
+      expect([one.held(), givenUp(one)]).toEqual([[[0, 1], [0, 1], []], []]);
+    });
   });
 
   it('is fetched again when it is pinned, and then stays like the newest', async () => {
