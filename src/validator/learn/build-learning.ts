@@ -36,6 +36,8 @@ export interface Learning extends Service {
   readonly curves: LearningCurves;
   /** See ModelReport.isDone. */
   readonly isDone: (uid: string) => boolean;
+  /** Whether training is done, has completed its epochs, or is paused at its target. */
+  readonly hasStopped: (uid: string) => boolean;
 }
 
 export interface LearningComponents
@@ -120,6 +122,7 @@ export function buildLearning(components: LearningComponents): Learning {
     pause,
     curves,
     isDone: gate.isDone,
+    hasStopped: (uid) => gate.isDone(uid) || epochs.hasEnded(uid) || pause.state(uid) === 'paused',
     onCharter,
     modelReport: describe,
     modelStatus: describe,

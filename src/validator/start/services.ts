@@ -100,7 +100,8 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
   const tasks = new ModelTasks(context.log);
   const voting = role.votes ? buildVoting(context, opened) : undefined;
   const isDone = (uid: string): boolean => learning?.isDone(uid) === true;
-  const versions = buildVersions({ ...context, chunks, stored, tasks, voting, votingSets, isDone });
+  const hasStopped = (uid: string): boolean => learning?.hasStopped(uid) === true;
+  const versions = buildVersions({ ...context, chunks, stored, tasks, voting, votingSets, hasStopped });
   const uploads = role.trains ? await buildUploads(context, opened) : undefined;
   const embeddings = role.trains ? buildEmbeddings(context) : undefined;
   const learning =

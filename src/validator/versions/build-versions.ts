@@ -30,7 +30,7 @@ export interface VersionsComponents
   readonly tasks: Tasks;
   readonly chunks: Pick<Chunks, 'holdings' | 'fetcher'>;
   readonly stored: StoredVersions;
-  readonly isDone: (uid: string) => boolean;
+  readonly hasStopped: (uid: string) => boolean;
   readonly votingSets: Pick<VotingSets, 'ruleOf'>;
 }
 
@@ -64,7 +64,7 @@ export function buildVersions(components: VersionsComponents): Versions {
     evidence: state.evidence,
     reputation: state.reputation,
     task: (uid) => tasks.get(uid),
-    isDone: components.isDone,
+    hasStopped: components.hasStopped,
     checks: () => services().flatMap((service) => service.checkWeights ?? []),
     topology,
     keepers: () => [...roster.withServers.validators(), ...topology().partners()],

@@ -20,7 +20,7 @@ export interface VersionReportsOptions {
   readonly ownBest?: Pick<OwnBest, 'losses' | 'update'>;
   readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'run'> | undefined;
   /** Whether a model has stopped training, so that measuring its other versions slows nothing down. */
-  readonly isDone?: (uid: string) => boolean;
+  readonly hasStopped?: (uid: string) => boolean;
   readonly log: Logger;
 }
 
@@ -76,10 +76,10 @@ export class VersionReports {
   }
 
   #wanted(model: CharterModel): readonly { readonly cid: CID }[] {
-    const { stored, isDone } = this.#options;
+    const { stored, hasStopped } = this.#options;
     const { uid, spec } = model;
     const candidate = servingPolicyOf(spec).kind === 'latest' ? undefined : stored.candidate(uid);
-    const newest = isDone?.(uid) ? stored.certified(uid).slice(0, MAX_OTHERS) : [];
+    const newest = hasStopped?.(uid) ? stored.certified(uid).slice(0, MAX_OTHERS) : [];
     // Nobody restores the chunks of a version without a role. Each wait for them would delay the gates of all models by a minute.
     const others = newest.filter(({ cid }) => !stored.isLost(cid) && !this.#failed.has(cid.toString()));
     return [stored.best(uid), stored.pinned(model), candidate, ...others].filter((version) => version !== undefined);

@@ -51,7 +51,7 @@ export interface VersionsOptions extends Pick<OwnBestOptions, 'colleagues'> {
   readonly reputation: Pick<ReputationBook, 'interaction'>;
   readonly task: (uid: string) => ModelTask | undefined;
   /** Whether a model has stopped training. */
-  readonly isDone?: (uid: string) => boolean;
+  readonly hasStopped?: (uid: string) => boolean;
   readonly checks: () => readonly WeightsCheck[];
   readonly keepers?: CatchUpOptions['keepers'];
   readonly topology: () => Topology;

@@ -51,7 +51,7 @@ it('waits at most once for a version without a role, and never for a lost one', 
     manifest: vi.fn((_cid: unknown) => Promise.reject(new Error('nobody sends it'))),
   };
   const task = () => ({ learner: {}, run: {} }) as never;
-  const reports = new VersionReports({ stored: stored as never, task, isDone: () => true, log: silent });
+  const reports = new VersionReports({ stored: stored as never, task, hasStopped: () => true, log: silent });
   for (let i = 0; i < 2; i++) await reports.measure([digits()], new AbortController().signal);
   expect(stored.manifest.mock.calls.map(([cid]) => cid)).toEqual([best.cid, other.cid, best.cid]);
 });
