@@ -85,7 +85,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   losses: {
     about: 'lost volumes, and the advice that leads back to a served version',
-    tests: ['scenario/lost-volumes.long'],
+    tests: ['scenario/{lost-volumes,advice-after-loss}.long'],
     sources: ['src/validator/replicas', 'src/validator/versions', 'src/operator/model'],
   },
   workers: {

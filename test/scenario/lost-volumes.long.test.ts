@@ -1,25 +1,18 @@
 /** A fleet loses one volume, and then all of them. Each command that a condition advises is run, and must end in a served version. */
-import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { kubeconfigOf } from '../../src/client/cluster/find-kubeconfig.ts';
-import { seeded } from '../../src/lib/base/index.ts';
-import { PersistentVolumeClaim, Pod, Secret } from '../../src/lib/kube/index.ts';
-import { Model, ModelShard, ValidatorNode } from '../../src/operator/kinds.ts';
+import { Secret } from '../../src/lib/kube/index.ts';
+import { type Model, ModelShard, ValidatorNode } from '../../src/operator/kinds.ts';
 import { MADE_FOR } from '../../src/operator/labels.ts';
 import { patient } from '../time-limits.ts';
 import { jsonLines, modelFolder, TEXTS } from '../unit/ml/learning/lora/engines.ts';
 import { MockHub } from '../unit/ml/pretrained/mock-hub.ts';
-import { condition, eventually, Home } from './cluster.ts';
+import { condition, Home } from './cluster.ts';
+import { adviceOf, loansCsv, lossSteps, object } from './losses.ts';
 
 const namespace = 'default';
 const VALIDATORS = ['tern-0', 'tern-1'];
-const PROGRAM = join(import.meta.dirname, '..', '..', 'src', 'cli', 'main.ts');
-
-const object = (kind: string, name: string, spec: object): string =>
-  JSON.stringify({ apiVersion: 'murmuration.dev/v1alpha1', kind, metadata: { name }, spec });
 
 /** Each validator holds half of its chunks, and nobody holds a second copy. */
 const digits = (learning: object): object => ({
@@ -29,59 +22,12 @@ const digits = (learning: object): object => ({
   shards: { count: 2, replicas: 1, chunkBytes: 4096 },
 });
 
-function loansCsv(): string {
-  const random = seeded(1);
-  const rows = Array.from({ length: 600 }, () => {
-    const [income, debt, noise] = [random(), random(), random()];
-    return `${income.toFixed(3)},${debt.toFixed(3)},${income - debt + (noise - 0.5) / 2 > 0 ? 'repaid' : 'late'}`;
-  });
-  return ['income,debt,outcome', ...rows].join('\n');
-}
-
 let home: Home;
 let hub: MockHub;
-
-/** Runs a line in a shell, in the folder with the data files. @throws if it fails */
-async function shell(line: string): Promise<string> {
-  const env = { ...home.env, KUBECONFIG: kubeconfigOf('murmuration', home.env), HF_ENDPOINT: hub.url };
-  const script = `murmur() { "${process.execPath}" "${PROGRAM}" "$@"; }; ${line}`;
-  const { stdout, stderr } = await promisify(execFile)('sh', ['-c', script], {
-    cwd: home.folder,
-    env,
-    timeout: patient(180_000),
-  });
-  return stdout + stderr;
-}
-
-const modelWhere = (name: string, what: string, holds: (model: Model) => unknown): Promise<Model> =>
-  eventually(`${name} ${what}`, 120, async () => {
-    const model = await home.find(Model, name);
-    if (model === undefined || !holds(model)) throw new Error(JSON.stringify(model?.status));
-    return model;
-  });
-
-const hasReason = (name: string, type: string, reason: string): Promise<Model> =>
-  modelWhere(name, `to have ${type}: ${reason}`, (model) => condition(model, type).reason === reason);
-
-/** A Model that has stopped training, and serves its best version from volumes that have all of its chunks. */
-const atRest = (name: string): Promise<Model> =>
-  modelWhere(
-    name,
-    'to be at rest',
-    (model) =>
-      ['Ready', 'Serving', 'Replicated'].every((type) => condition(model, type).status === 'True') &&
-      ['EarlyStopped', 'TargetReached', 'EpochsCompleted'].includes(condition(model, 'Learning').reason) &&
-      model.status?.servedVersion !== undefined,
-  );
-
-/** The command at the end of a condition's message. */
-const adviceOf = (model: Model, type: string): string =>
-  /: ((?:murmur|kubectl) [^\n]+)$/.exec(condition(model, type).message)![1]!;
-
-async function loseVolumes(names: readonly string[]): Promise<void> {
-  for (const name of names) await home.client.delete(PersistentVolumeClaim, { namespace, name: `${name}-data` });
-  await Promise.all(names.map((name) => home.client.delete(Pod, { namespace, name }, { gracePeriodSeconds: 0 })));
-}
+const { shell, modelWhere, hasReason, atRest, loseVolumes } = lossSteps(
+  () => home,
+  () => ({ HF_ENDPOINT: hub.url }),
+);
 
 /** Keys that were not made for their ValidatorNodes count as old, and listen before they vote again. */
 async function ageKeys(): Promise<void> {
