@@ -174,10 +174,10 @@ export class Versions {
    */
   certifyLast(uid: string, height: number): void {
     const model = this.#model(uid);
-    if (model === undefined || height <= startAgeOf(model)) return;
+    if (model === undefined || height <= startAgeOf(model) || this.#options.charter()?.joint !== undefined) return;
     const lost = this.stored.needsNewVersion(uid) ? this.latest(uid) : undefined;
     const lowest = lost === undefined ? 0 : heightAfterLoss(lost.age, model.spec);
-    this.advance(uid, Math.max(height, lowest, firstHeightOf(model)));
+    this.#certifier.conclude(uid, Math.max(height, lowest, firstHeightOf(model)));
   }
 
   /** A quorum of the seats has reached this age. */

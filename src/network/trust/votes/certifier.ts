@@ -3,6 +3,7 @@ import { type Certificate, verifyCertificate, votesOf } from './certificate.ts';
 import type { CertifierOptions, MessageOutcome, ModelRules, VotingRule } from './certifier-options.ts';
 import { certificateFor, countedWeight, doubleVotesIn } from './counting.ts';
 import { dropPast, isHeight, isNear, type ModelState, newModel, underName } from './heights.ts';
+import { finalAge } from './last-height.ts';
 import {
   decodeVotesMessage,
   encodeVotesMessage,
@@ -86,6 +87,13 @@ export class Certifier {
     const state = this.#state(model);
     state.age = Math.max(state.age, age);
     this.#heights.work(state);
+  }
+
+  /** Training has ended, and its last weights are to be certified at this height or, if that fails, above it. Call it until they are. */
+  conclude(model: string, height: number): void {
+    const rules = this.#options.rules(model);
+    if (rules !== undefined)
+      this.advance(model, finalAge(this.#state(model), height, this.#options.self.stakeKey, rules));
   }
 
   /** A message of the topic `votes`. `author` is the peer that signed the gossip message. */
@@ -237,6 +245,7 @@ export class Certifier {
     if (outcome.kind === 'bad-signature') return 'forged';
     if (outcome.kind === 'double-vote') this.#options.onEvidence?.(outcome.evidence);
     if (outcome.kind !== 'counted') return outcome.kind === 'double-vote' ? 'taken' : 'ignored';
+    if (signed.vote.age < state.votedAge) state.lateVoteAt = state.votedAge;
     this.#certify(state, rules, signed.vote);
     return 'taken';
   }

@@ -57,6 +57,8 @@ export interface ModelState {
   readonly withoutMajority: Map<number, string>;
   /** The highest age we voted for. */
   votedAge: number;
+  /** The value of `votedAge` when a new vote for a lower height last arrived. Its voter has missed the height that we voted for. */
+  lateVoteAt?: number;
   /** The highest age for which a signature was requested. */
   requestedAge: number;
   /** The versions that we voted for since the start, by age. */

@@ -1,7 +1,7 @@
 import { type Evidence, evidenceOf } from '../reputation/evidence.ts';
 import { isQuorum, type QuorumRules, type VoteSum } from './quorum.ts';
 import { certificateOf, type SetCertificate } from './set-certificate.ts';
-import { type SignedVote, verifyVote } from './vote.ts';
+import { type SignedVote, type Vote, verifyVote } from './vote.ts';
 import type { VotingSet } from './voting-set.ts';
 
 export type VoteOutcome =
@@ -70,6 +70,11 @@ export class Tally {
         ? signed
         : [],
     );
+  }
+
+  /** The first vote of each voter at an age, for whichever version. */
+  allVotes(age: number): readonly Vote[] {
+    return [...(this.#heights.get(age)?.votes.values() ?? [])].map(({ signed }) => signed.vote);
   }
 
   /** Whether this vote was added, so that its signature is known to be valid. */
