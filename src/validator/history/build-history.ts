@@ -146,10 +146,12 @@ export function buildHistory(components: HistoryComponents): Service {
       const versions = listVersions(model, history.of(uid), sources).filter(
         ({ cid }) => !components.replicas.historyReplicas.isOutOfReach(cid),
       );
+      // After a restart, manifests are read one by one. The operator would forget the versions that a list of the first ones lacks.
+      const isPartial = stored.selectedOf(uid).some((cid) => state.chunks.has(cid) && holdings.get(cid) === undefined);
       const opinion = observed.ownWeight > 0n ? opinionOf(history.of(uid), observed) : {};
       const awaits = awaitedBy(uid, stored.candidate(uid)?.cid);
       return {
-        ...(versions.length > 0 && { versions }),
+        ...(versions.length > 0 && !isPartial && { versions }),
         ...opinion,
         ...(opinion.approves !== undefined && awaits !== undefined && { awaits }),
       };
