@@ -47,7 +47,8 @@ export function improvingCondition(
 ): DesiredCondition | undefined {
   const { spec } = model;
   if (!hasValidationRows(spec, policy)) return undefined;
-  const newRowsAge = Math.max(0, ...reports.map(({ report }) => report.ownDataAge ?? 0));
+  const withOwnData = spec.data?.partition === 'own' ? reports : [];
+  const newRowsAge = Math.max(0, ...withOwnData.map(({ report }) => report.ownDataAge ?? 0));
   const found = majority(({ certified, best }) => {
     if (certified === undefined) return undefined;
     return best === undefined ? 'unknown' : isPlateau(spec, certified.age, best, newRowsAge) ? 'plateau' : 'improving';
