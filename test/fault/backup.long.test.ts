@@ -1,14 +1,29 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ConfigMap } from '../../src/lib/kube/index.ts';
-import { ValidatorFleet } from '../../src/operator/kinds.ts';
+import { ConfigMap, type Kind, Pod, Service } from '../../src/lib/kube/index.ts';
+import { ValidatorFleet, ValidatorNode } from '../../src/operator/kinds.ts';
 import { type ControlPlane, startControlPlane } from '../apiserver/control-plane.ts';
 import { installKinds } from '../apiserver/harness.ts';
-import { fleet } from '../apiserver/operator/stage.ts';
+import { fleet, type Stage } from '../apiserver/operator/stage.ts';
 import { inventory, missed } from './compare-results.ts';
 import { disturbedStage, SHORT, untilNone } from './run-scenario.ts';
 import { settled } from './scenario.ts';
 
 const LIMIT_MS = 60_000;
+
+/**
+ * Does the work of the garbage collector, which this control plane lacks. The operator may notice the older state of pods before that of
+ * ValidatorNodes, and then creates the children of a validator that is gone once more.
+ */
+async function collectGarbage({ client, namespace }: Stage): Promise<void> {
+  const owners = (await client.list(ValidatorNode, { namespace })).items.map(({ metadata }) => metadata.uid);
+  for (const kind of [Pod, Service] as readonly Kind[]) {
+    for (const { metadata } of (await client.list(kind, { namespace })).items) {
+      const owner = metadata.ownerReferences?.find((one) => one.kind === ValidatorNode.kind);
+      if (owner !== undefined && !owners.includes(owner.uid))
+        await client.delete(kind, { namespace, name: metadata.name }, { gracePeriodSeconds: 0 });
+    }
+  }
+}
 
 /** Depends on timing, so it has a project of its own, which runs beside no other fault test. */
 describe('an operator whose API server', () => {
@@ -44,7 +59,8 @@ describe('an operator whose API server', () => {
       await plane.restore();
       await settled(stage, 2, LIMIT_MS);
       expect(await untilNone(() => missed(stage, stage.operator))).toEqual([]);
-      expect(await inventory(stage)).toEqual(before);
+      await collectGarbage(stage);
+      await expect.poll(() => inventory(stage), { timeout: LIMIT_MS }).toEqual(before);
       await stage.client.scale(ValidatorFleet, stage.key('flock'), 3);
       await settled(stage, 3, LIMIT_MS);
       expect(await untilNone(() => missed(stage, stage.operator))).toEqual([]);

@@ -13,7 +13,11 @@ import { hubIsReachable } from './hub.ts';
 
 const TITLE = 'the tutorials, and the examples with pretrained models';
 
-const pages = await Promise.all(globSync('docs/{pretrained,tutorials}/*.md').map((page) => readFile(page, 'utf8')));
+/** It needs no pretrained model, and scenario/rollback.long.test.ts runs its commands. */
+const exclude = ['docs/tutorials/rollback.md'];
+const pages = await Promise.all(
+  globSync('docs/{pretrained,tutorials}/*.md', { exclude }).map((page) => readFile(page, 'utf8')),
+);
 const [inReadme = ''] = /^## Start from a pretrained model$.*?^## /ms.exec(await readFile('README.md', 'utf8')) ?? [];
 const documented = [...pages, inReadme].flatMap(
   (page) => page.match(/(?<=^ {4}(?:\$ )?)(?:\.\/murmur|kubectl) .*/gm) ?? [],

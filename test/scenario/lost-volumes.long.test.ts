@@ -108,9 +108,10 @@ describe('a fleet that loses volumes', { timeout: patient(600_000) }, () => {
   test('certifies again where the data are still there, without training up to the lost version', async () => {
     const { status } = await hasRecovered('plateau');
     expect(status?.servedVersion?.age).toBeGreaterThanOrEqual(numbers.get('plateau')! + 400);
-    expect((await home.status('tern-0')).models.find(({ name }) => name === 'plateau')?.startedAtAge).toBeGreaterThan(
-      numbers.get('plateau')!,
-    );
+    // One that learns of the loss later may take the age with the weights of the other.
+    const models = (await Promise.all(VALIDATORS.map((name) => home.status(name)))).flatMap(({ models }) => models);
+    const starts = models.filter(({ name }) => name === 'plateau').map(({ startedAtAge = 0 }) => startedAtAge);
+    expect(Math.max(...starts)).toBeGreaterThan(numbers.get('plateau')!);
   });
 
   test('serves again once the pin of a lost version is removed', async () => {

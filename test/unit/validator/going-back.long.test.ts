@@ -61,17 +61,15 @@ test('a run that was held back leaves no trace, also with a late validator, and 
 
   await flock.stop('flock-2');
   await apply('fixed', IDLE);
-  const fixed = await until(
-    'a version of the third run',
-    ({ best }) => best?.metrics?.accuracy > 0.9 && best.age > held.best.age,
-  );
+  await until('a version of the third run', ({ best }) => best?.metrics?.accuracy > 0.9 && best.age > held.best.age);
   await flock.start(birds[2]!);
   const late = await until('the late validator', ({ accuracy }) => typeof accuracy === 'number', 'flock-2');
   expect(late.accuracy).toBeGreaterThan(0.9);
 
   const { startedFrom, startedAtAge } = await statusOf('flock-2');
-  await apply('fixed', IDLE, { version: fixed.best.cid });
-  await until('the pin', ({ pinned }) => pinned?.cid === fixed.best.cid, 'flock-2');
+  // This version is in the history. One of the present run may have been replaced and deleted by now.
+  await apply('fixed', IDLE, { version: held.serves });
+  await until('the pin', ({ pinned }) => pinned?.cid === held.serves, 'flock-2');
   expect(startedAtAge).toBeGreaterThan(0);
   expect(await statusOf('flock-2')).toMatchObject({ startedFrom, startedAtAge });
 
