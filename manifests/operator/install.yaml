@@ -4808,6 +4808,14 @@ spec:
                       type: string
                       format: date-time
                       description: When the loss was detected.
+                    heldBack:
+                      description: Present if serving.gate held the newest data back at the time of the loss.
+                      type: object
+                      properties:
+                        servedData:
+                          description: Name of the data of the version that answered.
+                          type: string
+                          maxLength: 128
                   required:
                     - cid
                     - short

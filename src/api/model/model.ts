@@ -228,6 +228,12 @@ const modelStatus = z.object({
       age: count.describe('Number of training updates in it.'),
       certifiedAt: z.string().max(64).meta({ format: 'date-time' }).describe('When it was certified.'),
       lostAt: z.string().max(64).meta({ format: 'date-time' }).describe('When the loss was detected.'),
+      heldBack: z
+        .object({
+          servedData: z.string().max(128).optional().describe('Name of the data of the version that answered.'),
+        })
+        .optional()
+        .describe('Present if serving.gate held the newest data back at the time of the loss.'),
     })
     .optional()
     .describe(

@@ -1,5 +1,13 @@
 /** What the conditions of a Model say about a loss of versions, and the command that helps. Pure. */
-import { ANNOTATIONS, agreedUidOf, findCondition, modelUid, ownFileOf, REASONS } from '../../api/index.ts';
+import {
+  ANNOTATIONS,
+  agreedUidOf,
+  findCondition,
+  type ModelStatus,
+  modelUid,
+  ownFileOf,
+  REASONS,
+} from '../../api/index.ts';
 import { heightAfterLoss, needsTrueAge } from '../../network/membership/index.ts';
 import { completenessOf, stockOf } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
@@ -11,6 +19,9 @@ import { currentReports, keepsNothing, type RecentReport, recentReports } from '
 
 /** What validators advise if an upload is missing. They do not know the namespace. */
 const GENERAL_TRAIN_COMMAND = 'murmur train FILE --name MODEL';
+
+const WAS_HELD_BACK =
+  'The gate held the newest data back, and has no version left to compare with: the next one answers, however good it is.';
 
 interface Version {
   readonly cid: string;
@@ -32,7 +43,7 @@ export function lostServing(found: Findings): DesiredCondition | undefined {
 
 /** The message of a validator, with the names in the command that it advises. */
 export const withTrainCommand = (message: string, model: Model): string =>
-  message.replace(GENERAL_TRAIN_COMMAND, () => trainCommand(model));
+  message.replace(GENERAL_TRAIN_COMMAND, () => trainCommand(model, model.status?.lostVersion));
 
 /** The command that lets the best version answer instead of a pinned one. */
 export const unpinCommand = (model: Model): string =>
@@ -60,7 +71,12 @@ function allLostText(found: Findings): string | undefined {
     model.spec.backup === undefined
       ? []
       : [`To go on from the backup, follow condition BackedUp: kubectl describe mdl ${nameOf(model)}\nOtherwise:`];
-  return [lost, ...restoring, startAgainText(found, lostVersion)].join(' ');
+  return [
+    lost,
+    ...(lostVersion.heldBack ? [WAS_HELD_BACK] : []),
+    ...restoring,
+    startAgainText(found, lostVersion),
+  ].join(' ');
 }
 
 function startAgainText(found: Findings, lost: Version): string {
@@ -96,7 +112,7 @@ function sendingText(found: Findings): string | undefined {
   const { data } = model.spec;
   const reports = recentReports(found);
   if (data?.source.upload !== undefined && !reports.some(hasReadData))
-    return `To train again, send the data: ${trainCommand(model)}`;
+    return `To train again, send the data: ${trainCommand(model, found.versions.lostVersion)}`;
   if (data?.ownFiles === undefined) return undefined;
   const needsFile = ({ node, report }: RecentReport): boolean =>
     ownFileOf(data, node) !== undefined || report.problem?.reason === REASONS.DataUnreachable;
@@ -148,8 +164,11 @@ const nameOf = ({ metadata }: Model): string => `${metadata.name} -n ${metadata.
 const waitCommand = (model: Model, until: string): string =>
   `kubectl wait mdl ${nameOf(model)} --for=${until} --timeout=1h`;
 
-/** The name of the file comes from a user, so it is given only if a shell reads it as it is. */
-function trainCommand(model: Model): string {
-  const file = model.spec.data?.source.upload?.file ?? '';
+/**
+ * A file that the gate held back is never advised, since nothing would hold it back again. The name of a file comes from a user, so it is
+ * given only if a shell reads it as it is.
+ */
+function trainCommand(model: Model, lost: ModelStatus['lostVersion']): string {
+  const file = (lost?.heldBack ? lost.heldBack.servedData : model.spec.data?.source.upload?.file) ?? '';
   return `murmur train ${/^\w[\w.+-]*$/.test(file) ? file : 'FILE'} --name ${nameOf(model)}`;
 }

@@ -17,7 +17,7 @@ type Version = NonNullable<ModelStatus['version']>;
 export function versionStatus(world: ModelWorld): VersionStatus {
   const before = world.model.status;
   const isLost = before?.version !== undefined && isNowhere(world, before.version);
-  const lost = isLost && before.version !== undefined ? lossOf(before.version, world.now) : before?.lostVersion;
+  const lost = isLost && before.version !== undefined ? lossOf(before.version, before, world.now) : before?.lostVersion;
   // Reports of deleted validators are remembered until the next charter.
   const reported = lost === undefined || isReportedNow(world) ? world.version : undefined;
   const version = newest(world, isLost ? undefined : before?.version, reported);
@@ -35,10 +35,12 @@ export function baseVersionStatus({ model, now }: ModelWorld, base: BaseVersion 
   return { version: { cid, short: shortCid(cid), age: 0, certifiedAt, bytes, chunks } };
 }
 
-const lossOf = ({ cid, short, age, certifiedAt }: Version, now: number): NonNullable<ModelStatus['lostVersion']> => ({
-  ...{ cid, short, age, certifiedAt },
-  lostAt: timeText(now),
-});
+function lossOf(version: Version, status: ModelStatus, now: number): NonNullable<ModelStatus['lostVersion']> {
+  const { cid, short, age, certifiedAt } = version;
+  const servedData = status.versions?.find((one) => one.cid === status.servedVersion?.cid)?.data?.name;
+  const heldBack = status.heldBack && { ...(servedData !== undefined && { servedData }) };
+  return { cid, short, age, certifiedAt, lostAt: timeText(now), ...(heldBack && { heldBack }) };
+}
 
 /** Whether every validator and server says itself that it has nothing of a version. One that is silent or stopped may have it on its volume. */
 function isNowhere(world: ModelWorld, version: Version): boolean {

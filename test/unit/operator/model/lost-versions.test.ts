@@ -61,6 +61,21 @@ const messageOf = (status: ModelStatus, type: string): string => findCondition({
 const allEmpty = { learners: [empty('a'), empty('b')] };
 
 describe('a Model that has lost all volumes', () => {
+  it('advises the file of the version that answered, and not the one that the gate held back', () => {
+    const world = { now: NOW, shards: [], listening: true, curve: [], learners: [holder('a', 3), holder('b', 3)] };
+    const before = modelStatus({ ...world, model: model(undefined, UPLOAD), version: VERSION });
+    const held = {
+      ...before,
+      versions: [{ ...before.servedVersion, data: { digest: 'abc', name: 'good.csv' } }],
+      heldBack: { cid: 'bad', age: 900 },
+    } as ModelStatus;
+    const lost = modelStatus({ ...world, ...allEmpty, model: model(held, UPLOAD), version: undefined });
+    const later = modelStatus({ ...world, ...allEmpty, model: model(lost, UPLOAD), version: undefined });
+    expect(messageOf(later, 'Serving')).toMatch(
+      /held the newest data back.*murmur train good.csv --name loans -n bank$/,
+    );
+  });
+
   it('says so before any validator has read the data, and shows no version as served', () => {
     const status = statusAfter(allEmpty, UPLOAD);
     expect(status.lostVersion).toMatchObject({ cid: CID, age: 500 });
