@@ -146,8 +146,8 @@ export function buildHistory(components: HistoryComponents): Service {
       const versions = listVersions(model, history.of(uid), sources).filter(
         ({ cid }) => !components.replicas.historyReplicas.isOutOfReach(cid),
       );
-      // After a restart, manifests are read one by one. The operator would forget the versions that a list of the first ones lacks.
-      const isPartial = stored.selectedOf(uid).some((cid) => state.chunks.has(cid) && holdings.get(cid) === undefined);
+      // The operator would forget the versions that such a list lacks.
+      const isPartial = !stored.hasReadManifests(uid);
       const opinion = observed.ownWeight > 0n ? opinionOf(history.of(uid), observed) : {};
       const awaits = awaitedBy(uid, stored.candidate(uid)?.cid);
       return {

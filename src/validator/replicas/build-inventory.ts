@@ -12,7 +12,7 @@ import type { StoredVersions } from './stored-versions.ts';
 export interface InventoryComponents
   extends Pick<ValidatorContext, 'state' | 'overlay' | 'charter' | 'roster' | 'neighbours'> {
   readonly chunks: Pick<Chunks, 'holdings'>;
-  readonly stored: Pick<StoredVersions, 'list' | 'kept' | 'selected' | 'selectedOf'>;
+  readonly stored: Pick<StoredVersions, 'kept' | 'selected' | 'hasReadManifests'>;
   readonly gone: GoneVersions;
 }
 
@@ -22,11 +22,7 @@ export function buildInventory(components: InventoryComponents): Service {
   let isChecked = false;
 
   /** After a start, blocks count only once they are checked, and versions once their manifests are read. */
-  const isKnown = (uid: string): boolean =>
-    isChecked &&
-    [...stored.list(uid).map(({ cid }) => cid), ...stored.selectedOf(uid)].every(
-      (cid) => !state.chunks.has(cid) || holdings.get(cid) !== undefined,
-    );
+  const isKnown = (uid: string): boolean => isChecked && stored.hasReadManifests(uid);
 
   const ownStock = ({ cid, model }: WatchedVersion): Stock => {
     const parsed = parseBlockCid(cid);

@@ -27,7 +27,7 @@ export interface StoredVersionsOptions {
   readonly charter: () => Charter | undefined;
   readonly certificates: Pick<CertificateStore, 'list'>;
   readonly history: Pick<HistoryStore, 'of'>;
-  readonly store: Pick<ChunkStore, 'get'>;
+  readonly store: Pick<ChunkStore, 'get' | 'has'>;
   readonly holdings: Pick<Holdings, 'get'>;
   readonly fetcher: Pick<ChunkFetcher, 'fetch' | 'manifest'>;
   /** Connected validators. */
@@ -99,6 +99,13 @@ export class StoredVersions {
   selectedOf(uid: string): readonly CID[] {
     const all = [...this.#needed(uid), ...this.earlier(uid).filter((cid) => !this.isLost(cid))];
     return all.filter((cid, at) => all.findIndex((other) => other.equals(cid)) === at);
+  }
+
+  /** False after a restart, until the manifests of a model's kept versions have been read from the volume. */
+  hasReadManifests(uid: string): boolean {
+    const { store, holdings } = this.#options;
+    const kept = [...this.certified(uid).map(({ cid }) => cid), ...this.selectedOf(uid)];
+    return kept.every((cid) => !store.has(cid) || holdings.get(cid) !== undefined);
   }
 
   /** The newest certified version whose manifest is here. */

@@ -37,7 +37,7 @@ function validator(serving: string, certified: readonly BuiltVersion[]) {
       list: () => state.certified.map(({ cid, manifest }) => ({ version: `${cid}`, age: manifest.age }) as never),
     },
     history: { of: () => EMPTY_HISTORY },
-    store: { get: async () => undefined },
+    store: { get: async () => undefined, has: () => true },
     holdings: { get: (cid) => state.manifests.find((built) => built.cid.equals(cid)) as never },
     fetcher: { manifest: stalled, fetch: stalled },
     peers: () => [],
@@ -45,6 +45,13 @@ function validator(serving: string, certified: readonly BuiltVersion[]) {
   });
   return { stored, state, served: () => stored.served(model)?.age, kept: () => stored.kept().map(({ age }) => age) };
 }
+
+it('has not read all manifests while that of the best version is only on the volume', () => {
+  const { stored, state } = validator('best', [newest]);
+  expect(stored.hasReadManifests(digits().uid)).toBe(true);
+  state.manifests = [newest];
+  expect(stored.hasReadManifests(digits().uid)).toBe(false);
+});
 
 describe('the served version', () => {
   it('is the one that the newest names as the best, which is kept without its certificate', () => {
