@@ -81,6 +81,8 @@ async function badExportWithoutOperator(life: GatedLife): Promise<void> {
 async function promotionAndRollback(life: GatedLife): Promise<string> {
   if ((await life.model()).status?.heldBack === undefined) await badExport(life);
   const good = await servedByAll(life);
+  // After a restart, the trainers measure the held-back version again.
+  await life.until('the verdict of the gate', (status) => condition({ status }, 'Promoted').status === 'False');
   const { heldBack } = (await life.model()).status ?? {};
   const replies = await underLoad(life, async () => {
     await followAdvice(life, 'Promoted');
@@ -121,7 +123,9 @@ async function pinAndUnpin(life: GatedLife): Promise<void> {
 async function replace(life: GatedLife, names: readonly string[], volumes: 'kept' | 'lost'): Promise<void> {
   const { client } = life.home;
   const uids = (await life.endpoints()).flatMap(({ metadata }) => (names.includes(metadata.name) ? metadata.uid : []));
-  const gracePeriodSeconds = life.oneOf([0, 30]);
+  const drawn = life.oneOf([0, 30]);
+  // A pod that stops slowly would pass its files on to the successor of another.
+  const gracePeriodSeconds = volumes === 'lost' && names.length > 1 ? 0 : drawn;
   await Promise.all(
     names.map(async (name) => {
       if (volumes === 'lost')
