@@ -100,9 +100,12 @@ async function promotionAndRollback(life: GatedLife): Promise<string> {
 async function pinAndUnpin(life: GatedLife): Promise<void> {
   const served = await servedByAll(life);
   const { spec, status } = await life.model();
-  const others = status!.versions!.filter(({ cid }) => cid !== served.cid);
-  const withRole = others.filter(({ roles }) => roles !== undefined);
-  const other = life.oneOf(withRole.length > 0 ? withRole : others);
+  const others = status!.versions!.filter(({ cid, roles }) => cid !== served.cid && roles !== undefined);
+  if (others.length === 0) {
+    await goodExport(life);
+    return pinAndUnpin(life);
+  }
+  const other = life.oneOf(others);
   const starts = async (): Promise<number> =>
     (await life.home.done('logs', 'flock-0', '--raw', '--since', '24h')).out.split('restarting the model').length;
   const setVersion = async (version: string | null): Promise<void> => {
