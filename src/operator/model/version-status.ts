@@ -42,7 +42,10 @@ function lossOf(version: Version, status: ModelStatus, now: number): NonNullable
   return { cid, short, age, certifiedAt, lostAt: timeText(now), ...(heldBack && { heldBack }) };
 }
 
-/** Whether every validator and server says itself that it has nothing of a version. One that is silent or stopped may have it on its volume. */
+/**
+ * Whether every validator and server says itself that it has nothing of a version. One that is silent may have it on its volume. So may a
+ * stopped server, but trainers do not wait for that one, so the status must not either.
+ */
 function isNowhere(world: ModelWorld, version: Version): boolean {
   const { model, learners, others = [], now } = world;
   const lacks = (node: Learner, isTrainer: boolean): boolean => {
@@ -59,7 +62,9 @@ function isNowhere(world: ModelWorld, version: Version): boolean {
     // Without an inventory, only this is proof: a trainer has looked for the version and then trained from fewer updates.
     return isTrainer ? report.loss !== null && report.age < version.age : received.report.disk.usedBytes === 0;
   };
-  return learners.every((node) => lacks(node, true)) && others.every((node) => lacks(node, false));
+  return (
+    learners.every((node) => lacks(node, true)) && others.every((node) => node.stopped === true || lacks(node, false))
+  );
 }
 
 const isReportedNow = ({ model, learners, version }: ModelWorld): boolean =>
