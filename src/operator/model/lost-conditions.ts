@@ -67,12 +67,15 @@ function allLostText(found: Findings): string | undefined {
   const { version, lostVersion } = versions;
   if (version !== undefined || lostVersion === undefined) return undefined;
   const lost = `Version ${lostVersion.age} (${lostVersion.short}) is lost: no validator or server of network ${model.spec.network} has its chunks.`;
+  const stopped = found.others?.find((one) => one.stopped === true);
+  const unasked = stopped === undefined ? [] : [`Stopped ones, such as ${stopped.node}, were not asked.`];
   const restoring =
     model.spec.backup === undefined
       ? []
       : [`To go on from the backup, follow condition BackedUp: kubectl describe mdl ${nameOf(model)}\nOtherwise:`];
   return [
     lost,
+    ...unasked,
     ...(lostVersion.heldBack ? [WAS_HELD_BACK] : []),
     ...restoring,
     startAgainText(found, lostVersion),
@@ -151,7 +154,7 @@ function incompleteVersions(found: Findings): readonly Version[] {
     );
   const isSettled = now - Date.parse(version.certifiedAt) > STALE_MS;
   const withRole = [served.servedVersion, served.bestVersion, version].filter((one) => one !== undefined);
-  const keepers = [...learners, ...others]
+  const keepers = [...learners, ...others.filter(({ stopped }) => stopped !== true)]
     .filter((one) => !keepsNothing(found, one))
     .map(({ received }) => (isFresh(received, now) ? received.report : undefined));
   return [...pinned, ...(isSettled ? withRole.filter(isNamed) : [])].filter(

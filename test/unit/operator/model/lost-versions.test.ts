@@ -99,6 +99,12 @@ describe('a Model that has lost all volumes', () => {
     expect([status.version?.cid, status.lostVersion]).toEqual([CID, undefined]);
   });
 
+  it('does not wait for a server that is scaled to zero, and says so', () => {
+    const status = statusAfter({ ...allEmpty, others: [{ ...silent('web-0'), stopped: true }] });
+    expect(stateOf(status, 'Serving')).toBe('False VersionLost');
+    expect(messageOf(status, 'Serving')).toContain('such as web-0, were not asked');
+  });
+
   it('does not wait for a server that is not to serve it', () => {
     const status = statusAfter({ ...allEmpty, others: [{ ...node('web', undefined), onlyForwards: true }] });
     expect(status.lostVersion?.cid).toBe(CID);
