@@ -20,6 +20,8 @@ export const servedByAll = (life: GatedLife) =>
 
 /** Every pod answers at the first try, with the version of the status, and that is from the right data. Returns the figures. */
 export async function checkAnswers(life: GatedLife): Promise<string> {
+  // A first version passes no gate, so it can answer a second before it is measured.
+  await life.until('the metrics of the served version', ({ servedVersion }) => servedVersion?.metrics);
   const served = await servedByAll(life);
   const replies = await Promise.all((await life.endpoints()).map((pod) => life.ask(pod)));
   ok(replies.length > 0, 'the Service has no endpoint');
