@@ -362,6 +362,167 @@ spec:
                   x-kubernetes-validations:
                     - rule: has(self.image) || ((has(self.resources) && has(self.resources.gpu)))
                       message: "vllm must have a GPU: set vllm.resources.gpu, or set vllm.image to a build for CPUs."
+                runtimes:
+                  description: Environments in which Models with code may train, each in a pod of its own beside this validator.
+                  maxItems: 8
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
+                            message: runtimes.name must be lower-case letters, digits and "-", beginning with a letter, such as "default".
+                        description: Name by which code.runtime of a Model chooses it.
+                      image:
+                        type: string
+                        maxLength: 512
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[A-Za-z0-9][A-Za-z0-9._:/@-]*$')
+                            message: image must be an image reference such as "registry.example/murmuration:0.1.0", without spaces.
+                        description: Image of the training pod, with Python and the packages that the code needs.
+                      command:
+                        description: "Command that trains. Default: that of the image."
+                        minItems: 1
+                        maxItems: 64
+                        type: array
+                        items:
+                          type: string
+                          maxLength: 4096
+                      allowCode:
+                        description: "true: a Model may bring its own upload, image and command. Its author can then read the volumes and Secrets of podTemplate. Default: false."
+                        type: boolean
+                      resources:
+                        description: CPU, memory and GPUs of the training pod.
+                        type: object
+                        properties:
+                          requests:
+                            description: Resource requests of the code.
+                            type: object
+                            additionalProperties:
+                              anyOf:
+                                - type: integer
+                                - type: string
+                              x-kubernetes-int-or-string: true
+                              x-kubernetes-validations:
+                                - rule: "type(self) == string ? isQuantity(self) && !quantity(self).isLessThan(quantity('0')) : int(self) >= 0"
+                                  message: must be a quantity of zero or more such as 1, "500m" or "256Mi".
+                            maxProperties: 8
+                          limits:
+                            description: Resource limits of the code.
+                            type: object
+                            additionalProperties:
+                              anyOf:
+                                - type: integer
+                                - type: string
+                              x-kubernetes-int-or-string: true
+                              x-kubernetes-validations:
+                                - rule: "type(self) == string ? isQuantity(self) && !quantity(self).isLessThan(quantity('0')) : int(self) >= 0"
+                                  message: must be a quantity of zero or more such as 1, "500m" or "256Mi".
+                            maxProperties: 8
+                          gpu:
+                            description: "GPUs to train on. They are held only while the Model trains. Default: none."
+                            type: object
+                            properties:
+                              count:
+                                default: 1
+                                description: Number of GPUs.
+                                type: integer
+                                minimum: 1
+                                maximum: 16
+                                format: int32
+                              resourceName:
+                                description: "Extended resource to request. Default: nvidia.com/gpu, unless resourceClaims is set."
+                                type: string
+                                maxLength: 253
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                                    message: gpu.resourceName must be an extended resource such as "nvidia.com/gpu".
+                              resourceClaims:
+                                description: Request GPUs by dynamic resource allocation, instead of resourceName.
+                                minItems: 1
+                                maxItems: 8
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      maxLength: 63
+                                      x-kubernetes-validations:
+                                        - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
+                                          message: resourceClaims.name must be lower-case letters, digits and "-", beginning with a letter, such as "default".
+                                      description: Name of the claim within the pod.
+                                    resourceClaimName:
+                                      description: Name of an existing ResourceClaim.
+                                      type: string
+                                      maxLength: 253
+                                      x-kubernetes-validations:
+                                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                          message: 'resourceClaimName must be the name of an object: lower-case letters, digits, "-" and ".".'
+                                    resourceClaimTemplateName:
+                                      description: Name of a ResourceClaimTemplate. Each pod gets a ResourceClaim made from it.
+                                      type: string
+                                      maxLength: 253
+                                      x-kubernetes-validations:
+                                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                          message: 'resourceClaimTemplateName must be the name of an object: lower-case letters, digits, "-" and ".".'
+                                  required:
+                                    - name
+                                  x-kubernetes-validations:
+                                    - rule: "(has(self.resourceClaimName) ? 1 : 0) + (has(self.resourceClaimTemplateName) ? 1 : 0) == 1"
+                                      message: a resource claim must set exactly one of resourceClaimName and resourceClaimTemplateName.
+                                x-kubernetes-validations:
+                                  - rule: self.all(one, self.exists_one(other, other.name == one.name))
+                                    message: "gpu.resourceClaims must not name a claim twice: give each a name of its own."
+                            x-kubernetes-validations:
+                              - rule: "(has(self.resourceName) ? 1 : 0) + (has(self.resourceClaims) ? 1 : 0) <= 1"
+                                message: "gpu takes resourceName or resourceClaims, not both: remove one."
+                      podTemplate:
+                        description: "Changes to the training pod: scheduling, labels, env, volumes."
+                        type: object
+                        properties:
+                          metadata:
+                            description: Labels and annotations to add to the pod.
+                            type: object
+                            properties:
+                              labels:
+                                description: Labels of the pod.
+                                type: object
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 63
+                                  x-kubernetes-validations:
+                                    - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                                      message: a label must be at most 63 letters, digits, "-", "_" and ".", beginning and ending with a letter or digit.
+                                maxProperties: 64
+                                x-kubernetes-validations:
+                                  - rule: self.all(name, !name.startsWith('murmuration.dev/'))
+                                    message: "names must not begin with murmuration.dev/, which the operator alone sets: choose another name."
+                              annotations:
+                                description: Annotations of the pod.
+                                type: object
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 16384
+                                maxProperties: 64
+                                x-kubernetes-validations:
+                                  - rule: self.all(name, !name.startsWith('murmuration.dev/'))
+                                    message: "names must not begin with murmuration.dev/, which the operator alone sets: choose another name."
+                          spec:
+                            description: Partial pod spec that is merged into the generated one, as kubectl patch does it.
+                            type: object
+                            properties: {}
+                            x-kubernetes-preserve-unknown-fields: true
+                        x-kubernetes-preserve-unknown-fields: true
+                    required:
+                      - name
+                      - image
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
                 storage:
                   description: Persistent volume of the validator.
                   default: {}
@@ -1446,6 +1607,167 @@ spec:
                           x-kubernetes-validations:
                             - rule: has(self.image) || ((has(self.resources) && has(self.resources.gpu)))
                               message: "vllm must have a GPU: set vllm.resources.gpu, or set vllm.image to a build for CPUs."
+                        runtimes:
+                          description: Environments in which Models with code may train, each in a pod of its own beside this validator.
+                          maxItems: 8
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                maxLength: 63
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
+                                    message: runtimes.name must be lower-case letters, digits and "-", beginning with a letter, such as "default".
+                                description: Name by which code.runtime of a Model chooses it.
+                              image:
+                                type: string
+                                maxLength: 512
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[A-Za-z0-9][A-Za-z0-9._:/@-]*$')
+                                    message: image must be an image reference such as "registry.example/murmuration:0.1.0", without spaces.
+                                description: Image of the training pod, with Python and the packages that the code needs.
+                              command:
+                                description: "Command that trains. Default: that of the image."
+                                minItems: 1
+                                maxItems: 64
+                                type: array
+                                items:
+                                  type: string
+                                  maxLength: 4096
+                              allowCode:
+                                description: "true: a Model may bring its own upload, image and command. Its author can then read the volumes and Secrets of podTemplate. Default: false."
+                                type: boolean
+                              resources:
+                                description: CPU, memory and GPUs of the training pod.
+                                type: object
+                                properties:
+                                  requests:
+                                    description: Resource requests of the code.
+                                    type: object
+                                    additionalProperties:
+                                      anyOf:
+                                        - type: integer
+                                        - type: string
+                                      x-kubernetes-int-or-string: true
+                                      x-kubernetes-validations:
+                                        - rule: "type(self) == string ? isQuantity(self) && !quantity(self).isLessThan(quantity('0')) : int(self) >= 0"
+                                          message: must be a quantity of zero or more such as 1, "500m" or "256Mi".
+                                    maxProperties: 8
+                                  limits:
+                                    description: Resource limits of the code.
+                                    type: object
+                                    additionalProperties:
+                                      anyOf:
+                                        - type: integer
+                                        - type: string
+                                      x-kubernetes-int-or-string: true
+                                      x-kubernetes-validations:
+                                        - rule: "type(self) == string ? isQuantity(self) && !quantity(self).isLessThan(quantity('0')) : int(self) >= 0"
+                                          message: must be a quantity of zero or more such as 1, "500m" or "256Mi".
+                                    maxProperties: 8
+                                  gpu:
+                                    description: "GPUs to train on. They are held only while the Model trains. Default: none."
+                                    type: object
+                                    properties:
+                                      count:
+                                        default: 1
+                                        description: Number of GPUs.
+                                        type: integer
+                                        minimum: 1
+                                        maximum: 16
+                                        format: int32
+                                      resourceName:
+                                        description: "Extended resource to request. Default: nvidia.com/gpu, unless resourceClaims is set."
+                                        type: string
+                                        maxLength: 253
+                                        x-kubernetes-validations:
+                                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                                            message: gpu.resourceName must be an extended resource such as "nvidia.com/gpu".
+                                      resourceClaims:
+                                        description: Request GPUs by dynamic resource allocation, instead of resourceName.
+                                        minItems: 1
+                                        maxItems: 8
+                                        type: array
+                                        items:
+                                          type: object
+                                          properties:
+                                            name:
+                                              type: string
+                                              maxLength: 63
+                                              x-kubernetes-validations:
+                                                - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
+                                                  message: resourceClaims.name must be lower-case letters, digits and "-", beginning with a letter, such as "default".
+                                              description: Name of the claim within the pod.
+                                            resourceClaimName:
+                                              description: Name of an existing ResourceClaim.
+                                              type: string
+                                              maxLength: 253
+                                              x-kubernetes-validations:
+                                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                                  message: 'resourceClaimName must be the name of an object: lower-case letters, digits, "-" and ".".'
+                                            resourceClaimTemplateName:
+                                              description: Name of a ResourceClaimTemplate. Each pod gets a ResourceClaim made from it.
+                                              type: string
+                                              maxLength: 253
+                                              x-kubernetes-validations:
+                                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                                  message: 'resourceClaimTemplateName must be the name of an object: lower-case letters, digits, "-" and ".".'
+                                          required:
+                                            - name
+                                          x-kubernetes-validations:
+                                            - rule: "(has(self.resourceClaimName) ? 1 : 0) + (has(self.resourceClaimTemplateName) ? 1 : 0) == 1"
+                                              message: a resource claim must set exactly one of resourceClaimName and resourceClaimTemplateName.
+                                        x-kubernetes-validations:
+                                          - rule: self.all(one, self.exists_one(other, other.name == one.name))
+                                            message: "gpu.resourceClaims must not name a claim twice: give each a name of its own."
+                                    x-kubernetes-validations:
+                                      - rule: "(has(self.resourceName) ? 1 : 0) + (has(self.resourceClaims) ? 1 : 0) <= 1"
+                                        message: "gpu takes resourceName or resourceClaims, not both: remove one."
+                              podTemplate:
+                                description: "Changes to the training pod: scheduling, labels, env, volumes."
+                                type: object
+                                properties:
+                                  metadata:
+                                    description: Labels and annotations to add to the pod.
+                                    type: object
+                                    properties:
+                                      labels:
+                                        description: Labels of the pod.
+                                        type: object
+                                        additionalProperties:
+                                          type: string
+                                          maxLength: 63
+                                          x-kubernetes-validations:
+                                            - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                                              message: a label must be at most 63 letters, digits, "-", "_" and ".", beginning and ending with a letter or digit.
+                                        maxProperties: 64
+                                        x-kubernetes-validations:
+                                          - rule: self.all(name, !name.startsWith('murmuration.dev/'))
+                                            message: "names must not begin with murmuration.dev/, which the operator alone sets: choose another name."
+                                      annotations:
+                                        description: Annotations of the pod.
+                                        type: object
+                                        additionalProperties:
+                                          type: string
+                                          maxLength: 16384
+                                        maxProperties: 64
+                                        x-kubernetes-validations:
+                                          - rule: self.all(name, !name.startsWith('murmuration.dev/'))
+                                            message: "names must not begin with murmuration.dev/, which the operator alone sets: choose another name."
+                                  spec:
+                                    description: Partial pod spec that is merged into the generated one, as kubectl patch does it.
+                                    type: object
+                                    properties: {}
+                                    x-kubernetes-preserve-unknown-fields: true
+                                x-kubernetes-preserve-unknown-fields: true
+                            required:
+                              - name
+                              - image
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - name
                         storage:
                           description: Persistent volume of the validator.
                           default: {}
@@ -2986,6 +3308,80 @@ spec:
                     - rule: "!has(self.source.builtin) || !has(self.format) || self.format in ['auto', 'csv']"
                       message: "data.format must be auto or csv with data.source.builtin: remove it."
                       fieldPath: .format
+                code:
+                  description: Trains with your own code, in a pod beside each validator, instead of architecture.
+                  type: object
+                  properties:
+                    runtime:
+                      type: string
+                      maxLength: 63
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
+                          message: code.runtime must be lower-case letters, digits and "-", beginning with a letter, such as "default".
+                      description: Name of the entry in runtimes of the ValidatorNodes that runs the code.
+                    upload:
+                      description: A folder that murmur train has sent. It is the working directory of the code. It requires allowCode.
+                      type: object
+                      properties:
+                        cid:
+                          type: string
+                          maxLength: 59
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$')
+                              message: code.upload.cid must be the CID that murmur train --dry-run prints.
+                          description: CID of the packed folder.
+                        file:
+                          type: string
+                          minLength: 1
+                          maxLength: 255
+                          description: Name of the folder or script that was sent.
+                      required:
+                        - cid
+                        - file
+                    image:
+                      description: Replaces the image of the runtime. It requires allowCode.
+                      type: string
+                      maxLength: 512
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[A-Za-z0-9][A-Za-z0-9._:/@-]*$')
+                          message: image must be an image reference such as "registry.example/murmuration:0.1.0", without spaces.
+                    command:
+                      description: Replaces the command of the runtime. It requires allowCode.
+                      minItems: 1
+                      maxItems: 64
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 4096
+                    config:
+                      description: Settings that the code receives. They override the run config of a Flower app.
+                      type: object
+                      additionalProperties:
+                        type: string
+                        maxLength: 1024
+                      maxProperties: 64
+                    rounds:
+                      description: "Training ends after this many rounds. Default: as many as the code asks for."
+                      type: integer
+                      minimum: 1
+                      maximum: 1000000
+                      format: int32
+                    timeoutSeconds:
+                      description: "How long one round or evaluation may take. Default: 1800."
+                      type: integer
+                      minimum: 1
+                      maximum: 86400
+                      format: int32
+                    loss:
+                      description: "Which metric of the code is its loss. Default: loss, or the only one with loss in its name."
+                      type: string
+                      minLength: 1
+                      maxLength: 64
+                    ignoreStrategy:
+                      description: "true: run a Flower app although its strategy aggregates in its own way. Weights are averaged instead."
+                      type: boolean
+                  required:
+                    - runtime
                 learning:
                   description: How validators train the model together.
                   default: {}
@@ -3739,6 +4135,42 @@ spec:
                 - rule: "!has(self.learning) || !has(self.learning.validatorSelector) || has(self.data)"
                   message: "learning.validatorSelector needs data to train on: remove it, or use serving.validatorSelector."
                   fieldPath: .learning.validatorSelector
+                - rule: "!has(self.code) || ((has(self.data) && has(self.data.partition)) && self.data.partition == 'own' && !(has(self.data.source) && (has(self.data.source.builtin) || has(self.data.source.url) || has(self.data.source.configMap) || has(self.data.source.claim) || has(self.data.source.upload))))"
+                  message: "code reads its own rows on each validator: set data.partition: own, without data.source."
+                  fieldPath: .data
+                - rule: "!has(self.code) || !(has(self.learning) && has(self.learning.strategy)) || self.learning.strategy == 'gossip'"
+                  message: "learning.strategy must be gossip with code: remove it."
+                  fieldPath: .learning.strategy
+                - rule: "!has(self.code) || !(has(self.task))"
+                  message: "task cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .task
+                - rule: "!has(self.code) || !(has(self.data) && has(self.data.schema))"
+                  message: "data.schema cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .data.schema
+                - rule: "!has(self.code) || !(has(self.data) && has(self.data.ownFiles))"
+                  message: "data.ownFiles cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .data.ownFiles
+                - rule: "!has(self.code) || !(has(self.data) && has(self.data.users))"
+                  message: "data.users cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .data.users
+                - rule: "!has(self.code) || !(has(self.learning) && has(self.learning.baseline))"
+                  message: "learning.baseline cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .learning.baseline
+                - rule: "!has(self.code) || !(has(self.learning) && has(self.learning.classWeights))"
+                  message: "learning.classWeights cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .learning.classWeights
+                - rule: "!has(self.code) || !(has(self.architecture) && has(self.architecture.layers))"
+                  message: "architecture.layers cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .architecture.layers
+                - rule: "!has(self.code) || !(has(self.architecture) && has(self.architecture.keras))"
+                  message: "architecture.keras cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .architecture.keras
+                - rule: "!has(self.code) || !(has(self.architecture) && has(self.architecture.pretrained))"
+                  message: "architecture.pretrained cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .architecture.pretrained
+                - rule: "!has(self.code) || !(has(self.learning) && has(self.learning.epochs))"
+                  message: "learning.epochs cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .learning.epochs
                 - rule: "!(has(self.learning) && has(self.learning.target)) || !((!has(self.task) || self.task == 'classification')) || (self.learning.target.metric == 'accuracy' || self.learning.target.metric == 'loss' || self.learning.target.metric == 'balancedAccuracy' || self.learning.target.metric == 'f1' || self.learning.target.metric == 'auc')"
                   message: "learning.target.metric does not fit task: classification: set it to one of accuracy, loss, balancedAccuracy, f1, auc, or set task: regression."
                   fieldPath: .learning.target.metric
@@ -3886,7 +4318,7 @@ spec:
                 - rule: "!(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.adapter)) || (has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora)) || (has(self.task) && self.task == 'generation') || (has(self.task) && self.task == 'embedding')"
                   message: "architecture.pretrained.adapter brings no head for labels: set data and architecture.pretrained.lora to train one, or set task to generation or embedding."
                   fieldPath: .architecture
-                - rule: "!(has(self.data) && !(has(self.data.source) && (has(self.data.source.builtin) || has(self.data.source.url) || has(self.data.source.configMap) || has(self.data.source.claim) || has(self.data.source.upload)))) || !(has(self.data) && has(self.data.partition)) || self.data.partition != 'own' || (has(self.data) && has(self.data.schema)) || (has(self.task) && self.task == 'generation')"
+                - rule: "!(has(self.data) && !(has(self.data.source) && (has(self.data.source.builtin) || has(self.data.source.url) || has(self.data.source.configMap) || has(self.data.source.claim) || has(self.data.source.upload)))) || !(has(self.data) && has(self.data.partition)) || self.data.partition != 'own' || (has(self.data) && has(self.data.schema)) || (has(self.task) && self.task == 'generation') || has(self.code)"
                   message: "data.schema is required without data.source, so that all validators encode their rows alike: murmur data FILE --schema suggests one."
                   fieldPath: .data.schema
                 - rule: "!(has(self.data) && has(self.data.schema)) || (!has(self.task) || self.task == 'classification') == has(self.data.schema.classes)"
@@ -4039,6 +4471,24 @@ spec:
                 - rule: "!((has(self.learning) && has(self.learning.resumeFrom)) && (has(self.learning) && has(self.learning.audit)))"
                   message: "learning.resumeFrom cannot be used with learning.audit, which accounts for each step: remove one of them."
                   fieldPath: .learning.resumeFrom
+                - rule: "!((has(self.learning) && has(self.learning.privacy)) && (has(self.code)))"
+                  message: "learning.privacy cannot be used with code, whose steps validators do not see: remove it."
+                  fieldPath: .learning.privacy
+                - rule: "!((has(self.learning) && has(self.learning.audit)) && (has(self.code)))"
+                  message: "learning.audit cannot be used with code, whose steps validators cannot repeat: remove it."
+                  fieldPath: .learning.audit
+                - rule: "!((has(self.learning) && has(self.learning.workers)) && (has(self.code)))"
+                  message: "learning.workers cannot be used with code, since workers run no code of users: remove it."
+                  fieldPath: .learning.workers
+                - rule: "!((has(self.serving) && has(self.serving.receipts)) && self.serving.receipts == 'always' && (has(self.code)))"
+                  message: "serving.receipts cannot be always with code, since such a Model answers no requests: remove it."
+                  fieldPath: .serving.receipts
+                - rule: "!((has(self.pipeline)) && (has(self.code)))"
+                  message: "pipeline cannot be used with code, which has its own model: remove it."
+                  fieldPath: .pipeline
+                - rule: "!((has(self.architecture) && has(self.architecture.from)) && (has(self.code)))"
+                  message: "architecture.from cannot be used with code: load the first weights in the code."
+                  fieldPath: .architecture.from
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network
@@ -4051,6 +4501,9 @@ spec:
                 - rule: (has(self.learning) && has(self.learning.privacy)) == (has(oldSelf.learning) && has(oldSelf.learning.privacy)) && (!(has(self.learning) && has(self.learning.privacy)) || (self.learning.privacy.epsilon == oldSelf.learning.privacy.epsilon && self.learning.privacy.delta == oldSelf.learning.privacy.delta && self.learning.privacy.steps == oldSelf.learning.privacy.steps && self.learning.privacy.samplingRate == oldSelf.learning.privacy.samplingRate))
                   message: "learning.privacy cannot be added, removed or changed later, except for its clip. Create a new Model: its epsilon adds to what this one has spent on the same rows."
                   fieldPath: .learning.privacy
+                - rule: has(self.code) == has(oldSelf.code)
+                  message: "code cannot be added or removed once the Model exists: create a new Model."
+                  fieldPath: .code
                 - rule: has(self.pipeline) == has(oldSelf.pipeline) && (!has(self.pipeline) || self.pipeline == oldSelf.pipeline)
                   message: "pipeline cannot be changed once set. Create a new Model: it shares the stored files of the pretrained model."
                   fieldPath: .pipeline
@@ -4783,6 +5236,19 @@ spec:
                       maxLength: 512
                   required:
                     - policy
+                code:
+                  description: The run of spec.code.
+                  type: object
+                  properties:
+                    rounds:
+                      description: Number of rounds of the run.
+                      type: integer
+                      minimum: 0
+                      format: int64
+                    finished:
+                      description: Digest of the spec whose last version is certified. While it is the present one, no training pods run.
+                      type: string
+                      maxLength: 64
                 lostVersion:
                   description: A certified version that no validator has any more. Absent once a version with as many updates is certified.
                   type: object

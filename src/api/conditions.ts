@@ -325,6 +325,14 @@ export const REASONS = {
   EarlyStopped: 'EarlyStopped',
   /** Training has ended after learning.epochs, and its result is certified. */
   EpochsCompleted: 'EpochsCompleted',
+  /** The code has trained all its rounds, and their result is certified. */
+  RoundsCompleted: 'RoundsCompleted',
+  /** A validator has no runtime with the name in code.runtime, or that runtime does not allow the Model's upload, image or command. */
+  RuntimeRefused: 'RuntimeRefused',
+  /** A training pod is not running, or its code has not joined yet. */
+  WaitingForCode: 'WaitingForCode',
+  /** The code has raised an error, has ended too early, has taken too long, or has returned weights that cannot be used. */
+  CodeFailed: 'CodeFailed',
   /** Training has stopped for good, since all steps of learning.privacy are spent. */
   PrivacyBudgetSpent: 'PrivacyBudgetSpent',
   /** A job is not trained, since more work would not be paid now. */
@@ -436,6 +444,8 @@ export const UNTRAINABLE: readonly Reason[] = [
   REASONS.ArchitectureInvalid,
   REASONS.TrainingDiverged,
   REASONS.TrainerCrashed,
+  REASONS.RuntimeRefused,
+  REASONS.CodeFailed,
   ...PRETRAINED_REASONS,
 ];
 

@@ -15,6 +15,7 @@ export { type Architecture, type ArchitectureSource, LAYERS, Layers, PRESETS } f
 export { Unaudited, unauditedBySpec, WorkStatus, whyUnaudited } from './model/audit.ts';
 export { BackupReport, backupFolderOf, MAX_BACKUP_MESSAGE, SavedVersion } from './model/backup.ts';
 export type { ClassWeights } from './model/class-weights.ts';
+export { DEFAULT_CODE_TIMEOUT_SECONDS, type ModelCode } from './model/code.ts';
 export * from './model/complete-spec.ts';
 export {
   chosenTestRows,
@@ -103,6 +104,8 @@ export * from './names.ts';
 export * from './network.ts';
 export {
   CHARTER_FILE,
+  CODE_FILES,
+  CODE_VARIABLES,
   CONFIRMATION_FILE,
   FILES,
   KEY_FILE,

@@ -2,7 +2,15 @@
 // Imports nothing, so that `murmur --help` can use it without loading the kinds.
 
 /** Ports of a validator's pod. `blocks` listens on the pod's loopback address only; use port-forward to reach it. */
-export const PORTS = { p2p: 4001, lines: 4002, joint: 4003, workers: 4004, http: 8080, blocks: 8081 } as const;
+export const PORTS = {
+  p2p: 4001,
+  lines: 4002,
+  joint: 4003,
+  workers: 4004,
+  code: 4005,
+  http: 8080,
+  blocks: 8081,
+} as const;
 
 /** Folders that are mounted into the containers of a validator's pod. */
 export const MOUNTS = {
@@ -29,6 +37,17 @@ export const VLLM_FILES = {
   status: 'run/status.json',
   socket: 'run/api.sock',
 } as const;
+
+/** Paths in a training pod. Its init container fills `folder` with the upload and the Python package. */
+export const CODE_FILES = {
+  folder: '/murmuration',
+  upload: '/murmuration/code',
+  python: '/murmuration/python',
+  token: '/keys/code/token',
+} as const;
+
+/** Environment variables of the containers of a training pod. */
+export const CODE_VARIABLES = { url: 'MURMURATION_URL', tokenFile: 'MURMURATION_TOKEN_FILE' } as const;
 
 /** Keys of the data of the Secrets that hold a validator's keys, and so the names of the mounted files. */
 export const KEY_FILE = { identity: 'identity.key', stake: 'stake.key' } as const;

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { stakeOnChain } from './chain.ts';
 import { ready, statusBase } from './conditions.ts';
+import { command, imageName } from './containers.ts';
 import { GrantList } from './grants.ts';
 import { annotations, filePath, label, labels, localRef, object, objectName, plainName } from './metadata.ts';
 import { WorkStatus } from './model/audit.ts';
@@ -19,12 +20,6 @@ import {
   text,
   withRules,
 } from './rules.ts';
-
-const imageName = text(
-  /^[A-Za-z0-9][A-Za-z0-9._:/@-]*$/,
-  512,
-  'image must be an image reference such as "registry.example/murmuration:0.1.0", without spaces.',
-);
 
 const resourceClaim = withRules(
   z.object({
@@ -184,6 +179,28 @@ const podTemplate = z.looseObject({
     .describe('Partial pod spec that is merged into the generated one, as kubectl patch does it.'),
 });
 
+const runtime = z.object({
+  name: label('runtimes.name').describe('Name by which code.runtime of a Model chooses it.'),
+  image: imageName.describe('Image of the training pod, with Python and the packages that the code needs.'),
+  command: command.optional().describe('Command that trains. Default: that of the image.'),
+  allowCode: z
+    .boolean()
+    .optional()
+    .describe(
+      'true: a Model may bring its own upload, image and command. Its author can then read the volumes and Secrets of podTemplate. Default: false.',
+    ),
+  resources: z
+    .object({
+      requests: amounts.optional().describe('Resource requests of the code.'),
+      limits: amounts.optional().describe('Resource limits of the code.'),
+      gpu: gpu.optional().describe('GPUs to train on. They are held only while the Model trains. Default: none.'),
+    })
+    .optional()
+    .describe('CPU, memory and GPUs of the training pod.'),
+  podTemplate: podTemplate.optional().describe('Changes to the training pod: scheduling, labels, env, volumes.'),
+});
+export type Runtime = z.output<typeof runtime>;
+
 /** Rules about changes of a ValidatorNode's spec. */
 export const nodeTransitions: readonly Transition[] = [
   immutable('network', 'Create a new ValidatorNode in the other network.'),
@@ -225,6 +242,12 @@ const nodeFields = z.object({
       'Where to compute. auto (default): on a GPU if the pod has one. gpu: the same, and condition BackendReady is False without one. cpu: never on a GPU.',
     ),
   vllm: vllm.optional().describe('Generates text with vLLM in a sidecar. Default: with the built-in engine.'),
+  runtimes: z
+    .array(runtime)
+    .max(8)
+    .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+    .optional()
+    .describe('Environments in which Models with code may train, each in a pod of its own beside this validator.'),
   storage: storage.prefault({}).describe('Persistent volume of the validator.'),
   identity: z
     .object({

@@ -32,7 +32,7 @@ export const hasOwnProbe = (
   data: { readonly source?: object | undefined; readonly partition: string } | undefined,
 ): boolean => data?.partition === 'own' && probeOf(data) === 'own';
 
-const uploadCid = (says: string) => text(/^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$/, 59, says);
+export const uploadCid = (says: string) => text(/^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$/, 59, says);
 
 const source = withRules(
   z.object({

@@ -23,6 +23,7 @@ const features = {
   trainers: { title: 'selected trainers', path: 'learning.validatorSelector' },
   workers: { title: 'workers', path: 'learning.workers' },
   resume: { title: 'resumeFrom', path: 'learning.resumeFrom' },
+  code: { title: 'own code', path: 'code' },
   agreement: { title: 'joint network' },
   job: { title: 'job' },
 };
@@ -182,6 +183,46 @@ export const PAIRS: readonly Pair[] = [
     of: ['resume', 'job'],
     is: 'refused',
     says: 'learning.resumeFrom cannot be used in a job, which has no earlier versions: use architecture.from.',
+  },
+  {
+    of: ['privacy', 'code'],
+    is: 'refused',
+    says: 'learning.privacy cannot be used with code, whose steps validators do not see: remove it.',
+  },
+  {
+    of: ['audits', 'code'],
+    is: 'refused',
+    says: 'learning.audit cannot be used with code, whose steps validators cannot repeat: remove it.',
+  },
+  {
+    of: ['workers', 'code'],
+    is: 'refused',
+    says: 'learning.workers cannot be used with code, since workers run no code of users: remove it.',
+  },
+  {
+    of: ['receipts', 'code'],
+    is: 'refused',
+    says: 'serving.receipts cannot be always with code, since such a Model answers no requests: remove it.',
+  },
+  {
+    of: ['pipeline', 'code'],
+    is: 'refused',
+    says: 'pipeline cannot be used with code, which has its own model: remove it.',
+  },
+  {
+    of: ['restore', 'code'],
+    is: 'refused',
+    says: 'architecture.from cannot be used with code: load the first weights in the code.',
+  },
+  {
+    of: ['code', 'agreement'],
+    is: 'refused',
+    says: 'code cannot be used in a joint network: train it in a network of one owner.',
+  },
+  {
+    of: ['code', 'job'],
+    is: 'refused',
+    says: 'code cannot be used in a job, whose steps must be repeatable: remove it.',
   },
   { of: ['workers', 'agreement'], is: 'limited', says: 'Workers must be Invited.' },
   { of: ['workers', 'trainers'], is: 'limited', says: 'Workers must be Invited.' },

@@ -136,6 +136,17 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   // Another owner must not let strangers in.
   'data.users': { since: '0.1.0', views: STEPS, fields: ['retainSeconds', 'maxRows', 'maxRowsPerUser'] },
 
+  // features.ts refuses it in agreements and jobs.
+  code: {
+    since: '0.5.0',
+    views: ['training', 'validation'],
+    fields: ['runtime', 'image', 'command', 'config', 'loss', 'ignoreStrategy'],
+  },
+  'code.upload': { since: '0.5.0', fields: ['cid', 'file'] },
+  // More rounds continue the run.
+  'code.rounds': { since: '0.5.0', views: [] },
+  'code.timeoutSeconds': { since: '0.5.0', views: [] },
+
   learning: agreed('0.1.0', {
     views: STEPS,
     fields: [

@@ -7,6 +7,7 @@ import { UNSTORED_DEFAULT } from '../structural.ts';
 import { architecture } from './architecture.ts';
 import { auditRules } from './audit.ts';
 import { backup } from './backup.ts';
+import { code, codeRules, codeStatus, codeTransition } from './code.ts';
 import { data, type ModelData } from './data.ts';
 import { explicit, GENERAL_DEFAULTS } from './explicit.ts';
 import { featureRules } from './features.ts';
@@ -68,6 +69,7 @@ export const modelTransitions: readonly Transition[] = [
   immutable('network', 'Create a new Model in the other network.'),
   ...architectureTransitions,
   privacyTransition,
+  codeTransition,
   immutable('pipeline', 'Create a new Model: it shares the stored files of the pretrained model.'),
 ];
 
@@ -88,6 +90,9 @@ export const ModelSpec = withRules(
     data: data
       .optional()
       .describe('Data that the model is trained and tested on. Without them, a pretrained model is served as it is.'),
+    code: code
+      .optional()
+      .describe('Trains with your own code, in a pod beside each validator, instead of architecture.'),
     learning: learning.prefault({}).describe('How validators train the model together.'),
     versions: versions.prefault({}).describe('When versions are proposed and certified.'),
     shards: shards.prefault({}).describe('How versions are stored on validators.'),
@@ -117,6 +122,7 @@ export const ModelSpec = withRules(
       says: 'learning.validatorSelector needs data to train on: remove it, or use serving.validatorSelector.',
       at: '.learning.validatorSelector',
     },
+    ...codeRules,
     ...taskRules,
     ...pretrainedRules,
     ...loraRules,
@@ -221,6 +227,7 @@ const modelStatus = z.object({
     })
     .optional()
     .describe('How the model is served.'),
+  code: codeStatus.optional().describe('The run of spec.code.'),
   lostVersion: z
     .object({
       cid: z.string().max(128).describe('CID of the version.'),

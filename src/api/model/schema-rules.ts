@@ -19,7 +19,7 @@ const WITH_COLUMNS: Circumstance = {
 /** Refuses a schema that leaves a part of the encoding open, and fields that it would override. */
 export const schemaRules: readonly Rule[] = [
   {
-    cel: `!${IS_OWN_PROBE} || !${has('data.partition')} || self.data.partition != 'own' || ${HAS_SCHEMA} || ${isTask('generation')}`,
+    cel: `!${IS_OWN_PROBE} || !${has('data.partition')} || self.data.partition != 'own' || ${HAS_SCHEMA} || ${isTask('generation')} || has(self.code)`,
     says: 'data.schema is required without data.source, so that all validators encode their rows alike: murmur data FILE --schema suggests one.',
     at: '.data.schema',
   },

@@ -149,6 +149,7 @@ export const modelsSchema = z
       voting: votingEntries.exactOptional(),
       isLost: z.literal(true).exactOptional(),
       lostAt: count.exactOptional(),
+      code: z.object({ tokenDigest: keyDigest, isFinished: z.literal(true).exactOptional() }).exactOptional(),
       trained: TrainedRows.exactOptional(),
       factorsFrom: count.exactOptional(),
       workers: z.array(worker).max(MAX_WORKERS).readonly().exactOptional(),

@@ -98,6 +98,13 @@ export interface CharterModel {
    * earlier ones. Absent for an agreed model, which comes back from the other owners.
    */
   readonly lostAt?: number;
+  /** Present if the spec has `code`, once the operator has made the token of its training pods. */
+  readonly code?: {
+    /** SHA-256 of the token's text, in hex. */
+    readonly tokenDigest: string;
+    /** The last version of the present spec is certified, so no training pod will come. */
+    readonly isFinished?: true;
+  };
   /** Present if the spec has `learning.epochs`. */
   readonly trained?: TrainedRows;
   /** The voting sets of its heights, ascending by `from`. Absent, and for heights below the first entry: the members vote. */

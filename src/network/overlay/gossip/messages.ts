@@ -112,6 +112,7 @@ const report = z.object({
         ownDataAge: count.exactOptional(),
         votingAge: count.exactOptional(),
         isDone: z.literal(true).exactOptional(),
+        rounds: count.exactOptional(),
         hasEnded: z.literal(true).exactOptional(),
         isPaused: z.literal(true).exactOptional(),
         best: version.exactOptional(),

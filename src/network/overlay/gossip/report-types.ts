@@ -94,7 +94,9 @@ export interface ModelReport {
   readonly votingAge?: number;
   /** Only from seats: their owner has spent the budget of `learning.privacy`, would stop early, or has finished a job. */
   readonly isDone?: true;
-  /** The steps of `learning.epochs` are taken, and a version was certified after them. */
+  /** With `code`: the number of rounds of the run, if it is known. */
+  readonly rounds?: number;
+  /** The steps of `learning.epochs` or the rounds of `code` are taken, and a version was certified after them. */
   readonly hasEnded?: true;
   /** The model of a job is not trained now, since the work would not be paid. */
   readonly isPaused?: true;

@@ -1,0 +1,86 @@
+/** Training with a team's own code, which runs in a pod beside each validator. See ADR 102. */
+import { z } from 'zod';
+import { command, imageName } from '../containers.ts';
+import { label } from '../metadata.ts';
+import { has, integer, type Rule, type Transition } from '../rules.ts';
+import { hasSource, uploadCid } from './data.ts';
+import { refuse } from './pretrained-rules.ts';
+
+/** How long one task of the code may take, unless `code.timeoutSeconds` says otherwise. */
+export const DEFAULT_CODE_TIMEOUT_SECONDS = 1800;
+
+export const code = z.object({
+  runtime: label('code.runtime').describe('Name of the entry in runtimes of the ValidatorNodes that runs the code.'),
+  upload: z
+    .object({
+      cid: uploadCid('code.upload.cid must be the CID that murmur train --dry-run prints.').describe(
+        'CID of the packed folder.',
+      ),
+      file: z.string().min(1).max(255).describe('Name of the folder or script that was sent.'),
+    })
+    .optional()
+    .describe('A folder that murmur train has sent. It is the working directory of the code. It requires allowCode.'),
+  image: imageName.optional().describe('Replaces the image of the runtime. It requires allowCode.'),
+  command: command.optional().describe('Replaces the command of the runtime. It requires allowCode.'),
+  config: z
+    .record(z.string(), z.string().max(1024))
+    .meta({ maxProperties: 64 })
+    .optional()
+    .describe('Settings that the code receives. They override the run config of a Flower app.'),
+  rounds: integer(1, 1_000_000)
+    .optional()
+    .describe('Training ends after this many rounds. Default: as many as the code asks for.'),
+  timeoutSeconds: integer(1, 86_400)
+    .optional()
+    .describe(`How long one round or evaluation may take. Default: ${DEFAULT_CODE_TIMEOUT_SECONDS}.`),
+  loss: z
+    .string()
+    .min(1)
+    .max(64)
+    .optional()
+    .describe('Which metric of the code is its loss. Default: loss, or the only one with loss in its name.'),
+  ignoreStrategy: z
+    .boolean()
+    .optional()
+    .describe('true: run a Flower app although its strategy aggregates in its own way. Weights are averaged instead.'),
+});
+export type ModelCode = z.output<typeof code>;
+
+export const codeStatus = z.object({
+  rounds: z.int().min(0).optional().describe('Number of rounds of the run.'),
+  finished: z
+    .string()
+    .max(64)
+    .optional()
+    .describe('Digest of the spec whose last version is certified. While it is the present one, no training pods run.'),
+});
+
+const WITH_CODE = { cel: 'has(self.code)', words: 'with code' };
+
+/** Refuses the fields that need validators to know the rows or the graph of a model. */
+export const codeRules: readonly Rule[] = [
+  {
+    cel: `!has(self.code) || (${has('data.partition')} && self.data.partition == 'own' && !${hasSource('self.data')})`,
+    says: 'code reads its own rows on each validator: set data.partition: own, without data.source.',
+    at: '.data',
+  },
+  {
+    cel: `!has(self.code) || !${has('learning.strategy')} || self.learning.strategy == 'gossip'`,
+    says: 'learning.strategy must be gossip with code: remove it.',
+    at: '.learning.strategy',
+  },
+  ...refuse(
+    [
+      ...['task', 'data.schema', 'data.ownFiles', 'data.users', 'learning.baseline', 'learning.classWeights'],
+      ...['architecture.layers', 'architecture.keras', 'architecture.pretrained', 'learning.epochs'],
+    ],
+    WITH_CODE,
+    ', which has its own model and rows: remove it.',
+  ),
+];
+
+export const codeTransition: Transition = {
+  cel: 'has(self.code) == has(oldSelf.code)',
+  says: 'code cannot be added or removed once the Model exists: create a new Model.',
+  at: '.code',
+};
