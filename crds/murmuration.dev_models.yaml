@@ -1084,7 +1084,7 @@ spec:
                         - fixed
                         - adaptive
                     localSteps:
-                      description: "Training steps between two exchanges. Default: 10; 2 with LoRA."
+                      description: "Training steps between two exchanges. Default: 10; 2 with LoRA; 50 with code, where they are the optimizer steps in a round of a training loop."
                       type: integer
                       minimum: 1
                       maximum: 10000
@@ -1109,13 +1109,15 @@ spec:
                       format: int32
                     explicit:
                       description: Fields whose value is a choice, although it equals a default. Only needed for those in status.defaulted.
-                      maxItems: 2
+                      maxItems: 4
                       type: array
                       items:
                         type: string
                         enum:
                           - batchSize
                           - localSteps
+                          - merge
+                          - fanout
                     checkpointSeconds:
                       description: "Seconds between two checkpoints: a crash of a validator loses at most this much of its training. Default: 10."
                       type: integer
@@ -1228,7 +1230,7 @@ spec:
                         - rule: "(has(self.balanced) ? 1 : 0) + (has(self.byClass) ? 1 : 0) == 1"
                           message: 'learning.classWeights must have either balanced: true or byClass, such as byClass: {fraud: "3"}.'
                     merge:
-                      description: "For strategy: gossip. How a received model is merged with the local model. ageWeighted: weighted by the number of updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, the model with more updates is used as it is. pooled: as ageWeighted, but over all models of an exchange, so that the last one does not count most. It suits a fanout above 1. Default: ageWeighted."
+                      description: "For strategy: gossip. How a received model is merged with the local model. ageWeighted: weighted by the number of updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, the model with more updates is used as it is. pooled: as ageWeighted, but over all models of an exchange, so that the last one does not count most. It suits a fanout above 1. Default: ageWeighted; pooled with code."
                       type: string
                       enum:
                         - ageWeighted
@@ -1242,7 +1244,7 @@ spec:
                       maximum: 1000000000
                       format: int32
                     weighByRows:
-                      description: "For data.partition: own and strategy: gossip, without privacy. true: validators and owners tell each other their number of rows, and count in proportion to it. Default: true with preset: tabular."
+                      description: "For data.partition: own and strategy: gossip, without privacy. true: validators and owners tell each other their number of rows, and count in proportion to it. Default: true with preset: tabular, and with code."
                       type: boolean
                     peers:
                       description: "For strategy: gossip or outer. Which validator to send to. random: any. exponential: those 1, 2, 4, 8 ... places further in the list of members, in turn. permutation: chosen so that each validator receives one model per wait. Default: random."
@@ -1253,7 +1255,7 @@ spec:
                         - permutation
                     fanout:
                       default: 1
-                      description: "For strategy: gossip or outer. Number of validators to send each model to."
+                      description: "For strategy: gossip or outer. Number of validators to send each model to. With code, 1 stands for 3 unless explicit lists fanout."
                       type: integer
                       minimum: 1
                       maximum: 16
@@ -1295,12 +1297,20 @@ spec:
                       properties:
                         bits:
                           default: 8
-                          description: "Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats)."
+                          description: "Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats). With code, 8 stands for 32 unless explicit lists bits."
                           type: integer
                           enum:
                             - 8
                             - 32
                           format: int32
+                        explicit:
+                          description: Fields whose value is a choice, although it equals a default. Only needed for those in status.defaulted.
+                          maxItems: 1
+                          type: array
+                          items:
+                            type: string
+                            enum:
+                              - bits
                         partitions:
                           description: "For strategy: gossip. Divide the weights into this many parts, and send one part at a time."
                           type: integer
@@ -1542,11 +1552,19 @@ spec:
                       properties:
                         patience:
                           default: 5000
-                          description: Number of updates without a better version after which training stops.
+                          description: Number of updates without a better version after which training stops. With code it counts rounds, and 5000 stands for 50 unless explicit lists patience.
                           type: integer
                           minimum: 1
                           maximum: 1000000000
                           format: int32
+                        explicit:
+                          description: Fields whose value is a choice, although it equals a default. Only needed for those in status.defaulted.
+                          maxItems: 1
+                          type: array
+                          items:
+                            type: string
+                            enum:
+                              - patience
                         minDelta:
                           description: "A version counts as better only if it lowers the validation loss by this much, and by 0.1 %. Default: 0."
                           type: string
@@ -1604,7 +1622,7 @@ spec:
                   type: object
                   properties:
                     everyAge:
-                      description: "A new version is proposed after this many training updates. Default: 500; 100 with LoRA."
+                      description: "A new version is proposed after this many training updates. Default: 500; 100 with LoRA; 5 rounds with code."
                       type: integer
                       minimum: 1
                       maximum: 1000000000
@@ -1833,6 +1851,9 @@ spec:
                 - rule: "!has(self.code) || !(has(self.learning) && has(self.learning.classWeights))"
                   message: "learning.classWeights cannot be used with code, which has its own model and rows: remove it."
                   fieldPath: .learning.classWeights
+                - rule: "!has(self.code) || !(has(self.architecture) && has(self.architecture.preset))"
+                  message: "architecture.preset cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .architecture.preset
                 - rule: "!has(self.code) || !(has(self.architecture) && has(self.architecture.layers))"
                   message: "architecture.layers cannot be used with code, which has its own model and rows: remove it."
                   fieldPath: .architecture.layers
@@ -1842,10 +1863,55 @@ spec:
                 - rule: "!has(self.code) || !(has(self.architecture) && has(self.architecture.pretrained))"
                   message: "architecture.pretrained cannot be used with code, which has its own model and rows: remove it."
                   fieldPath: .architecture.pretrained
+                - rule: "!has(self.code) || !(has(self.data) && has(self.data.shape))"
+                  message: "data.shape cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .data.shape
+                - rule: "!has(self.code) || !(has(self.data) && has(self.data.labels))"
+                  message: "data.labels cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .data.labels
+                - rule: "!has(self.code) || !(has(self.data) && has(self.data.label))"
+                  message: "data.label cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .data.label
+                - rule: "!has(self.code) || !(has(self.data) && has(self.data.text))"
+                  message: "data.text cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .data.text
+                - rule: "!has(self.code) || !(has(self.data) && has(self.data.ignore))"
+                  message: "data.ignore cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .data.ignore
+                - rule: "!has(self.code) || !(has(self.data) && has(self.data.categories))"
+                  message: "data.categories cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .data.categories
+                - rule: "!has(self.code) || !(has(self.data) && has(self.data.missing))"
+                  message: "data.missing cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .data.missing
+                - rule: "!has(self.code) || !(has(self.data) && has(self.data.missingValues))"
+                  message: "data.missingValues cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .data.missingValues
+                - rule: "!has(self.code) || !(has(self.data) && has(self.data.dialect))"
+                  message: "data.dialect cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .data.dialect
+                - rule: "!has(self.code) || !(has(self.data) && has(self.data.classes))"
+                  message: "data.classes cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .data.classes
+                - rule: "!has(self.code) || !(has(self.data) && has(self.data.scale))"
+                  message: "data.scale cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .data.scale
+                - rule: "!has(self.code) || !(has(self.data) && has(self.data.split) && has(self.data.split.validationRows))"
+                  message: "data.split.validationRows cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .data.split.validationRows
                 - rule: "!has(self.code) || !(has(self.learning) && has(self.learning.epochs))"
-                  message: "learning.epochs cannot be used with code, which has its own model and rows: remove it."
+                  message: "learning.epochs cannot be used with code: remove it, and set code.rounds."
                   fieldPath: .learning.epochs
-                - rule: "!(has(self.learning) && has(self.learning.target)) || !((!has(self.task) || self.task == 'classification')) || (self.learning.target.metric == 'accuracy' || self.learning.target.metric == 'loss' || self.learning.target.metric == 'balancedAccuracy' || self.learning.target.metric == 'f1' || self.learning.target.metric == 'auc')"
+                - rule: "!has(self.code) || !(has(self.serving) && has(self.serving.validatorSelector))"
+                  message: "serving.validatorSelector cannot be used with code, since such a Model answers no requests: remove it."
+                  fieldPath: .serving.validatorSelector
+                - rule: "!has(self.code) || !(has(self.serving) && has(self.serving.prefixCache))"
+                  message: "serving.prefixCache cannot be used with code, since such a Model answers no requests: remove it."
+                  fieldPath: .serving.prefixCache
+                - rule: "!has(self.code) || !(has(self.serving) && has(self.serving.service))"
+                  message: "serving.service cannot be used with code, since such a Model answers no requests: remove it."
+                  fieldPath: .serving.service
+                - rule: "!(has(self.learning) && has(self.learning.target)) || !((!has(self.task) || self.task == 'classification') && !has(self.code)) || (self.learning.target.metric == 'accuracy' || self.learning.target.metric == 'loss' || self.learning.target.metric == 'balancedAccuracy' || self.learning.target.metric == 'f1' || self.learning.target.metric == 'auc')"
                   message: "learning.target.metric does not fit task: classification: set it to one of accuracy, loss, balancedAccuracy, f1, auc, or set task: regression."
                   fieldPath: .learning.target.metric
                 - rule: "!(has(self.learning) && has(self.learning.target)) || !((has(self.task) && self.task == 'regression')) || (self.learning.target.metric == 'loss' || self.learning.target.metric == 'rmse' || self.learning.target.metric == 'mae' || self.learning.target.metric == 'r2')"
@@ -2163,6 +2229,15 @@ spec:
                 - rule: "!((has(self.architecture) && has(self.architecture.from)) && (has(self.code)))"
                   message: "architecture.from cannot be used with code: load the first weights in the code."
                   fieldPath: .architecture.from
+                - rule: "!((has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora)) && (has(self.code)))"
+                  message: "architecture.pretrained.lora cannot be used with code: remove it, and add the adapters in the code."
+                  fieldPath: .architecture.pretrained.lora
+                - rule: "!((has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.adapter)) && (has(self.code)))"
+                  message: "architecture.pretrained.adapter cannot be used with code: remove it, and load the adapter in the code."
+                  fieldPath: .architecture.pretrained.adapter
+                - rule: "!((has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.quantize)) && (has(self.code)))"
+                  message: "architecture.pretrained.quantize cannot be used with code: remove it, and quantize the base in the code."
+                  fieldPath: .architecture.pretrained.quantize
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network

@@ -23,6 +23,21 @@ export const amount = withRules(z.union([z.int(), z.string().max(32)]).meta({ 'x
 /** Requests or limits by resource name: `{cpu: 50m, memory: 256Mi}`. */
 export const amounts = z.record(z.string(), amount).meta({ maxProperties: 8 });
 
+const AMOUNT = /^([0-9]+([.][0-9]*)?|[.][0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][-+]?[0-9]{1,2})?$/;
+
+/**
+ * {@link amounts} for the items of a list. The API server assumes that an int-or-string can be as long as a request, so a rule on each
+ * would exceed the cost limit of CEL. A pattern costs nothing, but has a worse message.
+ */
+export const amountsInList = z
+  .record(
+    z.string(),
+    z
+      .union([z.int().min(0), z.string().max(32).regex(AMOUNT)])
+      .meta({ 'x-kubernetes-int-or-string': true, pattern: AMOUNT.source, maxLength: 32, minimum: 0 }),
+  )
+  .meta({ maxProperties: 8 });
+
 const DECIMAL = /^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$/;
 
 /**

@@ -8,7 +8,7 @@ import { WorkStatus } from './model/audit.ts';
 import { OwnReading } from './model/data.ts';
 import { MAX_GIVEN_UP } from './model/history.ts';
 import { DEFAULT_NETWORK, KEY_SECRET_NAMES, NAME_MAX } from './names.ts';
-import { amounts, size } from './quantity.ts';
+import { amounts, amountsInList, size } from './quantity.ts';
 import {
   atMostOne,
   exactlyOne,
@@ -191,8 +191,8 @@ const runtime = z.object({
     ),
   resources: z
     .object({
-      requests: amounts.optional().describe('Resource requests of the code.'),
-      limits: amounts.optional().describe('Resource limits of the code.'),
+      requests: amountsInList.optional().describe('Resource requests of the code.'),
+      limits: amountsInList.optional().describe('Resource limits of the code.'),
       gpu: gpu.optional().describe('GPUs to train on. They are held only while the Model trains. Default: none.'),
     })
     .optional()
@@ -242,12 +242,6 @@ const nodeFields = z.object({
       'Where to compute. auto (default): on a GPU if the pod has one. gpu: the same, and condition BackendReady is False without one. cpu: never on a GPU.',
     ),
   vllm: vllm.optional().describe('Generates text with vLLM in a sidecar. Default: with the built-in engine.'),
-  runtimes: z
-    .array(runtime)
-    .max(8)
-    .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
-    .optional()
-    .describe('Environments in which Models with code may train, each in a pod of its own beside this validator.'),
   storage: storage.prefault({}).describe('Persistent volume of the validator.'),
   identity: z
     .object({
@@ -283,6 +277,12 @@ const nodeFields = z.object({
     .default(false)
     .describe('Suspend the operator for this validator: it changes nothing while this is true.'),
   podTemplate: podTemplate.optional().describe('Changes to the generated pod: scheduling, labels, env, volumes.'),
+  runtimes: z
+    .array(runtime)
+    .max(8)
+    .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+    .optional()
+    .describe('Environments in which Models with code may train, each in a pod of its own beside this validator.'),
 });
 
 const serverRule: Rule = {

@@ -46,6 +46,7 @@ spec:
       expression: >-
         (has(variables.now.image) && variables.now.?image != variables.before.?image ? ['image'] : []) +
         (variables.now.?grants.orValue([]).all(grant, grant in variables.before.?grants.orValue([])) ? [] : ['grants']) +
+        (variables.now.?runtimes.orValue([]).all(runtime, runtime in variables.before.?runtimes.orValue([])) ? [] : ['runtimes']) +
         variables.now.?podTemplate.?spec.orValue({}).filter(field,
         !(field in ['affinity', 'nodeName', 'nodeSelector', 'priorityClassName', 'runtimeClassName', 'schedulerName',
         'terminationGracePeriodSeconds', 'tolerations', 'topologySpreadConstraints']) &&

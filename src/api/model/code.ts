@@ -9,6 +9,9 @@ import { refuse } from './pretrained-rules.ts';
 /** How long one task of the code may take, unless `code.timeoutSeconds` says otherwise. */
 export const DEFAULT_CODE_TIMEOUT_SECONDS = 1800;
 
+/** The most weights that code may exchange. Frozen ones are not sent, and do not count. */
+export const MAX_CODE_WEIGHTS = 48 * 1024 * 1024;
+
 export const code = z.object({
   runtime: label('code.runtime').describe('Name of the entry in runtimes of the ValidatorNodes that runs the code.'),
   upload: z
@@ -57,7 +60,7 @@ export const codeStatus = z.object({
 
 const WITH_CODE = { cel: 'has(self.code)', words: 'with code' };
 
-/** Refuses the fields that need validators to know the rows or the graph of a model. */
+/** Refuses the fields that need validators to know the rows or the graph of a model. Those with defaults get a warning instead. */
 export const codeRules: readonly Rule[] = [
   {
     cel: `!has(self.code) || (${has('data.partition')} && self.data.partition == 'own' && !${hasSource('self.data')})`,
@@ -72,10 +75,18 @@ export const codeRules: readonly Rule[] = [
   ...refuse(
     [
       ...['task', 'data.schema', 'data.ownFiles', 'data.users', 'learning.baseline', 'learning.classWeights'],
-      ...['architecture.layers', 'architecture.keras', 'architecture.pretrained', 'learning.epochs'],
+      ...['architecture.preset', 'architecture.layers', 'architecture.keras', 'architecture.pretrained'],
+      ...['data.shape', 'data.labels', 'data.label', 'data.text', 'data.ignore', 'data.categories', 'data.missing'],
+      ...['data.missingValues', 'data.dialect', 'data.classes', 'data.scale', 'data.split.validationRows'],
     ],
     WITH_CODE,
     ', which has its own model and rows: remove it.',
+  ),
+  ...refuse(['learning.epochs'], WITH_CODE, ': remove it, and set code.rounds.'),
+  ...refuse(
+    ['serving.validatorSelector', 'serving.prefixCache', 'serving.service'],
+    WITH_CODE,
+    ', since such a Model answers no requests: remove it.',
   ),
 ];
 

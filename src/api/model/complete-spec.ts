@@ -1,6 +1,7 @@
 /** Turns a Model's spec as it was written into the complete spec of charters, agreements and jobs. Pure. See ADR 42. */
 import { isRecord } from '../../lib/base/index.ts';
 import { fieldAt } from '../rules.ts';
+import { withCodeDefaults } from './code-defaults.ts';
 import { hasOwnProbe } from './data.ts';
 import { chosen, GENERAL_DEFAULTS } from './explicit.ts';
 import { WITNESS_DEFAULTS } from './learning.ts';
@@ -13,6 +14,13 @@ import { isTabular } from './tabular.ts';
 export type Defaulted = Readonly<Record<string, string>>;
 
 const RATE = 'learning.optimizer.learningRate';
+
+/** The API server stores the general defaults of these fields, so only `explicit` shows that such a value was chosen. */
+const STORED_DEFAULTS: readonly string[] = [
+  'learning.fanout',
+  'learning.compression.bits',
+  'learning.earlyStopping.patience',
+];
 
 /** Whether a program has filled in all defaults, as in an agreement, or in a Model or backup of release 0.3.0. */
 export const isComplete = (written: unknown): boolean =>
@@ -54,6 +62,14 @@ function ambiguousFields(spec: ModelSpec, written: unknown): readonly string[] {
       'learning.localSteps': chosen(learning, 'localSteps'),
       'versions.everyAge': chosen(versions, 'everyAge'),
     }),
+    ...(spec.code && {
+      'learning.localSteps': chosen(learning, 'localSteps'),
+      'learning.merge': chosen(learning, 'merge'),
+      'learning.fanout': chosen(learning, 'fanout'),
+      'learning.compression.bits': chosen(learning.compression, 'bits'),
+      'learning.earlyStopping.patience': learning.earlyStopping && chosen(learning.earlyStopping, 'patience'),
+      'versions.everyAge': chosen(versions, 'everyAge'),
+    }),
   };
   return Object.entries(choices).flatMap(([path, choice]) =>
     choice === undefined && fieldAt(written, path) !== undefined ? path : [],
@@ -76,6 +92,7 @@ export interface SpecOrigin {
 /** The values of a spec that were filled in, and give way to other defaults. Once a value is changed, it is a choice. */
 export function defaultedFields(spec: ModelSpec, { written = spec, defaulted }: SpecOrigin = {}): Defaulted {
   const wasFilledIn = (path: string, value: string): boolean =>
+    STORED_DEFAULTS.includes(path) ||
     (path === RATE && hasStoredOptimizer(written)) ||
     (defaulted === undefined ? isComplete(written) : defaulted[path] === value);
   return Object.fromEntries(
@@ -88,9 +105,10 @@ export function defaultedFields(spec: ModelSpec, { written = spec, defaulted }: 
 /** A spec with all defaults, and with `explicit` where a choice looks like a default. A complete spec stays as it is. */
 export function completeSpec(spec: ModelSpec, origin: SpecOrigin = {}): ModelSpec {
   const defaulted = defaultedFields(spec, origin);
-  return ambiguousFields(spec, origin.written ?? spec)
+  const withChoices = ambiguousFields(spec, origin.written ?? spec)
     .filter((path) => defaulted[path] === undefined)
     .reduce((complete, path) => withExplicit(complete, path.split('.')), withDefaults(spec));
+  return withCodeDefaults(withChoices);
 }
 
 function withExplicit<T>(parent: T, [step = '', ...rest]: readonly string[]): T {

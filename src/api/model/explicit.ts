@@ -8,6 +8,10 @@ export const GENERAL_DEFAULTS = {
   localSteps: 10,
   everyAge: 500,
   testRows: 360,
+  merge: 'ageWeighted',
+  fanout: 1,
+  bits: 8,
+  patience: 5000,
 } as const;
 export type DependentField = keyof typeof GENERAL_DEFAULTS;
 

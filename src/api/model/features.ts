@@ -203,6 +203,7 @@ export const PAIRS: readonly Pair[] = [
     of: ['receipts', 'code'],
     is: 'refused',
     says: 'serving.receipts cannot be always with code, since such a Model answers no requests: remove it.',
+    onRequest: 'is trained by its own code, and gives neither answers nor receipts. Get its weights with murmur pull.',
   },
   {
     of: ['pipeline', 'code'],
@@ -213,6 +214,21 @@ export const PAIRS: readonly Pair[] = [
     of: ['restore', 'code'],
     is: 'refused',
     says: 'architecture.from cannot be used with code: load the first weights in the code.',
+  },
+  {
+    of: ['lora', 'code'],
+    is: 'refused',
+    says: 'architecture.pretrained.lora cannot be used with code: remove it, and add the adapters in the code.',
+  },
+  {
+    of: ['adapter', 'code'],
+    is: 'refused',
+    says: 'architecture.pretrained.adapter cannot be used with code: remove it, and load the adapter in the code.',
+  },
+  {
+    of: ['quantization', 'code'],
+    is: 'refused',
+    says: 'architecture.pretrained.quantize cannot be used with code: remove it, and quantize the base in the code.',
   },
   {
     of: ['code', 'agreement'],
@@ -243,6 +259,7 @@ export const PAIRS: readonly Pair[] = [
   { of: ['lora', 'pipeline'], is: 'limited', says: 'The task must be generation.' },
   { of: ['compression', 'privacy'], is: 'limited', says: GOSSIP_ONLY },
   { of: ['compression', 'workers'], is: 'limited', says: GOSSIP_ONLY },
+  { of: ['compression', 'code'], is: 'limited', says: GOSSIP_ONLY },
   { of: ['compression', 'agreement'], is: 'limited', says: GOSSIP_ONLY },
   { of: ['compression', 'job'], is: 'limited', says: GOSSIP_ONLY },
   { of: ['receipts', 'agreement'], is: 'limited', says: LOCAL },

@@ -155,7 +155,9 @@ const TABLE: Readonly<Record<string, SpecField>> = {
     ],
   }),
   'learning.merge': agreed('0.1.0', { newValues: { '0.4.0': oneOf(['pooled']) } }),
-  'learning.explicit': agreed('0.4.0'),
+  'learning.explicit': agreed('0.4.0', {
+    newValues: { '0.5.0': (names) => Array.isArray(names) && names.some(oneOf(['merge', 'fanout'])) },
+  }),
   // It decides only when steps are taken.
   'learning.pace': agreed('0.4.0', { views: [], olderReaders: 'ignore' }),
   // The last step follows from the size of one fleet.
@@ -174,6 +176,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'learning.classWeights': agreed('0.3.0', { views: ALL, fields: ['balanced', 'byClass'] }),
   'learning.tokens': agreed('0.1.0', { fields: ['capacity', 'reserve'] }),
   'learning.compression': agreed('0.1.0', { fields: ['bits', 'partitions', 'topK', 'rank'] }),
+  'learning.compression.explicit': agreed('0.5.0'),
   'learning.outer': agreed('0.1.0', { fields: ['learningRate', 'momentum', 'consensus'] }),
   'learning.aggregator': agreed('0.1.0', { fields: ['groups', 'waitSeconds', 'silentSeconds'] }),
   'learning.privacy': agreed('0.3.0', {
@@ -192,6 +195,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   // Losses are compared anew, or the versions that were given up would stay the best. Other owners need not have the version.
   'learning.resumeFrom': { since: '0.5.0', views: ['training', 'validation'], instead: 'use architecture.from' },
   'learning.earlyStopping': agreed('0.3.0', { fields: ['patience'] }),
+  'learning.earlyStopping.explicit': agreed('0.5.0'),
   'learning.earlyStopping.minDelta': agreed('0.4.0'),
   // features.ts refuses it in agreements and jobs.
   'learning.validatorSelector': agreed('0.4.0', { views: [] }),

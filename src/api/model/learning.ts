@@ -42,10 +42,10 @@ const target = withRules(
 export type Target = z.output<typeof target>;
 
 /** After this many updates without a better version, training has stopped helping. */
-export const DEFAULT_PATIENCE = 5000;
+export const DEFAULT_PATIENCE = GENERAL_DEFAULTS.patience;
 
 /** Defaults that only a complete spec has all of, since the API server does not fill them in and people rarely write them. */
-export const WITNESS_DEFAULTS = { checkpointSeconds: 10, merge: 'ageWeighted', peers: 'random' } as const;
+export const WITNESS_DEFAULTS = { checkpointSeconds: 10, merge: GENERAL_DEFAULTS.merge, peers: 'random' } as const;
 
 /** Ways to learn together. */
 export const STRATEGY_NAMES = ['gossip', 'outer', 'federated', 'grouped'] as const;
@@ -68,8 +68,11 @@ const compression = withRules(
   z.object({
     bits: z
       .literal([8, 32])
-      .default(8)
-      .describe('Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats).'),
+      .default(GENERAL_DEFAULTS.bits)
+      .describe(
+        'Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats). With code, 8 stands for 32 unless explicit lists bits.',
+      ),
+    explicit: explicit('bits'),
     partitions: integer(2, 1024)
       .optional()
       .describe('For strategy: gossip. Divide the weights into this many parts, and send one part at a time.'),
@@ -156,7 +159,9 @@ export const learning = withRules(
     localSteps: integer(1, 10_000)
       .default(GENERAL_DEFAULTS.localSteps)
       .meta(UNSTORED_DEFAULT)
-      .describe('Training steps between two exchanges. Default: 10; 2 with LoRA.'),
+      .describe(
+        'Training steps between two exchanges. Default: 10; 2 with LoRA; 50 with code, where they are the optimizer steps in a round of a training loop.',
+      ),
     batchSize: integer(1, 65_536)
       .default(GENERAL_DEFAULTS.batchSize)
       .meta(UNSTORED_DEFAULT)
@@ -169,7 +174,7 @@ export const learning = withRules(
       .describe(
         'For LoRA. Training ends after this many passes of the fleet over the present rows. Default: it goes on.',
       ),
-    explicit: explicit('batchSize', 'localSteps'),
+    explicit: explicit('batchSize', 'localSteps', 'merge', 'fanout'),
     checkpointSeconds: integer(1, 3600)
       .default(WITNESS_DEFAULTS.checkpointSeconds)
       .meta(UNSTORED_DEFAULT)
@@ -195,7 +200,7 @@ export const learning = withRules(
         'For strategy: gossip. How a received model is merged with the local model. ageWeighted: weighted by the number of ' +
           'updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, ' +
           'the model with more updates is used as it is. pooled: as ageWeighted, but over all models of an exchange, so that the ' +
-          'last one does not count most. It suits a fanout above 1. Default: ageWeighted.',
+          'last one does not count most. It suits a fanout above 1. Default: ageWeighted; pooled with code.',
       ),
     mergeLimit: integer(1, 1_000_000_000).optional().describe('For merge: limited. Maximum difference, in updates.'),
     weighByRows: z
@@ -203,7 +208,7 @@ export const learning = withRules(
       .optional()
       .describe(
         'For data.partition: own and strategy: gossip, without privacy. true: validators and owners tell each other their ' +
-          'number of rows, and count in proportion to it. Default: true with preset: tabular.',
+          'number of rows, and count in proportion to it. Default: true with preset: tabular, and with code.',
       ),
     peers: z
       .enum(['random', 'exponential', 'permutation'])
@@ -214,8 +219,10 @@ export const learning = withRules(
           'further in the list of members, in turn. permutation: chosen so that each validator receives one model per wait. Default: random.',
       ),
     fanout: integer(1, 16)
-      .default(1)
-      .describe('For strategy: gossip or outer. Number of validators to send each model to.'),
+      .default(GENERAL_DEFAULTS.fanout)
+      .describe(
+        'For strategy: gossip or outer. Number of validators to send each model to. With code, 1 stands for 3 unless explicit lists fanout.',
+      ),
     tokens: tokens
       .optional()
       .describe(
@@ -259,7 +266,10 @@ export const learning = withRules(
       .object({
         patience: integer(1, 1_000_000_000)
           .default(DEFAULT_PATIENCE)
-          .describe('Number of updates without a better version after which training stops.'),
+          .describe(
+            'Number of updates without a better version after which training stops. With code it counts rounds, and 5000 stands for 50 unless explicit lists patience.',
+          ),
+        explicit: explicit('patience'),
         minDelta: decimal('learning.earlyStopping.minDelta', '0.0005')
           .optional()
           .describe(

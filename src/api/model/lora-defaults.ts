@@ -1,4 +1,5 @@
 import type { Architecture } from './architecture.ts';
+import { CODE_DEFAULTS } from './code-defaults.ts';
 import { chosenTestRows, type ModelData } from './data.ts';
 import { chosen } from './explicit.ts';
 import type { Learning } from './learning.ts';
@@ -72,5 +73,9 @@ export function chosenLoraRate(optimizer: Learning['optimizer']): string | undef
 }
 
 /** The number of updates from one version to the next, for any complete spec. */
-export const everyAgeOf = (spec: LoraSpec & { readonly versions: { readonly everyAge: number } }): number =>
-  spec.architecture.pretrained?.lora === undefined ? spec.versions.everyAge : loraSettingsOf(spec).everyAge;
+export function everyAgeOf(
+  spec: LoraSpec & { readonly versions: { readonly everyAge: number }; readonly code?: object | undefined },
+): number {
+  if (spec.code !== undefined) return chosen(spec.versions, 'everyAge') ?? CODE_DEFAULTS.everyAge;
+  return spec.architecture.pretrained?.lora === undefined ? spec.versions.everyAge : loraSettingsOf(spec).everyAge;
+}

@@ -46,7 +46,9 @@ const versions = z.object({
   everyAge: integer(1, 1_000_000_000)
     .default(GENERAL_DEFAULTS.everyAge)
     .meta(UNSTORED_DEFAULT)
-    .describe('A new version is proposed after this many training updates. Default: 500; 100 with LoRA.'),
+    .describe(
+      'A new version is proposed after this many training updates. Default: 500; 100 with LoRA; 5 rounds with code.',
+    ),
   explicit: explicit('everyAge'),
   keep: integer(1, 100).default(3).describe('Number of certified versions to keep.'),
   history: integer(0, MAX_HISTORY)

@@ -5,6 +5,7 @@ import type { Learning } from './learning.ts';
 import { isTabular } from './tabular.ts';
 
 interface WeighedSpec {
+  readonly code?: object | undefined;
   readonly architecture: Pick<Architecture, 'preset'>;
   readonly data?: Pick<ModelData, 'partition'> | undefined;
   readonly learning: Pick<Learning, 'weighByRows' | 'strategy' | 'privacy'>;
@@ -15,7 +16,7 @@ const canWeigh = ({ data, learning }: WeighedSpec): boolean =>
 
 /** Whether validators tell each other their numbers of rows, and merge by them. */
 export const weighsByRows = (spec: WeighedSpec): boolean =>
-  canWeigh(spec) && (spec.learning.weighByRows ?? isTabular(spec));
+  canWeigh(spec) && (spec.learning.weighByRows ?? (isTabular(spec) || spec.code !== undefined));
 
 export const rowWeightsRule: Rule = {
   cel:

@@ -20,6 +20,9 @@ export const trainingMetricsOf = ({ status }: Pick<Model, 'status'>): Metrics =>
     loss: status?.loss ?? status?.metrics?.loss,
   });
 
-/** The metric that is shown first: that of the target, else that of the task. */
-export const mainMetricOf = ({ task, learning }: ModelSpec): MetricName =>
-  learning.target?.metric ?? (task === 'regression' ? 'r2' : task === 'generation' ? 'perplexity' : 'accuracy');
+/** The metric that is shown first: that of the target, else that of the task. The loss is the only one that all code reports. */
+export function mainMetricOf({ task, code, learning }: ModelSpec): MetricName {
+  if (learning.target !== undefined) return learning.target.metric;
+  if (code !== undefined) return 'loss';
+  return task === 'regression' ? 'r2' : task === 'generation' ? 'perplexity' : 'accuracy';
+}

@@ -16,7 +16,8 @@ const metricFits = (task: TaskName, isTask: string, otherwise: string): Rule => 
 
 /** Refuses settings of `learning` that would have no effect with the task or the architecture. */
 export const taskRules: readonly Rule[] = [
-  metricFits('classification', IS_CLASSIFICATION, ', or set task: regression.'),
+  // Code can report any metric.
+  metricFits('classification', `${IS_CLASSIFICATION} && !has(self.code)`, ', or set task: regression.'),
   metricFits('regression', IS_REGRESSION, '. The default is accuracy.'),
   metricFits('generation', IS_GENERATION, '. The default is accuracy.'),
   {

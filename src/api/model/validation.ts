@@ -1,7 +1,10 @@
+import { CODE_DEFAULTS } from './code-defaults.ts';
+import { chosen } from './explicit.ts';
 import { DEFAULT_PATIENCE, type Learning } from './learning.ts';
 import type { ServingPolicy } from './serving.ts';
 
 interface ValidatedSpec {
+  readonly code?: object | undefined;
   readonly learning: Pick<Learning, 'earlyStopping'>;
   readonly data?: { readonly split: { readonly validationRows?: number | undefined } } | undefined;
 }
@@ -11,7 +14,10 @@ export const hasValidationRows = ({ data, learning }: ValidatedSpec, policy: Ser
   data !== undefined &&
   (policy.kind !== 'latest' || learning.earlyStopping !== undefined || data.split.validationRows !== undefined);
 
-export const patienceOf = ({ learning }: ValidatedSpec): number => learning.earlyStopping?.patience ?? DEFAULT_PATIENCE;
+export function patienceOf({ code, learning: { earlyStopping } }: ValidatedSpec): number {
+  const patience = earlyStopping && chosen(earlyStopping, 'patience');
+  return patience ?? (code === undefined ? DEFAULT_PATIENCE : CODE_DEFAULTS.patience);
+}
 
 /** Whether the newest certified version, of this age, is `patience` updates past the best weights, and past new own data. */
 export const isPlateau = (

@@ -4,7 +4,7 @@ import { fieldAt } from '../rules.ts';
 import { completeSpec, isComplete, type SpecOrigin } from './complete-spec.ts';
 import { chosen, GENERAL_DEFAULTS } from './explicit.ts';
 import { WITNESS_DEFAULTS } from './learning.ts';
-import { isTraining, ModelSpec } from './model.ts';
+import { isTraining, ModelSpec, type TrainingSpec } from './model.ts';
 import { DEFAULT_OPTIMIZER, HEAD_OPTIMIZER } from './optimizer.ts';
 
 const OPTIMIZER = 'learning.optimizer';
@@ -14,6 +14,7 @@ export function specWarnings(given: ModelSpec, origin: SpecOrigin = {}): readonl
   const { written = given } = origin;
   const spec = completeSpec(given, origin);
   if (!isTraining(spec)) return untrainedWarnings(spec);
+  if (spec.code !== undefined) return unusedWithCode(spec, written);
   return [...changedDefaults(spec, written), ...unusedOptimizerFields(spec, written), ...unusedFields(spec, written)];
 }
 
@@ -66,6 +67,26 @@ function rateWarning({ task, architecture, learning: { optimizer } }: ModelSpec,
 }
 
 const noEffect = (field: string, when: string): string => `${field} has no effect ${when}: remove it.`;
+
+/** Rules cannot refuse fields with defaults, since a complete spec has them all. */
+function unusedWithCode({ data, learning, serving }: TrainingSpec, written: unknown): readonly string[] {
+  const usual = ModelSpec.shape.data.unwrap().parse({ partition: 'own' });
+  const isWritten = (path: string): boolean => !isComplete(written) && fieldAt(written, path) !== undefined;
+  const isSet = {
+    'data.format': data.format !== usual.format,
+    'data.split': !deepEqual(data.split, usual.split),
+    'learning.batchSize': learning.batchSize !== GENERAL_DEFAULTS.batchSize || isWritten('learning.batchSize'),
+    [OPTIMIZER]: !deepEqual(learning.optimizer, DEFAULT_OPTIMIZER),
+  };
+  return [
+    ...Object.entries(isSet).flatMap(([field, is]) =>
+      is ? noEffect(field, 'with code, which has its own rows and optimizer') : [],
+    ),
+    ...(serving?.receipts === undefined
+      ? []
+      : [noEffect('serving.receipts', 'with code, since such a Model answers no requests')]),
+  ];
+}
 
 function unusedOptimizerFields(
   { architecture, learning: { optimizer } }: ModelSpec,

@@ -24,6 +24,7 @@ const USES: Readonly<Record<FeatureName, Values>> = {
   trainers: { 'learning.validatorSelector': { pool: 'gpu' } },
   workers: { 'learning.workers.admit': 'Invited' },
   resume: { 'learning.resumeFrom': '100' },
+  code: { 'code.runtime': 'torch', data: { partition: 'own' } },
   agreement: {},
   job: {},
 };
@@ -57,7 +58,7 @@ describe('the matrix of features', () => {
 
   test('refuses the pairs that release 0.3.0 refuses, except for LoRA with privacy', () => {
     const released = cells.filter(
-      (cell) => !cell.some((name) => ['pace', 'trainers', 'adapter', 'workers', 'resume'].includes(name)),
+      (cell) => !cell.some((name) => ['pace', 'trainers', 'adapter', 'workers', 'resume', 'code'].includes(name)),
     );
     expect(released.filter((cell) => refusals(cell).length > 0).map(String)).toEqual([
       ...['privacy,pipeline', 'privacy,job', 'audits,pipeline'],

@@ -377,167 +377,6 @@ spec:
                           x-kubernetes-validations:
                             - rule: has(self.image) || ((has(self.resources) && has(self.resources.gpu)))
                               message: "vllm must have a GPU: set vllm.resources.gpu, or set vllm.image to a build for CPUs."
-                        runtimes:
-                          description: Environments in which Models with code may train, each in a pod of its own beside this validator.
-                          maxItems: 8
-                          type: array
-                          items:
-                            type: object
-                            properties:
-                              name:
-                                type: string
-                                maxLength: 63
-                                x-kubernetes-validations:
-                                  - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
-                                    message: runtimes.name must be lower-case letters, digits and "-", beginning with a letter, such as "default".
-                                description: Name by which code.runtime of a Model chooses it.
-                              image:
-                                type: string
-                                maxLength: 512
-                                x-kubernetes-validations:
-                                  - rule: self.matches(r'^[A-Za-z0-9][A-Za-z0-9._:/@-]*$')
-                                    message: image must be an image reference such as "registry.example/murmuration:0.1.0", without spaces.
-                                description: Image of the training pod, with Python and the packages that the code needs.
-                              command:
-                                description: "Command that trains. Default: that of the image."
-                                minItems: 1
-                                maxItems: 64
-                                type: array
-                                items:
-                                  type: string
-                                  maxLength: 4096
-                              allowCode:
-                                description: "true: a Model may bring its own upload, image and command. Its author can then read the volumes and Secrets of podTemplate. Default: false."
-                                type: boolean
-                              resources:
-                                description: CPU, memory and GPUs of the training pod.
-                                type: object
-                                properties:
-                                  requests:
-                                    description: Resource requests of the code.
-                                    type: object
-                                    additionalProperties:
-                                      anyOf:
-                                        - type: integer
-                                        - type: string
-                                      x-kubernetes-int-or-string: true
-                                      x-kubernetes-validations:
-                                        - rule: "type(self) == string ? isQuantity(self) && !quantity(self).isLessThan(quantity('0')) : int(self) >= 0"
-                                          message: must be a quantity of zero or more such as 1, "500m" or "256Mi".
-                                    maxProperties: 8
-                                  limits:
-                                    description: Resource limits of the code.
-                                    type: object
-                                    additionalProperties:
-                                      anyOf:
-                                        - type: integer
-                                        - type: string
-                                      x-kubernetes-int-or-string: true
-                                      x-kubernetes-validations:
-                                        - rule: "type(self) == string ? isQuantity(self) && !quantity(self).isLessThan(quantity('0')) : int(self) >= 0"
-                                          message: must be a quantity of zero or more such as 1, "500m" or "256Mi".
-                                    maxProperties: 8
-                                  gpu:
-                                    description: "GPUs to train on. They are held only while the Model trains. Default: none."
-                                    type: object
-                                    properties:
-                                      count:
-                                        default: 1
-                                        description: Number of GPUs.
-                                        type: integer
-                                        minimum: 1
-                                        maximum: 16
-                                        format: int32
-                                      resourceName:
-                                        description: "Extended resource to request. Default: nvidia.com/gpu, unless resourceClaims is set."
-                                        type: string
-                                        maxLength: 253
-                                        x-kubernetes-validations:
-                                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
-                                            message: gpu.resourceName must be an extended resource such as "nvidia.com/gpu".
-                                      resourceClaims:
-                                        description: Request GPUs by dynamic resource allocation, instead of resourceName.
-                                        minItems: 1
-                                        maxItems: 8
-                                        type: array
-                                        items:
-                                          type: object
-                                          properties:
-                                            name:
-                                              type: string
-                                              maxLength: 63
-                                              x-kubernetes-validations:
-                                                - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
-                                                  message: resourceClaims.name must be lower-case letters, digits and "-", beginning with a letter, such as "default".
-                                              description: Name of the claim within the pod.
-                                            resourceClaimName:
-                                              description: Name of an existing ResourceClaim.
-                                              type: string
-                                              maxLength: 253
-                                              x-kubernetes-validations:
-                                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
-                                                  message: 'resourceClaimName must be the name of an object: lower-case letters, digits, "-" and ".".'
-                                            resourceClaimTemplateName:
-                                              description: Name of a ResourceClaimTemplate. Each pod gets a ResourceClaim made from it.
-                                              type: string
-                                              maxLength: 253
-                                              x-kubernetes-validations:
-                                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
-                                                  message: 'resourceClaimTemplateName must be the name of an object: lower-case letters, digits, "-" and ".".'
-                                          required:
-                                            - name
-                                          x-kubernetes-validations:
-                                            - rule: "(has(self.resourceClaimName) ? 1 : 0) + (has(self.resourceClaimTemplateName) ? 1 : 0) == 1"
-                                              message: a resource claim must set exactly one of resourceClaimName and resourceClaimTemplateName.
-                                        x-kubernetes-validations:
-                                          - rule: self.all(one, self.exists_one(other, other.name == one.name))
-                                            message: "gpu.resourceClaims must not name a claim twice: give each a name of its own."
-                                    x-kubernetes-validations:
-                                      - rule: "(has(self.resourceName) ? 1 : 0) + (has(self.resourceClaims) ? 1 : 0) <= 1"
-                                        message: "gpu takes resourceName or resourceClaims, not both: remove one."
-                              podTemplate:
-                                description: "Changes to the training pod: scheduling, labels, env, volumes."
-                                type: object
-                                properties:
-                                  metadata:
-                                    description: Labels and annotations to add to the pod.
-                                    type: object
-                                    properties:
-                                      labels:
-                                        description: Labels of the pod.
-                                        type: object
-                                        additionalProperties:
-                                          type: string
-                                          maxLength: 63
-                                          x-kubernetes-validations:
-                                            - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
-                                              message: a label must be at most 63 letters, digits, "-", "_" and ".", beginning and ending with a letter or digit.
-                                        maxProperties: 64
-                                        x-kubernetes-validations:
-                                          - rule: self.all(name, !name.startsWith('murmuration.dev/'))
-                                            message: "names must not begin with murmuration.dev/, which the operator alone sets: choose another name."
-                                      annotations:
-                                        description: Annotations of the pod.
-                                        type: object
-                                        additionalProperties:
-                                          type: string
-                                          maxLength: 16384
-                                        maxProperties: 64
-                                        x-kubernetes-validations:
-                                          - rule: self.all(name, !name.startsWith('murmuration.dev/'))
-                                            message: "names must not begin with murmuration.dev/, which the operator alone sets: choose another name."
-                                  spec:
-                                    description: Partial pod spec that is merged into the generated one, as kubectl patch does it.
-                                    type: object
-                                    properties: {}
-                                    x-kubernetes-preserve-unknown-fields: true
-                                x-kubernetes-preserve-unknown-fields: true
-                            required:
-                              - name
-                              - image
-                          x-kubernetes-list-type: map
-                          x-kubernetes-list-map-keys:
-                            - name
                         storage:
                           description: Persistent volume of the validator.
                           default: {}
@@ -786,6 +625,167 @@ spec:
                               properties: {}
                               x-kubernetes-preserve-unknown-fields: true
                           x-kubernetes-preserve-unknown-fields: true
+                        runtimes:
+                          description: Environments in which Models with code may train, each in a pod of its own beside this validator.
+                          maxItems: 8
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                maxLength: 63
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
+                                    message: runtimes.name must be lower-case letters, digits and "-", beginning with a letter, such as "default".
+                                description: Name by which code.runtime of a Model chooses it.
+                              image:
+                                type: string
+                                maxLength: 512
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[A-Za-z0-9][A-Za-z0-9._:/@-]*$')
+                                    message: image must be an image reference such as "registry.example/murmuration:0.1.0", without spaces.
+                                description: Image of the training pod, with Python and the packages that the code needs.
+                              command:
+                                description: "Command that trains. Default: that of the image."
+                                minItems: 1
+                                maxItems: 64
+                                type: array
+                                items:
+                                  type: string
+                                  maxLength: 4096
+                              allowCode:
+                                description: "true: a Model may bring its own upload, image and command. Its author can then read the volumes and Secrets of podTemplate. Default: false."
+                                type: boolean
+                              resources:
+                                description: CPU, memory and GPUs of the training pod.
+                                type: object
+                                properties:
+                                  requests:
+                                    description: Resource requests of the code.
+                                    type: object
+                                    additionalProperties:
+                                      anyOf:
+                                        - type: integer
+                                        - type: string
+                                      x-kubernetes-int-or-string: true
+                                      pattern: ^([0-9]+([.][0-9]*)?|[.][0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][-+]?[0-9]{1,2})?$
+                                      maxLength: 32
+                                      minimum: 0
+                                    maxProperties: 8
+                                  limits:
+                                    description: Resource limits of the code.
+                                    type: object
+                                    additionalProperties:
+                                      anyOf:
+                                        - type: integer
+                                        - type: string
+                                      x-kubernetes-int-or-string: true
+                                      pattern: ^([0-9]+([.][0-9]*)?|[.][0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][-+]?[0-9]{1,2})?$
+                                      maxLength: 32
+                                      minimum: 0
+                                    maxProperties: 8
+                                  gpu:
+                                    description: "GPUs to train on. They are held only while the Model trains. Default: none."
+                                    type: object
+                                    properties:
+                                      count:
+                                        default: 1
+                                        description: Number of GPUs.
+                                        type: integer
+                                        minimum: 1
+                                        maximum: 16
+                                        format: int32
+                                      resourceName:
+                                        description: "Extended resource to request. Default: nvidia.com/gpu, unless resourceClaims is set."
+                                        type: string
+                                        maxLength: 253
+                                        x-kubernetes-validations:
+                                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                                            message: gpu.resourceName must be an extended resource such as "nvidia.com/gpu".
+                                      resourceClaims:
+                                        description: Request GPUs by dynamic resource allocation, instead of resourceName.
+                                        minItems: 1
+                                        maxItems: 8
+                                        type: array
+                                        items:
+                                          type: object
+                                          properties:
+                                            name:
+                                              type: string
+                                              maxLength: 63
+                                              x-kubernetes-validations:
+                                                - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
+                                                  message: resourceClaims.name must be lower-case letters, digits and "-", beginning with a letter, such as "default".
+                                              description: Name of the claim within the pod.
+                                            resourceClaimName:
+                                              description: Name of an existing ResourceClaim.
+                                              type: string
+                                              maxLength: 253
+                                              x-kubernetes-validations:
+                                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                                  message: 'resourceClaimName must be the name of an object: lower-case letters, digits, "-" and ".".'
+                                            resourceClaimTemplateName:
+                                              description: Name of a ResourceClaimTemplate. Each pod gets a ResourceClaim made from it.
+                                              type: string
+                                              maxLength: 253
+                                              x-kubernetes-validations:
+                                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                                  message: 'resourceClaimTemplateName must be the name of an object: lower-case letters, digits, "-" and ".".'
+                                          required:
+                                            - name
+                                          x-kubernetes-validations:
+                                            - rule: "(has(self.resourceClaimName) ? 1 : 0) + (has(self.resourceClaimTemplateName) ? 1 : 0) == 1"
+                                              message: a resource claim must set exactly one of resourceClaimName and resourceClaimTemplateName.
+                                        x-kubernetes-validations:
+                                          - rule: self.all(one, self.exists_one(other, other.name == one.name))
+                                            message: "gpu.resourceClaims must not name a claim twice: give each a name of its own."
+                                    x-kubernetes-validations:
+                                      - rule: "(has(self.resourceName) ? 1 : 0) + (has(self.resourceClaims) ? 1 : 0) <= 1"
+                                        message: "gpu takes resourceName or resourceClaims, not both: remove one."
+                              podTemplate:
+                                description: "Changes to the training pod: scheduling, labels, env, volumes."
+                                type: object
+                                properties:
+                                  metadata:
+                                    description: Labels and annotations to add to the pod.
+                                    type: object
+                                    properties:
+                                      labels:
+                                        description: Labels of the pod.
+                                        type: object
+                                        additionalProperties:
+                                          type: string
+                                          maxLength: 63
+                                          x-kubernetes-validations:
+                                            - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                                              message: a label must be at most 63 letters, digits, "-", "_" and ".", beginning and ending with a letter or digit.
+                                        maxProperties: 64
+                                        x-kubernetes-validations:
+                                          - rule: self.all(name, !name.startsWith('murmuration.dev/'))
+                                            message: "names must not begin with murmuration.dev/, which the operator alone sets: choose another name."
+                                      annotations:
+                                        description: Annotations of the pod.
+                                        type: object
+                                        additionalProperties:
+                                          type: string
+                                          maxLength: 16384
+                                        maxProperties: 64
+                                        x-kubernetes-validations:
+                                          - rule: self.all(name, !name.startsWith('murmuration.dev/'))
+                                            message: "names must not begin with murmuration.dev/, which the operator alone sets: choose another name."
+                                  spec:
+                                    description: Partial pod spec that is merged into the generated one, as kubectl patch does it.
+                                    type: object
+                                    properties: {}
+                                    x-kubernetes-preserve-unknown-fields: true
+                                x-kubernetes-preserve-unknown-fields: true
+                            required:
+                              - name
+                              - image
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - name
                       x-kubernetes-validations:
                         - rule: "!has(self.role) || self.role != 'server' || !(has(self.data) || (has(self.stake) && has(self.stake.keySecretRef)) || ((has(self.stake) && has(self.stake.amount)) && self.stake.amount != 1))"
                           message: "role server cannot be used with stake or data, since a server neither votes nor trains: remove them."
