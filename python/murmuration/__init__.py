@@ -1,0 +1,13 @@
+"""Trains your own code on a Murmuration fleet.
+
+`join` is for a PyTorch loop, and `serve` is for plain functions. `load` reads what `murmur pull` has written.
+"""
+
+from .errors import CodeError
+from .functions import serve
+from .protocol import Trained
+from .script import settings
+from .session import Start
+from .tensors import Weights, load_weights
+
+__all__ = ["CodeError", "Start", "Trained", "Weights", "load_weights", "serve", "settings"]

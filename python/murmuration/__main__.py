@@ -1,0 +1,121 @@
+"""`python -m murmuration run PATH` trains with a script or a Flower app. `check` inspects one without a validator."""
+
+import argparse
+import importlib
+import json
+import os
+import runpy
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+from .connection import is_in_pod
+from .errors import CodeError, describe, log_error
+from .script import NEVER_JOINED, script_session
+from .seeding import seed_generators
+from .session import Session
+
+
+def main(arguments: Sequence[str]) -> int:
+    """Runs a command, and returns its exit code."""
+    parser = argparse.ArgumentParser(prog="python -m murmuration")
+    commands = parser.add_subparsers(dest="command", required=True)
+    run = commands.add_parser("run", help="train with a script or a Flower app")
+    run.add_argument("path", type=Path, help="a script, or the folder of a Flower app")
+    run.add_argument("arguments", nargs=argparse.REMAINDER, help="arguments of the script")
+    check = commands.add_parser("check", help="print as JSON whether the code can be trained")
+    check.add_argument("path", type=Path, help="a script, or the folder of a Flower app")
+    check.add_argument("--config", action="append", default=[], metavar="NAME=VALUE", help="a setting of the code")
+    check.add_argument("--loss", metavar="NAME", help="the metric that is the loss")
+    check.add_argument("--ignore-strategy", action="store_true", help="accept a strategy with its own aggregation")
+    options = parser.parse_args(arguments)
+    if options.command == "run":
+        return _run(options.path, options.arguments)
+    return _check(options.path, options.config, options.loss, options.ignore_strategy)
+
+
+def _run(path: Path, arguments: Sequence[str]) -> int:
+    # Under torchrun, only the first rank speaks to the validator.
+    has_validator = is_in_pod() and os.environ.get("RANK", "0") == "0"
+    try:
+        if not path.is_dir():
+            _run_script(path, arguments, has_validator)
+        elif arguments:
+            raise CodeError("A Flower app takes no arguments. Put its settings in code.config.")
+        else:
+            _flower().run(path)
+    except KeyboardInterrupt:
+        if Session.latest is not None:
+            Session.latest.is_closed = True
+        return 130
+    except Exception as error:
+        log_error(error)
+        if has_validator:
+            (Session.latest or Session()).fail(error)
+        return 1
+    return 0
+
+
+def _run_script(path: Path, arguments: Sequence[str], has_validator: bool) -> None:
+    _compile(path)
+    session = script_session() if has_validator else None
+    if session is not None:
+        seed_generators(session.start.seed)
+    sys.argv = [str(path), *arguments]
+    sys.path.insert(0, str(path.resolve().parent))
+    try:
+        runpy.run_path(str(path.absolute()), run_name="__main__")
+    except SystemExit as end:
+        if end.code not in (None, 0):
+            if session is None or session.is_closed:
+                raise
+            raise CodeError(_describe_exit(end)) from None
+    if session is not None and not session.is_closed:
+        raise CodeError(NEVER_JOINED)
+
+
+def _check(path: Path, config: Sequence[str], loss: str | None, ignore_strategy: bool) -> int:
+    report: dict[str, Any] = {"kind": "flower" if path.is_dir() else "script", "ignored": []}
+    try:
+        settings = dict(_setting(text) for text in config)
+        if path.is_dir():
+            report.update(_flower().check(path, settings, loss, ignore_strategy))
+        else:
+            _compile(path)
+    except SystemExit as end:
+        report["error"] = describe(CodeError(_describe_exit(end)))
+    except Exception as error:
+        log_error(error)
+        report["error"] = describe(error)
+    # The app may have printed an unfinished line.
+    print(f"\n{json.dumps(report)}", flush=True)
+    return 1 if "error" in report else 0
+
+
+def _setting(text: str) -> tuple[str, str]:
+    name, equals, value = text.partition("=")
+    if not name or not equals:
+        raise CodeError(f"--config {text} is not a setting. Write it as NAME=VALUE.")
+    return name, value
+
+
+def _compile(path: Path) -> None:
+    if not path.is_file():
+        raise CodeError(f"{path} does not exist in {Path.cwd()}. Name a Python script or the folder of a Flower app.")
+    compile(path.read_bytes(), str(path), "exec", dont_inherit=True)
+
+
+def _describe_exit(end: SystemExit) -> str:
+    if end.code is None or isinstance(end.code, int):
+        return f"The code exited with the status {end.code or 0}. Its log may say why."
+    return f"The code exited: {end.code}"
+
+
+def _flower() -> Any:
+    """Only a Flower app needs Flower to be installed."""
+    return importlib.import_module("murmuration.flower")
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

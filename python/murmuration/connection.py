@@ -1,0 +1,133 @@
+"""The HTTP client of `POST /v1/next`. It uses http.client, which never sends the token to a proxy."""
+
+import contextlib
+import http.client
+import json
+import os
+import secrets
+import time
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+from urllib.parse import urlsplit
+
+from .errors import CodeError, log
+
+URL_VARIABLE = "MURMURATION_URL"
+TOKEN_VARIABLE = "MURMURATION_TOKEN_FILE"
+
+# The validator answers within 30 seconds, so a much longer silence means that the connection is dead.
+_SILENCE_SECONDS = 90.0
+# The validator reads a result at once, but holds its answer until it has a task.
+_LAST_ANSWER_SECONDS = 2.0
+_FIRST_RETRY_SECONDS = 0.05
+_MAX_RETRY_SECONDS = 2.0
+
+
+class RefusedError(CodeError):
+    """The validator has refused a request in a way that repeating it cannot change."""
+
+
+class _UnavailableError(Exception):
+    """The validator restarts, or does not know the token yet."""
+
+
+@dataclass
+class Answer:
+    """A task as it has arrived."""
+
+    fields: dict[str, Any]
+    body: bytearray
+
+
+def is_in_pod() -> bool:
+    """Tells whether this process has a validator."""
+    return bool(os.environ.get(URL_VARIABLE))
+
+
+class Connection:
+    """One session with the validator that the environment names."""
+
+    def __init__(self) -> None:
+        self._url = urlsplit(os.environ.get(URL_VARIABLE, ""))
+        token_file = os.environ.get(TOKEN_VARIABLE)
+        if self._url.scheme != "http" or not self._url.hostname or not token_file:
+            raise CodeError(
+                f"{URL_VARIABLE} must be an http:// address, and {TOKEN_VARIABLE} must name a file. "
+                "Start the code with murmur train, which sets both."
+            )
+        self._token_file = Path(token_file).absolute()
+        self._session = secrets.token_hex(16)
+
+    def exchange(self, result: Mapping[str, Any], body: Sequence[memoryview] = ()) -> Answer:
+        """Delivers a result and waits for the next task, however long the validator is away."""
+        answer = self._post_until_accepted(result, body, is_last=False)
+        while answer is None:
+            answer = self._post_until_accepted({}, (), is_last=False)
+        return answer
+
+    def send_last(self, result: Mapping[str, Any]) -> None:
+        """Delivers a result after which the process takes no further task."""
+        self._post_until_accepted(result, (), is_last=True)
+
+    def _post_until_accepted(
+        self, result: Mapping[str, Any], body: Sequence[memoryview], is_last: bool
+    ) -> Answer | None:
+        delay = _FIRST_RETRY_SECONDS
+        logged = ""
+        while True:
+            try:
+                return self._post(result, body, is_last)
+            except (OSError, http.client.HTTPException, _UnavailableError) as error:
+                reason = str(error) or type(error).__name__
+                if reason != logged:
+                    log(f"Waiting for the validator at {self._url.netloc}: {reason}")
+                    logged = reason
+            time.sleep(delay)
+            delay = min(2 * delay, _MAX_RETRY_SECONDS)
+
+    def _post(self, result: Mapping[str, Any], body: Sequence[memoryview], is_last: bool) -> Answer | None:
+        headers = {
+            # Kubernetes replaces the file when its Secret changes.
+            "Authorization": f"Bearer {self._token_file.read_text().strip()}",
+            "Murmuration-Session": self._session,
+            "Murmuration-Result": json.dumps(result, separators=(",", ":"), allow_nan=False),
+            "Content-Length": str(sum(len(piece) for piece in body)),
+        }
+        if body:
+            headers["Content-Type"] = "application/octet-stream"
+        with contextlib.closing(http.client.HTTPConnection(self._url.netloc, timeout=_SILENCE_SECONDS)) as client:
+            client.connect()
+            # A validator that refuses a request may close before it has read the body. Its answer says why.
+            with contextlib.suppress(BrokenPipeError, ConnectionResetError):
+                client.request("POST", f"{self._url.path.rstrip('/')}/v1/next", body or None, headers)
+            if is_last:
+                client.sock.settimeout(_LAST_ANSWER_SECONDS)
+            try:
+                response = client.getresponse()
+            except TimeoutError:
+                if is_last:
+                    return None
+                raise
+            with response:
+                return _read(response)
+
+
+def _read(response: http.client.HTTPResponse) -> Answer | None:
+    if response.status == 204:
+        return None
+    if response.status == 401:
+        raise _UnavailableError("it does not know the token yet")
+    if response.status >= 500:
+        raise _UnavailableError(f"it answers with the status {response.status}")
+    task = response.getheader("Murmuration-Task")
+    if response.status != 200 or task is None:
+        text = response.read(300).decode(errors="replace")
+        raise RefusedError(f"The validator answered with the status {response.status} instead of a task: {text}")
+    body = bytearray()
+    while piece := response.read(1 << 20):
+        body += piece
+    if response.length:
+        raise _UnavailableError("the connection ended within the weights")
+    return Answer(json.loads(task), body)

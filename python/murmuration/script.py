@@ -1,0 +1,87 @@
+"""What all scripts share: their settings, their restart when these change, and the report of their end."""
+
+import atexit
+import os
+import sys
+from types import TracebackType
+from typing import NoReturn
+
+from .connection import is_in_pod
+from .errors import CodeError, log
+from .session import Session, Start
+
+NEVER_JOINED = (
+    "The script ended without joining the training. Call murmuration.join(model, optimizer, evaluate=...) "
+    "before a PyTorch loop, or murmuration.serve(weights, train, evaluate)."
+)
+
+# The script may change both, and a restart must begin as the first start did.
+_FIRST_FOLDER = os.getcwd()
+_FIRST_ENVIRONMENT = dict(os.environ)
+
+
+def settings() -> Start:
+    """Returns this validator's partition, the seed and the config. Call it before you load the rows.
+
+    It waits for the validator. Outside a training pod, it returns partition 0 of 1, the seed 0 and no config.
+    Under torchrun, all ranks must call it, after `init_process_group`.
+    """
+    if not is_in_pod():
+        return Start()
+    if has_ranks():
+        from .pytorch.ranks import Ranks
+
+        ranks = Ranks.of_process()
+        return ranks.share(script_session().start if ranks.is_first else Start())
+    return script_session().start
+
+
+def has_ranks() -> bool:
+    """Tells whether torchrun has started several processes."""
+    return int(os.environ.get("WORLD_SIZE", "1")) > 1
+
+
+def script_session() -> Session:
+    """Returns the session of this script, once it has a task. From then on, the validator learns why it ends."""
+    is_first_call = Session.latest is None
+    session = Session.current()
+    if is_first_call:
+        _report_end(session)
+    session.begin()
+    if session.is_closed:
+        raise SystemExit(0)
+    return session
+
+
+def needs_restart(old: Start, new: Start) -> bool:
+    """Tells whether a script may have loaded its rows or built its model with settings that no longer hold."""
+    return (old.seed, old.index, old.of, old.config) != (new.seed, new.index, new.of, new.config)
+
+
+def restart() -> NoReturn:
+    """Runs the script again in this process. The validator has the weights, so only the optimizer's state is lost."""
+    log("The partition, the seed or the config has changed, so the script starts again.")
+    sys.stdout.flush()
+    os.chdir(_FIRST_FOLDER)
+    os.execve(sys.executable, [sys.executable, *sys.orig_argv[1:]], _FIRST_ENVIRONMENT)
+
+
+def _report_end(session: Session) -> None:
+    """Covers scripts that are started without `python -m murmuration run`."""
+    print_error = sys.excepthook
+    process = os.getpid()
+
+    def report_error(kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
+        print_error(kind, error, trace)
+        if isinstance(error, Exception):
+            session.fail(error)
+        session.is_closed = True
+
+    def report_exit() -> None:
+        if not session.is_closed and os.getpid() == process:
+            message = "The script ended before the training did. End it with run.finish() or murmuration.serve()."
+            log(message)
+            session.fail(CodeError(message))
+
+    sys.excepthook = report_error
+    atexit.register(report_exit)

@@ -1,0 +1,102 @@
+"""Reads and writes float32 safetensors without copying the numbers, and with NumPy alone."""
+
+import json
+import math
+import os
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+from numpy.typing import NDArray
+
+from .errors import CodeError
+
+Weights = dict[str, NDArray[Any]]
+"""Tensors by name."""
+
+_FLOAT32 = np.dtype("<f4")
+_LENGTH_BYTES = 8
+
+
+def as_float32(weights: Mapping[str, Any]) -> Weights:
+    """Converts tensors to contiguous float32. Those that already are so are not copied."""
+    if not isinstance(weights, Mapping) or not weights:
+        found = "an empty dict" if isinstance(weights, Mapping) else type(weights).__name__
+        raise CodeError(f"Weights must be a dict from names to arrays, but the code gave {found}.")
+    converted: Weights = {}
+    for name, tensor in weights.items():
+        if not isinstance(name, str) or name in ("", "__metadata__"):
+            raise CodeError(f"{name!r} cannot be the name of a tensor. Use a text such as 'layer1.bias'.")
+        array = np.asarray(tensor)
+        # The bfloat16 of JAX is not one of NumPy's floating types.
+        if array.dtype.kind != "f" and array.dtype.name != "bfloat16":
+            raise CodeError(
+                f"The tensor {name} has the type {array.dtype}, which cannot be averaged. "
+                "Convert it to floats, or leave it out of the weights."
+            )
+        converted[name] = np.asarray(array, dtype=_FLOAT32, order="C")
+    return converted
+
+
+def encode(weights: Mapping[str, Any]) -> list[memoryview]:
+    """Returns the pieces of a safetensors file. They share their memory with the tensors that are float32."""
+    header: dict[str, object] = {}
+    pieces: list[memoryview] = []
+    offset = 0
+    for name, array in as_float32(weights).items():
+        header[name] = {"dtype": "F32", "shape": array.shape, "data_offsets": [offset, offset + array.nbytes]}
+        pieces.append(array.reshape(-1).view(np.uint8).data)
+        offset += array.nbytes
+    text = json.dumps(header, separators=(",", ":")).encode()
+    text += b" " * (-len(text) % _LENGTH_BYTES)
+    return [memoryview(len(text).to_bytes(_LENGTH_BYTES, "little") + text), *pieces]
+
+
+def decode(data: bytearray) -> Weights:
+    """Returns writable tensors that share their memory with `data`. Raises ValueError if it is malformed."""
+    start = _LENGTH_BYTES + int.from_bytes(data[:_LENGTH_BYTES], "little")
+    if start > len(data):
+        raise ValueError("the header is longer than the file")
+    weights: Weights = {}
+    try:
+        for name, entry in json.loads(data[_LENGTH_BYTES:start]).items():
+            if name == "__metadata__":
+                continue
+            if entry["dtype"] != "F32":
+                raise ValueError(f"the tensor {name} has the type {entry['dtype']} instead of F32")
+            begin, end = entry["data_offsets"]
+            count = math.prod(entry["shape"])
+            if not 0 <= begin <= end <= len(data) - start or end - begin != count * _FLOAT32.itemsize:
+                raise ValueError(f"the bytes of the tensor {name} do not fit its shape")
+            weights[name] = np.frombuffer(data, _FLOAT32, count, start + begin).reshape(entry["shape"])
+    except (AttributeError, KeyError, TypeError) as error:
+        raise ValueError("the header does not describe tensors") from error
+    return weights
+
+
+def load_weights(path: str | os.PathLike[str]) -> Weights:
+    """Reads the model.safetensors that `murmur pull` has written. `path` is that file or its folder."""
+    file = Path(path) / "model.safetensors" if Path(path).is_dir() else Path(path)
+    data = bytearray(file.stat().st_size)
+    with file.open("rb") as stream:
+        stream.readinto(data)
+    try:
+        return decode(data)
+    except ValueError as error:
+        raise CodeError(f"{file} cannot be read as float32 safetensors: {error}. Pull the Model again.") from None
+
+
+def shapes_of(weights: Mapping[str, Any]) -> dict[str, tuple[int, ...]]:
+    """Returns the shape of each tensor."""
+    return {name: tuple(tensor.shape) for name, tensor in weights.items()}
+
+
+def first_difference(shapes: Mapping[str, tuple[int, ...]], weights: Mapping[str, Any]) -> str | None:
+    """Says how `weights` depart from the expected `shapes`, or returns None if they do not."""
+    for name, shape in shapes.items():
+        if name not in weights:
+            return f"the tensor {name} is missing"
+        if tuple(weights[name].shape) != shape:
+            return f"the tensor {name} has the shape {list(weights[name].shape)} instead of {list(shape)}"
+    return next((f"the tensor {name} is unknown" for name in weights if name not in shapes), None)

@@ -1,0 +1,175 @@
+"""A validator on loopback that hands out the tasks of a test, one at a time."""
+
+import json
+import os
+import queue
+import subprocess
+import sys
+import threading
+from dataclasses import dataclass
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from typing import Any
+
+from murmuration.tensors import Weights, decode, encode
+
+PACKAGE_FOLDER = Path(__file__).parent.parent
+SAMPLES = PACKAGE_FOLDER.parent / "samples" / "code"
+TOKEN = "token-of-the-test"
+PATIENCE_SECONDS = 120
+START = {"seed": 7, "index": 0, "of": 1, "localSteps": 2, "config": {}, "maxWeights": 10_000_000}
+
+
+@dataclass
+class Result:
+    """What the code has answered. `fields` lack the id."""
+
+    fields: dict[str, Any]
+    weights: Weights
+
+
+class ScriptedValidator:
+    """Start the code with `run`, and then call `start`, `train`, `evaluate` and `stop`, which return its answers.
+
+    `faults` has what the next requests get instead of an answer: a status, "drop" for a closed connection, or "cut"
+    for a task whose body ends early.
+    """
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self.faults: list[int | str] = []
+        self.sessions: list[str] = []
+        self.process: subprocess.Popen[bytes] | None = None
+        self._start = START
+        self._task: tuple[dict[str, Any], bytes] | None = None
+        self._count = 0
+        self._changed = threading.Condition()
+        self._results: queue.Queue[Result] = queue.Queue()
+        self._server = ThreadingHTTPServer(("127.0.0.1", 0), self._handler())
+        threading.Thread(target=self._server.serve_forever, args=(0.01,), daemon=True).start()
+        (folder / "token").write_text(f"{TOKEN}\n")
+        self.environment = {
+            "MURMURATION_URL": f"http://127.0.0.1:{self._server.server_port}",
+            "MURMURATION_TOKEN_FILE": str(folder / "token"),
+        }
+
+    def run(self, path: Path | str, *arguments: str) -> None:
+        """Starts `python -m murmuration run`."""
+        self.python("-m", "murmuration", "run", str(path), *arguments)
+
+    def python(self, *arguments: str) -> None:
+        """Starts Python as in a training pod."""
+        environment = {**plain_environment(), **self.environment}
+        with (self.folder / "log").open("wb") as log:
+            command = [sys.executable, *arguments]
+            self.process = subprocess.Popen(command, cwd=self.folder, env=environment, stdout=log, stderr=log)
+
+    @property
+    def log(self) -> str:
+        return (self.folder / "log").read_text()
+
+    def start(self, **fields: Any) -> Result:
+        self._start = {**START, **fields}
+        return self.ask({"do": "start", **self._start})
+
+    def train(self, weights: Weights, round: int = 1, **fields: Any) -> Result:
+        partition = {"index": self._start["index"], "of": self._start["of"]}
+        return self.ask({"do": "train", "round": round, **partition, **fields}, weights)
+
+    def evaluate(self, weights: Weights, round: int = 0) -> Result:
+        return self.ask({"do": "evaluate", "round": round}, weights)
+
+    def stop(self) -> int:
+        """Sends `stop`, and returns the exit code."""
+        self.offer({"do": "stop"})
+        return self.exit_code()
+
+    def exit_code(self) -> int:
+        assert self.process is not None
+        return self.process.wait(PATIENCE_SECONDS)
+
+    def ask(self, task: dict[str, Any], weights: Weights | None = None) -> Result:
+        self.offer(task, weights)
+        return self.result()
+
+    def offer(self, task: dict[str, Any], weights: Weights | None = None) -> None:
+        with self._changed:
+            self._count += 1
+            self._task = ({"id": self._count, **task}, b"".join(encode(weights)) if weights else b"")
+            self._changed.notify_all()
+
+    def result(self) -> Result:
+        """Waits for the next result, and fails at once if the process ends without one."""
+        for _ in range(PATIENCE_SECONDS * 10):
+            has_ended = self.process is not None and self.process.poll() is not None
+            try:
+                return self._results.get(timeout=0.1)
+            except queue.Empty:
+                if has_ended:
+                    break
+        raise AssertionError(f"The code sent no result. Its log:\n{self.log if self.process else ''}")
+
+    def close(self) -> None:
+        if self.process is not None:
+            self.process.terminate()
+            self.process.wait()
+        self._server.shutdown()
+        self._server.server_close()
+
+    def _next(self, session: str, result: dict[str, Any], body: bytearray) -> tuple[dict[str, Any], bytes] | None:
+        with self._changed:
+            is_new = session not in self.sessions
+            if is_new:
+                self.sessions.append(session)
+            answered = result.pop("id", None)
+            is_answer = self._task is not None and answered == self._task[0]["id"]
+            if is_answer:
+                self._task = None
+            if is_answer or (answered is None and "error" in result):
+                self._results.put(Result(result, decode(body) if body else {}))
+            if is_new and self._task is not None and self._task[0]["do"] in ("train", "evaluate"):
+                # As the real validator does, this one gives a new session `start` before the waiting task.
+                partition = {name: self._task[0][name] for name in ("index", "of") if name in self._task[0]}
+                return {"id": 0, "do": "start", **self._start, **partition}, b""
+            self._changed.wait_for(lambda: self._task is not None, timeout=0.1)
+            return self._task
+
+    def _handler(self) -> type[BaseHTTPRequestHandler]:
+        validator = self
+
+        class Handler(BaseHTTPRequestHandler):
+            def do_POST(self) -> None:
+                body = bytearray(self.rfile.read(int(self.headers["Content-Length"])))
+                fault = validator.faults.pop(0) if validator.faults else None
+                if self.path != "/v1/next" or self.headers["Authorization"] != f"Bearer {TOKEN}":
+                    fault = 401
+                if fault == "drop":
+                    return
+                result = json.loads(self.headers["Murmuration-Result"])
+                is_refused = isinstance(fault, int)
+                task = None if is_refused else validator._next(self.headers["Murmuration-Session"], result, body)
+                self.send_response(fault if isinstance(fault, int) else 200 if task else 204)
+                if task:
+                    self.send_header("Murmuration-Task", json.dumps(task[0]))
+                    self.send_header("Content-Length", str(len(task[1])))
+                self.end_headers()
+                if task:
+                    self.wfile.write(task[1][:-4] if fault == "cut" else task[1])
+
+            def log_message(self, format: str, *arguments: Any) -> None:
+                """Keeps requests out of the output of the tests."""
+
+        return Handler
+
+
+def plain_environment() -> dict[str, str]:
+    """The environment of a Python that finds the package, and has no validator."""
+    inherited = {name: value for name, value in os.environ.items() if not name.startswith("MURMURATION_")}
+    return {
+        **inherited,
+        "PYTHONPATH": str(PACKAGE_FOLDER),
+        "PYTHONUNBUFFERED": "1",
+        "OMP_NUM_THREADS": "1",
+        "FLWR_TELEMETRY_ENABLED": "0",
+        "FLWR_DISABLE_UPDATE_CHECK": "1",
+    }
