@@ -62,6 +62,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'search',
     'pull',
     'upload',
+    'code',
     'train',
     'user',
     'evidence',
