@@ -20,6 +20,7 @@ const withToken = (name: string) => model({ endpoint: 'https://hub.test', tokenS
 const fleet = (spec: object) => ({ replicas: 1, template: { spec } });
 const pod = (spec: object) => ({ podTemplate: { spec } });
 const MOUNTING = pod({ volumes: [{ name: 'more', secret: { secretName: 'theirs' } }] });
+const RUNTIME = { name: 'torch', image: 'acme/torch:2', resources: { limits: { cpu: 1 } }, ...MOUNTING };
 const contracts = Object.fromEntries(
   ['stakes', 'jobs', 'storage', 'governance'].map((name, i) => [name, `0x${String(i + 1).repeat(40)}`]),
 );
@@ -86,7 +87,7 @@ describe.runIf(helm.found)('the admission policy', () => {
     await must(pathOf('Network'), objectOf('Network', 'stored', network('theirs')));
     await must(
       pathOf('ValidatorFleet'),
-      objectOf('ValidatorFleet', 'stored', fleet({ image: 'a:1', grants: [GRANT], ...MOUNTING })),
+      objectOf('ValidatorFleet', 'stored', fleet({ image: 'a:1', grants: [GRANT], runtimes: [RUNTIME], ...MOUNTING })),
     );
     const until = (verdict: string) =>
       vi.waitFor(
@@ -115,6 +116,7 @@ describe.runIf(helm.found)('the admission policy', () => {
     ['image', { image: 'b:1' }],
     ['grants', { grants: [GRANT] }],
     ['grants', { grants: [{ url: 's3://lake', podIdentity: true }] }],
+    ['runtimes', { runtimes: [{ name: 'torch', image: 'acme/torch:2' }] }],
     ['podTemplate.spec.volumes', MOUNTING],
     [
       'podTemplate.spec.containers',
@@ -146,6 +148,7 @@ describe.runIf(helm.found)('the admission policy', () => {
 
   it.each<[KindName, object]>([
     ['Model', model({ endpoint: 'https://hub.test' })],
+    ['Model', { code: { runtime: 'torch', image: 'b:1' }, data: { partition: 'own' } }],
     ['ValidatorNode', {}],
     ['ValidatorFleet', { replicas: 1 }],
     ['ValidatorFleet', fleet(pod({ nodeSelector: { pool: 'a' } }))],
@@ -161,6 +164,8 @@ describe.runIf(helm.found)('the admission policy', () => {
     ['ValidatorFleet', fleet({ image: 'a:2' })],
     ['ValidatorFleet', fleet({ grants: [{ ...GRANT, url: 's3://lake' }] })],
     ['ValidatorFleet', fleet({ grants: [{ ...GRANT, endpoint: 'https://other.test' }] })],
+    ['ValidatorFleet', fleet({ runtimes: [{ ...RUNTIME, allowCode: true }] })],
+    ['ValidatorFleet', fleet({ runtimes: [{ ...RUNTIME, command: ['env'] }] })],
     ['ValidatorFleet', fleet(pod({ hostAliases: [{ ip: '192.0.2.1', hostnames: ['hub.test'] }] }))],
   ])('refuses to redirect the Secret of a stored %s: %j', async (kind, spec) => {
     expect(await edit(kind, { spec })).toMatch(/^403 .* which you may not read/);
@@ -172,6 +177,7 @@ describe.runIf(helm.found)('the admission policy', () => {
     ['Network', { spec: { chain: { slashing: 'Submit' } } }],
     ['ValidatorFleet', { spec: { ...fleet(pod({ nodeSelector: { pool: 'b' } })), replicas: 3 } }],
     ['ValidatorFleet', { spec: fleet({ grants: [] }) }],
+    ['ValidatorFleet', { spec: fleet({ runtimes: [] }) }],
   ])('admits other changes of a stored %s: %j', async (kind, patch) => {
     expect(await edit(kind, patch)).toBe('admitted');
   });

@@ -1,4 +1,5 @@
 import { CHAIN_SAMPLES } from './chain-samples.ts';
+import { withCodeSamples } from './code-samples.ts';
 import { GRANT_SAMPLES } from './grant-samples.ts';
 import { PIPELINE_SAMPLES } from './pipeline-samples.ts';
 import { withVllmSamples } from './vllm-samples.ts';
@@ -153,8 +154,7 @@ const OWN_FILES: Readonly<Record<string, Sample>> = {
   'dialect.encoding': { valid: ['windows-1251'], nonsense: [''] },
 };
 
-/** Samples by kind and path. */
-export const SAMPLES = withVllmSamples({
+const LISTED: Readonly<Record<string, Sample>> = {
   'ValidatorNode.network': { valid: ['other'], nonsense: ['Flock', 'a.b', '9'] },
   'ValidatorNode.image': {
     valid: ['murmuration:next', 'registry.example/murmuration@sha256:abc'],
@@ -423,7 +423,7 @@ export const SAMPLES = withVllmSamples({
   'Model.data.label': { valid: ['class', 'ümlaut "quoted"'], nonsense: ['\n', '\u0000'] },
   'Model.data.ignore': { valid: [['id'], ['first', '3']], nonsense: [[], [''], ['\n']] },
   'Model.data.split.explicit': { valid: [['testRows']], nonsense: [['seed']] },
-  'Model.learning.explicit': { valid: [['batchSize']], nonsense: [['seed']] },
+  'Model.learning.explicit': { valid: [['batchSize'], ['fanout']], nonsense: [['seed']] },
   'Model.learning.optimizer.explicit': { valid: [['learningRate']], nonsense: [['seed']] },
   'Model.versions.explicit': { valid: [['everyAge']], nonsense: [['seed']] },
   'Model.data.categories': { valid: [['code'], ['2']], nonsense: [[], ['']] },
@@ -537,4 +537,7 @@ export const SAMPLES = withVllmSamples({
   'StakeKeyReservation.nodeRef.namespace': objectName,
   'StakeKeyReservation.nodeRef.name': objectName,
   'StakeKeyReservation.nodeRef.uid': { valid: ['some-uid'], nonsense: [' ', '\n'] },
-});
+};
+
+/** Samples by kind and path. */
+export const SAMPLES = withCodeSamples(withVllmSamples(LISTED));

@@ -1,0 +1,70 @@
+import type { Case } from './verdict.table.ts';
+
+const code = { runtime: 'torch' };
+const data = { partition: 'own' };
+const runtime = { name: 'torch', image: 'acme/torch:2' };
+
+const withCode = (title: string, spec: object, says?: string): Case => ({
+  title: `with code ${title}`,
+  kind: 'Model',
+  spec: { code, data, ...spec },
+  ...(says && { says }),
+});
+
+const withRuntimes = (title: string, runtimes: readonly object[], says?: string): readonly Case[] => [
+  { title: `with ${title}`, kind: 'ValidatorNode', spec: { runtimes }, ...(says && { says }) },
+  { title: `with ${title}`, kind: 'ValidatorFleet', spec: { template: { spec: { runtimes } } }, ...(says && { says }) },
+];
+
+export const CODE_CASES: readonly Case[] = [
+  withCode('and nothing else', {}),
+  withCode('and all its fields', {
+    code: {
+      ...code,
+      upload: { cid: `bafyrei${'a'.repeat(52)}`, file: 'app' },
+      image: 'acme/torch:3',
+      command: ['python', 'train.py'],
+      config: { 'step-size': '0.1' },
+      rounds: 20,
+      timeoutSeconds: 60,
+      loss: 'val_loss',
+      ignoreStrategy: true,
+    },
+  }),
+  withCode('and a target of any task', { learning: { target: { metric: 'rmse', value: '2' } } }),
+  withCode('and choices that equal defaults', {
+    learning: {
+      explicit: ['fanout'],
+      compression: { explicit: ['bits'] },
+      earlyStopping: { explicit: ['patience'] },
+    },
+  }),
+  withCode('and a gate', { serving: { gate: {} } }),
+  withCode('and no data', { data: undefined }, 'set data.partition: own'),
+  withCode('and shared data', { data: { ...data, source: { builtin: 'digits' } } }, 'without data.source'),
+  withCode('and a preset', { architecture: { preset: 'mlp' } }, 'architecture.preset cannot be used with code'),
+  withCode('and a label', { data: { ...data, label: 'y' } }, 'data.label cannot be used with code'),
+  withCode('and epochs', { learning: { epochs: 3 } }, 'set code.rounds'),
+  withCode('and an aggregator', { learning: { strategy: 'federated' } }, 'must be gossip with code'),
+  withCode('and a Service', { serving: { service: { type: 'NodePort' } } }, 'answers no requests'),
+  { ...withCode('that gets more rounds', { code: { ...code, rounds: 9 } }), before: { code, data } },
+  {
+    ...withCode('that is added later', {}, 'code cannot be added or removed'),
+    before: { data: { source: { builtin: 'digits' } } },
+  },
+  ...withRuntimes('a runtime', [
+    {
+      ...runtime,
+      allowCode: true,
+      resources: { requests: { cpu: 1, memory: '1.5Gi' }, limits: { cpu: '1500m' }, gpu: { count: 2 } },
+      podTemplate: { metadata: { labels: { queue: 'a' } }, spec: { nodeSelector: { pool: 'gpu' } } },
+    },
+  ]),
+  ...['much', '-1', -1].flatMap((cpu) =>
+    withRuntimes(
+      `a runtime that requests ${JSON.stringify(cpu)} CPUs`,
+      [{ ...runtime, resources: { requests: { cpu } } }],
+      'resources.requests.cpu',
+    ),
+  ),
+];

@@ -1,0 +1,129 @@
+import { describe, expect, test } from 'vitest';
+import {
+  API_VERSION,
+  completeSpec,
+  customResourceDefinition,
+  everyAgeOf,
+  type Model,
+  ModelSpec,
+  mainMetricOf,
+  patienceOf,
+  requiredAfter,
+  weighsByRows,
+  withValue,
+} from '../../../src/api/index.ts';
+import { applyDefaults, mergePatch } from '../../../src/embedded/fields/index.ts';
+import type { Schema } from '../../../src/embedded/resource.ts';
+import { defaultedStatus, modelWarnings } from '../../../src/operator/model/written-spec.ts';
+import { effectiveSpec } from '../../../src/operator/objects/effective-spec.ts';
+
+const SCHEMA = customResourceDefinition('Model').spec.versions[0]?.schema.openAPIV3Schema as Schema;
+const CODE = { code: { runtime: 'torch' }, data: { partition: 'own' } };
+const STOPPING = { ...CODE, learning: { earlyStopping: {} } };
+
+/** A Model after the API server has stored it, and the operator has written its status. */
+function reconciled(given: unknown): Model {
+  const model = applyDefaults(SCHEMA, given) as Model;
+  return { ...model, status: { ...defaultedStatus(model) } } as Model;
+}
+const created = (spec: object, annotations = {}): Model =>
+  reconciled({ apiVersion: API_VERSION, kind: 'Model', metadata: { name: 'one', annotations }, spec });
+
+/** What a validator finds in its charter. */
+function settingsOf(model: Model): object {
+  const spec = ModelSpec.parse(effectiveSpec(model));
+  const { localSteps, merge, fanout, compression, earlyStopping } = spec.learning;
+  expect(completeSpec(spec)).toEqual(spec);
+  expect([everyAgeOf(spec), patienceOf(spec)]).toEqual([spec.versions.everyAge, earlyStopping?.patience]);
+  return { everyAge: everyAgeOf(spec), localSteps, merge, fanout, bits: compression.bits, patience: patienceOf(spec) };
+}
+const DEFAULTS = { everyAge: 5, localSteps: 50, merge: 'pooled', fanout: 3, bits: 32, patience: 50 };
+
+describe('the defaults of a Model with code', () => {
+  test('reach validators, and agree with those of the stored spec', () => {
+    const model = created(STOPPING);
+    expect(settingsOf(model)).toEqual(DEFAULTS);
+    for (const spec of [model.spec, ModelSpec.parse(model.spec)]) {
+      expect([everyAgeOf(spec), patienceOf(spec), weighsByRows(spec), mainMetricOf(spec)]).toEqual([
+        5,
+        50,
+        true,
+        'loss',
+      ]);
+    }
+    expect(patienceOf(created(CODE).spec)).toBe(50);
+    expect(modelWarnings(model)).toEqual([]);
+  });
+
+  test('apply to a spec in which a program has filled in the general ones', () => {
+    const model = created(ModelSpec.parse(STOPPING));
+    expect(settingsOf(model)).toEqual(DEFAULTS);
+    expect(modelWarnings(model)).toEqual([]);
+  });
+
+  test.each([
+    ['versions.everyAge', 2],
+    ['versions.everyAge', 500],
+    ['learning.localSteps', 10],
+    ['learning.merge', 'ageWeighted'],
+    ['learning.fanout', 2],
+    ['learning.earlyStopping.patience', 7],
+  ])('give way to %s: %s', (path, value) => {
+    const model = created(withValue(STOPPING, path, value));
+    expect(settingsOf(model)).toEqual({ ...DEFAULTS, [path.split('.').at(-1)!]: value });
+    expect(modelWarnings(model)).toEqual([]);
+  });
+
+  test.each([
+    ['learning', 'fanout', 1],
+    ['learning.compression', 'bits', 8],
+    ['learning.earlyStopping', 'patience', 5000],
+  ])('give way to the stored default of %s.%s as the warning advises', (parent, name, value) => {
+    const spec = withValue(STOPPING, `${parent}.${name}`, value);
+    const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify({ spec }) };
+    const overruled = created(spec, annotations);
+    expect(settingsOf(overruled)).toEqual(DEFAULTS);
+    expect(modelWarnings(overruled)).toEqual([expect.stringContaining(`add ${name} to the list ${parent}.explicit`)]);
+    const advised = created(withValue(spec, `${parent}.explicit`, [name]), annotations);
+    expect(settingsOf(advised)).toEqual({ ...DEFAULTS, [name]: value });
+    expect(modelWarnings(advised)).toEqual([]);
+  });
+
+  test('return when a field is removed', () => {
+    const model = created(withValue(STOPPING, 'learning.fanout', 2));
+    expect(settingsOf(reconciled(mergePatch(model, { spec: { learning: { fanout: null } } })))).toEqual(DEFAULTS);
+  });
+});
+
+describe('a field without effect on code', () => {
+  test.each([
+    ['architecture.preset', 'mlp'],
+    ['data.label', 'y'],
+    ['data.classes', 2],
+    ['data.missing', 'drop'],
+    ['data.split.validationRows', 10],
+    ['learning.epochs', 2],
+    ['serving.validatorSelector', { pool: 'web' }],
+    ['serving.service', {}],
+  ])('is refused: %s', (path, value) => {
+    const { error } = ModelSpec.safeParse(withValue(CODE, path, value));
+    expect(error?.issues.map(({ message }) => message).join()).toContain(`${path} cannot be used with code`);
+  });
+
+  test.each([
+    ['data.format', 'csv', 'data.format'],
+    ['data.split.seed', 1, 'data.split'],
+    ['data.split.testRows', 360, 'data.split'],
+    ['learning.batchSize', 32, 'learning.batchSize'],
+    ['learning.optimizer.name', 'adam', 'learning.optimizer'],
+    ['serving.receipts', 'onRequest', 'serving.receipts'],
+  ])('gets one warning: %s', (path, value, named) => {
+    expect(modelWarnings(created(withValue(CODE, path, value)))).toEqual([
+      expect.stringContaining(`${named} has no effect with code`),
+    ]);
+  });
+});
+
+test('validators of release 0.4.0 must refuse a Model because of its code', () => {
+  expect(requiredAfter('0.4.0', effectiveSpec(created(CODE)))[0]).toBe('code');
+});
