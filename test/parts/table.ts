@@ -56,6 +56,11 @@ export const PARTS: Readonly<Record<string, Part>> = {
     sources: [],
     forgeProfile: 'default',
   },
+  code: {
+    about: 'training with your own code: the Python package, Flower apps, and training pods',
+    tests: ['unit/**/code/*'],
+    sources: ['python', 'samples/code', 'src/client/code', 'src/validator/code', 'src/operator/code'],
+  },
   data: {
     about: 'file formats and their limits, buckets, uploads, and new exports',
     tests: [
