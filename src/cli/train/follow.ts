@@ -1,5 +1,6 @@
 /** Follows a Model until it no longer improves. */
 import {
+  completeSpec,
   everyAgeOf,
   isServer,
   type Model,
@@ -158,7 +159,8 @@ async function measure(
 }
 
 /** Updates count only until the second version is overdue: without certified versions, they would never end. */
-function progressOf({ spec, status }: Model): string {
+function progressOf({ spec: stored, status }: Model): string {
+  const spec = completeSpec(stored, { defaulted: status?.defaulted });
   const lost = status?.lostVersion;
   const certified = status?.version?.age ?? (lost === undefined ? 0 : heightAfterLoss(lost.age, spec));
   return `${certified} ${Math.min(status?.updates ?? 0, certified + 2 * everyAgeOf(spec))}`;
