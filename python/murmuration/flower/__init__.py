@@ -1,0 +1,76 @@
+"""Runs an unchanged Flower app without its server.
+
+Importing this package does not import Flower. `project.open_project` checks the installed release
+and switches off its telemetry first, so the modules that need Flower are imported after that call.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import sys
+from collections.abc import Mapping
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from murmuration.errors import CodeError, describe, log, log_error
+from murmuration.metrics import loss_name
+from murmuration.protocol import Start, serve_trainer
+
+from .project import explaining_missing_packages, open_project, working_in
+
+if TYPE_CHECKING:
+    from .trainer import FlowerTrainer
+
+__all__ = ["check", "run"]
+
+# A check knows no fleet, and plays the first of this many validators.
+CHECKED_PARTITIONS = 4
+
+
+def run(folder: Path) -> None:
+    """Trains the app in `folder` for a validator, until that sends `stop`."""
+    folder = folder.resolve()
+    with working_in(folder):
+        serve_trainer(lambda start: _make_trainer(folder, start))
+
+
+def check(folder: Path, config: Mapping[str, str], loss: str | None, ignore_strategy: bool) -> dict[str, Any]:
+    """Describes the app as `python -m murmuration check` prints it. A refusal is in `error`."""
+    folder = folder.resolve()
+    report: dict[str, Any] = {"kind": "flower", "ignored": []}
+    start = Start(of=CHECKED_PARTITIONS, config=config, loss=loss, ignore_strategy=ignore_strategy)
+    try:
+        with working_in(folder), contextlib.redirect_stdout(sys.stderr):
+            trainer = _make_trainer(folder, start)
+            weights = trainer.first_weights()
+            report["rounds"] = trainer.rounds
+            report["tensors"] = len(weights)
+            report["weights"] = sum(tensor.size for tensor in weights.values())
+            report["ignored"] = list(trainer.ignored)
+            if (found := _find_loss(trainer, loss)) is not None:
+                report["loss"] = found
+    except Exception as error:
+        log_error(error)
+        report["error"] = describe(error)
+    return report
+
+
+def _make_trainer(folder: Path, start: Start) -> FlowerTrainer:
+    project = open_project(folder, start.config)
+    with explaining_missing_packages():
+        from .trainer import FlowerTrainer
+
+        return FlowerTrainer(project, start)
+
+
+def _find_loss(trainer: FlowerTrainer, wanted: str | None) -> str | None:
+    """Evaluates the first weights. That may fail here, since the rows may be only in the cluster."""
+    try:
+        metrics = trainer.evaluate(trainer.first_weights(), 0)
+    except CodeError:
+        raise
+    except Exception as error:
+        log_error(error)
+        log("The app cannot evaluate on this machine, so its loss is unknown.")
+        return None
+    return loss_name(metrics, wanted)

@@ -1,0 +1,104 @@
+"""Decides which strategies and mods gossip can stand in for, and says what has no effect."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from typing import Any
+
+from flwr.server.strategy import FedAvg as LegacyFedAvg
+from flwr.serverapp.strategy import FedAvg
+
+from murmuration.errors import CodeError
+
+NO_SECURE_AGGREGATION = (
+    "but validators must see each other's weights to judge them, so secure aggregation is not possible: remove it."
+)
+NO_SERVER_PRIVACY = (
+    "but there is no server that could add the noise of differential privacy: "
+    "remove it, or add noise in the ClientApp with LocalDpMod."
+)
+REFUSED_MODS = {
+    "secagg_mod": NO_SECURE_AGGREGATION,
+    "secaggplus_mod": NO_SECURE_AGGREGATION,
+    "fixedclipping_mod": NO_SERVER_PRIVACY,
+    "adaptiveclipping_mod": NO_SERVER_PRIVACY,
+}
+
+
+@dataclass(frozen=True)
+class Api:
+    """The names in which the strategies of Flower's two APIs differ."""
+
+    plain: Any
+    aggregate: str
+    fraction: str
+    metric_functions: tuple[str, ...]
+
+
+MESSAGE_API = Api(
+    FedAvg,
+    "aggregate_train",
+    "fraction_train",
+    ("train_metrics_aggr_fn", "evaluate_metrics_aggr_fn"),
+)
+LEGACY_API = Api(
+    LegacyFedAvg,
+    "aggregate_fit",
+    "fraction_fit",
+    ("fit_metrics_aggregation_fn", "evaluate_metrics_aggregation_fn"),
+)
+
+
+def admit_mods(mods: Iterable[Any]) -> None:
+    """Refuses the mods of a ClientApp that work only together with a server."""
+    for mod in mods:
+        name = getattr(mod, "__name__", "")
+        if name in REFUSED_MODS:
+            raise CodeError(f"The ClientApp uses {name}, {REFUSED_MODS[name]}")
+
+
+def admit_strategy(strategy: Any, api: Api, ignore_strategy: bool) -> list[str]:
+    """Refuses a strategy that gossip cannot replace. Returns sentences on what has no effect."""
+    for layer in layers_of(strategy):
+        for kind in type(layer).__mro__:
+            if kind.__name__.startswith(("DifferentialPrivacy", "DPFedAvg")):
+                raise CodeError(f"The ServerApp uses {kind.__name__}, {NO_SERVER_PRIVACY}")
+
+    name, ignored = type(strategy).__name__, []
+    if overrides(strategy, api.plain, api.aggregate):
+        ignored.append(admit_aggregation(f"{name}.{api.aggregate}", ignore_strategy))
+    if overrides(strategy, api.plain, "aggregate_evaluate"):
+        ignored.append(f"{name}.aggregate_evaluate is not called: no server collects the metrics.")
+    for fraction in (api.fraction, "fraction_evaluate"):
+        if (value := getattr(strategy, fraction, 1)) < 1:
+            ignored.append(f"{fraction}={value} has no effect: every validator takes part.")
+    for function in api.metric_functions:
+        # The Message API fills in a function of Flower's where the app gives none.
+        given = getattr(strategy, function, None)
+        if given is not None and not getattr(given, "__module__", "").startswith("flwr."):
+            ignored.append(f"{function} is not called: each validator reports its own metrics.")
+    return ignored
+
+
+def admit_aggregation(name: str, ignore_strategy: bool) -> str:
+    """Refuses an aggregation of the app's own, or says that it is left out."""
+    if not ignore_strategy:
+        raise CodeError(
+            f"{name} aggregates in its own way, but validators average their weights. "
+            "Use FedAvg or FedProx, or accept the average with --ignore-strategy "
+            "(code.ignoreStrategy in a Model)."
+        )
+    return f"{name} is not called: validators average their weights instead."
+
+
+def overrides(instance: Any, plain: Any, method: str) -> bool:
+    """Whether a subclass or the instance has replaced a method of the class `plain`."""
+    return getattr(getattr(instance, method), "__func__", None) is not getattr(plain, method)
+
+
+def layers_of(strategy: Any) -> Iterator[Any]:
+    """A strategy and those that it wraps."""
+    while strategy is not None:
+        yield strategy
+        strategy = getattr(strategy, "strategy", None)
