@@ -35,6 +35,8 @@ COPY --from=packages /app/node_modules node_modules
 COPY package.json LICENSE ./
 COPY crds crds
 COPY data data
+# The init container of a training pod copies it beside the user's code.
+COPY python/murmuration python/murmuration
 COPY --from=build /app/dist dist
 # V8 lets new objects fill 16 MiB three times before it looks for garbage; with 2 MiB a
 # validator that copies chunks takes a quarter less memory, and as much CPU.

@@ -103,7 +103,7 @@ if command -v sha256sum > /dev/null; then sha256=(sha256sum); else sha256=(shasu
 key() {
   local path
   for path in "$@"; do
-    find "$path" -type f
+    find "$path" -type f -not -path '*/__pycache__/*'
   done | sort | tr '\n' '\0' | xargs -0 "${sha256[@]}" | sed "s|  $REPO/|  |" | "${sha256[@]}" | cut -c1-12
 }
 

@@ -5,6 +5,17 @@ import { CommandError, reasonOf } from '../client/errors.ts';
 export const exitCodes = { done: 0, failed: 1, misused: 2, timedOut: 3 } as const;
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 
+/** The program that a command runs has failed, and has printed why. The command ends with the same exit code. */
+export class ChildFailed extends Error {
+  override readonly name = 'ChildFailed';
+  readonly exitCode: number;
+
+  constructor(exitCode: number) {
+    super(`the program has ended with exit code ${exitCode}`);
+    this.exitCode = exitCode;
+  }
+}
+
 /** What a failed command prints on stderr: the reason, the fix on its own line, and the stack with --debug. */
 export function explain(error: unknown, debug: boolean): string {
   const fix = error instanceof CommandError ? error.fix : undefined;

@@ -14,7 +14,7 @@ import { addKey } from './program/key-commands.ts';
 import { addDoctor, addDrain, addLogs, addPeers, addSupportBundle } from './program/maintenance-commands.ts';
 import { addData, addPlot, addPredict, addPull, addSearch } from './program/model-commands.ts';
 import { addNetwork } from './program/network-commands.ts';
-import { addCheckGpu, addCluster, addOperator, addSigner, addValidator } from './program/pod-commands.ts';
+import { addCheckGpu, addCluster, addCode, addOperator, addSigner, addValidator } from './program/pod-commands.ts';
 import { addChat, addEmbed } from './program/pretrained-commands.ts';
 import { addProvenance } from './program/result-commands.ts';
 import { addCompletion } from './program/shell-commands.ts';
@@ -82,6 +82,7 @@ export function createProgram(io: Io): Command {
   addOperator(program, io);
   addValidator(program, io);
   addSigner(program, io);
+  addCode(program, io);
   addCheckGpu(program, io);
   addCluster(program, io);
   program.commandsGroup('More:');

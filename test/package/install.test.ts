@@ -32,6 +32,7 @@ describe('the package, installed into an empty folder', () => {
   it('has all files that the program reads or its help refers to', async () => {
     const files = await readdir(join(folder.path, installed));
     expect(files).toEqual(expect.arrayContaining(['LICENSE', 'NOTICE', 'charts', 'data', 'manifests', 'samples']));
+    expect(await read(join(installed, 'python/murmuration/__main__.py'))).not.toBe('');
     const help = await Promise.all([[], ['up'], ['status'], ['user']].map((words) => murmur('help', ...words)));
     const pages = new Set(help.join('\n').match(/\b(docs|manifests|samples)\/[\w./-]+\w/g));
     expect(pages.size).toBeGreaterThan(1);

@@ -37,6 +37,7 @@ export async function cluster({ name, debug }: ClusterCommandFlags, io: Io): Pro
       command: ownProgram(),
       env: ownImageEnv(io.env),
       images: (name) => name.split(/[:@]/)[0] === ownRepository,
+      launcher: ['code', 'relay'],
     },
     env: io.env,
     clock: systemClock,

@@ -1,20 +1,20 @@
 import { withConnection } from '../../client/cluster/connection.ts';
-import { listedKinds } from '../../client/cluster/list.ts';
 import { failed, reasonOf, usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import type { ClusterFlags } from '../flags.ts';
-import { chooseNodes } from '../fleet/choose-nodes.ts';
 import type { Io } from '../io.ts';
+import { chooseLogs, type LogContainer } from '../logs/choose-logs.ts';
 import { after, followLog, type Position } from '../logs/follow-log.ts';
-import { lineText } from '../logs/line-text.ts';
+import { lineText, outputText } from '../logs/line-text.ts';
 import { mergeLogs } from '../logs/merge-logs.ts';
 import { readLines } from '../logs/read-lines.ts';
+import { followChanging, keyOf, type Log, trainingLogs } from '../logs/training-logs.ts';
 
 /** Flags of `murmur logs`. */
 export interface LogsFlags extends ClusterFlags {
-  /** Names of validators or fleets; empty for all of the namespace. */
+  /** Names of validators, fleets or Models with code; empty for all of the namespace. */
   readonly names: readonly string[];
-  readonly container: 'validator' | 'signer' | 'vllm';
+  readonly container: LogContainer;
   readonly follow?: boolean;
   /** Read the logs of the containers from before their last restart. */
   readonly previous?: boolean;
@@ -24,40 +24,41 @@ export interface LogsFlags extends ClusterFlags {
   readonly raw?: boolean;
 }
 
-/** Maximum number of logs that are read at once. Each needs its own connection. */
-const MAX_VALIDATORS = 64;
 /** Lines of each validator if neither --tail nor --since is given. */
 const DEFAULT_TAIL = 100;
 
-/** Prints the logs of validators, merged by time. With --follow it continues until Ctrl-C. */
+/** Prints the logs of validators and training pods, merged by time. With --follow it continues until Ctrl-C. */
 export async function logs(flags: LogsFlags, io: Io): Promise<void> {
-  const { container, since, previous } = flags;
+  const { since, previous } = flags;
   if (previous === true && flags.follow === true) {
     throw usageError('The log from before a restart cannot be followed.', 'Use --previous or --follow, not both.');
   }
   const tail = flags.tail ?? (since === undefined ? DEFAULT_TAIL : undefined);
   await withConnection(flags, io, async (connection) => {
-    const { client, transport, namespace, where } = connection;
-    const { items } = await client.list(listedKinds.nodes, { namespace, signal: io.signal });
-    const nodes = chooseNodes(items, flags.names, connection);
-    if (nodes.length === 0) throw failed(`Namespace ${namespace} has no validators.`, 'Choose another --namespace.');
-    if (nodes.length > MAX_VALIDATORS) {
-      throw usageError(`These are ${nodes.length} validators, more than ${MAX_VALIDATORS}.`, 'Name some of them.');
+    const { transport, where } = connection;
+    const { validators, training } = await chooseLogs(connection, flags, io.signal);
+    const findTraining = (): Promise<readonly Log[]> => trainingLogs(connection, training, io.signal);
+    // Training pods are replaced, and never restarted.
+    if (previous === true && validators.length === 0) {
+      throw usageError('Training pods have no log from before a restart.', 'Leave out --previous.');
     }
-    const logs = nodes.map(({ metadata: { name }, status }) => ({
-      name,
-      request: { namespace, pod: status?.podName ?? name, container },
-    }));
+    const logs = [...validators, ...(previous === true ? [] : await findTraining())];
+    if (logs.length === 0) {
+      const none = 'There are no such training pods. They and their logs exist only while a Model with code trains.';
+      if (flags.follow !== true) throw failed(none, `See the state of the Model: murmur status ${where}`);
+      io.note(`${none} Waiting for one.`);
+    }
     const print = printer(flags, logs, io);
     const refusals: string[] = [];
     const positions = new Map<string, Position>();
-    const sources = logs.map(({ name, request }) => ({
-      name,
-      lines: readLines(transport, { ...request, previous, tail, ...seconds(since) }, io.signal),
+    const sources = logs.map((log) => ({
+      name: log,
+      lines: readLines(transport, { ...log.request, previous, tail, ...seconds(since) }, io.signal),
     }));
-    const started = io.now();
-    for await (const line of mergeLogs(sources, (_name, error) => refusals.push(reasonOf(error)))) {
-      positions.set(line.name, after(positions.get(line.name), line));
+    const started: Position = { at: BigInt(io.now()) * 1_000_000n, lines: 0 };
+    for (const log of logs) positions.set(keyOf(log), started);
+    for await (const line of mergeLogs(sources, (_log, error) => refusals.push(reasonOf(error)))) {
+      positions.set(keyOf(line.name), after(positions.get(keyOf(line.name)), line));
       print(line.name, line.text);
     }
     if (io.signal.aborted) return;
@@ -66,24 +67,28 @@ export async function logs(flags: LogsFlags, io: Io): Promise<void> {
     }
     for (const refusal of refusals) io.err.write(`${refusal}\n`);
     if (flags.follow !== true) return;
-    await Promise.all(
-      logs.map(async ({ name, request }) => {
-        const from = positions.get(name) ?? { at: BigInt(started) * 1_000_000n, lines: 0 };
-        for await (const { text } of followLog(transport, request, from, io)) print(name, text);
+    // The log of a pod that comes later is read from its beginning.
+    const positionOf = (log: Log): Position => positions.get(keyOf(log)) ?? { at: 0n, lines: 0 };
+    await Promise.all([
+      ...validators.map(async (log) => {
+        for await (const { text } of followLog(transport, log.request, positionOf(log), io)) print(log, text);
       }),
-    );
+      training.models.length + training.validators.length > 0 &&
+        followChanging(connection, { find: findTraining, positionOf, print }, io),
+    ]);
   });
 }
 
 const seconds = (since: number | undefined) => (since === undefined ? {} : { sinceSeconds: since / 1000 });
 
-/** Writes a line with the name of its validator, if there are several. --raw gives the lines as they are, for programs. */
-function printer(
-  { raw }: LogsFlags,
-  logs: readonly { readonly name: string }[],
-  { out }: Pick<Io, 'out'>,
-): (name: string, text: string) => void {
-  if (raw === true) return (_name, text) => void out.write(`${out.isTTY === true ? printable(text) : text}\n`);
-  const width = logs.length === 1 ? 0 : Math.max(...logs.map(({ name }) => name.length)) + 2;
-  return (name, text) => void out.write(`${width === 0 ? '' : name.padEnd(width)}${lineText(text)}\n`);
+/** Writes a line with the name of its log, if there are several. --raw gives the lines as they are, for programs. */
+function printer({ raw }: LogsFlags, logs: readonly Log[], { out }: Pick<Io, 'out'>): (log: Log, text: string) => void {
+  if (raw === true) return (_log, text) => void out.write(`${out.isTTY === true ? printable(text) : text}\n`);
+  const names = new Set(logs.map(({ name }) => name));
+  return ({ name, request }, text) => {
+    names.add(name);
+    const width = Math.max(...[...names].map(({ length }) => length)) + 2;
+    const line = request.container === 'code' ? outputText(text) : lineText(text);
+    out.write(`${names.size === 1 ? '' : name.padEnd(width)}${line}\n`);
+  };
 }

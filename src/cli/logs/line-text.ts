@@ -1,5 +1,6 @@
 /** Makes log lines of pods readable: they are JSON, one object per line. Pure. */
 
+import { stripVTControlCharacters } from 'node:util';
 import { printable } from '../../client/pod/exchange.ts';
 import { isRecord } from '../../lib/base/index.ts';
 
@@ -21,6 +22,12 @@ export function lineText(line: string): string {
     .map(([name, value]) => `${name}=${valueText(value)}`);
   const head = `${timeText(time)}  ${String(level).padEnd(5)}  ${details}`;
   return printable([head, ...fields].join('  ')).trimEnd();
+}
+
+/** A line that the user's code has printed: without colours, and with only the last state of a progress bar. */
+export function outputText(line: string): string {
+  const last = line.split('\r').findLast((part) => part.trim() !== '') ?? '';
+  return printable(stripVTControlCharacters(last)).trimEnd();
 }
 
 /** The line as an object if it has what every line of Murmuration has, else undefined. */

@@ -8,7 +8,15 @@ const flags = [
 ] as const;
 
 /** Commands that run in pods, whose flags are their own. */
-const inPods: ReadonlySet<string> = new Set(['operator', 'validator', 'signer', 'check-gpu', 'cluster', '__complete']);
+const inPods: ReadonlySet<string> = new Set([
+  'operator',
+  'validator',
+  'signer',
+  'code',
+  'check-gpu',
+  'cluster',
+  '__complete',
+]);
 
 /**
  * Accepts the flags before a command, as in `murmur -n vision status`, and passes them on to it. Commands that need no cluster

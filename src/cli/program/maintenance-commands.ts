@@ -27,8 +27,8 @@ export function addDoctor(program: Command, io: Io): void {
 export function addLogs(program: Command, io: Io): void {
   const logs = program
     .command('logs')
-    .description('Show the logs of validators together, by time (UTC).')
-    .argument('[names...]', 'validators or fleets (default: all in the namespace)')
+    .description('Show the logs of validators and training pods together, by time (UTC).')
+    .argument('[names...]', 'validators, fleets, or Models with code (default: all in the namespace)')
     .option('-f, --follow', 'stream new lines until Ctrl-C')
     .option('-p, --previous', 'the logs from before the last restart of the containers')
     .addOption(new Option('--since <duration>', 'only the last 90s, 15m or 1h30m').argParser(readDuration))
@@ -39,13 +39,14 @@ export function addLogs(program: Command, io: Io): void {
     )
     .addOption(
       new Option('-c, --container <name>', 'container to read')
-        .choices(['validator', 'signer', 'vllm'])
+        .choices(['validator', 'signer', 'vllm', 'code'])
         .default('validator'),
     )
     .option('--raw', 'the original JSON lines, without names');
   withExamples(withCluster(logs), [
     ['murmur logs -f', 'all validators, with new lines as they come'],
     ['murmur logs flock-0 flock-2 --since 15m', 'two validators, the last 15 minutes'],
+    ['murmur logs my-app -f', 'what the code of the Model my-app prints'],
   ]).action(async (names, flags) => (await import('../commands/logs.ts')).logs({ ...flags, names }, io));
 }
 

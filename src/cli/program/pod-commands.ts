@@ -1,6 +1,6 @@
 /** The commands that run in pods, and the embedded cluster that runs such pods. */
 import { type Command, Option } from 'commander';
-import { FILES, MOUNTS, PORTS } from '../../api/pod-layout.ts';
+import { CODE_FILES, FILES, MOUNTS, PORTS } from '../../api/pod-layout.ts';
 import { readAddress, readCount, readNames, readNetwork, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
 
@@ -111,6 +111,33 @@ export function addSigner(program: Command, io: Io): void {
   withExamples(imported, [
     ['kubectl exec -i flock-0 -c signer -- murmur signer import < votes.json', 'before a key votes in another place'],
   ]).action(async (flags) => (await import('../commands/signer-history.ts')).importVotes(flags, io));
+}
+
+export function addCode(program: Command, io: Io): void {
+  const code = program.command('code').description('Prepare and start the code of a Model in its training pod.');
+  withExamples(code, [
+    [`murmur code prepare --into ${CODE_FILES.folder} --upload`, 'as the init container runs it'],
+    ['murmur code relay -- python train.py', 'as the embedded cluster runs the code'],
+  ]);
+  const prepare = code
+    .command('prepare')
+    .description('Write the Python package into a folder. Reads MURMURATION_URL and MURMURATION_TOKEN_FILE.')
+    .requiredOption('--into <folder>', 'folder that gets python/, and code/ with --upload')
+    .option('--upload', 'also unpack the upload of the Model, as soon as the validator has it');
+  withExamples(prepare, [
+    [`murmur code prepare --into ${CODE_FILES.folder} --upload`, 'for a Model with code.upload'],
+    [`murmur code prepare --into ${CODE_FILES.folder}`, 'for code that is in its image'],
+  ]).action(async (flags) => (await import('../commands/code/prepare.ts')).prepare(flags, io));
+  const relay = code
+    .command('relay')
+    .description(
+      'Run a program of this machine, and relay its connections to MURMURATION_URL. Ends with its exit code.',
+    )
+    .argument('<command...>', 'the program and its arguments, after --');
+  withExamples(relay, [
+    ['murmur code relay -- python -m murmuration run .', 'a Flower app'],
+    ['murmur code relay -- python -m murmuration run train.py', 'a script'],
+  ]).action(async (command) => (await import('../commands/code/relay.ts')).relay(command, io));
 }
 
 export function addCheckGpu(program: Command, io: Io): void {

@@ -1,5 +1,6 @@
 /** Runs all pods of the cluster: binds them to the node, starts them, and cleans up after deletion. */
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { KubeObject, Ref } from '../json.ts';
 import type { Change, Selection } from '../objects.ts';
@@ -14,8 +15,10 @@ import { NodePorts } from './network/node-ports.ts';
 import { ServiceRegistry } from './network/services.ts';
 import { capacityOf } from './node.ts';
 import type { ApiAccess, KubeletOptions } from './options.ts';
+import { runsUserProgram } from './pod/command.ts';
 import { inheritedEnv } from './pod/inherited-env.ts';
 import { PodRunner } from './pod/run-pod.ts';
+import { userEnv } from './pod/user-env.ts';
 import type { Processes } from './processes.ts';
 import { Scheduler } from './scheduler.ts';
 import { ClaimController } from './volumes/claims.ts';
@@ -267,6 +270,7 @@ export class Kubelet {
         program,
         api,
         hostEnv: inheritedEnv(env),
+        userEnv: userEnv(env, availableParallelism()),
         network: { folder: networkFolder(folder), ports: addresses.ports },
         compileCache: join(folder, 'compiled'),
         config,
@@ -274,7 +278,10 @@ export class Kubelet {
         hostIp,
         allocatable: capacityOf(),
       }),
-      imageError: (image) => (program.images(image) ? undefined : unsupportedImage(program.name)),
+      imageError: (container) =>
+        program.images(container.image ?? '') || runsUserProgram(container, program)
+          ? undefined
+          : unsupportedImage(program.name),
       locate: (at) => this.locate(at),
       releasePorts: (container) => this.#network.forget(podIp, container),
       start: (command, onOutput) => processes.start(command, onOutput),

@@ -12,6 +12,11 @@ export interface Program {
   readonly env?: Readonly<Record<string, string>>;
   /** Whether an image name stands for this program. */
   readonly images: (name: string) => boolean;
+  /**
+   * The arguments with which it starts a program of the user. A container with such a command needs nothing of its image, so that may
+   * have any name. It gets the user's environment, and sees the machine's /tmp.
+   */
+  readonly launcher?: readonly string[];
 }
 
 /** Address and credentials of the API server for pods. */

@@ -33,7 +33,9 @@ export function patchListen({ address: own, container, ports }: PodParameters, n
   function listenInPod(this: Server, ...args: unknown[]): Server {
     const requested = listenOptionsOf(args);
     const host = requested?.host ?? '';
-    if (requested === undefined || !(LOCAL_HOSTS.has(host) || host === own)) {
+    // A free port of 127.0.0.1 is for child processes, which do not have this module and need the real address.
+    const isForChildren = host === '127.0.0.1' && requested?.port === 0;
+    if (requested === undefined || isForChildren || !(LOCAL_HOSTS.has(host) || host === own)) {
       return Reflect.apply(listen, this, args) as Server;
     }
     if (host === '::' && requested.ipv6Only) {

@@ -5,7 +5,7 @@
 
 /** Translates paths of one container. */
 export interface Paths {
-  /** Makes all paths in a text relative that are mounted, inside a mount, or above one. */
+  /** Translates all paths in a text that are mounted, inside a mount, or above one. */
   inText(text: string): string;
   /** Makes one path relative to the container's folder. */
   relative(path: string): string;
@@ -30,15 +30,17 @@ export const normalizePath = (path: string): string =>
     .filter((part) => part !== '')
     .join('/')}`;
 
-export function pathsOf(mountPaths: readonly string[]): Paths {
+/** @param root the container's folder, if paths in texts must stay right in another working directory. They are then absolute. */
+export function pathsOf(mountPaths: readonly string[], root?: string): Paths {
   const mounts = mountPaths.map(normalizePath);
   const inside = mounts.map((path) => `${quoted(path)}(?:/[^\\s:,;"')\\]]*)?`);
   const exact = [...new Set(mounts.flatMap(parentsOf))].map((path) => `${quoted(path)}/?`);
   const all = [...inside, ...exact];
   const pattern = all.length === 0 ? undefined : new RegExp(`${before}(?:${all.join('|')})${after}`, 'g');
   const relative = (path: string): string => normalizePath(path).slice(1) || '.';
+  const translate = (path: string): string => (root === undefined ? relative(path) : `${root}${normalizePath(path)}`);
   return {
     relative,
-    inText: (text) => (pattern === undefined ? text : text.replace(pattern, relative)),
+    inText: (text) => (pattern === undefined ? text : text.replace(pattern, translate)),
   };
 }

@@ -19,8 +19,8 @@ export interface ContainerOptions extends Dependencies {
   /** `name_namespace(uid)` of the pod, for messages. */
   readonly podText: string;
   readonly graceSeconds: number;
-  /** Why an image cannot run here, undefined if it can. */
-  readonly imageError: (image: string) => string | undefined;
+  /** Why the image of a container cannot run here, undefined if it can. */
+  readonly imageError: (container: Spec) => string | undefined;
   /** Returns the command to run. @throws MissingConfigError */
   readonly prepare: () => Command;
   readonly target: ProbeTarget;
@@ -96,7 +96,7 @@ export class ContainerRunner {
     const { imageError, clock, restartPolicy } = this.#options;
     const stop = this.#stop.signal;
     if (this.isDone) return this.#status.state.terminated;
-    const why = imageError(this.spec.image ?? '');
+    const why = imageError(this.spec);
     if (why !== undefined) {
       await this.#failImagePull(why);
       return undefined;

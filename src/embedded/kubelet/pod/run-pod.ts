@@ -35,7 +35,7 @@ export interface PodRunnerOptions extends Dependencies {
   readonly volumes: Volumes;
   /** Settings for the commands of all containers. */
   readonly context: () => Omit<CommandContext, 'pod' | 'root' | 'mounts'>;
-  readonly imageError: (image: string) => string | undefined;
+  readonly imageError: (container: ContainerSpec) => string | undefined;
   readonly locate: (at: Endpoint) => Endpoint;
   readonly releasePorts: (container: string) => void;
   readonly start: ProbeTarget['start'];

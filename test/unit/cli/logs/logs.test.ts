@@ -95,3 +95,55 @@ describe('murmur logs', () => {
     expect(out.match(/\w+$/gm)).toEqual(['one', 'two', 'three', 'four']);
   });
 });
+
+describe('murmur logs with a Model that has code', () => {
+  const pod = (name: string, validator: string, status: object = {}) => ({
+    metadata: { name, labels: { 'murmuration.dev/training-model': 'app', 'murmuration.dev/training-for': validator } },
+    status,
+  });
+  const printed = (second: string, text: string): string => `2026-11-21T12:00:${second}Z ${text}\n`;
+  const preparing = {
+    phase: 'Pending',
+    initContainerStatuses: [{ name: 'prepare', started: true, state: { running: {} } }],
+  };
+  const training: Replies = {
+    ...usual,
+    'GET /apis/murmuration.dev/v1alpha1/namespaces/default/models': {
+      items: [{ metadata: { name: 'app' }, spec: { code: { runtime: 'local' } } }],
+    },
+    [`GET ${pods}`]: { items: [pod('app-a', 'flock-0'), pod('app-b', 'flock-1', preparing)] },
+    [`GET ${pods}/app-a/log`]: printed('01', '10%\r100% \x1b[31mdone\x1b[0m\x07\r') + printed('03', '  File "a.py"'),
+    [`GET ${pods}/app-b/log`]: (url) => printed('02', `from ${url.searchParams.get('container')}`),
+  };
+
+  it('shows what the code prints without control characters, or why it has not started', async () => {
+    expect((await logs(['app'], training)).out).toBe(
+      'app/flock-0  100% done\napp/flock-1  from prepare\napp/flock-0    File "a.py"\n',
+    );
+  });
+
+  it('shows training pods with all validators, and those of one validator with -c code', async () => {
+    expect((await logs([], training)).out).toMatch(/^flock-0 +2026.*\napp\/flock-0 +100% done$/m);
+    expect((await logs(['flock-1', '-c', 'code'], training)).out).toBe('from prepare\n');
+    expect((await logs(['flock'], training)).out).not.toContain('app/');
+  });
+
+  it('says so if the pods are gone', async () => {
+    const end = await logs(['app'], { ...training, [`GET ${pods}`]: { items: [] } });
+    expect(end).toMatchObject({ code: 1, err: expect.stringContaining('exist only while a Model with code trains') });
+  });
+
+  it('follows the pod that replaces another', async () => {
+    const io = fakeIo({ folder, env: { HOME: folder } });
+    const lists = [[pod('app-a', 'flock-0')]];
+    const replies = {
+      ...training,
+      [`GET ${pods}`]: () => {
+        if (io.written.out().includes('again')) io.stop.abort();
+        return { items: lists.shift() ?? [pod('app-c', 'flock-0')] };
+      },
+      [`GET ${pods}/app-c/log`]: printed('04', 'again'),
+    };
+    expect((await logs(['app', '-f'], replies, io)).out).toBe('100% done\n  File "a.py"\nagain\n');
+  });
+});

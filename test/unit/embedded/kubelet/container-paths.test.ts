@@ -31,6 +31,10 @@ describe('the paths of a container', () => {
     expect(inText(text)).toBe(text);
   });
 
+  it('are absolute for a container with another working directory', () => {
+    expect(pathsOf(['/keys'], '/pod/root').inText('--key=/keys/a')).toBe('--key=/pod/root/keys/a');
+  });
+
   it('leave everything unchanged if nothing is mounted', () => {
     expect(pathsOf([]).inText('/tmp /data')).toBe('/tmp /data');
   });
