@@ -7341,6 +7341,32 @@ spec:
         - port: 8080
     - ports:
         - port: 4004
+    - from:
+        - podSelector:
+            matchExpressions:
+              - key: murmuration.dev/training-model
+                operator: Exists
+      ports:
+        - port: 4005
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: murmuration-training
+  namespace: default
+  labels:
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/instance: murmuration
+    app.kubernetes.io/name: murmuration
+    app.kubernetes.io/part-of: murmuration
+    app.kubernetes.io/version: 0.5.0
+spec:
+  podSelector:
+    matchExpressions:
+      - key: murmuration.dev/training-model
+        operator: Exists
+  policyTypes:
+    - Ingress
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -7403,6 +7429,32 @@ spec:
         - port: 8080
     - ports:
         - port: 4004
+    - from:
+        - podSelector:
+            matchExpressions:
+              - key: murmuration.dev/training-model
+                operator: Exists
+      ports:
+        - port: 4005
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: murmuration-training
+  namespace: murmuration-system
+  labels:
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/instance: murmuration
+    app.kubernetes.io/name: murmuration
+    app.kubernetes.io/part-of: murmuration
+    app.kubernetes.io/version: 0.5.0
+spec:
+  podSelector:
+    matchExpressions:
+      - key: murmuration.dev/training-model
+        operator: Exists
+  policyTypes:
+    - Ingress
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -23,6 +23,10 @@ export const LABELS = {
   templateHash: 'murmuration.dev/template-hash',
   /** `true` on the pod of a seat that other owners connect to, so that a NetworkPolicy can open its port. */
   exposedSeat: 'murmuration.dev/exposed-seat',
+  /** On a training pod: name of the Model whose code it runs. */
+  trainingModel: 'murmuration.dev/training-model',
+  /** On a training pod: name of the ValidatorNode that it trains for. */
+  trainingFor: 'murmuration.dev/training-for',
 } as const;
 
 /** Annotations that the operator reads or writes. */

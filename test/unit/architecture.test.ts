@@ -43,6 +43,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     // The core as features see it, and the features.
     'context',
     'audit',
+    'code',
     'config-maps',
     'privacy',
     'jobs',

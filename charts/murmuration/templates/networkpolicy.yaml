@@ -137,9 +137,35 @@ spec:
       from:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+    # Training pods of the same namespace.
+    - from:
+        - podSelector:
+            matchExpressions:
+              - key: murmuration.dev/training-model
+                operator: Exists
+      ports:
+        - port: 4005
     {{- with $.Values.networkPolicy.validators.extraIngress }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
+---
+# Training pods connect to their validators, and nobody connects to them.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ include "murmuration.fullname" $ }}-training
+  namespace: {{ . }}
+  labels:
+    {{- include "murmuration.labels" $ | nindent 4 }}
+  {{- with include "murmuration.annotations" (dict "root" $) }}
+  {{- . | nindent 2 }}
+  {{- end }}
+spec:
+  podSelector:
+    matchExpressions:
+      - key: murmuration.dev/training-model
+        operator: Exists
+  policyTypes: [Ingress]
 ---
 # Seats that have an address or a Service. They admit only the seats of the agreement and the buyers of jobs.
 apiVersion: networking.k8s.io/v1

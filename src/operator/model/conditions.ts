@@ -1,5 +1,6 @@
 import { findCondition, isTraining, meets, metricOf, REASONS } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
+import { isServed } from '../objects/effective-spec.ts';
 import {
   type DesiredCondition,
   falseCondition,
@@ -41,13 +42,13 @@ export function modelConditions(
     const ready = failure ?? storedCondition(found, replicated, serving);
     return [ready, replicated, serving, ...kstatusOf(ready)];
   }
-  const ready = failure ?? notStored(found) ?? trainingCondition(found, serving);
+  const ready = failure ?? notStored(found) ?? trainingCondition(found, serving, parts);
   return [
     ready,
     learningCondition(found, parts),
     convergedCondition(found),
     replicated,
-    serving,
+    isServed(found.model.spec) ? serving : undefined,
     found.promoted,
     found.improving,
     ...parts.map((part) => part.condition?.(found)),
@@ -93,7 +94,11 @@ function notServing(found: Findings, { status, reason, message }: DesiredConditi
     : falseCondition('Ready', reason, message);
 }
 
-function trainingCondition(found: Findings, serving: DesiredCondition): DesiredCondition {
+/** Condition Ready while a Model that enough validators report on cannot answer. */
+const notAnswering = (found: Findings, serving: DesiredCondition): DesiredCondition | undefined =>
+  (serving.reason === REASONS.VersionLost ? undefined : stillLoading(found)) ?? notServing(found, serving);
+
+function trainingCondition(found: Findings, serving: DesiredCondition, parts: readonly ModelPart[]): DesiredCondition {
   const { model, isWaiting } = found;
   const reports = currentReports(found);
   const differing = differingData(model, reports);
@@ -114,8 +119,8 @@ function trainingCondition(found: Findings, serving: DesiredCondition): DesiredC
   }
   if (reports.length > 0 && reportingVotes(found, reports).isEnough)
     return (
-      (serving.reason === REASONS.VersionLost ? undefined : stillLoading(found)) ??
-      notServing(found, serving) ??
+      parts.flatMap((part) => part.whyNotReady?.(found) ?? []).at(0) ??
+      (isServed(model.spec) ? notAnswering(found, serving) : undefined) ??
       trueCondition(
         'Ready',
         REASONS.Reconciled,
@@ -166,7 +171,7 @@ function learningCondition(found: Findings, parts: readonly ModelPart[]): Desire
   }
   const unknown = unknownResumeFrom(found);
   if (unknown !== undefined) return unknown;
-  const [ended] = parts.flatMap((part) => part.whyEnded?.(found) ?? []);
+  const [ended] = parts.flatMap((part) => part.learning?.(found) ?? part.whyEnded?.(found) ?? []);
   if (ended !== undefined) return ended;
   if (reports.every(({ report }) => report.hasEnded))
     return falseCondition('Learning', REASONS.EpochsCompleted, EPOCHS_COMPLETED);

@@ -8,7 +8,7 @@ import {
   Service,
 } from '../../lib/kube/index.ts';
 import { Model, ModelShard, ValidatorNode } from '../kinds.ts';
-import { effectiveSpec } from '../objects/effective-spec.ts';
+import { defaultVersionOf, effectiveSpec, isServed } from '../objects/effective-spec.ts';
 import { networkKey } from '../objects/network-key.ts';
 import { isStopped } from '../objects/stopped.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
@@ -166,7 +166,8 @@ async function reconcileModel(
     context.events.record(model, { type: 'Warning', reason: refusal.reason, action: 'Apply', note: refusal.message });
     return { requeueAfterMs: REFUSED_RETRY_MS };
   }
-  return requeueAfter(afterMs, apiKey?.againInMs, serving.serviceRefusal && REFUSED_RETRY_MS);
+  const due = parts.map((part) => part.requeueAfterMs);
+  return requeueAfter(afterMs, apiKey?.againInMs, serving.serviceRefusal && REFUSED_RETRY_MS, ...due);
 }
 
 async function reconcileService(
@@ -174,6 +175,7 @@ async function reconcileService(
   model: Existing<Model>,
   namespaceTerminating: boolean,
 ): Promise<Pick<ModelWorld, 'defaultVersion' | 'serviceRefusal'>> {
+  if (!isServed(model.spec)) return { defaultVersion: defaultVersionOf(model) };
   const key = { namespace: context.key.namespace, name: serviceName(model.metadata.name) };
   // Foreign Services are not in the cache.
   const service = context.stores.of(Service).get(key) ?? (await context.client.find(Service, key));

@@ -21,6 +21,9 @@ export const BUDGET_SPENT =
 
 export const EPOCHS_COMPLETED = 'Training has ended after learning.epochs. To train on, raise it, or change the data.';
 
+export const ROUNDS_COMPLETED =
+  'The code has trained all its rounds. Get the weights with murmur pull. To train on, raise code.rounds.';
+
 export const JOB_PAUSED =
   'Jobs are trained only while the work is paid. See status.chain.jobs of the Network, and condition Audited of the Model.';
 
@@ -77,9 +80,10 @@ export const isEarlyStopped = (
 /** Why validators have paused the training of a Model, according to its status; undefined if they have not. */
 export function whyPaused(
   model: Model,
-): 'TargetReached' | 'EarlyStopped' | 'EpochsCompleted' | 'PrivacyBudgetSpent' | undefined {
+): 'TargetReached' | 'EarlyStopped' | 'EpochsCompleted' | 'RoundsCompleted' | 'PrivacyBudgetSpent' | undefined {
   const reason = findCondition(model, 'Learning')?.reason;
   if (reason === REASONS.PrivacyBudgetSpent || reason === REASONS.EpochsCompleted) return reason;
+  if (reason === REASONS.RoundsCompleted) return reason;
   if (isTrainingStopped(model, model.status ?? {})) return REASONS.TargetReached;
   return isEarlyStopped(model, findCondition(model, 'Improving')) ? REASONS.EarlyStopped : undefined;
 }

@@ -112,8 +112,10 @@ const hasReadData = ({ report }: RecentReport): boolean => report.loss !== null 
 /** Undefined unless data that were sent to the validators are missing. They pass an upload on, but not their own files. */
 function sendingText(found: Findings): string | undefined {
   const { model } = found;
-  const { data } = model.spec;
+  const { data, code } = model.spec;
   const reports = recentReports(found);
+  if (code?.upload !== undefined && !reports.some(({ report }) => report.upload?.state === 'whole'))
+    return `To train again, send the code: ${trainCommand(model, found.versions.lostVersion)}`;
   if (data?.source.upload !== undefined && !reports.some(hasReadData))
     return `To train again, send the data: ${trainCommand(model, found.versions.lostVersion)}`;
   if (data?.ownFiles === undefined) return undefined;
@@ -172,6 +174,7 @@ const waitCommand = (model: Model, until: string): string =>
  * given only if a shell reads it as it is.
  */
 function trainCommand(model: Model, lost: ModelStatus['lostVersion']): string {
-  const file = (lost?.heldBack ? lost.heldBack.servedData : model.spec.data?.source.upload?.file) ?? '';
+  const upload = model.spec.code?.upload ?? model.spec.data?.source.upload;
+  const file = (lost?.heldBack ? lost.heldBack.servedData : upload?.file) ?? '';
   return `murmur train ${/^\w[\w.+-]*$/.test(file) ? file : 'FILE'} --name ${nameOf(model)}`;
 }

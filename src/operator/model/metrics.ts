@@ -159,7 +159,8 @@ export function modelMetrics(gauges: Gauges) {
       const improving = findCondition({ status }, 'Improving');
       const isCompared = improving !== undefined && improving.status !== 'Unknown';
       show(plateau, labels, isCompared ? Number(improving.status === 'False') : undefined);
-      show(earlyStopped, labels, Number(isEarlyStopped(model, improving) || whyPaused(model) === 'EpochsCompleted'));
+      const hasEnded = whyPaused(model) === 'EpochsCompleted' || whyPaused(model) === 'RoundsCompleted';
+      show(earlyStopped, labels, Number(isEarlyStopped(model, improving) || hasEnded));
       show(versionUpdates, labels, version?.age);
       show(versionTime, labels, version === undefined ? undefined : Date.parse(version.certifiedAt) / 1000);
       for (const showMore of ofFeatures) showMore(show, labels, { ...model, status });

@@ -16,10 +16,16 @@ export interface ModelPart extends RoomRule {
   readonly status?: Partial<ModelStatus>;
   /** A condition of its own, for Models that are trained. */
   readonly condition?: Judge;
+  /** Condition Ready, if enough validators are reporting and the feature knows why the Model is not ready. */
+  readonly whyNotReady?: Judge;
+  /** Condition Learning, if the feature trains the Model in its own way. */
+  readonly learning?: Judge;
   /** Condition Learning, if the feature has ended the training. */
   readonly whyEnded?: Judge;
   /** Condition Learning, if nobody trains and the feature is the cause. */
   readonly whyIdle?: Judge;
+  /** For children that are due without any event. */
+  readonly requeueAfterMs?: number | undefined;
 }
 
 /** What a feature does for each Model. */

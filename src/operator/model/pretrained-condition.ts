@@ -9,6 +9,9 @@ import { counts, currentReports, type RecentReport, recentReports } from './worl
 /** Problems that do not matter while validators can get the files from each other. */
 const OF_THE_HUB: ReadonlySet<string> = new Set([REASONS.HubUnreachable, REASONS.HubAccessDenied]);
 
+/** Problems whose meaning depends on the training pods. The feature that runs those reports them. */
+const OF_THE_CODE: ReadonlySet<string> = new Set([REASONS.WaitingForCode, REASONS.CodeFailed]);
+
 const SOURCES = { hub: 'the hub', claim: 'the claim', peers: 'other validators' } as const;
 
 /** Condition Ready for the first problem that a validator reports of the current spec. */
@@ -24,6 +27,7 @@ export function reportedProblem(found: Findings): DesiredCondition | undefined {
     if (report.problem === undefined || (hasOtherSource && needsBase && OF_THE_HUB.has(report.problem.reason)))
       continue;
     const { reason, message } = report.problem;
+    if (OF_THE_CODE.has(reason)) continue;
     return falseCondition(
       'Ready',
       knownReason(reason, REASONS.SpecInvalid),

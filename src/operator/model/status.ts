@@ -15,7 +15,7 @@ import {
 import { defined } from '../../lib/base/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import { faultTolerance } from '../../network/trust/index.ts';
-import { defaultVersionOf, effectiveSpec } from '../objects/effective-spec.ts';
+import { defaultVersionOf, effectiveSpec, isServed } from '../objects/effective-spec.ts';
 import { updateConditions } from '../reconcile/conditions.ts';
 import { formatMeasurement, mean } from '../reconcile/numbers.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
@@ -93,7 +93,12 @@ export function modelStatus(
     ...versions,
     ...served,
     ...Object.fromEntries(parts.flatMap((part) => Object.entries(part.status ?? {}))),
-    serving: { policy: policy.kind, defaultVersion, ...pinnedVersionOf(model.spec, policy), validators, ...address },
+    serving: {
+      policy: policy.kind,
+      defaultVersion,
+      ...pinnedVersionOf(model.spec, policy),
+      ...(isServed(model.spec) && { validators, ...address }),
+    },
     ...defaultedStatus(model),
     ...(warnings.length === 0 ? {} : { warnings: warnings }),
     ...defined({ pretrained }),
@@ -103,7 +108,7 @@ export function modelStatus(
           observedData,
           observedTraining: observedTrainingOf(model),
           ...measured,
-          ...defined({ servedMetrics: servedMetricsOf(roles, measured, model.status) }),
+          ...defined({ servedMetrics: servedMetricsOf(roles, measured, model) }),
           ...dataStatus(reports, before),
           ...heldOutStatus(reports, before),
           ...goal,
@@ -127,11 +132,15 @@ function pinnedVersionOf(
 function servedMetricsOf(
   { status, isTrainingServed }: Served,
   measured: Partial<ModelStatus>,
-  before: ModelStatus | undefined,
+  { spec, status: before }: ModelWorld['model'],
 ): ModelStatus['metrics'] {
   const { metrics, accuracy, loss } = measured;
   const ofTraining = { ...metrics, ...defined({ accuracy, loss }) };
-  if (isTrainingServed && Object.keys(ofTraining).length > 0) return ofTraining;
+  const isMeasured = Object.keys(ofTraining).length > 0;
+  if (isTrainingServed && isMeasured) return ofTraining;
+  // Nothing answers for such a Model, so the columns show the version that would be pulled.
+  if (!isServed(spec))
+    return (status.servedVersion ?? status.bestVersion)?.metrics ?? (isMeasured ? ofTraining : undefined);
   // Early in training, better versions follow each other faster than they are measured, and the columns would stay empty.
   const data = servedDataOf(status);
   const isOfSameData = data !== undefined && data === servedDataOf(before);

@@ -23,8 +23,10 @@ import { disruptionGuard } from '../disruption/disruption-guard.ts';
 import { electorateOf, type Leaving, networkMemberOf } from '../disruption/electorate.ts';
 import { StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { names } from '../labels.ts';
+import { whyPaused } from '../model/improving.ts';
 import type { AuthorityKeeper } from '../network/authority-keeper.ts';
 import type { CharteredPeers } from '../network/chartered-peers.ts';
+import { longestRoundMs } from '../objects/effective-spec.ts';
 import { isUserProvidedKey } from '../objects/key-secret.ts';
 import { mustStop } from '../objects/stopped.ts';
 import type { KeyKind } from '../reconcile/action.ts';
@@ -103,6 +105,13 @@ export async function observeNode(
     kubeNode: kubeNodeName === undefined ? undefined : findKubeNode(kubeNodeName),
     authorityProblem: deps.authority.problem,
     setting: deps.settings.of(stores, namespace, node.spec.network),
+    longestRoundMs: Math.max(
+      0,
+      ...lookup
+        .modelsOf(stores, namespace, node.spec.network)
+        .filter((model) => whyPaused(model) === undefined)
+        .map(({ spec }) => longestRoundMs(spec)),
+    ),
     hasOwnFiles: lookup.modelsOf(stores, namespace, node.spec.network).some(({ spec }) => ownFileOf(spec.data, name)),
     hasLongRequests: lookup
       .modelsOf(stores, namespace, node.spec.network)

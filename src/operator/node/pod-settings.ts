@@ -16,7 +16,7 @@ export class PodSettings {
   /** Default image of validators. */
   readonly image: string;
   readonly #authority: () => string | undefined;
-  readonly #everywhere: GlobalPodSetting;
+  readonly everywhere: GlobalPodSetting;
   readonly #known = new Map<string, PodSetting>();
 
   /**
@@ -26,7 +26,7 @@ export class PodSettings {
   constructor(image: string, authority: () => string | undefined, everywhere: GlobalPodSetting = {}) {
     this.image = image;
     this.#authority = authority;
-    this.#everywhere = everywhere;
+    this.everywhere = everywhere;
   }
 
   /** Undefined while there is no authority key. */
@@ -63,7 +63,7 @@ export class PodSettings {
       bases,
       claims: new Set(claims),
       tokens,
-      ...this.#everywhere,
+      ...this.everywhere,
     };
     if (this.#known.size > MAX_ENTRIES) this.#known.clear();
     this.#known.set(id, setting);

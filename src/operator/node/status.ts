@@ -8,7 +8,7 @@ import {
   type ValidatorNodeStatus,
 } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
-import { BUDGET_SPENT, EARLY_STOPPED, EPOCHS_COMPLETED, JOB_PAUSED } from '../model/improving.ts';
+import { BUDGET_SPENT, EARLY_STOPPED, EPOCHS_COMPLETED, JOB_PAUSED, ROUNDS_COMPLETED } from '../model/improving.ts';
 import { validatorImage } from '../objects/pod.ts';
 import { isReservedFor } from '../objects/reservation.ts';
 import { mustStop } from '../objects/stopped.ts';
@@ -50,7 +50,7 @@ export type ModelNames = ReadonlyMap<string, string>;
 /** Why models are not being trained, by uid. */
 export type PausedModels = ReadonlyMap<
   string,
-  'TargetReached' | 'EarlyStopped' | 'EpochsCompleted' | 'PrivacyBudgetSpent' | 'NoData' | undefined
+  'TargetReached' | 'EarlyStopped' | 'EpochsCompleted' | 'RoundsCompleted' | 'PrivacyBudgetSpent' | 'NoData' | undefined
 >;
 
 /**
@@ -286,7 +286,10 @@ function learningCondition(world: NodeWorld, paused: PausedModels): DesiredCondi
       'No Model in this network has data for this validator to train on.',
     );
   // Training does not need vLLM.
-  const problem = models.map((model) => model.problem).find((one) => one && one.reason !== REASONS.EngineUnavailable);
+  const problem = models
+    .filter(({ uid }) => paused.get(uid) !== REASONS.RoundsCompleted)
+    .map((model) => model.problem)
+    .find((one) => one && one.reason !== REASONS.EngineUnavailable);
   if (problem !== undefined)
     return falseCondition('Learning', knownReason(problem.reason, REASONS.Stuck), problem.message);
   if (models.length === 0) return falseCondition('Learning', REASONS.Pending, 'There is no Model in this network yet.');
@@ -296,6 +299,8 @@ function learningCondition(world: NodeWorld, paused: PausedModels): DesiredCondi
     return falseCondition('Learning', REASONS.PrivacyBudgetSpent, BUDGET_SPENT);
   if (pauses.every((why) => why !== undefined) && pauses.includes(REASONS.EpochsCompleted))
     return falseCondition('Learning', REASONS.EpochsCompleted, EPOCHS_COMPLETED);
+  if (pauses.every((why) => why !== undefined) && pauses.includes(REASONS.RoundsCompleted))
+    return falseCondition('Learning', REASONS.RoundsCompleted, ROUNDS_COMPLETED);
   const trainedAt = received.trainedAt.size === 0 ? undefined : Math.max(...received.trainedAt.values());
   const isResting =
     models.some(({ isPaused }) => isPaused) && models.every(({ isPaused }, at) => isPaused ?? pauses[at]);
@@ -318,6 +323,8 @@ function learningCondition(world: NodeWorld, paused: PausedModels): DesiredCondi
       REASONS.TargetReached,
       'Training has stopped because the target is reached and learning.stopAtTarget is true.',
     );
+  if (now - trainedAt < (world.longestRoundMs ?? 0))
+    return trueCondition('Learning', REASONS.Reconciled, 'The validator is training.');
   return falseCondition(
     'Learning',
     REASONS.Stuck,

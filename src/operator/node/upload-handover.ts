@@ -31,7 +31,7 @@ export interface UploadHandover {
 /** Nobody waits for an upload that the leaving validator does not have, or no longer offers. Its own files are never passed on. */
 export function uploadHandovers({ now, listening, models, own, others }: UploadWorld): readonly UploadHandover[] {
   return models.flatMap((model) => {
-    const cid = model.spec.data?.source.upload?.cid;
+    const cid = (model.spec.code?.upload ?? model.spec.data?.source.upload)?.cid;
     if (cid === undefined) return [];
     const stateIn = (received: ReceivedReport | undefined) => {
       const upload = received && modelReport(received, modelUid(model))?.upload;

@@ -40,6 +40,8 @@ export interface NodeWorld {
   readonly setting: PodSetting | undefined;
   /** Whether a Model names it in `data.ownFiles`. */
   readonly hasOwnFiles?: boolean;
+  /** How long the slowest Model with code may take for one update, in ms. */
+  readonly longestRoundMs?: number;
   /** Whether its network has a pretrained model, whose answers can take minutes. */
   readonly hasLongRequests?: boolean;
   /** Why there is no authority key. Also undefined while the operator has not read or created it yet. */

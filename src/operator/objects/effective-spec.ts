@@ -2,6 +2,7 @@ import {
   ANNOTATIONS,
   agreedUidOf,
   completeSpec,
+  DEFAULT_CODE_TIMEOUT_SECONDS,
   type ModelSpec,
   type SpecOrigin,
   withVersionCids,
@@ -34,6 +35,13 @@ export function effectiveSpec(model: Model, defaultVersion: DefaultVersion = def
   if (spec.serving?.version !== undefined || (defaultVersion === 'latest' && !spec.serving?.gate)) return spec;
   return { ...spec, serving: { ...spec.serving, version: 'best' } };
 }
+
+/** Validators cannot run a model that only a team's own code knows. It has no Service and no condition Serving. */
+export const isServed = (spec: ModelSpec): boolean => spec.code === undefined;
+
+/** How long the code may take from one update to the next, in ms: a round, and evaluations before and after it. 0 without code. */
+export const longestRoundMs = ({ code }: ModelSpec): number =>
+  code === undefined ? 0 : 3 * 1000 * (code.timeoutSeconds ?? DEFAULT_CODE_TIMEOUT_SECONDS);
 
 /** The spec of an agreement or a job means the same to all owners, whatever it was before. */
 export function originOf(model: Model): SpecOrigin {

@@ -25,6 +25,7 @@ const ASKED_FOR: ReadonlySet<string> = new Set<Reason>([
   'Plateau',
   'EarlyStopped',
   'EpochsCompleted',
+  'RoundsCompleted',
   'PrivacyBudgetSpent',
   'JobPaused',
   'NoAgreement',
@@ -39,6 +40,7 @@ const STARTING: ReadonlySet<string> = new Set<Reason>([
   'TooFewValidators',
   'QuorumLost',
   'OwnerUnreachable',
+  'WaitingForCode',
 ]);
 
 /** The conditions of a kind that have events: all but the quiet ones, and those that only repeat Ready. */

@@ -237,7 +237,7 @@ export class NetworkReports {
 const withoutNumbers = ({ backend, peers, models, held, problems }: Report): unknown => [
   backend,
   peers > 0,
-  models.map(({ uid, age, certified, problem, loading, unaudited, serves, heldBack, givenUp, upload }) => [
+  models.map(({ uid, age, certified, problem, loading, unaudited, serves, heldBack, givenUp, upload, hasEnded }) => [
     uid,
     age > 0,
     certified,
@@ -248,6 +248,7 @@ const withoutNumbers = ({ backend, peers, models, held, problems }: Report): unk
     heldBack?.state,
     givenUp,
     upload,
+    hasEnded,
   ]),
   held,
   problems,

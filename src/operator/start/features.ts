@@ -3,6 +3,7 @@ import { auditFeature } from '../audit/feature.ts';
 import { chainFeature } from '../chain/feature.ts';
 import type { FollowerTools } from '../chain/follower.ts';
 import { ChainFollowers } from '../chain/followers.ts';
+import { codeFeature } from '../code/feature.ts';
 import { configMapsFeature } from '../config-maps/feature.ts';
 import type { Dependencies } from '../context/dependencies.ts';
 import type { Feature } from '../context/feature.ts';
@@ -19,6 +20,7 @@ export function operatorFeatures(deps: Dependencies, tools: Omit<FollowerTools, 
     chainFeature(withChains),
     privacyFeature(deps),
     workersFeature(withChains, tools.client),
+    codeFeature(deps),
     configMapsFeature(deps.overlays, tools),
   ];
 }

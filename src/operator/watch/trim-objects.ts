@@ -53,6 +53,8 @@ function shared<T>(value: T): T {
 type Metadata = Existing<KubeObject>['metadata'];
 type Texts = Readonly<Record<string, string>> | undefined;
 
+const TRAINING_LABELS: readonly string[] = [LABELS.trainingModel, LABELS.trainingFor];
+
 /** Labels by which objects find their validator. */
 const OWNER_LABELS: readonly string[] = [LABELS.node, LABELS.network, LABELS.fleet, LABELS.exposedSeat];
 
@@ -160,11 +162,15 @@ export function trimPod(pod: Existing<Pod>): Existing<Pod> {
   const { apiVersion, kind, spec, status } = pod;
   const containers = (spec?.containers ?? []).filter(({ name }) => name === 'validator');
   const volumes = (spec?.volumes ?? []).filter(isModelVolume);
-  // Only waiting containers matter for the status, and the termination message of a signer, see StoppedSigners.
+  const isTraining = pod.metadata.labels?.[LABELS.trainingModel] !== undefined;
+  // Only waiting containers matter for the status, how those of a training pod have ended, and the termination message of a signer,
+  // see StoppedSigners.
   const needed = (of: NonNullable<Pod['status']>['containerStatuses']) =>
     of?.filter(
       ({ name, state }) =>
-        state?.waiting !== undefined || (name === 'signer' && state?.terminated?.message !== undefined),
+        state?.waiting !== undefined ||
+        (isTraining && state?.terminated !== undefined) ||
+        (name === 'signer' && state?.terminated?.message !== undefined),
     );
   const [inits, mains] = [needed(status?.initContainerStatuses), needed(status?.containerStatuses)];
   const conditions = status?.conditions
@@ -175,7 +181,10 @@ export function trimPod(pod: Existing<Pod>): Existing<Pod> {
     kind,
     metadata: metadataOf(
       pod,
-      only(pod.metadata.labels, (name) => name === APP_NAME || OWNER_LABELS.includes(name)),
+      only(
+        pod.metadata.labels,
+        (name) => name === APP_NAME || OWNER_LABELS.includes(name) || TRAINING_LABELS.includes(name),
+      ),
       only(pod.metadata.annotations, isOfOperator),
     ),
     spec: {
@@ -253,11 +262,16 @@ export function trimVolume(volume: Existing<PersistentVolumeClaim>): Existing<Pe
   const { apiVersion, kind, spec, status } = volume;
   const labels = only(volume.metadata.labels, (name) => name === INSTANCE || OWNER_LABELS.includes(name));
   const requests = spec?.resources?.requests;
+  // Training pods can share the claims of users, but never the volume of a validator.
+  const accessModes = labels?.[LABELS.node] === undefined ? spec?.accessModes : undefined;
   return {
     apiVersion,
     kind,
     metadata: metadataOf(volume, labels),
-    spec: shared({ ...(requests === undefined ? {} : { resources: { requests } }) }),
+    spec: shared({
+      ...(requests === undefined ? {} : { resources: { requests } }),
+      ...(accessModes && { accessModes }),
+    }),
     status: shared({ ...(status?.phase === undefined ? {} : { phase: status.phase }) }),
   } as Existing<PersistentVolumeClaim>;
 }

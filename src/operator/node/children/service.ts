@@ -26,6 +26,8 @@ export function buildService(node: ValidatorNode): Service {
         { name: 'p2p', port: PORTS.p2p, targetPort: 'p2p', protocol: 'TCP' },
         { name: 'lines', port: PORTS.lines, targetPort: 'lines', protocol: 'TCP' },
         { name: 'http', port: PORTS.http, targetPort: 'http', protocol: 'TCP' },
+        // By number, since a named port would replace the pods.
+        { name: 'code', port: PORTS.code, targetPort: PORTS.code, protocol: 'TCP' },
       ],
     },
   };

@@ -1,0 +1,104 @@
+import { randomBytes } from 'node:crypto';
+import {
+  controllerOf,
+  type Existing,
+  keyOf,
+  type ObjectKey,
+  PersistentVolumeClaim,
+  Pod,
+  type ReconcileContext,
+  Secret,
+  type Stores,
+} from '../../lib/kube/index.ts';
+import type { Dependencies } from '../context/dependencies.ts';
+import type { Feature } from '../context/feature.ts';
+import { Model } from '../kinds.ts';
+import { isManaged } from '../labels.ts';
+import { learnersOf } from '../model/learners.ts';
+import type { ModelPart } from '../model/part.ts';
+import { networkIdOf, networkKey } from '../objects/network-key.ts';
+import { checkUnchanged } from '../reconcile/check-unchanged.ts';
+import { perform } from '../reconcile/perform.ts';
+import type { Refusal } from '../reconcile/refusal.ts';
+import { lookup, watched } from '../watch/watched.ts';
+import { codeCharterPart } from './charter.ts';
+import { observeCode, tokenSecretOf, trainedModel, watchedPods } from './observe.ts';
+import { planPods, untilNextPod } from './plan.ts';
+import { isFinished } from './run.ts';
+import { codePart } from './status.ts';
+import { planToken, tokenDigestOf, tokenNameTaken, tokenSecretName } from './token.ts';
+
+/** No event tells a Model that the charter has its token. */
+const CHARTER_POLL_MS = 1_000;
+
+/** Training with a team's own code: gives each validator a training pod until the last version is certified. */
+export function codeFeature(deps: Dependencies): Feature {
+  const whenFinished = { ...watched.models, on: (model: Model) => model.spec.code && isFinished(model) };
+  return {
+    register(_, { model, network }) {
+      model
+        .watches(Pod, trainedModel, watchedPods)
+        .owns(Secret, watched.secrets)
+        .reads(PersistentVolumeClaim, watched.volumes)
+        .watches(Model, (one) => [keyOf(one)], whenFinished);
+      network
+        .watches(Secret, networkOfToken, watched.secrets)
+        .watches(Model, ({ metadata, spec }) => [networkKey(metadata.namespace, spec.network)], whenFinished);
+    },
+    async charter(stores, { namespace, name }) {
+      const models = lookup.modelsOf(stores, namespace, name);
+      return [codeCharterPart(models, (model) => tokenDigestOf(model, tokenSecretOf(stores, model)))];
+    },
+    model: {
+      part: (_, model, context) => reconcileCode(context, model, deps),
+      importantFields: ({ code }) => code,
+    },
+  };
+}
+
+function networkOfToken(secret: Secret, stores: Stores): readonly ObjectKey[] {
+  const owner = controllerOf(secret);
+  const model = owner?.kind === 'Model' ? stores.of(Model).get({ ...keyOf(secret), name: owner.name }) : undefined;
+  return model === undefined ? [] : [networkKey(model.metadata.namespace, model.spec.network)];
+}
+
+async function reconcileCode(
+  context: ReconcileContext,
+  model: Existing<Model>,
+  deps: Dependencies,
+): Promise<ModelPart> {
+  const { code } = model.spec;
+  if (code === undefined) return {};
+  const { stores, key } = context;
+  // The garbage collector removes the pods and the Secret.
+  const isEnding = model.metadata.deletionTimestamp !== undefined || lookup.isTerminating(stores, key.namespace);
+  const tokenRefusals = isEnding ? [] : await reconcileToken(context, model);
+  const nodes = lookup.nodesOf(stores, key.namespace, model.spec.network);
+  const received = (node: string) => deps.reports.received(networkIdOf(model), node);
+  const reported = { model, now: deps.now(), ...learnersOf(model.spec, nodes, received) };
+  const world = observeCode(stores, deps, reported, code);
+  const actions = isEnding ? [] : planPods(world);
+  if (actions.length > 0) await checkUnchanged(context, Model, model);
+  const podRefusals = (await perform(context, actions)).map((refusal) => ({
+    ...refusal,
+    message: `${refusal.message} The spec of a training pod is runtime ${code.runtime} of its ValidatorNode.`,
+  }));
+  const isWaiting = !world.isChartered && world.trainers.length > 0;
+  return {
+    ...codePart(world, reported),
+    refusals: [...tokenRefusals, ...podRefusals],
+    requeueAfterMs: isWaiting ? CHARTER_POLL_MS : untilNextPod(world),
+  };
+}
+
+async function reconcileToken(context: ReconcileContext, model: Existing<Model>): Promise<readonly Refusal[]> {
+  const cached = tokenSecretOf(context.stores, model);
+  if (cached === undefined) {
+    // Foreign Secrets are not in the cache. One of ours is about to appear there.
+    const found = await context.client.find(Secret, { ...context.key, name: tokenSecretName(model.metadata.name) });
+    if (found !== undefined) return isManaged(found.metadata.labels ?? {}) ? [] : [tokenNameTaken(model)];
+  }
+  const actions = planToken(model, cached, () => randomBytes(32).toString('hex'));
+  if (actions.length > 0) await checkUnchanged(context, Model, model);
+  return perform(context, actions);
+}

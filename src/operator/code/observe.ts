@@ -1,0 +1,86 @@
+/** Reads what the plan and the status of a Model with code depend on from the caches. */
+import { keySecretName, LABELS, modelUid } from '../../api/index.ts';
+import {
+  type Existing,
+  keyOf,
+  keyText,
+  PersistentVolumeClaim,
+  Pod,
+  Secret,
+  type Stores,
+  type WatchDeclaration,
+} from '../../lib/kube/index.ts';
+import { AUTHORITY_SECRET } from '../../network/membership/index.ts';
+import type { Dependencies } from '../context/dependencies.ts';
+import { type Model, ValidatorNode } from '../kinds.ts';
+import { names } from '../labels.ts';
+import { currentReports, type Reported } from '../model/world.ts';
+import { buildPod } from '../node/children/pod.ts';
+import { networkIdOf } from '../objects/network-key.ts';
+import { labelled, lookup, watched } from '../watch/watched.ts';
+import { claimsIn } from './runtime.ts';
+import { tokenDigestOf, tokenSecretName } from './token.ts';
+import type { CodeWorld, Protected, Trainer } from './world.ts';
+
+export const trainedModel = labelled(LABELS.trainingModel);
+
+export const watchedPods = {
+  ...watched.pods,
+  indexes: { trainingModel: (pod) => trainedModel(pod).map(keyText) },
+} satisfies WatchDeclaration<Pod>;
+
+export const tokenSecretOf = (stores: Stores, model: Model): Existing<Secret> | undefined =>
+  stores.of(Secret).get({ ...keyOf(model), name: tokenSecretName(model.metadata.name) });
+
+export function observeCode(
+  stores: Stores,
+  deps: Dependencies,
+  reported: Reported,
+  code: CodeWorld['code'],
+): CodeWorld {
+  const { model, learners, now } = reported;
+  const key = keyOf(model);
+  const selected = new Set(learners.map(({ node }) => node));
+  const ended = new Set(currentReports(reported).flatMap(({ node, report }) => (report.hasEnded ? [node] : [])));
+  const setting = deps.settings.of(stores, key.namespace, model.spec.network);
+  const trainerOf = (node: ValidatorNode): Trainer => {
+    const runtime = node.spec.runtimes?.find(({ name }) => name === code.runtime);
+    const canShare = setting !== undefined && claimsIn(runtime?.podTemplate?.spec).length > 0;
+    const mounted = canShare ? claimsIn(buildPod(node, setting).spec) : [];
+    return {
+      node,
+      exclusiveClaims: new Set(mounted.filter((name) => isExclusive(stores, key.namespace, name))),
+      hasEnded: ended.has(node.metadata.name),
+    };
+  };
+  const tokenDigest = tokenDigestOf(model, tokenSecretOf(stores, model));
+  const chartered = deps.reports.of(networkIdOf(model))?.charter.models.find(({ uid }) => uid === modelUid(model));
+  return {
+    model,
+    code,
+    trainers: lookup
+      .nodesOf(stores, key.namespace, model.spec.network)
+      .filter(({ metadata }) => selected.has(metadata.name))
+      .map(trainerOf),
+    pods: stores.of(Pod).byIndex('trainingModel', keyText(key)),
+    tokenDigest,
+    isChartered: tokenDigest !== undefined && chartered?.code?.tokenDigest === tokenDigest,
+    protected: protectedIn(stores, key.namespace),
+    setting: { ...deps.settings.everywhere, image: deps.settings.image },
+    now,
+  };
+}
+
+function isExclusive(stores: Stores, namespace: string, name: string): boolean {
+  const modes = stores.of(PersistentVolumeClaim).get({ namespace, name })?.spec?.accessModes ?? [];
+  return !modes.some((mode) => mode.endsWith('Many'));
+}
+
+function protectedIn(stores: Stores, namespace: string): Protected {
+  const nodes = stores.of(ValidatorNode).list(namespace);
+  const keys = nodes.flatMap((node) => [keySecretName(node, 'identity'), keySecretName(node, 'stake')]);
+  return {
+    secrets: new Set([AUTHORITY_SECRET, ...keys]),
+    claims: new Set(nodes.map(({ metadata }) => names.volume(metadata.name))),
+  };
+}

@@ -1,0 +1,83 @@
+/** What keeps the code of a Model from training on a validator, and the fix. Pure. */
+import { REASONS } from '../../api/index.ts';
+import type { Pod } from '../../lib/kube/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
+import { isOutOfService } from '../model/learners.ts';
+import { lacksGpu } from '../node/gpu.ts';
+import { isImageMissing } from '../node/pod-state.ts';
+import { type EndedPod, endOf } from './ended-pod.ts';
+import { currentPod, isDismissed } from './plan.ts';
+import { chooseRuntime } from './runtime.ts';
+import type { CodeWorld, Trainer } from './world.ts';
+
+export interface Obstacle {
+  readonly reason: 'RuntimeRefused' | 'CodeFailed' | 'WaitingForCode';
+  readonly message: string;
+}
+
+/** The validator knows what the code has said, and the pod shows why it says nothing. @param report about the present spec */
+export function obstacleOf(world: CodeWorld, trainer: Trainer, report: ModelReport | undefined): Obstacle | undefined {
+  const choice = chooseRuntime(world, trainer.node);
+  if (choice.is === 'refused') return { reason: REASONS.RuntimeRefused, message: choice.message };
+  const pod = currentPod(world, trainer);
+  const problem = report?.problem;
+  if (problem?.reason === REASONS.CodeFailed)
+    return { reason: REASONS.CodeFailed, message: pod ? `${problem.message}\n${logsOf(pod)}` : problem.message };
+  if (pod === undefined) return waiting(whyNoPod(trainer));
+  if (isDismissed(trainer, pod)) return undefined;
+  const end = endOf(pod);
+  if (end !== undefined) return endedObstacle(pod, end);
+  if (pod.status?.phase !== 'Running') return waiting(whyNotRunning(pod));
+  if (problem?.reason !== REASONS.WaitingForCode) return undefined;
+  return waiting(`Pod ${pod.metadata.name} is running, but its code has not joined yet. ${logsOf(pod)}`);
+}
+
+const waiting = (message: string): Obstacle => ({ reason: REASONS.WaitingForCode, message });
+
+const nameOf = ({ metadata }: Pod): string => `${metadata.name} -n ${metadata.namespace}`;
+
+const logsOf = (pod: Pod, container = 'code'): string => `See kubectl logs ${nameOf(pod)} -c ${container}`;
+
+const quoted = (message: string | undefined): string =>
+  (message ?? 'no message').trim().slice(0, 300).replace(/\.$/, '');
+
+function whyNoPod({ node }: Trainer): string {
+  if (node.spec.paused) return 'The ValidatorNode is paused, so it gets no training pod. Set its paused to false.';
+  return isOutOfService(node)
+    ? 'The training pod is created once the validator is ready. See kubectl get vn.'
+    : 'The training pod is being created.';
+}
+
+/** One pod can be evicted or killed for no fault of the code. */
+function endedObstacle(pod: Pod, { failures, replaceAt, exit }: EndedPod): Obstacle {
+  const { name } = pod.metadata;
+  const count = failures === 1 ? '' : ` ${failures} pods in a row have ended.`;
+  const next = `${count} The next pod starts at ${new Date(replaceAt).toISOString().slice(11, 19)} UTC.`;
+  if (exit === undefined || pod.status?.message !== undefined)
+    return waiting(
+      `Pod ${name} was stopped: ${quoted(pod.status?.message)}.${next} See kubectl describe pod ${nameOf(pod)}`,
+    );
+  const message = exit.isOutOfMemory
+    ? `Container ${exit.container} of pod ${name} has run out of memory.${next} Raise resources.limits.memory of the runtime.`
+    : `Container ${exit.container} of pod ${name} has ended with exit code ${exit.code} before the training was over.${next} ${logsOf(pod, exit.container)}`;
+  return { reason: failures === 1 ? REASONS.WaitingForCode : REASONS.CodeFailed, message };
+}
+
+function whyNotRunning(pod: Pod): string {
+  const { name } = pod.metadata;
+  const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  const scheduled = conditions.find(({ type }) => type === 'PodScheduled');
+  if (scheduled?.status === 'False') {
+    const fix = lacksGpu(scheduled.message ?? '')
+      ? 'Add a node with a free GPU, or remove resources.gpu from the runtime.'
+      : 'Add a node, or correct resources or podTemplate of the runtime. A pod in a queue waits for its turn.';
+    return `Pod ${name} cannot be scheduled: ${quoted(scheduled.message)}. ${fix}`;
+  }
+  const blocked = [...initContainerStatuses, ...containerStatuses].find(({ state }) => state?.waiting?.message);
+  const detail = quoted(blocked?.state?.waiting?.message);
+  if (isImageMissing(pod))
+    return `Pod ${name} cannot pull its image: ${detail}. Correct code.image, the image of the runtime, or imagePullSecrets of the validator.`;
+  if (blocked !== undefined)
+    return `Container ${blocked.name} of pod ${name} cannot be created: ${detail}. Create the missing object, or correct podTemplate of the runtime.`;
+  return `Pod ${name} is starting. If this lasts, see kubectl describe pod ${nameOf(pod)}`;
+}

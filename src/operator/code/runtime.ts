@@ -1,0 +1,64 @@
+/** Which runtime of a validator runs a Model, and what a runtime may not do. Pure. */
+import type { Runtime } from '../../api/index.ts';
+import { isRecord } from '../../lib/base/index.ts';
+import type { ValidatorNode } from '../kinds.ts';
+import type { CodeWorld, Protected } from './world.ts';
+
+export type RuntimeChoice =
+  | { readonly is: 'allowed'; readonly runtime: Runtime }
+  /** The message has the fix. */
+  | { readonly is: 'refused'; readonly message: string };
+
+const WHERE = 'of the ValidatorNode, or of the template of its fleet';
+
+export function chooseRuntime(world: Pick<CodeWorld, 'code' | 'protected'>, node: ValidatorNode): RuntimeChoice {
+  const { code } = world;
+  const { runtimes = [] } = node.spec;
+  const runtime = runtimes.find(({ name }) => name === code.runtime);
+  if (runtime === undefined) {
+    const others = runtimes.map(({ name }) => name).join(' or ');
+    const otherwise = others === '' ? '' : ` Or set code.runtime to ${others}.`;
+    return { is: 'refused', message: `There is no runtime ${code.runtime}. Add it to runtimes ${WHERE}.${otherwise}` };
+  }
+  const brought = (['upload', 'image', 'command'] as const).filter((field) => code[field] !== undefined);
+  if (brought.length > 0 && runtime.allowCode !== true) {
+    const fields = brought.map((field) => `code.${field}`).join(' and ');
+    const message = `Runtime ${runtime.name} does not allow ${fields}. Set its allowCode to true in runtimes ${WHERE}. Or remove ${fields} from the Model.`;
+    return { is: 'refused', message };
+  }
+  const forbidden = forbiddenIn(runtime.podTemplate?.spec ?? {}, world.protected);
+  if (forbidden === undefined) return { is: 'allowed', runtime };
+  return {
+    is: 'refused',
+    message: `The podTemplate of runtime ${runtime.name} ${forbidden}. Remove that from runtimes ${WHERE}.`,
+  };
+}
+
+/** What a template does that a training pod must not, as the end of a sentence. */
+function forbiddenIn(spec: Readonly<Record<string, unknown>>, { secrets, claims }: Protected): string | undefined {
+  // null removes the operator's value, and the defaults of Kubernetes are true and Always.
+  const { automountServiceAccountToken = false, restartPolicy = 'Never' } = spec;
+  if (automountServiceAccountToken !== false || valuesOf(spec, 'serviceAccountToken').length > 0)
+    return 'mounts the token of a service account, which training pods never get';
+  if (restartPolicy !== 'Never') return 'sets restartPolicy, although the operator replaces the pods that have ended';
+  const key = secretsIn(spec).find((name) => secrets.has(name));
+  if (key !== undefined) return `reads Secret ${key}, which holds a key`;
+  const volume = claimsIn(spec).find((name) => claims.has(name));
+  return volume === undefined ? undefined : `mounts claim ${volume}, which is the volume of a validator`;
+}
+
+/** The claims that a pod spec, or a part of one, mounts. */
+export const claimsIn = (spec: unknown): readonly string[] => valuesOf(spec, 'claimName').map(String);
+
+/** The Secrets that volumes, projected volumes, `env` and `envFrom` name. */
+function secretsIn(spec: unknown): readonly string[] {
+  const references = ['secret', 'secretRef', 'secretKeyRef'].flatMap((field) => valuesOf(spec, field));
+  return [...valuesOf(spec, 'secretName'), ...valuesOf(references, 'name')].map(String);
+}
+
+/** The values of all fields with this name, at any depth. A template has no schema, so it can have any shape. */
+function valuesOf(value: unknown, field: string): readonly unknown[] {
+  if (Array.isArray(value)) return value.flatMap((item) => valuesOf(item, field));
+  if (!isRecord(value)) return [];
+  return Object.entries(value).flatMap(([name, inner]) => (name === field ? [inner] : valuesOf(inner, field)));
+}

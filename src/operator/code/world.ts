@@ -1,0 +1,36 @@
+import type { Existing, Pod } from '../../lib/kube/index.ts';
+import type { Model, ValidatorNode } from '../kinds.ts';
+import type { GlobalPodSetting } from '../node/pod-settings.ts';
+
+/** A validator that is selected to train the Model. */
+export interface Trainer {
+  readonly node: ValidatorNode;
+  /** The claims that its own pod mounts, and that only one Node can mount at a time. */
+  readonly exclusiveClaims: ReadonlySet<string>;
+  /** It reports that it has ended the run of the present spec. */
+  readonly hasEnded: boolean;
+}
+
+/** Names of the objects in a namespace that no training pod may read. */
+export interface Protected {
+  readonly secrets: ReadonlySet<string>;
+  readonly claims: ReadonlySet<string>;
+}
+
+/** Everything known about the training pods of one Model at one moment. */
+export interface CodeWorld {
+  readonly model: Model;
+  readonly code: NonNullable<Model['spec']['code']>;
+  readonly trainers: readonly Trainer[];
+  /** All pods with the label of the Model, also those that are being deleted. */
+  readonly pods: readonly Existing<Pod>[];
+  /** Absent while the Model has no token. */
+  readonly tokenDigest: string | undefined;
+  /** The charter has the Model with this token, so validators will admit its pods. */
+  readonly isChartered: boolean;
+  readonly protected: Protected;
+  /** `image` is the default image of validators. */
+  readonly setting: GlobalPodSetting & { readonly image: string };
+  /** Unix ms. */
+  readonly now: number;
+}

@@ -1,0 +1,144 @@
+import { describe, expect, it } from 'vitest';
+import { findCondition, type Model } from '../../../../src/api/index.ts';
+import type { CharterModel } from '../../../../src/network/membership/index.ts';
+import type { ModelReport } from '../../../../src/network/overlay/index.ts';
+import { codeCharterPart } from '../../../../src/operator/code/charter.ts';
+import { codePart } from '../../../../src/operator/code/status.ts';
+import type { CodeWorld } from '../../../../src/operator/code/world.ts';
+import { modelEvents } from '../../../../src/operator/model/events.ts';
+import { type Learner, modelStatus } from '../../../../src/operator/model/status.ts';
+import { uploadHandovers } from '../../../../src/operator/node/upload-handover.ts';
+import { NOW } from '../cluster.ts';
+import { edited, four, type Judged, keeping, messageOf, stateOf, version } from '../model/reporting-fleet.ts';
+import { codeModel, codeSpec, exited, started, trainer, UPLOAD, verbs, worldOf } from './objects.ts';
+
+const trainers = ['a', 'b', 'c', 'd'].map((name) => trainer(name));
+const fleet = (model: Model): CodeWorld => worldOf({ model, trainers });
+
+function judged(model: Model, learners: readonly Learner[], world = started(fleet(model))): Judged {
+  const newest = learners.at(-1)?.received?.report.models[0]?.certified;
+  const all = { model, now: NOW, learners, shards: [], version: newest, listening: true, curve: [] };
+  return { ...model, status: modelStatus(all, [], [codePart(world, all)]) };
+}
+
+const WAITING = { loss: null, accuracy: null, problem: { reason: 'WaitingForCode', message: 'No pod has joined.' } };
+const { serves: _, ...STORED } = keeping([version(20, { metrics: { loss: 0.2 } })]);
+const ENDED: Partial<ModelReport> = { ...STORED, loss: 0.2, rounds: 20, hasEnded: true };
+
+/** The first status records the version, and the second the end. */
+const finished = (model = codeModel()): Judged => judged(judged(model, four(ENDED)), four(ENDED));
+
+const states = (model: Model): readonly string[] => [stateOf(model, 'Ready'), stateOf(model, 'Learning')];
+
+function charterCode(model: Model): CharterModel['code'] {
+  const content = { members: [], placements: [], models: [{ uid: 'uid-model', spec: model.spec } as CharterModel] };
+  return codeCharterPart([model], () => 'digest').content?.(content, { recorded: [], newest: [] }).models[0]?.code;
+}
+
+describe('a Model with code', () => {
+  it('is ready while it trains, without a Service or a condition Serving', () => {
+    const model = judged(codeModel(), four({ age: 1 }));
+    expect(states(model)).toEqual(['True Reconciled', 'True Reconciled']);
+    expect(findCondition(model, 'Serving')).toBeUndefined();
+    expect(model.status.serving).toEqual({ policy: 'best', defaultVersion: 'best' });
+  });
+
+  it.each([
+    [20, 'True Reconciled'],
+    [120, 'False Stuck'],
+  ])('has, after %i minutes without an update, the condition Learning %s', (minutes, state) => {
+    const trainedAt = new Map([['uid-model', NOW - minutes * 60_000]]);
+    const learners = four({ age: 1 }).map((one) => ({ ...one, received: { ...one.received!, trainedAt } }));
+    expect(stateOf(judged(codeModel(), learners), 'Learning')).toBe(state);
+  });
+
+  const waitingFor = (reason: string) => [{ name: 'code', state: { waiting: { reason, message: 'not found' } } }];
+  const unscheduled = [{ type: 'PodScheduled', status: 'False', message: '2 Insufficient nvidia.com/gpu.' }];
+  it.each([
+    ['remove resources.gpu', { phase: 'Pending', conditions: unscheduled }],
+    ['cannot pull its image: not found', { phase: 'Pending', containerStatuses: waitingFor('ErrImagePull') }],
+    ['correct podTemplate', { phase: 'Pending', containerStatuses: waitingFor('CreateContainerConfigError') }],
+    ['exit code 127', exited(127)],
+    ['Raise resources.limits.memory', exited(137, NOW, { reason: 'OOMKilled' })],
+    ['was stopped: Preempted', { phase: 'Failed', message: 'Preempted' }],
+    ['has not joined yet', { phase: 'Running' }],
+  ])('waits for its pod with the words "%s"', (words, status) => {
+    const model = judged(codeModel(), four(WAITING), started(fleet(codeModel()), status));
+    expect(states(model)).toEqual(['False WaitingForCode', 'False WaitingForCode']);
+    expect(messageOf(model, 'Ready')).toContain(words);
+    expect(modelEvents(undefined, model.status).filter(({ type }) => type === 'Warning')).toEqual([]);
+  });
+
+  it('stays ready while one pod is missing, and while it has a version to pull', () => {
+    expect(states(judged(codeModel(), four({ age: 1 }, WAITING)))).toEqual(['True Reconciled', 'True Reconciled']);
+    const waiting = judged(codeModel(), four({ ...STORED, ...WAITING }));
+    expect(states(waiting)).toEqual(['True Reconciled', 'False WaitingForCode']);
+  });
+
+  it('has failed if its code says so, or if two pods in a row have ended', () => {
+    const failed = judged(codeModel(), four({ problem: { reason: 'CodeFailed', message: 'KeyError: x' } }));
+    expect(states(failed)).toEqual(['False CodeFailed', 'False CodeFailed']);
+    expect(messageOf(failed, 'Ready')).toMatch(/^a: KeyError: x\nSee kubectl logs loans-a-\w+ -n garden -c code$/);
+    const twice = started({ ...started(fleet(codeModel()), exited(1)), now: NOW + 10_000 }, exited(1));
+    expect(stateOf(judged(codeModel(), four(WAITING), twice), 'Stalled')).toBe('True CodeFailed');
+  });
+
+  it.each([
+    [{ runtime: 'jax' }, 'Or set code.runtime to torch.'],
+    [{ upload: UPLOAD }, 'Set its allowCode to true'],
+  ])('is refused with %j', (code, fix) => {
+    const model = judged(codeModel(code), four(WAITING));
+    expect(stateOf(model, 'Stalled')).toBe('True RuntimeRefused');
+    expect(messageOf(model, 'Ready')).toContain(fix);
+  });
+
+  it('keeps a validator from leaving with the last copy of its upload', () => {
+    const [own] = four({ upload: { cid: UPLOAD.cid, state: 'whole' } });
+    const models = [codeModel({ upload: UPLOAD })];
+    expect(uploadHandovers({ now: NOW, listening: true, models, own: own?.received, others: () => [] })).toHaveLength(
+      1,
+    );
+  });
+});
+
+describe('the end of a run', () => {
+  it('is recorded, reaches the charter, and deletes the pods', () => {
+    const model = finished();
+    expect(states(model)).toEqual(['True Reconciled', 'False RoundsCompleted']);
+    expect(model.status.code).toEqual({ rounds: 20, finished: expect.any(String) });
+    expect(charterCode(model)).toEqual({ tokenDigest: 'digest', isFinished: true });
+    expect(verbs({ ...started(fleet(codeModel())), model })).toEqual(['delete', 'delete', 'delete', 'delete']);
+  });
+
+  it('waits for a validator that is silent', () => {
+    const learners = four(ENDED).map((one) => (one.node === 'd' ? { ...one, received: undefined } : one));
+    const model = judged(judged(codeModel(), learners), learners);
+    expect(model.status.code?.finished).toBeUndefined();
+    expect(stateOf(model, 'Learning')).toBe('False Pending');
+  });
+
+  it('outlasts a restart of the validators, and so do the metrics', () => {
+    const model = judged(finished(), four({ ...STORED, ...WAITING }));
+    expect(states(model)).toEqual(['True Reconciled', 'False RoundsCompleted']);
+    expect([model.status.loss, model.status.servedMetrics?.loss].map(Number)).toEqual([0.2, 0.2]);
+    expect(verbs(fleet(model))).toEqual([]);
+  });
+
+  it('does not hold for more rounds, whatever validators say of the earlier spec', () => {
+    const model = judged(edited(finished(), codeSpec({ rounds: 30 })), four(ENDED));
+    expect(model.status.code).toEqual({ rounds: 30 });
+    expect(charterCode(model)).toEqual({ tokenDigest: 'digest' });
+    expect(verbs(fleet(model))).toHaveLength(4);
+  });
+
+  it('does not hold once the versions are lost', () => {
+    const model = judged(finished(), four({ ...WAITING, inventory: [] }));
+    expect(model.status.lostVersion?.age).toBe(20);
+    expect(verbs(fleet(model))).toHaveLength(4);
+  });
+
+  it('leads to the advice to send the code again after a loss', () => {
+    const model = judged(finished(codeModel({ upload: UPLOAD })), four({ ...WAITING, inventory: [] }));
+    expect(messageOf(model, 'Replicated')).toContain('send the code: murmur train my-app --name loans -n garden');
+  });
+});
