@@ -6,8 +6,9 @@
 from .errors import CodeError
 from .functions import serve
 from .protocol import Trained
+from .pytorch import Run, join, load
 from .script import settings
 from .session import Start
 from .tensors import Weights, load_weights
 
-__all__ = ["CodeError", "Start", "Trained", "Weights", "load_weights", "serve", "settings"]
+__all__ = ["CodeError", "Run", "Start", "Trained", "Weights", "join", "load", "load_weights", "serve", "settings"]

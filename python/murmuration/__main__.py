@@ -12,7 +12,8 @@ from typing import Any
 
 from .connection import is_in_pod
 from .errors import CodeError, describe, log_error
-from .script import NEVER_JOINED, script_session
+from .loop import Loop
+from .script import script_session
 from .seeding import seed_generators
 from .session import Session
 
@@ -71,8 +72,13 @@ def _run_script(path: Path, arguments: Sequence[str], has_validator: bool) -> No
             if session is None or session.is_closed:
                 raise
             raise CodeError(_describe_exit(end)) from None
-    if session is not None and not session.is_closed:
-        raise CodeError(NEVER_JOINED)
+    if Loop.joined is not None:
+        Loop.joined.finish()
+    elif session is not None and not session.is_closed:
+        raise CodeError(
+            "The script ended without joining the training. Call murmuration.join(model, optimizer, evaluate=...) "
+            "before a PyTorch loop, or murmuration.serve(weights, train, evaluate)."
+        )
 
 
 def _check(path: Path, config: Sequence[str], loss: str | None, ignore_strategy: bool) -> int:

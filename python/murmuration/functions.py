@@ -8,7 +8,7 @@ from .connection import is_in_pod
 from .errors import log
 from .metrics import evaluation_result
 from .protocol import Start, Trained, Trainer, serve_trainer
-from .script import needs_restart, restart, script_session
+from .script import ALONE, needs_restart, restart, script_session
 from .tensors import Weights, as_float32
 
 Train = Callable[[Weights, int], Weights | Trained]
@@ -57,7 +57,7 @@ class _Functions:
 
 
 def _train_alone(trainer: _Functions) -> Weights:
-    log("There is no validator, so this script trains alone. Use murmur train to run it on a fleet.")
+    log(ALONE)
     weights = trainer.weights
     for round in range(1, (trainer.rounds or 1) + 1):
         trained = trainer.train(_copy(weights), round)

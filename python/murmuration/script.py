@@ -8,12 +8,10 @@ from typing import NoReturn
 
 from .connection import is_in_pod
 from .errors import CodeError, log
+from .ranks import ranks_of_process
 from .session import Session, Start
 
-NEVER_JOINED = (
-    "The script ended without joining the training. Call murmuration.join(model, optimizer, evaluate=...) "
-    "before a PyTorch loop, or murmuration.serve(weights, train, evaluate)."
-)
+ALONE = "There is no validator, so this script trains alone. Use murmur train to run it on a fleet."
 
 # The script may change both, and a restart must begin as the first start did.
 _FIRST_FOLDER = os.getcwd()
@@ -28,17 +26,8 @@ def settings() -> Start:
     """
     if not is_in_pod():
         return Start()
-    if has_ranks():
-        from .pytorch.ranks import Ranks
-
-        ranks = Ranks.of_process()
-        return ranks.share(script_session().start if ranks.is_first else Start())
-    return script_session().start
-
-
-def has_ranks() -> bool:
-    """Tells whether torchrun has started several processes."""
-    return int(os.environ.get("WORLD_SIZE", "1")) > 1
+    ranks = ranks_of_process()
+    return ranks.share(script_session().start if ranks.is_first else Start())
 
 
 def script_session() -> Session:

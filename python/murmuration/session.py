@@ -17,7 +17,7 @@ class Start:
     seed: int = 0
     index: int = 0
     of: int = 1
-    local_steps: int = 1
+    local_steps: int = 50
     config: Mapping[str, str] = field(default_factory=dict)
     rounds: int | None = None
     loss: str | None = None
@@ -100,6 +100,10 @@ class Session:
             log_error(error)
             result = {"error": describe(error)}
         self._exchange(result)
+
+    def answer_error(self, line: str) -> None:
+        """Says that this task has failed, and goes on."""
+        self._exchange({"error": line})
 
     def fail(self, error: BaseException) -> None:
         """Reports an error that ends the process."""

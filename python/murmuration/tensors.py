@@ -1,9 +1,10 @@
 """Reads and writes float32 safetensors without copying the numbers, and with NumPy alone."""
 
+import hashlib
 import json
 import math
 import os
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -85,6 +86,15 @@ def load_weights(path: str | os.PathLike[str]) -> Weights:
         return decode(data)
     except ValueError as error:
         raise CodeError(f"{file} cannot be read as float32 safetensors: {error}. Pull the Model again.") from None
+
+
+def digest_of(tensors: Iterable[tuple[str, NDArray[Any]]]) -> str:
+    """Returns a SHA-256 digest in hex of names, shapes and numbers. It holds only one tensor at a time."""
+    digest = hashlib.sha256()
+    for name, tensor in tensors:
+        digest.update(json.dumps([name, tensor.shape]).encode())
+        digest.update(np.ascontiguousarray(tensor).reshape(-1).view(np.uint8).data)
+    return digest.hexdigest()
 
 
 def shapes_of(weights: Mapping[str, Any]) -> dict[str, tuple[int, ...]]:

@@ -37,6 +37,7 @@ class ScriptedValidator:
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
+        self.executable = sys.executable
         self.faults: list[int | str] = []
         self.sessions: list[str] = []
         self.process: subprocess.Popen[bytes] | None = None
@@ -61,7 +62,7 @@ class ScriptedValidator:
         """Starts Python as in a training pod."""
         environment = {**plain_environment(), **self.environment}
         with (self.folder / "log").open("wb") as log:
-            command = [sys.executable, *arguments]
+            command = [self.executable, *arguments]
             self.process = subprocess.Popen(command, cwd=self.folder, env=environment, stdout=log, stderr=log)
 
     @property

@@ -1,0 +1,44 @@
+import os
+
+import numpy as np
+import pytest
+from scripted_validator import ScriptedValidator
+
+from murmuration.tensors import encode
+
+pytestmark = pytest.mark.skipif("KERAS_PYTHON" not in os.environ, reason="KERAS_PYTHON names no Python with Keras")
+
+MODEL = """
+import keras, numpy as np
+import murmuration.keras
+
+layers = [keras.layers.Dense(4, trainable=False), keras.layers.BatchNormalization(), keras.layers.Dense(1)]
+model = keras.Sequential([keras.Input((2,)), *layers])
+model.compile(keras.optimizers.SGD(0.1), "mse")
+x = np.random.default_rng(0).normal(size=(40, 2))
+y = x.sum(axis=1)
+evaluate = lambda: model.evaluate(x, y, batch_size=40, verbose=0, return_dict=True)
+"""
+FIT = "model.fit(x, y, batch_size=8, shuffle=False, verbose=0, callbacks=[murmuration.keras.Join(evaluate, rows=40)])"
+
+
+def test_fit_is_divided_into_rounds_and_its_weights_load(validator: ScriptedValidator) -> None:
+    validator.executable = os.environ["KERAS_PYTHON"]
+    validator.environment["KERAS_BACKEND"] = "jax"
+    (validator.folder / "train.py").write_text(MODEL + FIT)
+    validator.run("train.py")
+    first = validator.start()
+    assert len(first.fields["frozen"]) == 64
+    assert set(first.weights) == {"2.gamma", "3.beta", "4.moving_mean", "5.moving_variance", "6.kernel", "7.bias"}
+    far = {**first.weights, "7.bias": np.array([100.0])}
+    # Each step takes a fifth off the error of the bias, and a round has two steps.
+    assert validator.train(far).weights["7.bias"].item() == pytest.approx(64, abs=1)
+    assert validator.evaluate(far).fields["loss"] == pytest.approx(10_000, rel=0.1)
+    assert validator.train(far, 2).weights["7.bias"].item() == pytest.approx(64, abs=1)
+    last = validator.train(far, 3)
+    assert (last.fields, last.weights["7.bias"].item()) == ({"rows": 40, "finished": True}, pytest.approx(80, abs=1))
+    assert validator.stop() == 0
+
+    (validator.folder / "model.safetensors").write_bytes(b"".join(encode(far)))
+    validator.python("-c", MODEL + "murmuration.keras.load(model, '.')\nassert layers[2].bias.numpy() == 100")
+    assert validator.exit_code() == 0, validator.log

@@ -1,0 +1,156 @@
+from pathlib import Path
+
+import numpy as np
+import pytest
+from scripted_validator import SAMPLES, ScriptedValidator
+
+import murmuration
+from murmuration.tensors import encode
+
+torch = pytest.importorskip("torch")
+nn = torch.nn
+
+# Each step adds 1 to the weight, so that the tests can count steps.
+COUNTING = """
+import os, torch, murmuration
+
+model = torch.nn.Linear(1, 1, bias=False)
+if "RANK" in os.environ:
+    torch.distributed.init_process_group("gloo")
+    model = torch.nn.parallel.DistributedDataParallel(model)
+optimizer = torch.optim.SGD(model.parameters(), lr=1)
+
+def evaluate():
+    loss = model(torch.ones(1))[0]
+    assert not (loss == 13 and os.environ.get("RANK") == "1"), "unlucky"
+    return {"val_loss": loss}
+
+run = murmuration.join(model, optimizer, evaluate=evaluate)
+print("rows", list(run.shard(range(7))))
+for step in range(5):
+    print("round", run.round)
+    optimizer.zero_grad()
+    (-model(torch.ones(1))).backward()
+    optimizer.step()
+print("the loop has ended")
+"""
+
+
+def counting(validator: ScriptedValidator) -> Path:
+    (validator.folder / "train.py").write_text(COUNTING)
+    return validator.folder / "train.py"
+
+
+def weight(value: float) -> murmuration.Weights:
+    return {"weight": np.full((1, 1), value, np.float32)}
+
+
+def mixed_model() -> object:
+    model = nn.Sequential(nn.Linear(2, 2), nn.BatchNorm1d(2), nn.Dropout(), nn.Linear(2, 2), nn.Linear(2, 2))
+    model[0].requires_grad_(False)
+    model[4].weight = model[3].weight
+    model.register_buffer("mask", torch.tensor([0, -torch.inf]))
+    return model.to(torch.bfloat16)
+
+
+def wrap(model: object, evaluate: object = None) -> object:
+    from murmuration.pytorch.model import TorchModel
+
+    return TorchModel(model, evaluate)
+
+
+def test_a_loop_is_divided_into_rounds_and_ends_with_a_short_one(validator: ScriptedValidator) -> None:
+    validator.run(counting(validator))
+    first = validator.start(index=1, of=3, seed=3).weights
+    torch.manual_seed(3)
+    assert first["weight"].item() == nn.Linear(1, 1, bias=False).weight.item()
+    trained = validator.train(weight(10), round=8)
+    assert (trained.weights["weight"].item(), trained.fields) == (12, {"rows": 2})
+    assert validator.evaluate(weight(50)).fields == {"loss": 50}
+    assert validator.start(index=1, of=3, seed=3).weights["weight"] == first["weight"]
+    assert validator.train(weight(20), round=9).weights["weight"].item() == 22
+    last = validator.train(weight(30), round=10)
+    assert (last.weights["weight"].item(), last.fields) == (31, {"rows": 2, "finished": True})
+    assert validator.train(weight(30), round=10).weights["weight"].item() == 30
+    assert validator.stop() == 0
+    assert "rows [1, 4]\nround 8\nround 8\nround 9\n" in validator.log
+
+
+def test_two_ranks_follow_one_session_and_stop_within_the_loop(validator: ScriptedValidator) -> None:
+    launch = ["--nproc-per-node=2", "--rdzv-backend=c10d", "--rdzv-endpoint=127.0.0.1:0", "--local-addr=127.0.0.1"]
+    validator.python("-m", "torch.distributed.run", *launch, "-m", "murmuration", "run", str(counting(validator)))
+    validator.start()
+    assert validator.train(weight(10)).weights["weight"].item() == 12
+    assert validator.evaluate(weight(13)).fields["error"].endswith("unlucky")
+    assert validator.evaluate(weight(14)).fields == {"loss": 14}
+    assert validator.stop() == 0
+    assert len(validator.sessions) == 1
+    assert "the loop has ended" not in validator.log
+
+
+def test_the_resnet_sample_learns_and_its_weights_load(validator: ScriptedValidator) -> None:
+    import runpy
+
+    sample = SAMPLES / "resnet" / "train.py"
+    validator.run(sample)
+    weights = validator.start(localSteps=40, of=4).weights
+    for round in range(1, 4):
+        weights = validator.train(weights, round).weights
+    measured = validator.evaluate(weights).fields
+    assert measured["metrics"]["accuracy"] > 0.7
+    (validator.folder / "model.safetensors").write_bytes(b"".join(encode(weights)))
+    code = runpy.run_path(str(sample))
+    model = code["resnet"]().eval()
+    murmuration.load(model, validator.folder)
+    assert code["validate"](model, code["stripes"](256, seed=2))["loss"] == pytest.approx(measured["loss"], rel=1e-3)
+
+
+def test_trainable_parameters_and_statistics_are_exchanged_once_as_float32() -> None:
+    weights = wrap(mixed_model()).weights()
+    assert set(weights) == {"1.weight", "1.bias", "1.running_mean", "1.running_var", "3.weight", "3.bias", "4.bias"}
+    assert {tensor.dtype for tensor in weights.values()} == {np.dtype(np.float32)}
+
+
+def test_the_digest_follows_only_frozen_parameters() -> None:
+    model = mixed_model()
+    digest = wrap(model).frozen_digest()
+    model[3].bias.data += 1
+    assert wrap(model).frozen_digest() == digest
+    model[0].bias.data += 1
+    assert wrap(model).frozen_digest() != digest
+
+
+def test_an_evaluation_keeps_modes_generators_and_counters() -> None:
+    model = mixed_model()
+    model[2].eval()
+    modes = [module.training for module in model.modules()]
+    state = torch.get_rng_state()
+    wrap(model, lambda: model.train()(torch.rand(4, 2, dtype=torch.bfloat16))).evaluate()
+    assert [module.training for module in model.modules()] == modes
+    assert torch.equal(torch.get_rng_state(), state)
+    assert model[1].num_batches_tracked == 0
+
+
+def test_a_parameter_that_is_unfrozen_later_is_refused() -> None:
+    model = mixed_model()
+    wrapped = wrap(model)
+    model[0].requires_grad_(True)
+    with pytest.raises(murmuration.CodeError, match=r"0\.weight became trainable"):
+        wrapped.weights()
+
+
+def test_a_file_of_another_model_is_refused(tmp_path: Path) -> None:
+    (tmp_path / "model.safetensors").write_bytes(b"".join(encode(weight(1))))
+    with pytest.raises(murmuration.CodeError, match="the tensor bias is missing"):
+        murmuration.load(nn.Linear(1, 1), tmp_path)
+
+
+def test_without_a_validator_a_loop_trains_alone(capsys: pytest.CaptureFixture[str]) -> None:
+    model = nn.Linear(1, 1)
+    optimizer = torch.optim.SGD(model.parameters(), lr=1)
+    run = murmuration.join(model, optimizer, evaluate=lambda: 0)
+    for _ in range(run.settings.local_steps):
+        optimizer.step()
+    run.finish()
+    assert (run.round, len(run.shard(range(5)))) == (2, 5)
+    assert "trains alone" in capsys.readouterr().err

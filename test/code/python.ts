@@ -1,0 +1,34 @@
+/** The Pythons of the tests of training code. Each is installed into the cache folder on first use. */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { patient } from '../time-limits.ts';
+
+const run = promisify(execFile);
+const CHECKOUT = join(import.meta.dirname, '../..');
+
+async function installed(script: string, ...args: readonly string[]): Promise<string> {
+  const { stdout } = await run(join(CHECKOUT, 'tools', script), args, { timeout: patient(900_000) });
+  return stdout.trim();
+}
+
+/** The path of a Python with NumPy, pytest, ruff and mypy. */
+export const numpyPython = (): Promise<string> => installed('python.sh', 'numpy');
+
+/** The path of a Python with Flower, scikit-learn and pytest. */
+export const flowerPython = (): Promise<string> => installed('python.sh', 'flower');
+
+/** The path of a Python with PyTorch and pytest. */
+export const torchPython = (): Promise<string> => installed('python.sh', 'torch');
+
+/** The path of a Python with Keras and JAX. */
+export const kerasPython = (): Promise<string> => installed('python-runtimes.sh');
+
+/** Runs `python -m` in the folder python/, and returns what it has printed. If it fails, the error has that text. */
+export async function runModule(python: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<string> {
+  const options = { cwd: join(CHECKOUT, 'python'), env: { ...process.env, ...env } };
+  const { stdout } = await run(python, ['-m', ...args], options).catch((cause: Error & { stdout?: string }) => {
+    throw new Error(`${cause.message}\n${cause.stdout ?? ''}`);
+  });
+  return stdout;
+}

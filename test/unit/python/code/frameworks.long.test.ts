@@ -1,0 +1,20 @@
+import { expect, it } from 'vitest';
+import { flowerPython, kerasPython, numpyPython, runModule, torchPython } from '../../../code/python.ts';
+
+/** The last line of pytest if no test was skipped, as it would be without its framework. */
+const ALL_PASSED = /^\d+ passed(, \d+ warnings?)? in /m;
+
+it('the Python package passes its tests with PyTorch', async () => {
+  const output = await runModule(await torchPython(), ['pytest', '-q', 'tests/frameworks/test_pytorch.py']);
+  expect(output).toMatch(ALL_PASSED);
+});
+
+it('the Python package passes its tests with Keras', async () => {
+  const env = { KERAS_PYTHON: await kerasPython() };
+  const output = await runModule(await numpyPython(), ['pytest', '-q', 'tests/frameworks/test_keras.py'], env);
+  expect(output).toMatch(ALL_PASSED);
+});
+
+it('the Python package passes its tests with Flower', async () => {
+  expect(await runModule(await flowerPython(), ['pytest', '-q', 'tests/flower'])).toMatch(ALL_PASSED);
+});

@@ -1,0 +1,45 @@
+#!/usr/bin/env bash
+# python.sh [numpy|flower|torch]: installs a Python for the tests of python/ into the cache
+# folder, once, and prints the path of its python3. All have NumPy and pytest. The default,
+# numpy, also has ruff and mypy.
+source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+
+kind=${1:-numpy}
+case $kind in
+  numpy) packages=(numpy==2.4.6 pytest==9.2.0 safetensors==0.8.0 ruff==0.17.8 mypy==2.5.0) ;;
+  flower) packages=(numpy==2.4.6 pytest==9.2.0 flwr==1.42.0 scikit-learn==1.9.1) ;;
+  # From conda-forge, since the wheels of PyPI bring gigabytes of CUDA.
+  torch) packages=(python=3.12 numpy==2.5.4 pytest==9.1.1 'pytorch=2.13.0=cpu_generic*') ;;
+  *) die "There is no Python \"$kind\". Choose numpy, flower or torch." ;;
+esac
+home=$CACHE/python-$kind-$(printf '%s' "${packages[*]}" | "${sha256[@]}" | cut -c1-8)
+log=$CACHE/log/python-$kind.log
+
+has_venv() { python3 -c 'import venv, ensurepip' 2> /dev/null; }
+
+install_with_pip() {
+  has_venv || "$TOOLS/apt.sh" python3-venv || true
+  has_venv || die "The tests of python/ need python3 with venv and pip, which are not installed." \
+    "Install them (Debian: apt-get install python3-venv), then run this again."
+  python3 -m venv "$home"
+  patiently "fetching ${packages[*]}" "$log" \
+    "$home/bin/python3" -m pip install --quiet --disable-pip-version-check --no-compile --only-binary :all: "${packages[@]}" ||
+    die "${packages[*]} could not be installed with pip: there are no wheels for $(python3 -V) on this machine, or the package index is not reachable." \
+      "Use Python 3.11 or newer, and check the settings of pip."
+}
+
+install_with_micromamba() {
+  command -v micromamba > /dev/null || die "PyTorch is missing." "Install micromamba, then run this again."
+  patiently "fetching PyTorch" "$log" \
+    micromamba create --yes --no-pyc --prefix "$home" --override-channels --channel conda-forge "${packages[@]}"
+}
+
+install() {
+  [[ -e $home/complete && -x $home/bin/python3 ]] && return
+  sweep '' "python-$kind-*"
+  if [[ $kind == torch ]]; then install_with_micromamba; else install_with_pip; fi
+  : > "$home/complete"
+}
+
+once "python-$kind" install
+printf '%s\n' "$home/bin/python3"
