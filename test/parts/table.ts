@@ -42,6 +42,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'unit/**/*.medium',
       // The shortest real run of each feature.
       'unit/validator/{lora,pipeline,privacy,adapters}.long',
+      'unit/python/package.long',
       'unit/validator/audit/audits.long',
       'unit/validator/backup/restore.long',
       'unit/validator/*/openai.long',
