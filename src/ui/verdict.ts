@@ -55,7 +55,11 @@ export function verdictOf(networks: readonly ShownNetwork[], problems: readonly 
       models.length === 1 ? `${only.name} has reached its target.` : 'All models have reached their targets.';
     return { mood: 'good', title, text };
   }
-  const learning = models.filter(({ updates, isConverged }) => updates > 0 && !isConverged);
+  if (models.every(({ code, isConverged }) => code?.isCompleted || isConverged) && models.some(({ code }) => code?.isCompleted)) {
+    const title = models.length === 1 ? `${only.name} has finished its rounds.` : 'All models are trained.';
+    return { mood: 'good', title, text };
+  }
+  const learning = models.filter(({ updates, isConverged, code }) => updates > 0 && !isConverged && !code?.isCompleted);
   const [first] = learning;
   const loading = models.find((model) => model.loading !== undefined)?.loading;
   if (first === undefined) return { mood: 'busy', title: `The validators are ${loading ?? 'starting'}.`, text };

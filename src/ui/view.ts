@@ -5,6 +5,7 @@ import {
   heldOutWarnings,
   isJointNetwork,
   isTrainingServed,
+  REASONS,
   MODEL_CONDITIONS,
   type Model,
   type ModelShard,
@@ -154,6 +155,7 @@ function modelOf(
   const { version, target: standing } = status ?? {};
   const isReady = findCondition(model, 'Ready')?.status === 'True';
   const { target, earlyStopping } = spec.learning;
+  const serving = spec.code === undefined ? status?.serving : undefined;
   const unaudited = whyUnaudited(model);
   const improving = findCondition(model, MODEL_CONDITIONS.Improving);
   const own = problems.filter(({ kind, name }) => kind === 'Model' && name === metadata.name);
@@ -167,6 +169,7 @@ function modelOf(
     task: spec.task ?? 'classification',
     pretrained: pretrainedOf(model),
     isServingOnly: spec.data === undefined || undefined,
+    code: codeOf(model),
     loading: (status?.updates ?? 0) > 0 ? undefined : loadingOf(model, nodes),
     ...figures,
     headline: headlineOf(figures),
@@ -175,11 +178,11 @@ function modelOf(
         ? { isStopped: earlyStopping !== undefined, message: improving.message }
         : undefined,
     workers: status?.workers,
-    policy: status?.serving?.policy,
+    policy: serving?.policy,
     isTrainingServed: isTrainingServed(model) || undefined,
-    loaded: status?.serving?.validators,
+    loaded: serving?.validators,
     rollbackCommand: rollbackCommandOf(model, figures),
-    url: status?.serving?.url,
+    url: serving?.url,
     needsApiKey: spec.serving?.apiKeySecretRef !== undefined || undefined,
     warnings: [
       ...(status?.warnings ?? []),
@@ -201,6 +204,15 @@ function modelOf(
         bytes: version.bytes,
       }),
     shards: shards.map(shardOf).sort((a, b) => a.index - b.index),
+  });
+}
+
+function codeOf(model: Model): ShownModel['code'] {
+  if (model.spec.code === undefined) return undefined;
+  return defined({
+    rounds: model.status?.code?.rounds,
+    isCompleted: findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.RoundsCompleted,
+    pullCommand: `murmur pull ${model.metadata.name} --namespace ${model.metadata.namespace}`,
   });
 }
 

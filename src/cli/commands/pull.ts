@@ -6,7 +6,7 @@ import { failed } from '../../client/errors.ts';
 import { bytes, count } from '../../client/numbers.ts';
 import { signersText } from '../../client/pull/check-certificate.ts';
 import { parseVersion } from '../../client/pull/choose-version.ts';
-import { chooseFormat, FORMATS, type Format } from '../../client/pull/formats.ts';
+import { chooseFormat, type Format, mainFileOf } from '../../client/pull/formats.ts';
 import { type Pulled, targetFolder } from '../../client/pull/pull-version.ts';
 import { given, quoted } from '../../client/repeated-flags.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
@@ -34,7 +34,7 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
   const version = flags.version === undefined ? undefined : parseVersion(flags.version);
   const shown = flags.out ?? `./${model}`;
   const target = await targetFolder(shown, io.folder);
-  const pulled = await withConnection(flags, io, async (connection) => {
+  const { pulled, isCode } = await withConnection(flags, io, async (connection) => {
     const listed = await listFleets(connection.client, connection.namespace, io.signal);
     const chosen = chooseModel(listed, model, connection);
     const { spec, status } = chosen;
@@ -50,7 +50,7 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
       : stepsOf(pullOptions, context);
     try {
       await runSteps(run.steps, io, (reason) => abort.abort(reason));
-      return await run.outcome();
+      return { pulled: await run.outcome(), isCode: spec.code !== undefined };
     } catch (error) {
       if (!io.signal.aborted && !isOnlyBase && version === undefined) checkNotLost(chosen, 'Replicated');
       if (!io.signal.aborted) throw toCommandError(error, connection);
@@ -68,14 +68,16 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
   });
   for (const warning of pulled.warnings) io.err.write(`Warning: ${warning}\n`);
   if (flags.output === 'json') printJson(io.out, 'Pulled', pulled);
-  else io.out.write(`${pulledText(pulled, shown).join('\n')}\n`);
+  else io.out.write(`${pulledText(pulled, shown, isCode).join('\n')}\n`);
 }
 
 function pulledText(
   { model, format, merged, version, signedBy, vouchedFor, verifiedThrough }: Pulled,
   shown: string,
+  isCode: boolean,
 ): readonly string[] {
-  const next = `Next:  ${FORMATS[format].usage(`${shown}/${FORMATS[format].file}`)}`;
+  const { file, usage } = mainFileOf(format, isCode);
+  const next = `Next:  ${usage(`${shown}/${file}`)}`;
   if (format === 'transformers' && !merged)
     return [
       `The pretrained model of ${model}, as the charter pins it: ${bytes(version.bytes)} in ${shown}`,
@@ -85,7 +87,7 @@ function pulledText(
   const by = signersText(signedBy, vouchedFor);
   const how = verifiedThrough === undefined ? 'signed' : 'named as the best in a later version that was signed';
   return [
-    `${model} at ${count(version.updates)} updates, ${how} by ${by}: ${merged ? 'merged into its base' : bytes(version.bytes)} in ${shown}`,
+    `${model} at ${count(version.updates)} ${isCode ? 'rounds' : 'updates'}, ${how} by ${by}: ${merged ? 'merged into its base' : bytes(version.bytes)} in ${shown}`,
     `version ${version.cid}`,
     next,
   ];

@@ -1,8 +1,8 @@
 import { totalmem } from 'node:os';
 import { DEFAULT_NETWORK, type Model } from '../../api/index.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
-import { listedKinds, listFleets, listNetworks } from '../../client/cluster/list.ts';
-import { CommandError, failed } from '../../client/errors.ts';
+import { listFleets, listNetworks } from '../../client/cluster/list.ts';
+import { failed } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
 import { given, quoted } from '../../client/repeated-flags.ts';
 import { servedEvaluation, servedInputs } from '../../client/train/ask-validators.ts';
@@ -11,7 +11,7 @@ import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { yamlText } from '../render/yaml.ts';
 import { hasOutdatedResume, rollbackToEnd } from '../train/after-rollback.ts';
-import { type Cluster, confirmSending, findCluster, startCluster } from '../train/cluster.ts';
+import { type Cluster, confirmSending, findCluster, findModel, startCluster } from '../train/cluster.ts';
 import { checkAuditedEpochs, continuation, learningChanges, specToContinue } from '../train/earlier-model.ts';
 import { chooseFleet, type FleetOptions } from '../train/fleet.ts';
 import { whyGateIsGone, whyNoGate } from '../train/gate.ts';
@@ -130,24 +130,6 @@ async function trainModel(settings: Settings, io: Io): Promise<void> {
     const evaluation = trained.evaluation ?? (await servedEvaluation(connection, trained.model, io));
     printResult(run, { ...trained, evaluation, seconds }, io);
   });
-}
-
-async function findModel(cluster: Cluster, name: string, io: Io): Promise<Model | undefined> {
-  await startCluster(cluster, io);
-  try {
-    // A request for one Model could not tell whether Murmuration is installed.
-    const { items } = await withConnection(cluster.flags, io, ({ client, namespace }) =>
-      client.list(listedKinds.models, { namespace }),
-    );
-    return items.find(({ metadata }) => metadata.name === name);
-  } catch (error) {
-    if (cluster.isOwn || !(error instanceof CommandError)) throw error;
-    throw failed(
-      error.message,
-      `${error.fix ?? ''} To train on this machine instead, use --embedded.`.trim(),
-      error.cause,
-    );
-  }
 }
 
 /** What a base that the user has chosen needs of validators. */

@@ -1,4 +1,4 @@
-/** Checks that validators can get and load the pretrained models of the namespace, and that no version is held back or lost. Pure. */
+/** Checks that validators can get and load the pretrained models of the namespace, that no code fails, and that no version is held back or lost. Pure. */
 import {
   findCondition,
   isTrainingServed,
@@ -32,7 +32,19 @@ const FIXES: Readonly<Record<(typeof PRETRAINED_REASONS)[number], string>> = {
 export const checkModels = ({ listed }: Pick<Facts, 'listed'>): readonly Finding[] =>
   'unknown' in listed
     ? []
-    : listed.value.models.flatMap((model) => [checkModel(model) ?? [], checkVersions(model)].flat());
+    : listed.value.models.flatMap((model) => [checkModel(model) ?? [], checkCode(model), checkVersions(model)].flat());
+
+function checkCode({ metadata: { name, namespace = 'default' }, status }: Model): readonly Finding[] {
+  const fault = status?.conditions?.find(
+    ({ reason }) => reason === REASONS.CodeFailed || reason === REASONS.RuntimeRefused,
+  );
+  if (fault === undefined) return [];
+  const fix =
+    fault.reason === REASONS.CodeFailed
+      ? `Read the traceback: murmur logs ${name} -n ${namespace}`
+      : 'Correct runtimes in the spec of the fleet, or code.runtime in that of the Model.';
+  return [findingsOf('models').error(printable(`Model ${name}: ${fault.reason}: ${fault.message}`), fix)];
+}
 
 /** Both are only warnings while another version answers. */
 function checkVersions(model: Model): readonly Finding[] {

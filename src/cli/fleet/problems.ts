@@ -39,6 +39,7 @@ const normalReasons: ReadonlySet<string> = new Set<string>([
   REASONS.BelowTarget,
   REASONS.TargetReached,
   REASONS.EpochsCompleted,
+  REASONS.RoundsCompleted,
   REASONS.PrivacyBudgetSpent,
   REASONS.JobPaused,
   REASONS.NoVersion,
@@ -59,6 +60,7 @@ const transientReasons: ReadonlySet<string> = new Set<string>([
   REASONS.UnderReplicated,
   REASONS.StageUnavailable,
   REASONS.OwnerUnreachable,
+  REASONS.WaitingForCode,
 ]);
 
 /** Reasons that are caused by a Model, though its validators report them too. */
@@ -88,6 +90,7 @@ export function problemsOf(listed: Listed, now: number): readonly Problem[] {
       separateProblemOf(object, MODEL_CONDITIONS.Promoted),
       workersProblemOf(object),
       lostVersionOf(object),
+      codeProblemOf(object, now),
       servingProblemOf(object),
     ].filter((one) => one !== undefined),
   );
@@ -142,6 +145,16 @@ function separateProblemOf(object: Resource, type: string): Problem | undefined 
 function workersProblemOf(object: Resource): Problem | undefined {
   const problem = separateProblemOf(object, MODEL_CONDITIONS.WorkersReady);
   return problem?.reason === REASONS.Pending ? undefined : problem;
+}
+
+const codeReasons: readonly string[] = [REASONS.CodeFailed, REASONS.RuntimeRefused, REASONS.WaitingForCode];
+
+/** Code that does not train: a problem also while the Model is Ready, because it has a version to pull. */
+function codeProblemOf(object: Resource, now: number): Problem | undefined {
+  const learning = findCondition(object, MODEL_CONDITIONS.Learning);
+  if (learning === undefined || !codeReasons.includes(learning.reason) || !needsAttention(learning, now))
+    return undefined;
+  return problemOf(object, now)?.reason === learning.reason ? undefined : toProblem(object, learning);
 }
 
 /** A lost version: a problem of its own, also while new validators make the Model ready. */

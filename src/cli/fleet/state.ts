@@ -77,6 +77,8 @@ export interface ModelLine extends VersionsOfModel {
   readonly budgetSpent?: true;
   /** Set once training has ended after `learning.epochs`. */
   readonly epochsCompleted?: true;
+  /** Set if it trains with its own code. Its updates are rounds then, and it answers no requests. */
+  readonly code?: { readonly rounds?: number; readonly completed: boolean };
   readonly serving?: {
     /** best, latest or pinned. */
     readonly policy: string;
@@ -226,7 +228,8 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
   const improving = findCondition(model, MODEL_CONDITIONS.Improving)?.status ?? 'Unknown';
   const warnings = [...(model.status?.warnings ?? []), ...heldOutWarnings(model)];
   const isStopped = isCurrent && improving === 'False' && model.spec.learning.earlyStopping !== undefined;
-  const { serving } = status ?? {};
+  const serving = model.spec.code === undefined ? status?.serving : undefined;
+  const completed = isCurrent && findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.RoundsCompleted;
   return defined({
     ...objectKeyOf(model),
     network: model.spec.network,
@@ -245,6 +248,7 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
     privacy: privacyOf(model),
     epochsCompleted: findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.EpochsCompleted || undefined,
     budgetSpent: findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.PrivacyBudgetSpent || undefined,
+    code: model.spec.code && defined({ rounds: status?.code?.rounds, completed }),
     ...versionsOfModel(model),
     serving:
       serving &&

@@ -149,7 +149,7 @@ export function addPull(program: Command, io: Io): void {
     .addOption(
       new Option(
         '--format <format>',
-        'format of the model (default: tfjs; peft for LoRA, safetensors for a head, transformers for a Model without data)',
+        'format of the model (default: tfjs; peft for LoRA, safetensors for a head or your own code, transformers for a Model without data)',
       ).choices(['tfjs', 'keras', 'onnx', 'peft', 'safetensors', 'transformers']),
     )
     .addOption(

@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander';
 import { readCount, readDuration, readNames, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
+import { withCode } from './code-flags.ts';
 import { withLora } from './lora-flags.ts';
 import { withReading } from './reading-flags.ts';
 
@@ -9,8 +10,8 @@ const minute = 60_000;
 export function addTrain(program: Command, io: Io): void {
   const train = program
     .command('train')
-    .description('Train a model on a file until it no longer improves. Creates an embedded cluster if there is none.')
-    .argument('<file>', 'a table, labelled texts, conversations, or images with a folder for each class; at most 4 GiB')
+    .description('Train a model on a file, or with your own code. Creates an embedded cluster if there is none.')
+    .argument('<file>', 'a table, labelled texts, conversations, or images with a folder for each class, of at most 4 GiB; or a Python script or Flower app')
     .option('--name <name>', 'name of the Model; one that exists goes on with this file (default: after the file)')
     .option('--base <model>', 'model of Hugging Face to start from, for texts, images and conversations')
     .option('--dry-run', 'only print the Model and its size; needs no cluster')
@@ -39,13 +40,22 @@ export function addTrain(program: Command, io: Io): void {
         .argParser(readDuration)
         .default(30 * minute, '30 min'),
     );
-  withExamples(withLora(withOutput(withCluster(train))), [
+  withExamples(withCode(withLora(withOutput(withCluster(train)))), [
     ['murmur train customers.csv --label churn', 'learn to predict a column'],
     ['murmur train march.csv --name customers', 'go on with a new export'],
     ['murmur train chats.jsonl --epochs 3 --schedule cosine', 'fine-tune for a fixed length'],
     ['murmur train photos', 'images, with a folder for each class'],
+    ['murmur train train.py --rounds 20', 'your own training code, sent with its folder'],
+    ['murmur train ./my-flower-app', 'an unchanged Flower app'],
     ['murmur train chats.jsonl --dry-run > model.yaml', 'a Model for git'],
-  ]).action(async (file, flags) => (await import('../commands/train.ts')).train({ ...flags, file }, io));
+  ]).action(async (file, flags) => {
+    const { checkFlagsFit, findCode } = await import('../train/code/source.ts');
+    const code = await findCode(file, io.folder);
+    const given = train.options.filter((option) => train.getOptionValueSource(option.attributeName()) === 'cli');
+    checkFlagsFit(code, given.flatMap(({ long }) => long ?? []));
+    if (code !== undefined) return (await import('../commands/train-code.ts')).trainCode(code, flags, io);
+    return (await import('../commands/train.ts')).train({ ...flags, file }, io);
+  });
 }
 
 export function addOwnData(program: Command, io: Io): void {

@@ -73,10 +73,10 @@ export function pullSteps(options: PullOptions, context: PullContext): PullRun {
     {
       name: 'folder',
       run: async (report) => {
-        await known();
+        const { description } = await known();
         const { folder } = await chunks.promise;
         report.begin();
-        const isUnchanged = folder === undefined && (await hasFormat(options.out, options.format));
+        const isUnchanged = folder === undefined && (await hasFormat(options.out, options.format, description));
         await outcome();
         return `${options.shown}, ${isUnchanged ? 'unchanged' : 'checked and complete'}`;
       },

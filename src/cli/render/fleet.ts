@@ -56,7 +56,7 @@ function columnsFor({ models, validators }: FleetState): readonly Column<Validat
   if (models.length > 0 && models.every(({ servingOnly }) => servingOnly))
     return columns.filter(({ head }) => !['UPDATES', 'LOSS', 'ACCURACY'].includes(head));
   const hasNone =
-    models.some(({ task }) => task !== 'classification') && validators.every(({ accuracy }) => accuracy === undefined);
+    models.some(({ task, code }) => task !== 'classification' || code !== undefined) && validators.every(({ accuracy }) => accuracy === undefined);
   return columns.filter(({ head }) => !(hasNone && head === 'ACCURACY'));
 }
 
@@ -178,8 +178,13 @@ function headlineText(model: ModelLine): string {
   return `${targetText({ ...model, metrics })}${isAmbiguous ? ' in training' : ''}`;
 }
 
+/** `round 3/20`, or `round 3` if the code has not said how many it wants. */
+export const roundText = (round: number, rounds: number | undefined): string =>
+  `round ${round}${rounds === undefined ? '' : `/${rounds}`}`;
+
 /** Undefined unless training has stopped helping, or has ended. */
-export function plateauText({ improving, earlyStopped, budgetSpent, epochsCompleted }: ModelLine): string | undefined {
+export function plateauText({ improving, earlyStopped, budgetSpent, epochsCompleted, code }: ModelLine): string | undefined {
+  if (code?.completed) return 'rounds completed';
   if (epochsCompleted) return 'epochs completed';
   if (budgetSpent) return 'privacy budget spent';
   if (improving !== false) return undefined;
@@ -194,7 +199,8 @@ function progressText(model: ModelLine): string {
     return plateau === undefined ? converged : `${converged}, ${plateau}`;
   }
   if (model.scaledToZero) return 'scaled to zero';
-  if ((model.updates ?? 0) === 0) return 'starting';
+  if ((model.updates ?? 0) === 0 && !model.code?.completed) return 'starting';
   if (plateau !== undefined) return plateau;
+  if (model.code !== undefined) return roundText(model.updates ?? 0, model.code.rounds);
   return model.timeLeft === undefined ? 'learning' : `learning, about ${duration(model.timeLeft)} left`;
 }

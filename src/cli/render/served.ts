@@ -25,7 +25,8 @@ export function servedText(model: ModelLine): readonly string[] {
   const { servedVersion, heldBack, passedOver, lostVersion, serving } = model;
   const { ready = 0, total = 0 } = serving?.validators ?? {};
   const answering = answeringText(model);
-  const lines: string[] = answering === undefined ? [] : [`  serving   ${answering}`];
+  const lines: string[] = answering === undefined ? [] : [`  ${model.code ? 'to pull' : 'serving'}   ${answering}`];
+  if (model.code !== undefined && model.version !== undefined) lines.push(`  download  murmur pull ${model.name}`);
   if (servedVersion !== undefined && ready < total)
     lines.push(`  loaded    on ${count(ready)} of ${plural(total, 'validator')}`);
   if (passedOver !== undefined) {
@@ -39,6 +40,10 @@ export function servedText(model: ModelLine): readonly string[] {
 function answeringText(model: ModelLine): string | undefined {
   const { servedVersion, serving, pretrained, version, lostVersion, updates = 0 } = model;
   if (model.servingOnly) return undefined;
+  if (model.code !== undefined) {
+    const pulled = servedVersion ?? model.versions?.find(({ roles }) => roles.includes('best'));
+    return pulled && figuresText(pulled, 'version', 'round');
+  }
   if (servedVersion !== undefined) {
     if (servedVersion.cid === pretrained?.base) return 'the base';
     // The policy is best then too, but the best version is the one that is held back.
@@ -50,7 +55,7 @@ function answeringText(model: ModelLine): string | undefined {
 }
 
 /** `best version 500: accuracy 0.975, loss 0.102  (bafy…lju, 450 updates)` */
-function figuresText({ age, short, updates, metrics }: VersionFigures, name: string): string {
+function figuresText({ age, short, updates, metrics }: VersionFigures, name: string, unit = 'update'): string {
   const measured = metricsText(metrics);
-  return `${name} ${age}${measured === '' ? '' : `: ${measured}`}  (${short}, ${plural(updates, 'update')})`;
+  return `${name} ${age}${measured === '' ? '' : `: ${measured}`}  (${short}, ${plural(updates, unit)})`;
 }

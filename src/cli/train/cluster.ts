@@ -1,5 +1,7 @@
 /** The cluster that data are sent to: the current one, or an embedded one if there is none. */
 import { existsSync } from 'node:fs';
+import type { Model } from '../../api/index.ts';
+import { withConnection } from '../../client/cluster/connection.ts';
 import {
   contextOf,
   embeddedName,
@@ -7,7 +9,8 @@ import {
   kubeconfigOf,
   loadKubeConfig,
 } from '../../client/cluster/find-kubeconfig.ts';
-import { usageError } from '../../client/errors.ts';
+import { listedKinds } from '../../client/cluster/list.ts';
+import { CommandError, failed, usageError } from '../../client/errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import { confirm, type Io } from '../io.ts';
 import { existingCluster } from '../up/choose-cluster.ts';
@@ -66,6 +69,25 @@ export async function startCluster({ embedded: name }: Cluster, io: Io): Promise
   const { steps } = embeddedSteps({ name }, [], io, AbortSignal.any([io.signal, abort.signal]));
   const needed = steps.filter((step) => step.name === 'cluster' || step.name === 'operator');
   await runSteps(needed, io, (reason) => abort.abort(reason));
+}
+
+/** Starts the cluster if it is stopped, and looks for the Model with this name. @throws CommandError */
+export async function findModel(cluster: Cluster, name: string, io: Io): Promise<Model | undefined> {
+  await startCluster(cluster, io);
+  try {
+    // A request for one Model could not tell whether Murmuration is installed.
+    const { items } = await withConnection(cluster.flags, io, ({ client, namespace }) =>
+      client.list(listedKinds.models, { namespace }),
+    );
+    return items.find(({ metadata }) => metadata.name === name);
+  } catch (error) {
+    if (cluster.isOwn || !(error instanceof CommandError)) throw error;
+    throw failed(
+      error.message,
+      `${error.fix ?? ''} To train on this machine instead, use --embedded.`.trim(),
+      error.cause,
+    );
+  }
 }
 
 /** Asks before data go to a cluster that murmur has not created. @throws CommandError unless the user agrees */

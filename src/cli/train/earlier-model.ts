@@ -9,17 +9,27 @@ import { type LoraFlags, loraFieldsOf, withLoraFlags } from './lora-flags.ts';
 
 const SHOWN_NAMES = 8;
 
-const nameTaken = ({ metadata: { name, namespace } }: Model, why: string): CommandError =>
+export const nameTaken = ({ metadata: { name, namespace } }: Model, why: string): CommandError =>
   usageError(
     `The Model ${name} exists, and ${why}`,
     `Choose another --name, or delete the Model with all its versions: kubectl delete mdl ${name} -n ${namespace}`,
   );
+
+/** @throws CommandError */
+export function checkNotDeleted({ metadata }: Model): void {
+  if (metadata.deletionTimestamp !== undefined)
+    throw usageError(
+      `The Model ${metadata.name} is being deleted.`,
+      'Wait until it is gone, or choose another --name.',
+    );
+}
 
 type Flags = InspectFlags & LoraFlags & { readonly network?: string; readonly testRows?: number };
 
 /** The spec of a Model that can go on with these flags. @throws CommandError */
 export function specToContinue(model: Model, flags: Flags): TrainingSpec {
   const { spec, metadata } = model;
+  if (spec.code !== undefined) throw nameTaken(model, 'trains with code, which reads its own rows.');
   if (spec.data?.partition === 'own') {
     const budget = spec.learning.privacy === undefined ? '' : ' Creating it again would reset its privacy budget.';
     throw usageError(
@@ -27,11 +37,7 @@ export function specToContinue(model: Model, flags: Flags): TrainingSpec {
       `Give the file to one validator: murmur own-data ${metadata.name} FILE. For another Model, choose another --name.`,
     );
   }
-  if (metadata.deletionTimestamp !== undefined)
-    throw usageError(
-      `The Model ${metadata.name} is being deleted.`,
-      'Wait until it is gone, or choose another --name.',
-    );
+  checkNotDeleted(model);
   if (!isTraining(spec) || spec.data.source.upload === undefined)
     throw nameTaken(model, 'does not get its data from murmur train.');
   const fixed = [

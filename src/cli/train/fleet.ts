@@ -1,5 +1,5 @@
 /** Chooses the validators that train a Model. Pure. */
-import { API_VERSION, DEFAULT_NETWORK, isServer, type SizeEstimate, type ValidatorNode } from '../../api/index.ts';
+import { API_VERSION, DEFAULT_NETWORK, isServer, type Runtime, type SizeEstimate, type ValidatorNode } from '../../api/index.ts';
 import type { Listed } from '../../client/cluster/list.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { parseQuantity } from '../../lib/base/index.ts';
@@ -23,6 +23,8 @@ export interface FleetOptions {
   /** For a new fleet. */
   readonly replicas?: number | undefined;
   readonly needs?: Needs | undefined;
+  /** For a new fleet. */
+  readonly runtimes?: readonly Runtime[] | undefined;
   /** The memory that the validators of a new fleet share. */
   readonly machineBytes?: number;
   /** The flags that select the cluster, for advice. */
@@ -48,11 +50,13 @@ export const newFleet = ({
   network,
   replicas,
   needs = NO_NEEDS,
+  runtimes,
 }: {
   readonly name: string;
   readonly network: string;
   readonly replicas: number;
   readonly needs?: Needs;
+  readonly runtimes?: readonly Runtime[] | undefined;
 }): ManifestObject => ({
   apiVersion: API_VERSION,
   kind: 'ValidatorFleet',
@@ -66,6 +70,7 @@ export const newFleet = ({
           limits: { memory: inGibibytes(Math.max(parseQuantity(NEW_VALIDATOR.memory), needs.memoryBytes)) },
         },
         storage: { size: inGibibytes(parseQuantity(NEW_VALIDATOR.storage) + needs.storageBytes) },
+        ...(runtimes && { runtimes }),
       },
     },
   },
@@ -106,7 +111,7 @@ export function chooseFleet({ fleets, nodes, networks = [] }: Listed, options: F
       `Start it: kubectl scale vf ${stopped} --replicas ${replicas} ${options.where ?? ''}`.trim(),
     );
   if (isOwnCluster && !fleets.some(({ metadata }) => metadata.name === name))
-    return { network, validators: replicas, fleet: newFleet({ name, network, replicas, needs }) };
+    return { network, validators: replicas, fleet: newFleet({ name, network, replicas, needs, runtimes: options.runtimes }) };
   throw failed(
     `This namespace has no validators${options.network === undefined ? '' : ` in network ${network}`}.`,
     'Apply a ValidatorFleet, choose another --namespace or --network, or train on this machine with --embedded.',

@@ -15,7 +15,7 @@ const MAX_ICON_SIDE = 48;
 const MAX_TEST_ROWS = 2000;
 const MANY_ROWS = 5000;
 const SHORT_PATIENCE = 1500;
-const SHARD_REPLICAS = 3;
+export const SHARD_REPLICAS = 3;
 /** With these, a fleet trains the adapter of a language model sooner. See ADR 85. */
 export const GENERATION_LEARNING = {
   fanout: 3,
@@ -48,6 +48,15 @@ export function modelNameOf(path: string): string {
       .toLowerCase()
       .match(/[a-z0-9]+/g) ?? [];
   return (/^[a-z]/.test(words[0] ?? '') ? words : ['model', ...words]).join('-').slice(0, NAME_MAX).replace(/-$/, '');
+}
+
+/** Checks the value of --name. @throws CommandError */
+export function checkName(name: string | undefined): void {
+  if (name !== undefined && (name.length > NAME_MAX || !/^[a-z]([-a-z0-9]*[a-z0-9])?$/.test(name)))
+    throw usageError(
+      `"${name}" is not a valid name for a Model.`,
+      `Use lower-case letters, digits and "-": --name ${modelNameOf(name)}`,
+    );
 }
 
 /** The pretrained model to start from, if any. @throws CommandError */

@@ -1,6 +1,6 @@
 /** All that `train` does with its file before it sends anything. */
 import { resolve } from 'node:path';
-import { NAME_MAX, type TrainingSpec } from '../../api/index.ts';
+import type { TrainingSpec } from '../../api/index.ts';
 import { usageError } from '../../client/errors.ts';
 import { bytes, plural } from '../../client/numbers.ts';
 import { openLocalData } from '../../client/upload/local-data.ts';
@@ -9,7 +9,7 @@ import type { OnDataProgress } from '../../ml/data/index.ts';
 import type { Io } from '../io.ts';
 import type { Report } from '../up/show-steps.ts';
 import { type FileInspection, type InspectFlags, inspectFile, taskText } from './inspect.ts';
-import { baseOf, modelNameOf } from './new-model.ts';
+import { baseOf, checkName, modelNameOf } from './new-model.ts';
 import { byteProgress, detail, runStep } from './steps.ts';
 
 export interface Prepared {
@@ -28,11 +28,7 @@ export async function checkArguments(
       'train takes a file of this machine, not a URL.',
       'Download it, or apply a Model that has the URL in data.source.url.',
     );
-  if (name !== undefined && (name.length > NAME_MAX || !/^[a-z]([-a-z0-9]*[a-z0-9])?$/.test(name)))
-    throw usageError(
-      `"${name}" is not a valid name for a Model.`,
-      `Use lower-case letters, digits and "-": --name ${modelNameOf(name)}`,
-    );
+  checkName(name);
   const { path } = await openLocalData(resolve(io.folder, file));
   return name ?? modelNameOf(path);
 }

@@ -27,19 +27,23 @@ interface Result extends Trained {
   readonly seconds: object;
 }
 
+/** Completes the words of a command with the program, and with the flags that select the cluster. */
+export function commandIn(
+  { flags: { kubeconfig, context } }: Pick<Cluster, 'flags'>,
+  { namespace }: ClusterFlags,
+  io: Io,
+): (words: string) => string {
+  const where = [...given('-n', namespace), ...given('--kubeconfig', kubeconfig), ...given('--context', context)];
+  return (words) => [murmurCommand(isCheckout(), io.env), words, ...where].join(' ');
+}
+
 /** @throws CommandError after printing, if the version is held back */
 export function printResult(run: Run, result: Result, io: Io): void {
   const { settings, cluster, earlier, found, isPretrained } = run;
   const { model, ending, evaluation } = result;
   const { name } = model.metadata;
   const murmur = murmurCommand(isCheckout(), io.env);
-  const { kubeconfig, context } = cluster.flags;
-  const where = [
-    ...given('-n', settings.namespace),
-    ...given('--kubeconfig', kubeconfig),
-    ...given('--context', context),
-  ];
-  const command = (words: string): string => [murmur, words, ...where].join(' ');
+  const command = commandIn(cluster, settings, io);
   const warnings = [...doubtsOf(evaluation, found.kind), ...heldOutWarnings(model)];
   const hasMoreEpochs = settings.epochs !== undefined && settings.epochs !== earlier?.spec.learning.epochs;
   if (hasMoreEpochs && earlier?.status?.updates === model.status?.updates)

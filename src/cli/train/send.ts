@@ -42,16 +42,24 @@ async function findGateRefusal({ client }: Connection, { model }: WrittenModel):
   return now && gateRefusalOf(now);
 }
 
-/** Training goes on after Ctrl-C. @throws CommandError */
-export async function awaitTraining(
+/** Follows a Model that learns from data. @throws CommandError */
+export const awaitTraining = (
   connection: Connection,
   written: WrittenModel,
   options: FollowOptions,
   io: Io,
-): Promise<Trained> {
+): Promise<Trained> => whileTraining(connection, written, followTraining(connection, written.model, options, io), io);
+
+/** Training goes on after Ctrl-C. A new Model that cannot be trained is removed. @throws CommandError */
+export async function whileTraining<T>(
+  connection: Connection,
+  written: WrittenModel,
+  following: Promise<T>,
+  io: Io,
+): Promise<T> {
   const { name } = written.model.metadata;
   try {
-    return await followTraining(connection, written.model, options, io);
+    return await following;
   } catch (error) {
     if (io.signal.aborted) io.note(`Training goes on. To end it: kubectl delete mdl ${name} ${connection.where}`);
     // The earlier data of an existing Model are gone by now, but its version still answers.

@@ -79,7 +79,8 @@ export function commandsText(rows: readonly Row[]): readonly string[] {
   ];
 }
 
-function useOf({ name, task, builtinData, pretrained }: ModelLine): Row {
+function useOf({ name, task, builtinData, pretrained, code }: ModelLine): Row {
+  if (code !== undefined) return [`pull ${name}`, 'download the weights'];
   if (task === 'generation') return [`chat ${name}`, 'chat with the model'];
   const isImage = pretrained?.modality === 'image';
   if (task === 'embedding')

@@ -24,10 +24,10 @@ export function missingOf(state: FleetState, names: ObjectNames): readonly strin
 /** The models that cannot reach their targets, because training has stopped early or at the privacy budget. */
 export const stoppedShort = (state: FleetState, names: ObjectNames): readonly ModelLine[] =>
   state.models.filter(
-    ({ name, target, earlyStopped, budgetSpent, epochsCompleted, converged }) =>
+    ({ name, target, earlyStopped, budgetSpent, epochsCompleted, code, converged }) =>
       names.models.includes(name) &&
       target !== undefined &&
-      (earlyStopped || budgetSpent || epochsCompleted) &&
+      (earlyStopped || budgetSpent || epochsCompleted || code?.completed) &&
       !converged,
   );
 

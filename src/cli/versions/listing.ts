@@ -98,6 +98,7 @@ function answeringText(model: Model, where: string): readonly string[] {
         ? `The pretrained model of ${name} is not stored yet. ${seeWhy}`
         : `The Model ${name} has no data, so its pretrained model is its only version.`,
     ];
+  if (model.spec.code !== undefined) return pullingText(model, where);
   const pin = pinOf(model);
   if (pin !== undefined) return pinnedText(model, pin, where);
   if (heldBack !== undefined)
@@ -113,6 +114,23 @@ function answeringText(model: Model, where: string): readonly string[] {
   const previous = previousVersionOf(model);
   const back = previous === undefined ? '' : ` To go back to version ${previous.age}: murmur rollback ${name} ${where}`;
   return [`Version ${servedVersion.age} answers.${back}`];
+}
+
+/** A Model with code answers no requests. Its pin and its gate choose the version that `murmur pull` downloads. */
+function pullingText(model: Model, where: string): readonly string[] {
+  const { name } = model.metadata;
+  const { version, heldBack } = model.status ?? {};
+  if (version === undefined)
+    return [`The Model ${name} has no certified version. See its progress: murmur status ${where}`];
+  const pull = `murmur pull ${name} ${where}`;
+  const promote = `murmur promote ${name} ${where}`;
+  const pin = pinOf(model);
+  if (pin !== undefined)
+    return [`Version ${numberOf(model, pin)} is pinned. To download it: ${pull}`, `To remove the pin: ${promote}`];
+  return [
+    `A Model with code answers no requests. To download its weights: ${pull}`,
+    ...(heldBack === undefined ? [] : [`The gate holds version ${heldBack.age} back. To let it pass: ${promote}`]),
+  ];
 }
 
 function pinnedText(model: Model, pin: string, where: string): readonly string[] {

@@ -21,7 +21,9 @@ export function servingText({ status }: Model): string | undefined {
 }
 
 /** Whether all validators answer with the served version, as far as the status tells. */
-export function isServedByAll({ status }: Model): boolean {
+export function isServedByAll({ spec, status }: Model): boolean {
+  // No validator loads the versions of code, so there is nothing to wait for.
+  if (spec.code !== undefined) return true;
   const { ready = 0, total = 0 } = status?.serving?.validators ?? {};
   if (status?.servedVersion !== undefined) return ready >= total;
   // The first version is certified some seconds before validators have loaded it.

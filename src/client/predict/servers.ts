@@ -34,6 +34,11 @@ type Verb = 'embed' | 'chat' | 'predict';
 
 /** Refuses a model that this command cannot ask. @throws CommandError */
 export function checkCommand({ metadata: { name }, spec }: Model, command: Verb): void {
+  if (spec.code !== undefined)
+    throw usageError(
+      `murmur ${command} cannot use model ${name}: a Model with its own code answers no requests.`,
+      `Download its weights, and load them in your code: murmur pull ${name}`,
+    );
   const { task = 'classification' } = spec;
   const right = task === 'embedding' ? 'embed' : task === 'generation' ? 'chat' : 'predict';
   if (right === command) return;

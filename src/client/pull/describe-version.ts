@@ -1,5 +1,6 @@
 /** Determines what the weights of a version mean: from its manifest or, for manifests of format 1, from the present model. Pure. */
-import { shortCid } from '../../api/index.ts';
+import { fieldAt, shortCid } from '../../api/index.ts';
+import { isRecord } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
 import { ModelError } from '../../ml/data/index.ts';
 import { checkTensors, describeModel, descriptionOf, type ModelDescription } from '../../ml/learning/index.ts';
@@ -8,11 +9,27 @@ import { failed } from '../errors.ts';
 import { type Input, inputOf } from './agree-input.ts';
 import type { VerifiedVersion } from './choose-version.ts';
 
+/** Of weights that a team's own code has trained. Only that code knows what they mean. */
+export interface CodeDescription {
+  readonly code: object;
+}
+
+export const isOfCode = (description: ModelDescription | CodeDescription): description is CodeDescription =>
+  'code' in description;
+
 /** The meaning of a version's weights, and where it was read. */
 export interface Described {
-  readonly description: ModelDescription;
+  readonly description: ModelDescription | CodeDescription;
   /** `manifest`: the description is part of the signed version, so no validator was asked. */
-  readonly input: Omit<Input, 'from' | 'schema'> & { readonly from: Input['from'] | 'manifest' };
+  readonly input: Omit<Input, 'from' | 'schema' | 'input'> & {
+    readonly from: Input['from'] | 'manifest';
+    /** Absent for code. */
+    readonly input?: Input['input'];
+  };
+}
+
+interface DescribedModel extends Described {
+  readonly description: ModelDescription;
 }
 
 /** Shown when a version of format 1 is pulled. */
@@ -31,6 +48,8 @@ export function describeVersion(verified: Version, model: CharterModel): Describ
       'Use --version latest, or wait for the next version.',
     );
   }
+  const code = manifest.v === 2 ? fieldAt(manifest.description, 'code') : undefined;
+  if (isRecord(code)) return { description: { code }, input: { from: 'manifest', agreed: 0, asked: 0 } };
   try {
     const own = descriptionOf(manifest);
     const described = own === undefined ? fromPresent(claims, model) : fromManifest(own);
@@ -58,7 +77,7 @@ export function describeVersion(verified: Version, model: CharterModel): Describ
   }
 }
 
-function fromManifest(description: ModelDescription): Described {
+function fromManifest(description: ModelDescription): DescribedModel {
   const { columns, shape, scaling, architecture } = description;
   const input = {
     columns,
@@ -69,7 +88,7 @@ function fromManifest(description: ModelDescription): Described {
   return { description, input: { input, from: 'manifest', agreed: 0, asked: 0 } };
 }
 
-function fromPresent(claims: Version['claims'], model: CharterModel): Described {
+function fromPresent(claims: Version['claims'], model: CharterModel): DescribedModel {
   const agreed = inputOf(claims, model);
   if ('refusal' in agreed) {
     throw failed(`Model ${model.name} cannot be pulled: ${agreed.refusal}.`, 'Try again in a few seconds.');

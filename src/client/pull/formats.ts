@@ -13,8 +13,10 @@ import {
   peftFiles,
   pulledField,
 } from '../../ml/learning/index.ts';
+import { encodeSafetensors } from '../../ml/pretrained/index.ts';
 import { assemble } from '../../network/chunks/index.ts';
 import { failed, usageError } from '../errors.ts';
+import { type Described, isOfCode } from './describe-version.ts';
 import { type PulledFile, readChunk, Shards } from './folder.ts';
 import { classNamesOf, json, type PulledVersion } from './model-files.ts';
 
@@ -43,11 +45,19 @@ export const FORMATS = {
 } as const;
 export type Format = keyof typeof FORMATS;
 
+const WEIGHTS_OF_CODE = {
+  file: 'model.safetensors',
+  usage: (path: string) => `safetensors.numpy.load_file('${path}')   or safetensors.torch.load_file, for load_state_dict`,
+} as const;
+
+/** The file that a library opens, and how. */
+export const mainFileOf = (format: Format, isCode: boolean) => (isCode ? WEIGHTS_OF_CODE : FORMATS[format]);
+
 /** The requested format, or else the usual one for this kind of Model. @throws CommandError if the format cannot hold the model */
-export function chooseFormat(name: string, { architecture, data }: ModelSpec, requested: Format | undefined): Format {
+export function chooseFormat(name: string, { architecture, data, code }: ModelSpec, requested: Format | undefined): Format {
   const { pretrained } = architecture;
   const [kind, ...formats]: readonly [string, Format, ...Format[]] =
-    pretrained === undefined
+    code !== undefined ? ['only its own code knows its layers', 'safetensors'] : pretrained === undefined
       ? ['it has no pretrained model', 'tfjs', 'keras', 'onnx']
       : data === undefined
         ? ['it is a pretrained model without data', 'transformers']
@@ -64,7 +74,8 @@ export function chooseFormat(name: string, { architecture, data }: ModelSpec, re
 const scalingName = 'group2-shard1of1.bin';
 
 /** Refuses a model that TensorFlow.js cannot compute, before it is downloaded. @throws CommandError */
-export function checkFormat(format: Format, description: ModelDescription): void {
+export function checkFormat(format: Format, description: Described['description']): void {
+  if (isOfCode(description)) return;
   try {
     if (format === 'tfjs') layersModelOf(description);
   } catch (error) {
@@ -73,8 +84,8 @@ export function checkFormat(format: Format, description: ModelDescription): void
 }
 
 /** Whether a folder has the model in this format. */
-export const hasFormat = (folder: string, format: Format): Promise<boolean> =>
-  access(join(folder, FORMATS[format].file)).then(
+export const hasFormat = (folder: string, format: Format, description: Described['description']): Promise<boolean> =>
+  access(join(folder, mainFileOf(format, isOfCode(description)).file)).then(
     () => true,
     () => false,
   );
@@ -90,9 +101,11 @@ export interface Exported extends Pick<PulledVersion, 'manifest' | 'description'
 
 /** The files of a format; the last one is the one to open. @param folder has the weights @throws CommandError */
 export async function formatFiles(format: Format, pulled: Exported, folder: string): Promise<readonly PulledFile[]> {
-  if (format === 'tfjs') return tfjsFiles(pulled);
   const { manifest, description, model, version, release } = pulled;
-  const tensors = await assemble(manifest, (_, chunk) => readChunk(folder, manifest, chunk));
+  const readTensors = () => assemble(manifest, (_, chunk) => readChunk(folder, manifest, chunk));
+  if (isOfCode(description)) return [{ name: WEIGHTS_OF_CODE.file, content: encodeSafetensors(await readTensors()) }];
+  if (format === 'tfjs') return tfjsFiles(pulled, description);
+  const tensors = await readTensors();
   const metadata = { version, task: description.task, classes: JSON.stringify(classNamesOf(description)) };
   const exported = { name: model.name, description, tensors, metadata, release };
   const { hub, claim } = model.spec.architecture.pretrained ?? {};
@@ -112,7 +125,7 @@ export async function formatFiles(format: Format, pulled: Exported, folder: stri
 }
 
 /** TensorFlow.js reads the weights from the files that the chunks were written to. */
-function tfjsFiles({ manifest, description, version, release }: Exported): readonly PulledFile[] {
+function tfjsFiles({ manifest, version, release }: Exported, description: ModelDescription): readonly PulledFile[] {
   const { topology, scaling } = layersModelOf(description);
   const weights = (tensors: readonly { readonly name: string; readonly shape: readonly number[] }[]) =>
     tensors.map(({ name, shape }) => ({ name, shape, dtype: 'float32' }));

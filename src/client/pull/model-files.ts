@@ -5,7 +5,7 @@ import { type Manifest, manifestCid, updatesOf } from '../../network/chunks/inde
 import type { CharterModel } from '../../network/membership/index.ts';
 import { showCertificate } from '../../network/trust/index.ts';
 import type { VerifiedVersion } from './choose-version.ts';
-import type { Described } from './describe-version.ts';
+import { type Described, isOfCode } from './describe-version.ts';
 import type { PulledFile } from './folder.ts';
 import type { Authority } from './read-charter.ts';
 
@@ -34,7 +34,7 @@ export interface PulledVersion extends Omit<VerifiedVersion, 'claims' | 'sources
 export function modelFiles(pulled: PulledVersion): readonly PulledFile[] {
   const { description, manifestBlock, namedBy } = pulled;
   return [
-    schemaFile(description),
+    ...(isOfCode(description) ? [] : [schemaFile(description)]),
     { name: MANIFEST_FILE, content: manifestBlock },
     ...(namedBy === undefined ? [] : [{ name: linkName, content: namedBy }]),
     { name: METADATA_FILE, content: json(metadataOf(pulled)) },
@@ -92,6 +92,7 @@ export const versionJson = (version: string, manifest: Manifest): object => ({
 function metadataOf(pulled: PulledVersion): object {
   const { namespace, model, version, manifest, certificate, votingSet, signers, input, authority, charterSeq, now } =
     pulled;
+  const { description } = pulled;
   const through = verifiedThrough(pulled);
   return {
     apiVersion: 'murmuration.dev/pulled/v1',
@@ -102,7 +103,7 @@ function metadataOf(pulled: PulledVersion): object {
       uid: model.uid,
       labels: model.labels ?? {},
     },
-    task: pulled.description.task,
+    ...(isOfCode(description) ? { code: description.code } : { task: description.task }),
     version: versionJson(version, manifest),
     ...(certificate && { certificate: showCertificate(certificate, votingSet) }),
     ...(through === undefined ? {} : { verifiedThrough: { version: through, manifest: linkName, link: 'best' } }),

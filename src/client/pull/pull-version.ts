@@ -9,7 +9,7 @@ import type { Connection } from '../cluster/connection.ts';
 import { listFleets } from '../cluster/list.ts';
 import { failed, usageError } from '../errors.ts';
 import { chooseVersion, type VerifiedVersion, type WantedVersion } from './choose-version.ts';
-import { type Described, describeVersion, UNDESCRIBED_WARNING } from './describe-version.ts';
+import { type Described, describeVersion, isOfCode, UNDESCRIBED_WARNING } from './describe-version.ts';
 import { type FetchedChunks, type PullContext, type Target, unwritable } from './fetch-version.ts';
 import { addFiles, inspectFolder, type PulledFile } from './folder.ts';
 import { checkFormat, type Exported, type Format, formatFiles, hasFormat } from './formats.ts';
@@ -38,7 +38,8 @@ export interface Pulled {
   readonly format: Format;
   /** The folder has the base, to whose weights the adapter of `version` was added. */
   readonly merged?: true;
-  readonly task: TaskName;
+  /** Absent for a Model with code. */
+  readonly task?: TaskName;
   readonly version: {
     readonly cid: string;
     readonly short: string;
@@ -106,7 +107,7 @@ export async function writeFolder(
   try {
     if (folder !== undefined)
       await folder.finish([...(await formatFiles(format, about, folder.part)), ...otherFiles()]);
-    else if (!(await hasFormat(out, format))) await addFiles(out, await formatFiles(format, about, out));
+    else if (!(await hasFormat(out, format, about.description))) await addFiles(out, await formatFiles(format, about, out));
   } catch (error) {
     throw unwritable(shown, error);
   }
@@ -128,7 +129,7 @@ export async function finishPull(
     model: pullOptions.model,
     folder: pullOptions.out,
     format,
-    task: all.description.task,
+    ...(!isOfCode(all.description) && { task: all.description.task }),
     version: {
       cid: version,
       short: shortCid(version),

@@ -36,14 +36,18 @@ export async function createModel(client: Client, object: KubeObject): Promise<W
 }
 
 /** Sets or removes only these fields of `spec.data` and `spec.learning`, and writes nothing if it has them. So edits and GitOps keep all others. */
-export async function changeData(
+export function changeData(
   client: Client,
   before: Model,
   changes: object,
   learning?: unknown,
 ): Promise<WrittenModel> {
   const data = Object.fromEntries(Object.entries(changes).map(([name, value]) => [name, value ?? null]));
-  const spec = { data, ...(learning !== undefined && { learning }) };
+  return changeSpec(client, before, { data, ...(learning !== undefined && { learning }) });
+}
+
+/** Applies a merge patch to the spec, and writes nothing if that would change nothing. */
+export async function changeSpec(client: Client, before: Model, spec: object): Promise<WrittenModel> {
   const earlier = valuesAt(spec, before.spec);
   const patch = async (metadata: object, fields: unknown): Promise<Model> =>
     deepEqual(earlier, spec)
@@ -61,7 +65,9 @@ export async function changeData(
   };
 }
 
-/** Undoes a write, unless somebody has given the Model other data since. Each change of its status causes a conflict. */
+const sourceOf = ({ spec }: Model): object | undefined => spec.code?.upload ?? spec.data?.source;
+
+/** Undoes a write, unless somebody has given the Model other data or code since. Each change of its status causes a conflict. */
 async function whileOurs(
   client: Client,
   written: Model,
@@ -70,7 +76,7 @@ async function whileOurs(
   const { name, uid } = written.metadata;
   for (let attempt = 1; ; attempt++) {
     const now = await client.find(models, keyOf(written));
-    if (now === undefined || now.metadata.uid !== uid || !deepEqual(now.spec.data?.source, written.spec.data?.source))
+    if (now === undefined || now.metadata.uid !== uid || !deepEqual(sourceOf(now), sourceOf(written)))
       return `Somebody else has changed or deleted the Model ${name} meanwhile.`;
     try {
       return `The Model ${name} ${await undo(now)}.`;

@@ -1,7 +1,7 @@
 /** Computes the CID by which a Model names local data. */
 import path from 'node:path';
 import type { CID } from 'multiformats/cid';
-import { describeUpload, matches, type Upload, uploadChunks } from '../../network/chunks/index.ts';
+import { cidOf, describeUpload, matches, type Upload, uploadChunks } from '../../network/chunks/index.ts';
 import { changedError, openLocalData } from './local-data.ts';
 
 export interface PackOptions {
@@ -57,6 +57,22 @@ export async function packUpload(
         }
         if (cids.next().done !== true) throw changedError(local.path);
       }
+    },
+  };
+}
+
+/** An upload of one file that is in memory. @param shownAs what the Model and messages call it */
+export async function packBytes(name: string, content: Uint8Array, shownAs: string): Promise<PackedUpload> {
+  const read = async function* () {
+    yield content;
+  };
+  const upload = await describeUpload([{ name, parts: read() }]);
+  return {
+    ...upload,
+    source: { cid: upload.cid.toString(), file: shownAs },
+    bytes: content.length,
+    async *chunks() {
+      for await (const bytes of uploadChunks(read())) yield { cid: cidOf(bytes), bytes };
     },
   };
 }

@@ -88,7 +88,7 @@ function makeCard(first: ShownModel, showsErrors: boolean): Card {
     setText(value, isServingOnly ? '' : metricValue(mainMetric, score));
     value.className = score === undefined ? 'none' : '';
     setText(aim, isServingOnly ? model.task : `${metricLabel(mainMetric)} ${whose}${aimed}`);
-    const isDone = isServingOnly ? model.health === 'ready' : model.isConverged;
+    const isDone = isServingOnly ? model.health === 'ready' : model.isConverged || model.code?.isCompleted;
     setText(standing, standingOf(model));
     standing.className = `standing ${model.health === 'troubled' ? 'troubled' : isDone ? 'done' : ''}`;
     syncChildren(facts, factsOf(model), (fact) => fact.name, makeFact, updateFact, factRows);
@@ -110,18 +110,18 @@ function updateFact({ lastElementChild: cell }: HTMLElement, { text, title }: Fa
 }
 
 /** The other figures of the weights that the large one belongs to. */
-function factsOf({ headline: { metrics, version }, mainMetric, updates, isServingOnly }: ShownModel): readonly Fact[] {
+function factsOf({ headline: { metrics, version }, mainMetric, updates, isServingOnly, code }: ShownModel): readonly Fact[] {
   if (isServingOnly) return [];
   return [
     ...metricNames
       .filter((metric) => metric !== mainMetric && metrics[metric] !== undefined)
       .map((metric) => ({ name: metricTitle(metric), text: metricValue(metric, metrics[metric]) })),
-    { name: 'Updates', text: count(version?.updates ?? updates) },
+    { name: code === undefined ? 'Updates' : 'Rounds', text: count(version?.updates ?? updates) },
   ];
 }
 
 function versionsOf(model: ShownModel): readonly Fact[] {
-  const { version, url, pretrained, isServingOnly } = model;
+  const { version, url, pretrained, isServingOnly, code } = model;
   const { source, commit, license } = pretrained ?? {};
   return [
     ...(source === undefined ? [] : [{ name: 'Base', text: source, title: pretrained?.base }]),
@@ -130,6 +130,7 @@ function versionsOf(model: ShownModel): readonly Fact[] {
     ...(isServingOnly ? [] : servingFactsOf(model)),
     { name: isServingOnly ? 'Version' : 'Newest', text: versionText(model), title: version?.cid },
     ...(url === undefined ? [] : [{ name: 'URL', text: url }]),
+    ...(code === undefined || version === undefined ? [] : [{ name: 'Download', text: code.pullCommand }]),
   ];
 }
 
@@ -160,7 +161,9 @@ function standingOf(model: ShownModel): string {
   if (loading !== undefined) return `is ${loading}`;
   if (isConverged)
     return taken === undefined ? 'has reached its target' : `reached its target after ${unbroken(duration(taken))}`;
+  if (model.code?.isCompleted) return 'has finished its rounds';
   if (updates === 0) return 'has not begun to learn';
+  if (model.code?.rounds !== undefined) return `is learning, after round ${updates} of ${model.code.rounds}`;
   if (plateau !== undefined) return plateau.isStopped ? 'has stopped early' : 'is no longer improving';
   return left === undefined ? 'is learning' : `is learning, about ${unbroken(duration(left))} left`;
 }

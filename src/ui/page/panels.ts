@@ -11,12 +11,13 @@ export function makePanels(first: ShownModel, showsErrors: boolean): Panel {
   const key = el('input', { type: 'password', autocomplete: 'off' });
   const keyField = el('label', { class: 'key' }, 'API key', key);
   const ask = askerOf(first.name, () => key.value.trim() || undefined);
-  const hasErrors = !first.isServingOnly && first.task !== 'generation';
+  const answers = first.code === undefined;
+  const hasErrors = answers && !first.isServingOnly && first.task !== 'generation';
   const panels = [
     ...(first.isServingOnly ? [] : [makeVersions(first, showsErrors)]),
     makeWorkers(),
     ...(hasErrors ? [makeEvaluation(first, ask, showsErrors)] : []),
-    makeTry(first, ask),
+    ...(answers ? [makeTry(first, ask)] : []),
   ];
   return {
     element: el('div', { class: 'panels' }, keyField, ...panels.map(({ element }) => element)),

@@ -1,0 +1,154 @@
+/** `murmur train` for a Python script or a Flower app. */
+import { totalmem } from 'node:os';
+import { DEFAULT_NETWORK, type Model, type ModelCode, type ValidatorFleet } from '../../api/index.ts';
+import { type Connection, withConnection } from '../../client/cluster/connection.ts';
+import { type Listed, listedKinds, listFleets, listNetworks } from '../../client/cluster/list.ts';
+import { failed, usageError } from '../../client/errors.ts';
+import { plural } from '../../client/numbers.ts';
+import { changeSpec, createModel, type WrittenModel } from '../../client/train/write-model.ts';
+import type { PackedUpload } from '../../client/upload/pack.ts';
+import { keyOf } from '../../lib/kube/index.ts';
+import type { ClusterFlags, OutputFlags } from '../flags.ts';
+import type { Io } from '../io.ts';
+import { yamlText } from '../render/yaml.ts';
+import { type Cluster, confirmSending, findCluster, findModel, startCluster } from '../train/cluster.ts';
+import { followCode } from '../train/code/follow.ts';
+import {
+  type CodeFlags,
+  codeChanges,
+  codeNameOf,
+  codeToContinue,
+  commandOf,
+  newCodeModel,
+} from '../train/code/new-model.ts';
+import { prepareCode } from '../train/code/prepare.ts';
+import { printCodeResult } from '../train/code/print-result.ts';
+import { findPython } from '../train/code/python.ts';
+import { chooseRuntime, fleetsWithoutLocal, LOCAL_RUNTIME, networkForCode } from '../train/code/runtime.ts';
+import type { CodeSource } from '../train/code/source.ts';
+import { chooseFleet } from '../train/fleet.ts';
+import { checkName } from '../train/new-model.ts';
+import { fleetOfDryRun } from '../train/printed-network.ts';
+import { sendData, whileTraining } from '../train/send.ts';
+import { detail } from '../train/steps.ts';
+import { applyManifest } from '../up/manifest.ts';
+
+export interface TrainCodeFlags extends CodeFlags, ClusterFlags, OutputFlags {
+  readonly name?: string;
+  readonly network?: string;
+  readonly embedded?: boolean;
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+  /** How long to wait without a round, in milliseconds. */
+  readonly timeout: number;
+}
+
+interface Run {
+  readonly settings: TrainCodeFlags & { readonly name: string };
+  readonly source: CodeSource;
+  readonly cluster: Cluster;
+  readonly packed: PackedUpload;
+  readonly command: readonly string[];
+}
+
+/** The size of a script's model is not known before it runs, so it gets validators that could hold a pretrained one. */
+const sizesOf = ({ bytes }: PackedUpload) => ({ bytes, isPretrained: true, machineBytes: totalmem() });
+
+/** Trains a Model with the user's code. Nothing is created before the code has been checked. */
+export async function trainCode(source: CodeSource, flags: TrainCodeFlags, io: Io): Promise<void> {
+  try {
+    checkName(flags.name);
+    const settings = { ...flags, name: flags.name ?? codeNameOf(source) };
+    const cluster = await findCluster(settings, io);
+    const isLocal = cluster.embedded !== undefined;
+    const python = isLocal || flags.python !== undefined ? await findPython(flags.python, io) : undefined;
+    const packed = await prepareCode(source, python, flags, io);
+    const run = { settings, source, cluster, packed, command: commandOf(source, isLocal ? python : undefined) };
+    await (flags.dryRun === true ? printModel : trainModel)(run, io);
+  } catch (error) {
+    throw io.signal.aborted ? failed('Interrupted.', 'Run the same command again to go on.') : error;
+  }
+}
+
+async function printModel({ settings, cluster, packed, command }: Run, io: Io): Promise<void> {
+  const isLocal = cluster.embedded !== undefined;
+  const runtime = settings.runtime ?? (isLocal ? LOCAL_RUNTIME.name : undefined);
+  if (runtime === undefined)
+    throw usageError('A dry run does not ask the cluster for its runtimes.', 'Name the one to use with --runtime.');
+  const choice = isLocal ? await fleetOfDryRun(settings, async () => sizesOf(packed), io) : undefined;
+  const network = choice?.network ?? settings.network ?? DEFAULT_NETWORK;
+  const validators = choice?.validators;
+  const model = newCodeModel({ ...settings, network, validators, runtime, command, upload: packed.source });
+  const comment = [
+    '# Once this is applied, send its code: run the same command without --dry-run.\n',
+    `# The validators of network ${network} train it. For others, print it with --network.\n`,
+  ].join('');
+  io.out.write(settings.output === 'json' ? `${JSON.stringify(model, null, 2)}\n` : comment + yamlText(model));
+}
+
+async function trainModel(run: Run, io: Io): Promise<void> {
+  const { settings, cluster, packed, command } = run;
+  // Flags that give an invalid Model must not leave a cluster behind.
+  newCodeModel({ ...settings, runtime: settings.runtime ?? LOCAL_RUNTIME.name, command, upload: packed.source });
+  if (cluster.isNew) await startCluster(cluster, io);
+  const earlier = cluster.isNew ? undefined : await findModel(cluster, settings.name, io);
+  // Ctrl-C does not abort this connection, so that a write is finished and can be undone.
+  await withConnection(cluster.flags, { ...io, signal: new AbortController().signal }, async (connection) => {
+    const written = await writeModel(connection, run, earlier, io);
+    await sendData(connection, written, packed, io);
+    const following = { timeout: settings.timeout, isNew: written.isNew };
+    const model = await whileTraining(connection, written, followCode(connection, written.model, following, io), io);
+    printCodeResult({ settings, cluster, earlier }, model, io);
+  });
+}
+
+/** Asks, gives an embedded cluster its fleet and runtime, and creates or changes the Model. */
+async function writeModel(connection: Connection, run: Run, earlier: Model | undefined, io: Io): Promise<WrittenModel> {
+  const { client, namespace, where } = connection;
+  const { settings, source, cluster, packed } = run;
+  const isLocal = cluster.embedded !== undefined;
+  const before = earlier && codeToContinue(earlier, settings.network);
+  const listed: Listed = {
+    ...(await listFleets(client, namespace, io.signal)),
+    networks: await listNetworks(client, namespace, io.signal),
+  };
+  const wanted = settings.runtime ?? before?.runtime ?? (isLocal ? LOCAL_RUNTIME.name : undefined);
+  const addsRuntime = isLocal && wanted === LOCAL_RUNTIME.name;
+  const { network, validators, fleet } = chooseFleet(listed, {
+    ...sizesOf(packed),
+    network: earlier?.spec.network ?? settings.network ?? networkForCode(listed, wanted),
+    replicas: earlier?.spec.shards.replicas,
+    isOwnCluster: addsRuntime,
+    runtimes: [LOCAL_RUNTIME],
+    where,
+  });
+  const lacking = addsRuntime ? fleetsWithoutLocal(listed, network) : [];
+  const others = listed.fleets.filter((one) => !lacking.includes(one));
+  const runtime = chooseRuntime({ ...listed, fleets: others }, network, wanted);
+  const options = { ...settings, namespace, network, validators, runtime, upload: packed.source };
+  const command = commandToWrite(run, before);
+  detail('model', `${settings.name} ${before === undefined ? 'is new' : continuationText(before, packed)}`, io);
+  const size = plural(validators, fleet ? 'new validator' : 'validator');
+  detail('fleet', `${size} in network ${network}, with the runtime ${runtime}`, io);
+  if (isLocal) detail('warning', 'Nothing is isolated: the code runs as you, and can read all your files.', io);
+  await confirmSending(cluster, { file: `The folder ${source.folder}`, namespace, yes: settings.yes }, io);
+  io.signal.throwIfAborted();
+  if (fleet !== undefined) await applyManifest(client, [fleet], namespace);
+  for (const one of lacking) await addLocalRuntime(connection, one);
+  return earlier === undefined || before === undefined
+    ? createModel(client, newCodeModel({ ...options, command }))
+    : changeSpec(client, earlier, codeChanges(before, { ...options, command }));
+}
+
+/** In an image, the command may have been edited, for example to use torchrun. It stays as long as the same file runs. */
+const commandToWrite = ({ cluster, source, command }: Run, before: ModelCode | undefined): readonly string[] =>
+  cluster.embedded === undefined && before?.upload?.file === source.file ? (before.command ?? command) : command;
+
+const continuationText = (before: ModelCode, packed: PackedUpload): string =>
+  before.upload?.cid === packed.source.cid ? 'has this code already' : 'goes on with the changed code';
+
+async function addLocalRuntime({ client }: Connection, fleet: ValidatorFleet): Promise<void> {
+  const runtimes = [...(fleet.spec.template.spec.runtimes ?? []), LOCAL_RUNTIME];
+  const patch = { spec: { template: { spec: { runtimes } } } };
+  await client.patch(listedKinds.fleets, keyOf(fleet), patch, { fieldManager: 'murmur-train' });
+}

@@ -1,0 +1,21 @@
+import { type Command, InvalidArgumentError } from 'commander';
+import { readCount } from '../flags.ts';
+
+/** Adds `NAME=VALUE` to the settings that earlier flags have given. */
+function readSetting(text: string, earlier: Readonly<Record<string, string>> | undefined): Record<string, string> {
+  const at = text.indexOf('=');
+  if (at < 1) throw new InvalidArgumentError('Write NAME=VALUE, such as learning-rate=0.1.');
+  return { ...earlier, [text.slice(0, at)]: text.slice(at + 1) };
+}
+
+/** Adds the flags of CodeFlags. */
+export const withCode = (command: Command): Command =>
+  command
+    .optionsGroup('Your own code:')
+    .option('--rounds <count>', 'rounds to train (default: as many as the code asks for)', readCount)
+    .option('--config <name=value>', "a setting for the code, or of a Flower app's run config; repeatable", readSetting)
+    .option('--local-steps <count>', 'steps of the optimizer in one round of a script', readCount)
+    .option('--loss <metric>', 'which metric of the code is its loss, if that is not clear from the names')
+    .option('--ignore-strategy', 'average the weights of a Flower app whose strategy aggregates in its own way')
+    .option('--runtime <name>', 'runtime of the fleet (default: the only one with allowCode)')
+    .option('--python <program>', 'Python that checks the code, and runs it on an embedded cluster (default: the active one)');

@@ -1,0 +1,85 @@
+/** The Model for a script or a Flower app, and what a later run changes in it. Pure. */
+import { basename } from 'node:path';
+import { API_VERSION, DEFAULT_NETWORK, Model, type ModelCode } from '../../../api/index.ts';
+import { usageError } from '../../../client/errors.ts';
+import type { PackedUpload } from '../../../client/upload/pack.ts';
+import { defined } from '../../../lib/base/index.ts';
+import { checkNotDeleted, nameTaken } from '../earlier-model.ts';
+import { modelNameOf, SHARD_REPLICAS } from '../new-model.ts';
+import type { CodeSource } from './source.ts';
+
+/** The flags of `train` that are only for code. */
+export interface CodeFlags {
+  readonly rounds?: number;
+  readonly config?: Readonly<Record<string, string>>;
+  readonly runtime?: string;
+  readonly localSteps?: number;
+  readonly loss?: string;
+  readonly ignoreStrategy?: boolean;
+  readonly python?: string;
+}
+
+export interface CodeModelOptions extends Omit<CodeFlags, 'runtime' | 'python'> {
+  readonly name: string;
+  readonly namespace?: string | undefined;
+  readonly network?: string | undefined;
+  /** How many will train it, if that is known. */
+  readonly validators?: number | undefined;
+  readonly runtime: string;
+  readonly command: readonly string[];
+  readonly upload: PackedUpload['source'];
+}
+
+/** Many projects have a `train.py`, so such a script is named after its folder. */
+export const codeNameOf = ({ file, folder }: CodeSource): string =>
+  modelNameOf(['train.py', 'main.py'].includes(file) ? basename(folder) : file);
+
+/** @param localPython the Python of this machine, on an embedded cluster. Only Node reaches Services there, so it relays. */
+export function commandOf({ entry }: CodeSource, localPython: string | undefined): readonly string[] {
+  const run = ['-m', 'murmuration', 'run', entry];
+  if (localPython === undefined) return ['python', ...run];
+  // The embedded cluster takes a path that begins with /tmp for one in the pod's own folder.
+  return ['murmur', 'code', 'relay', '--', localPython.replace(/^\/tmp\//, '/./tmp/'), ...run];
+}
+
+/** It has only the fields that differ from the defaults. @throws CommandError if the API server would refuse it */
+export function newCodeModel(options: CodeModelOptions) {
+  const { name, namespace, network, validators = SHARD_REPLICAS, localSteps } = options;
+  const { runtime, upload, command, config, rounds, loss, ignoreStrategy } = options;
+  const model = {
+    apiVersion: API_VERSION,
+    kind: 'Model',
+    metadata: defined({ name, namespace }),
+    spec: defined({
+      network: network === DEFAULT_NETWORK ? undefined : network,
+      code: defined({ runtime, upload, command, config, rounds, loss, ignoreStrategy }),
+      data: { partition: 'own' },
+      learning: localSteps === undefined ? undefined : { localSteps },
+      shards: validators < SHARD_REPLICAS ? { replicas: validators } : undefined,
+    }),
+  };
+  const [issue] = Model.safeParse(model).error?.issues ?? [];
+  if (issue === undefined) return model;
+  throw usageError(`The Model would be invalid at ${issue.path.join('.')}: ${issue.message}`, 'See murmur train --help');
+}
+
+/** The code of a Model that can go on with an upload. @throws CommandError */
+export function codeToContinue(model: Model, network: string | undefined): ModelCode {
+  const { code } = model.spec;
+  checkNotDeleted(model);
+  if (code?.upload === undefined) throw nameTaken(model, 'does not get its code from murmur train.');
+  if (network !== undefined && network !== model.spec.network)
+    throw nameTaken(model, `has --network ${model.spec.network}.`);
+  return code;
+}
+
+/** The merge patch for the spec. The command line describes the whole run, so a setting that it no longer has is removed. */
+export function codeChanges(before: ModelCode, options: CodeModelOptions): object {
+  const { runtime, upload, command, rounds = null, loss = null, ignoreStrategy = null, localSteps } = options;
+  const removed = Object.fromEntries(Object.keys(before.config ?? {}).map((name) => [name, null]));
+  const config = options.config === undefined ? null : { ...removed, ...options.config };
+  return {
+    code: { runtime, upload, command, config, rounds, loss, ignoreStrategy },
+    ...(localSteps !== undefined && { learning: { localSteps } }),
+  };
+}

@@ -1,0 +1,69 @@
+/** All that `train` does with code before it sends anything. */
+import { packCode } from '../../../client/code/index.ts';
+import { usageError } from '../../../client/errors.ts';
+import { bytes, plural } from '../../../client/numbers.ts';
+import { printable } from '../../../client/pod/exchange.ts';
+import { type PackedUpload, packBytes } from '../../../client/upload/pack.ts';
+import type { Io } from '../../io.ts';
+import { detail, runStep } from '../steps.ts';
+import type { CodeFlags } from './new-model.ts';
+import { type CheckedCode, checkCode } from './python.ts';
+import type { CodeSource } from './source.ts';
+
+/** The name of the only file in the upload of code. */
+const ARCHIVE = 'code.zip';
+const MAX_SHOWN_PATHS = 8;
+
+/**
+ * Packs and checks the code, and says what of it has no effect.
+ * @param python undefined if the code runs in an image, whose packages this machine need not have
+ * @throws CommandError
+ */
+export async function prepareCode(
+  source: CodeSource,
+  python: string | undefined,
+  flags: CodeFlags,
+  io: Io,
+): Promise<PackedUpload> {
+  const archive = await runStep(
+    'folder',
+    io,
+    () => packCode(source.folder),
+    (packed) => `${plural(packed.files.length, 'file')}, ${bytes(packed.bytes.length)}, from ${source.folder}`,
+  );
+  for (const { path, why } of archive.leftOut.slice(0, MAX_SHOWN_PATHS))
+    detail('left out', printable(`${path}: ${why}`), io);
+  if (archive.leftOut.length > MAX_SHOWN_PATHS)
+    detail('left out', plural(archive.leftOut.length - MAX_SHOWN_PATHS, 'more path'), io);
+  if (source.kind === 'script' && !archive.files.includes(source.file))
+    throw usageError(
+      `${source.file} is itself left out of what is sent.`,
+      'Copy it to an ordinary file that is neither hidden nor ignored.',
+    );
+  if (python !== undefined) {
+    const checked = await runStep(
+      'code',
+      io,
+      () => checkCode(python, source, flags, io),
+      (found) => checkedText(source, { ...found, rounds: flags.rounds ?? found.rounds }),
+    );
+    detail('python', python, io);
+    for (const part of checked.ignored) detail('no effect', printable(part), io);
+  } else if (source.kind === 'flower') {
+    detail('note', 'Client sampling, central evaluation and the final save of the ServerApp have no effect.', io);
+    detail('note', 'The app was not checked. If this machine has its packages, add --python python3.', io);
+  }
+  return packBytes(ARCHIVE, archive.bytes, source.file);
+}
+
+/** `Flower app: 20 rounds, 4 tensors, 2 410 weights, loss from val_loss` */
+function checkedText({ kind, file }: CodeSource, { rounds, tensors, weights, loss }: CheckedCode): string {
+  if (kind === 'script') return `${file} compiles`;
+  const facts = [
+    rounds && plural(rounds, 'round'),
+    tensors && plural(tensors, 'tensor'),
+    weights && plural(weights, 'weight'),
+    loss && `loss from ${printable(loss)}`,
+  ];
+  return `Flower app: ${facts.filter(Boolean).join(', ')}`;
+}

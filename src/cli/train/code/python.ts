@@ -1,0 +1,86 @@
+/** Finds the user's Python, and lets it check the code before anything is created. */
+import { access, constants, stat } from 'node:fs/promises';
+import { delimiter, join, resolve } from 'node:path';
+import { z } from 'zod';
+import { pythonPackageFolder } from '../../../client/code/index.ts';
+import { failed, usageError } from '../../../client/errors.ts';
+import { count } from '../../../client/numbers.ts';
+import { parseJson, printable } from '../../../client/pod/exchange.ts';
+import { MAX_CODE_WEIGHTS } from '../../../ml/learning/index.ts';
+import type { Io } from '../../io.ts';
+import { tryTool } from '../../up/run-program.ts';
+import type { CodeFlags } from './new-model.ts';
+import type { CodeSource } from './source.ts';
+
+const SHOWN_LINES = 20;
+
+const checkSchema = z.object({
+  rounds: z.int().nullish(),
+  tensors: z.int().nullish(),
+  weights: z.int().nullish(),
+  loss: z.string().nullish(),
+  ignored: z.array(z.string()).default([]),
+  error: z.string().nullish(),
+});
+/** What `python -m murmuration check` has found. Of a script, it knows only that it compiles. */
+export type CheckedCode = z.output<typeof checkSchema>;
+
+/**
+ * The absolute path of the active Python. Links stay as they are, since the place of the link selects the virtual environment.
+ * @param given a path, or the name of a program on PATH
+ * @throws CommandError
+ */
+export async function findPython(given: string | undefined, { env, folder }: Pick<Io, 'env' | 'folder'>) {
+  const onPath = (...names: readonly string[]): readonly string[] =>
+    (env.PATH ?? '').split(delimiter).flatMap((place) => (place === '' ? [] : names.map((name) => join(place, name))));
+  const active = env.VIRTUAL_ENV ? [join(env.VIRTUAL_ENV, 'bin', 'python')] : onPath('python3', 'python');
+  const candidates = given === undefined ? active : given.includes('/') ? [given] : onPath(given);
+  for (const candidate of candidates) {
+    const path = resolve(folder, candidate);
+    if (await isProgram(path)) return path;
+  }
+  const place = env.VIRTUAL_ENV ? `in the virtual environment ${env.VIRTUAL_ENV}` : 'on PATH';
+  throw usageError(
+    given === undefined ? `There is no Python ${place}.` : `--python ${given} is not a program.`,
+    'Activate the virtual environment of your code, or name its Python with --python.',
+  );
+}
+
+async function isProgram(path: string): Promise<boolean> {
+  const isExecutable = await access(path, constants.X_OK).then(
+    () => true,
+    () => false,
+  );
+  return isExecutable && (await stat(path)).isFile();
+}
+
+/** Compiles a script, or loads a Flower app and rehearses its ServerApp. @throws CommandError if the code cannot be trained */
+export async function checkCode(python: string, source: CodeSource, flags: CodeFlags, io: Io): Promise<CheckedCode> {
+  const command = [
+    ...[python, '-m', 'murmuration', 'check', source.entry],
+    ...Object.entries(flags.config ?? {}).flatMap(([name, value]) => ['--config', `${name}=${value}`]),
+    ...(flags.loss === undefined ? [] : ['--loss', flags.loss]),
+    ...(flags.ignoreStrategy ? ['--ignore-strategy'] : []),
+  ];
+  // Training pods have no other PYTHONPATH either. The user's folder gets no __pycache__.
+  const env = { ...io.env, PYTHONPATH: pythonPackageFolder(), PYTHONDONTWRITEBYTECODE: '1' };
+  const { code, result, stderr } = await tryTool(command, { folder: source.folder, env, signal: io.signal });
+  const { data: checked } = checkSchema.safeParse(parseJson(Buffer.from(result.split('\n').at(-1) ?? '')));
+  const output = stderr.slice(-SHOWN_LINES).map((line) => `\n  ${printable(line)}`);
+  if (checked?.error)
+    throw failed(
+      `${source.file} cannot be trained: ${printable(checked.error)}${output.join('')}`,
+      `Correct that, and run this again. It was checked with ${python}; --python names another one.`,
+    );
+  if (checked === undefined || code !== 0)
+    throw failed(
+      `${python} could not check ${source.file}, and ended with exit code ${code}.${output.join('')}`,
+      `Install what training needs: ${python} -m pip install numpy safetensors. Or name another Python with --python.`,
+    );
+  if ((checked.weights ?? 0) > MAX_CODE_WEIGHTS)
+    throw usageError(
+      `${source.file} has ${count(checked.weights ?? 0)} weights, and validators exchange at most ${count(MAX_CODE_WEIGHTS)}.`,
+      'Exchange only a part of the model, such as adapters, or use a smaller one.',
+    );
+  return checked;
+}

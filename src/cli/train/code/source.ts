@@ -1,0 +1,69 @@
+/** Tells code from data, and refuses the flags that do not fit what was given. */
+import { readFile, stat } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
+import { failed, fileReason, usageError } from '../../../client/errors.ts';
+import { errorCode } from '../../../lib/disk/index.ts';
+
+/** A Python script or a Flower app on this machine. */
+export interface CodeSource {
+  readonly kind: 'script' | 'flower';
+  /** The absolute path of the folder that is sent. */
+  readonly folder: string;
+  /** What runs, relative to that folder. */
+  readonly entry: string;
+  /** The name of the script, or of the app's folder. */
+  readonly file: string;
+}
+
+const FLOWER_TABLE = /^[ \t]*\[[ \t]*tool\.flwr[ \t]*[.\]]/m;
+
+const FLAGS_OF_CODE = ['--rounds', '--config', '--runtime', '--local-steps', '--loss', '--ignore-strategy', '--python'];
+const COMMON_FLAGS = [
+  ...['--name', '--dry-run', '--yes', '--no-gate', '--network', '--embedded', '--timeout'],
+  ...['--output', '--namespace', '--kubeconfig', '--context', '--debug'],
+];
+
+/** @returns undefined if the path is data @throws CommandError if a script cannot be read */
+export async function findCode(file: string, workingFolder: string): Promise<CodeSource | undefined> {
+  const path = resolve(workingFolder, file);
+  const name = basename(path);
+  if (name.endsWith('.py') && !file.includes('://')) {
+    const found = await stat(path).catch((error: unknown) => {
+      throw failed(`${path} cannot be read: ${fileReason(error)}.`, 'Check its name and permissions.');
+    });
+    // Python would take a name that begins with a dash for a flag.
+    const entry = name.startsWith('-') ? `./${name}` : name;
+    if (found.isFile()) return { kind: 'script', folder: dirname(path), entry, file: name };
+  }
+  const project = await readFile(join(path, 'pyproject.toml'), 'utf8').catch((error: unknown) => {
+    // The command goes on to read the path as data, and then says what is wrong with it.
+    if (errorCode(error) === undefined) throw error;
+    return '';
+  });
+  return FLOWER_TABLE.test(project) ? { kind: 'flower', folder: path, entry: '.', file: name } : undefined;
+}
+
+/** @param given the long names of the flags on the command line @throws CommandError for one that would have no effect */
+export function checkFlagsFit(source: CodeSource | undefined, given: readonly string[]): void {
+  if (source === undefined) {
+    const ofCode = given.find((flag) => FLAGS_OF_CODE.includes(flag));
+    if (ofCode === undefined) return;
+    throw usageError(
+      `${ofCode} is for a Python script or a Flower app, and not for data.`,
+      'Leave it out, or name a .py file or a folder whose pyproject.toml has [tool.flwr].',
+    );
+  }
+  const ofData = given.find((flag) => !FLAGS_OF_CODE.includes(flag) && !COMMON_FLAGS.includes(flag));
+  if (ofData !== undefined)
+    throw usageError(
+      `${ofData} cannot be used with code, which has its own model and rows.`,
+      'Leave it out. To pass a setting to the code, use --config NAME=VALUE.',
+    );
+  if (source.kind === 'script' && given.includes('--ignore-strategy'))
+    throw usageError('--ignore-strategy is for Flower apps, and a script has no strategy.', 'Leave it out.');
+  if (source.kind === 'flower' && given.includes('--local-steps'))
+    throw usageError(
+      '--local-steps is for scripts. A Flower app decides itself how long a round is.',
+      'Leave it out. To change the run config of the app, use --config NAME=VALUE.',
+    );
+}
