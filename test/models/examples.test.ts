@@ -13,8 +13,8 @@ import { hubIsReachable } from './hub.ts';
 
 const TITLE = 'the tutorials, and the examples with pretrained models';
 
-/** It needs no pretrained model, and scenario/rollback.long.test.ts runs its commands. */
-const exclude = ['docs/tutorials/rollback.md'];
+/** They need no pretrained model, and the scenarios with the same names run their commands. */
+const exclude = ['docs/tutorials/rollback.md', 'docs/tutorials/own-code.md'];
 const pages = await Promise.all(
   globSync('docs/{pretrained,tutorials}/*.md', { exclude }).map((page) => readFile(page, 'utf8')),
 );

@@ -51,7 +51,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'unit/validator/users/user-requests.long',
       'unit/ml/downloads/buckets.long',
       'unit/ml/serving/vllm.long',
-      'scenario/{rollback,two-owners,hiring}.long',
+      'scenario/{rollback,own-code,two-owners,hiring}.long',
       'vulkan/same-results',
     ],
     sources: [],

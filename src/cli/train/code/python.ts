@@ -2,11 +2,11 @@
 import { access, constants, stat } from 'node:fs/promises';
 import { delimiter, join, resolve } from 'node:path';
 import { z } from 'zod';
+import { MAX_CODE_WEIGHTS } from '../../../api/index.ts';
 import { pythonPackageFolder } from '../../../client/code/index.ts';
 import { failed, usageError } from '../../../client/errors.ts';
 import { count } from '../../../client/numbers.ts';
 import { parseJson, printable } from '../../../client/pod/exchange.ts';
-import { MAX_CODE_WEIGHTS } from '../../../ml/learning/index.ts';
 import type { Io } from '../../io.ts';
 import { tryTool } from '../../up/run-program.ts';
 import type { CodeFlags } from './new-model.ts';

@@ -1,12 +1,15 @@
 import { existsSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { ModelSpec } from '../../../../src/api/index.ts';
 import { withConnection } from '../../../../src/client/cluster/connection.ts';
 import { pulledWeights } from '../../../../src/client/evidence/receipt-weights.ts';
 import type { ClientIo } from '../../../../src/client/io.ts';
 import { fetchChunks } from '../../../../src/client/pull/fetch-version.ts';
+import { chooseFormat, type Format } from '../../../../src/client/pull/formats.ts';
 import { choose, finishPull, targetFolder, verifyVersion } from '../../../../src/client/pull/pull-version.ts';
+import { encodeSafetensors } from '../../../../src/ml/pretrained/index.ts';
 import { StoredModel } from './stored-model.ts';
 
 const tensors = [
@@ -32,9 +35,9 @@ beforeEach(() => {
   stored.cluster.meddle = (_pod, _path, answer) => answer;
 });
 
-const pull = (folder: string) =>
+const pull = (folder: string, format: Format = 'tfjs') =>
   withConnection({}, io, async (connection) => {
-    const wanted = { model: 'digits', version: undefined, format: 'tfjs', authority: undefined, release: '0' } as const;
+    const wanted = { model: 'digits', version: undefined, format, authority: undefined, release: '0' } as const;
     const options = { ...wanted, ...(await targetFolder(folder, io.folder)) };
     const context = { connection, io, signal: io.signal };
     const chosen = await choose(options, connection, io.signal);
@@ -61,4 +64,13 @@ it('rejects a folder whose weights were changed', async () => {
   const { folder } = await pull('changed');
   await writeFile(join(folder, 'group1-shard1of1.bin'), 'xxxx', { flag: 'r+' });
   await expect(pulledWeights(cid, ['changed'], io)).rejects.toThrow('changed was changed or damaged.');
+});
+
+it('writes the weights of code as safetensors with their own names, and in no other format', async () => {
+  const spec = ModelSpec.parse({ code: { runtime: 'torch' }, data: { partition: 'own' } });
+  expect(() => chooseFormat('digits', spec, 'onnx')).toThrow('The format onnx cannot hold model digits');
+  stored.store({ age: 300, tensors, description: { code: {} } });
+  const { folder } = await pull('of-code', chooseFormat('digits', spec, undefined));
+  expect(await readFile(join(folder, 'model.safetensors'))).toEqual(encodeSafetensors(tensors));
+  expect(await readdir(folder)).not.toContain('schema.json');
 });

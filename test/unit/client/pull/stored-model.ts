@@ -3,7 +3,8 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { ModelDescription, ModelInput, NamedTensor } from '../../../../src/ml/learning/index.ts';
+import type { Described } from '../../../../src/client/pull/describe-version.ts';
+import type { ModelInput, NamedTensor } from '../../../../src/ml/learning/index.ts';
 import { type BuiltVersion, buildVersion, type Provenance } from '../../../../src/network/chunks/index.ts';
 import {
   type CharterModel,
@@ -23,7 +24,7 @@ export interface VersionOptions extends Partial<Pick<Provenance, 'updates' | 'va
   readonly age: number;
   readonly tensors: readonly NamedTensor[];
   /** Absent: the manifest has format 1. */
-  readonly description?: ModelDescription;
+  readonly description?: Described['description'];
   /** An earlier version that is better. */
   readonly best?: BuiltVersion;
   /** `former`: validators that have left. `nobody`: there is no certificate. */
