@@ -55,7 +55,10 @@ export function verdictOf(networks: readonly ShownNetwork[], problems: readonly 
       models.length === 1 ? `${only.name} has reached its target.` : 'All models have reached their targets.';
     return { mood: 'good', title, text };
   }
-  if (models.every(({ code, isConverged }) => code?.isCompleted || isConverged) && models.some(({ code }) => code?.isCompleted)) {
+  if (
+    models.every(({ code, isConverged }) => code?.isCompleted || isConverged) &&
+    models.some(({ code }) => code?.isCompleted)
+  ) {
     const title = models.length === 1 ? `${only.name} has finished its rounds.` : 'All models are trained.';
     return { mood: 'good', title, text };
   }

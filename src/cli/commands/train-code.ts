@@ -5,6 +5,7 @@ import { type Connection, withConnection } from '../../client/cluster/connection
 import { type Listed, listedKinds, listFleets, listNetworks } from '../../client/cluster/list.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
+import { printable } from '../../client/pod/exchange.ts';
 import { changeSpec, createModel, type WrittenModel } from '../../client/train/write-model.ts';
 import type { PackedUpload } from '../../client/upload/pack.ts';
 import { keyOf } from '../../lib/kube/index.ts';
@@ -19,7 +20,9 @@ import {
   codeNameOf,
   codeToContinue,
   commandOf,
+  keptFlags,
   newCodeModel,
+  withEarlierFlags,
 } from '../train/code/new-model.ts';
 import { prepareCode } from '../train/code/prepare.ts';
 import { printCodeResult } from '../train/code/print-result.ts';
@@ -47,6 +50,8 @@ interface Run {
   readonly settings: TrainCodeFlags & { readonly name: string };
   readonly source: CodeSource;
   readonly cluster: Cluster;
+  /** The Model that has the name already. */
+  readonly earlier: Model | undefined;
   readonly packed: PackedUpload;
   readonly command: readonly string[];
 }
@@ -62,8 +67,10 @@ export async function trainCode(source: CodeSource, flags: TrainCodeFlags, io: I
     const cluster = await findCluster(settings, io);
     const isLocal = cluster.embedded !== undefined;
     const python = isLocal || flags.python !== undefined ? await findPython(flags.python, io) : undefined;
-    const packed = await prepareCode(source, python, flags, io);
-    const run = { settings, source, cluster, packed, command: commandOf(source, isLocal ? python : undefined) };
+    const earlier = cluster.isNew || flags.dryRun ? undefined : await findModel(cluster, settings.name, io);
+    const before = earlier && codeToContinue(earlier, settings.network);
+    const packed = await prepareCode(source, python, withEarlierFlags(before, flags), io);
+    const run = { settings, source, cluster, earlier, packed, command: commandOf(source, isLocal ? python : undefined) };
     await (flags.dryRun === true ? printModel : trainModel)(run, io);
   } catch (error) {
     throw io.signal.aborted ? failed('Interrupted.', 'Run the same command again to go on.') : error;
@@ -91,23 +98,22 @@ async function trainModel(run: Run, io: Io): Promise<void> {
   // Flags that give an invalid Model must not leave a cluster behind.
   newCodeModel({ ...settings, runtime: settings.runtime ?? LOCAL_RUNTIME.name, command, upload: packed.source });
   if (cluster.isNew) await startCluster(cluster, io);
-  const earlier = cluster.isNew ? undefined : await findModel(cluster, settings.name, io);
   // Ctrl-C does not abort this connection, so that a write is finished and can be undone.
   await withConnection(cluster.flags, { ...io, signal: new AbortController().signal }, async (connection) => {
-    const written = await writeModel(connection, run, earlier, io);
+    const written = await writeModel(connection, run, io);
     await sendData(connection, written, packed, io);
     const following = { timeout: settings.timeout, isNew: written.isNew };
     const model = await whileTraining(connection, written, followCode(connection, written.model, following, io), io);
-    printCodeResult({ settings, cluster, earlier }, model, io);
+    printCodeResult(run, model, io);
   });
 }
 
 /** Asks, gives an embedded cluster its fleet and runtime, and creates or changes the Model. */
-async function writeModel(connection: Connection, run: Run, earlier: Model | undefined, io: Io): Promise<WrittenModel> {
+async function writeModel(connection: Connection, run: Run, io: Io): Promise<WrittenModel> {
   const { client, namespace, where } = connection;
-  const { settings, source, cluster, packed } = run;
+  const { settings, source, cluster, earlier, packed } = run;
   const isLocal = cluster.embedded !== undefined;
-  const before = earlier && codeToContinue(earlier, settings.network);
+  const before = earlier?.spec.code;
   const listed: Listed = {
     ...(await listFleets(client, namespace, io.signal)),
     networks: await listNetworks(client, namespace, io.signal),
@@ -128,6 +134,8 @@ async function writeModel(connection: Connection, run: Run, earlier: Model | und
   const options = { ...settings, namespace, network, validators, runtime, upload: packed.source };
   const command = commandToWrite(run, before);
   detail('model', `${settings.name} ${before === undefined ? 'is new' : continuationText(before, packed)}`, io);
+  const kept = before === undefined ? [] : keptFlags(before, settings);
+  if (kept.length > 0) detail('note', printable(`The Model keeps ${kept.join(' ')}`), io);
   const size = plural(validators, fleet ? 'new validator' : 'validator');
   detail('fleet', `${size} in network ${network}, with the runtime ${runtime}`, io);
   if (isLocal) detail('warning', 'Nothing is isolated: the code runs as you, and can read all your files.', io);
@@ -135,9 +143,9 @@ async function writeModel(connection: Connection, run: Run, earlier: Model | und
   io.signal.throwIfAborted();
   if (fleet !== undefined) await applyManifest(client, [fleet], namespace);
   for (const one of lacking) await addLocalRuntime(connection, one);
-  return earlier === undefined || before === undefined
+  return earlier === undefined
     ? createModel(client, newCodeModel({ ...options, command }))
-    : changeSpec(client, earlier, codeChanges(before, { ...options, command }));
+    : changeSpec(client, earlier, codeChanges({ ...options, command }));
 }
 
 /** In an image, the command may have been edited, for example to use torchrun. It stays as long as the same file runs. */

@@ -63,7 +63,8 @@ async function change(flags: ChangeFlags, io: Io, planOf: (model: Model, options
     if (!flags.dryRun) {
       if (patch !== undefined) model = await patchModel(connection, before, patch);
       // No validator loads the versions of code, so there is nothing to wait for.
-      if (goal !== undefined && model.spec.code === undefined) model = await follow(connection, { written: model, goal, timeout: flags.timeout }, io);
+      if (goal !== undefined && model.spec.code === undefined)
+        model = await follow(connection, { written: model, goal, timeout: flags.timeout }, io);
     }
     if (flags.output === 'json')
       printJson(io.out, 'ServingChange', {
@@ -121,8 +122,9 @@ const patchText = ({ metadata }: Model, patch: object): string =>
   `# Merge this into the Model ${metadata.name}. null removes a field.\n${yamlText(patch)}`;
 
 function resultText(model: Model, { where }: Connection): string {
-  const lines = isUnattended(model) && model.spec.code === undefined
-    ? ['The Model is changed, but no validator runs. The version answers once one is started.']
-    : situationText(model, where);
+  const lines =
+    isUnattended(model) && model.spec.code === undefined
+      ? ['The Model is changed, but no validator runs. The version answers once one is started.']
+      : situationText(model, where);
   return `${lines.join('\n')}\n`;
 }

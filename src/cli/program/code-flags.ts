@@ -18,4 +18,7 @@ export const withCode = (command: Command): Command =>
     .option('--loss <metric>', 'which metric of the code is its loss, if that is not clear from the names')
     .option('--ignore-strategy', 'average the weights of a Flower app whose strategy aggregates in its own way')
     .option('--runtime <name>', 'runtime of the fleet (default: the only one with allowCode)')
-    .option('--python <program>', 'Python that checks the code, and runs it on an embedded cluster (default: the active one)');
+    .option(
+      '--python <program>',
+      'Python that checks the code, and runs it on an embedded cluster (default: the active one)',
+    );

@@ -11,7 +11,10 @@ export function addTrain(program: Command, io: Io): void {
   const train = program
     .command('train')
     .description('Train a model on a file, or with your own code. Creates an embedded cluster if there is none.')
-    .argument('<file>', 'a table, labelled texts, conversations, or images with a folder for each class, of at most 4 GiB; or a Python script or Flower app')
+    .argument(
+      '<file>',
+      'a table, labelled texts, conversations, or images with a folder for each class, of at most 4 GiB; or a Python script or Flower app',
+    )
     .option('--name <name>', 'name of the Model; one that exists goes on with this file (default: after the file)')
     .option('--base <model>', 'model of Hugging Face to start from, for texts, images and conversations')
     .option('--dry-run', 'only print the Model and its size; needs no cluster')
@@ -52,7 +55,10 @@ export function addTrain(program: Command, io: Io): void {
     const { checkFlagsFit, findCode } = await import('../train/code/source.ts');
     const code = await findCode(file, io.folder);
     const given = train.options.filter((option) => train.getOptionValueSource(option.attributeName()) === 'cli');
-    checkFlagsFit(code, given.flatMap(({ long }) => long ?? []));
+    checkFlagsFit(
+      code,
+      given.flatMap(({ long }) => long ?? []),
+    );
     if (code !== undefined) return (await import('../commands/train-code.ts')).trainCode(code, flags, io);
     return (await import('../commands/train.ts')).train({ ...flags, file }, io);
   });

@@ -56,7 +56,8 @@ function columnsFor({ models, validators }: FleetState): readonly Column<Validat
   if (models.length > 0 && models.every(({ servingOnly }) => servingOnly))
     return columns.filter(({ head }) => !['UPDATES', 'LOSS', 'ACCURACY'].includes(head));
   const hasNone =
-    models.some(({ task, code }) => task !== 'classification' || code !== undefined) && validators.every(({ accuracy }) => accuracy === undefined);
+    models.some(({ task, code }) => task !== 'classification' || code !== undefined) &&
+    validators.every(({ accuracy }) => accuracy === undefined);
   return columns.filter(({ head }) => !(hasNone && head === 'ACCURACY'));
 }
 
@@ -183,7 +184,13 @@ export const roundText = (round: number, rounds: number | undefined): string =>
   `round ${round}${rounds === undefined ? '' : `/${rounds}`}`;
 
 /** Undefined unless training has stopped helping, or has ended. */
-export function plateauText({ improving, earlyStopped, budgetSpent, epochsCompleted, code }: ModelLine): string | undefined {
+export function plateauText({
+  improving,
+  earlyStopped,
+  budgetSpent,
+  epochsCompleted,
+  code,
+}: ModelLine): string | undefined {
   if (code?.completed) return 'rounds completed';
   if (epochsCompleted) return 'epochs completed';
   if (budgetSpent) return 'privacy budget spent';

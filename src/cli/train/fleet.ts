@@ -1,5 +1,12 @@
 /** Chooses the validators that train a Model. Pure. */
-import { API_VERSION, DEFAULT_NETWORK, isServer, type Runtime, type SizeEstimate, type ValidatorNode } from '../../api/index.ts';
+import {
+  API_VERSION,
+  DEFAULT_NETWORK,
+  isServer,
+  type Runtime,
+  type SizeEstimate,
+  type ValidatorNode,
+} from '../../api/index.ts';
 import type { Listed } from '../../client/cluster/list.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { parseQuantity } from '../../lib/base/index.ts';
@@ -111,7 +118,11 @@ export function chooseFleet({ fleets, nodes, networks = [] }: Listed, options: F
       `Start it: kubectl scale vf ${stopped} --replicas ${replicas} ${options.where ?? ''}`.trim(),
     );
   if (isOwnCluster && !fleets.some(({ metadata }) => metadata.name === name))
-    return { network, validators: replicas, fleet: newFleet({ name, network, replicas, needs, runtimes: options.runtimes }) };
+    return {
+      network,
+      validators: replicas,
+      fleet: newFleet({ name, network, replicas, needs, runtimes: options.runtimes }),
+    };
   throw failed(
     `This namespace has no validators${options.network === undefined ? '' : ` in network ${network}`}.`,
     'Apply a ValidatorFleet, choose another --namespace or --network, or train on this machine with --embedded.',

@@ -47,23 +47,30 @@ export type Format = keyof typeof FORMATS;
 
 const WEIGHTS_OF_CODE = {
   file: 'model.safetensors',
-  usage: (path: string) => `safetensors.numpy.load_file('${path}')   or safetensors.torch.load_file, for load_state_dict`,
+  usage: (path: string) =>
+    `safetensors.numpy.load_file('${path}')   or safetensors.torch.load_file, for load_state_dict`,
 } as const;
 
 /** The file that a library opens, and how. */
 export const mainFileOf = (format: Format, isCode: boolean) => (isCode ? WEIGHTS_OF_CODE : FORMATS[format]);
 
 /** The requested format, or else the usual one for this kind of Model. @throws CommandError if the format cannot hold the model */
-export function chooseFormat(name: string, { architecture, data, code }: ModelSpec, requested: Format | undefined): Format {
+export function chooseFormat(
+  name: string,
+  { architecture, data, code }: ModelSpec,
+  requested: Format | undefined,
+): Format {
   const { pretrained } = architecture;
   const [kind, ...formats]: readonly [string, Format, ...Format[]] =
-    code !== undefined ? ['only its own code knows its layers', 'safetensors'] : pretrained === undefined
-      ? ['it has no pretrained model', 'tfjs', 'keras', 'onnx']
-      : data === undefined
-        ? ['it is a pretrained model without data', 'transformers']
-        : pretrained.lora === undefined
-          ? ['it is a head on a pretrained model', 'safetensors', 'transformers']
-          : ['it is a LoRA adapter of a pretrained model', 'peft', 'transformers'];
+    code !== undefined
+      ? ['only its own code knows its layers', 'safetensors']
+      : pretrained === undefined
+        ? ['it has no pretrained model', 'tfjs', 'keras', 'onnx']
+        : data === undefined
+          ? ['it is a pretrained model without data', 'transformers']
+          : pretrained.lora === undefined
+            ? ['it is a head on a pretrained model', 'safetensors', 'transformers']
+            : ['it is a LoRA adapter of a pretrained model', 'peft', 'transformers'];
   if (requested === undefined || formats.includes(requested)) return requested ?? formats[0];
   throw usageError(
     `The format ${requested} cannot hold model ${name}: ${kind}.`,

@@ -107,7 +107,8 @@ export async function writeFolder(
   try {
     if (folder !== undefined)
       await folder.finish([...(await formatFiles(format, about, folder.part)), ...otherFiles()]);
-    else if (!(await hasFormat(out, format, about.description))) await addFiles(out, await formatFiles(format, about, out));
+    else if (!(await hasFormat(out, format, about.description)))
+      await addFiles(out, await formatFiles(format, about, out));
   } catch (error) {
     throw unwritable(shown, error);
   }

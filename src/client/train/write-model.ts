@@ -36,12 +36,7 @@ export async function createModel(client: Client, object: KubeObject): Promise<W
 }
 
 /** Sets or removes only these fields of `spec.data` and `spec.learning`, and writes nothing if it has them. So edits and GitOps keep all others. */
-export function changeData(
-  client: Client,
-  before: Model,
-  changes: object,
-  learning?: unknown,
-): Promise<WrittenModel> {
+export function changeData(client: Client, before: Model, changes: object, learning?: unknown): Promise<WrittenModel> {
   const data = Object.fromEntries(Object.entries(changes).map(([name, value]) => [name, value ?? null]));
   return changeSpec(client, before, { data, ...(learning !== undefined && { learning }) });
 }

@@ -110,7 +110,13 @@ function updateFact({ lastElementChild: cell }: HTMLElement, { text, title }: Fa
 }
 
 /** The other figures of the weights that the large one belongs to. */
-function factsOf({ headline: { metrics, version }, mainMetric, updates, isServingOnly, code }: ShownModel): readonly Fact[] {
+function factsOf({
+  headline: { metrics, version },
+  mainMetric,
+  updates,
+  isServingOnly,
+  code,
+}: ShownModel): readonly Fact[] {
   if (isServingOnly) return [];
   return [
     ...metricNames

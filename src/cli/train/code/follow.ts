@@ -60,7 +60,7 @@ async function untilCompleted(
     if (listed === undefined) continue;
     const model = currentOf(written, listed);
     if (!isObserved(model)) continue;
-    if (findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.RoundsCompleted) return model;
+    if (hasEnded(model)) return model;
     const { updates = 0, version } = model.status ?? {};
     const progress = updates + (version?.age ?? 0);
     if (progress > reached) [advancedAt, reached, failingSince] = [io.now(), progress, undefined];
@@ -86,7 +86,14 @@ async function untilCompleted(
   );
 }
 
-/** A Model that has a version to pull stays Ready, so any condition may have the failure. */
+/** An edited Model may also stop at its target, or early. */
+function hasEnded(model: Model): boolean {
+  const { reason } = findCondition(model, MODEL_CONDITIONS.Learning) ?? {};
+  const hasStopped = reason === REASONS.TargetReached || reason === REASONS.EarlyStopped;
+  return reason === REASONS.RoundsCompleted || (hasStopped && model.status?.version !== undefined);
+}
+
+/** Ready names only one cause, so the other conditions are searched too. */
 const faultOf = ({ status }: Model): Condition | undefined =>
   status?.conditions?.find(({ reason }) => reason === REASONS.VolumeFull || UNTRAINABLE.some((one) => one === reason));
 

@@ -60,7 +60,10 @@ export function newCodeModel(options: CodeModelOptions) {
   };
   const [issue] = Model.safeParse(model).error?.issues ?? [];
   if (issue === undefined) return model;
-  throw usageError(`The Model would be invalid at ${issue.path.join('.')}: ${issue.message}`, 'See murmur train --help');
+  throw usageError(
+    `The Model would be invalid at ${issue.path.join('.')}: ${issue.message}`,
+    'See murmur train --help',
+  );
 }
 
 /** The code of a Model that can go on with an upload. @throws CommandError */
@@ -73,13 +76,28 @@ export function codeToContinue(model: Model, network: string | undefined): Model
   return code;
 }
 
-/** The merge patch for the spec. The command line describes the whole run, so a setting that it no longer has is removed. */
-export function codeChanges(before: ModelCode, options: CodeModelOptions): object {
-  const { runtime, upload, command, rounds = null, loss = null, ignoreStrategy = null, localSteps } = options;
-  const removed = Object.fromEntries(Object.keys(before.config ?? {}).map((name) => [name, null]));
-  const config = options.config === undefined ? null : { ...removed, ...options.config };
-  return {
-    code: { runtime, upload, command, config, rounds, loss, ignoreStrategy },
-    ...(localSteps !== undefined && { learning: { localSteps } }),
-  };
+/** The merge patch for the spec. It has only what the command line sets, so edits and earlier flags stay. */
+export function codeChanges(options: CodeModelOptions): object {
+  const { runtime, upload, command, config, rounds, loss, ignoreStrategy, localSteps } = options;
+  return defined({
+    code: defined({ runtime, upload, command, config, rounds, loss, ignoreStrategy }),
+    learning: localSteps === undefined ? undefined : { localSteps },
+  });
+}
+
+/** The flags of this run, together with those that the Model keeps from earlier ones. */
+export function withEarlierFlags(before: ModelCode | undefined, flags: CodeFlags): CodeFlags {
+  const { rounds, loss, ignoreStrategy, config } = before ?? {};
+  return { ...defined({ rounds, loss, ignoreStrategy }), ...flags, config: { ...config, ...flags.config } };
+}
+
+/** What a Model keeps although the command line does not have it, such as `--rounds 3`. */
+export function keptFlags(before: ModelCode, flags: CodeFlags): readonly string[] {
+  const settings = Object.entries(before.config ?? {}).filter(([name]) => flags.config?.[name] === undefined);
+  return [
+    ...(before.rounds !== undefined && flags.rounds === undefined ? [`--rounds ${before.rounds}`] : []),
+    ...settings.map(([name, value]) => `--config ${name}=${value}`),
+    ...(before.loss !== undefined && flags.loss === undefined ? [`--loss ${before.loss}`] : []),
+    ...(before.ignoreStrategy && !flags.ignoreStrategy ? ['--ignore-strategy'] : []),
+  ];
 }

@@ -48,10 +48,14 @@ function warningsOf(earlier: Model | undefined, model: Model, command: (words: s
   const { version, heldBack } = model.status ?? {};
   const warnings: string[] = [];
   if (version !== undefined && version.cid === earlier?.status?.version?.cid)
-    warnings.push('Nothing was trained: the Model had finished these rounds already. Raise --rounds, or choose another --name.');
+    warnings.push(
+      'Nothing was trained: the Model had finished these rounds already. Raise --rounds, or choose another --name.',
+    );
   const pin = pinOf(model);
   if (pin !== undefined)
-    warnings.push(`Version ${numberOf(model, pin)} is pinned, so that one is pulled. To end that: ${command(`promote ${name}`)}`);
+    warnings.push(
+      `Version ${numberOf(model, pin)} is pinned, so that one is pulled. To end that: ${command(`promote ${name}`)}`,
+    );
   else if (heldBack !== undefined)
     warnings.push(`The gate holds version ${heldBack.age} back. To let it pass: ${command(`promote ${name}`)}`);
   return warnings;

@@ -114,7 +114,11 @@ describe('murmur train with code, before anything is sent', () => {
     [['missing.py'], {}, 'missing.py cannot be read'],
     [['app', '--python', './none'], {}, '--python ./none is not a program'],
     [['app'], { weights: MAX_CODE_WEIGHTS + 1 }, 'validators exchange at most'],
-    [['app', '--loss', 'mse'], { error: 'No such metric.' }, 'No such metric.\n  arguments: -m murmuration check . --loss mse'],
+    [
+      ['app', '--loss', 'mse'],
+      { error: 'No such metric.' },
+      'No such metric.\n  arguments: -m murmuration check . --loss mse',
+    ],
     [['app'], { ignored: 7 }, 'pip install numpy safetensors'],
   ])('refuses %j with the report %j, and creates no cluster', async (words, report, message) => {
     const io = await homeWithCode(report);
@@ -155,12 +159,12 @@ describe('murmur train with code, on a cluster with images', () => {
     expect(writes()[0].spec.code).toMatchObject({ runtime: 'torch', command });
   });
 
-  it('keeps an edited command, and removes the settings that the command line no longer has', async () => {
+  it('keeps an edited command and earlier settings, and says so', async () => {
     const before = modelWith({}, { command: ['torchrun', 'train.py'], config: { old: '1' }, rounds: 3 });
     const { run, writes } = await clusterWith([before], [torch]);
-    await run('--yes', '--config', 'new=2');
-    const changes = { command: ['torchrun', 'train.py'], config: { old: null, new: '2' }, rounds: null };
-    expect(writes()[0].spec.code).toMatchObject(changes);
+    expect((await run('--yes', '--config', 'new=2')).err).toContain('keeps --rounds 3 --config old=1');
+    const changes = { command: ['torchrun', 'train.py'], config: { new: '2' } };
+    expect(writes()[0].spec.code).toEqual({ ...changes, runtime: 'torch', upload: expect.anything() });
   });
 
   it('writes nothing if the Model has this code already', async () => {
