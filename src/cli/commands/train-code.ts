@@ -70,7 +70,14 @@ export async function trainCode(source: CodeSource, flags: TrainCodeFlags, io: I
     const earlier = cluster.isNew || flags.dryRun ? undefined : await findModel(cluster, settings.name, io);
     const before = earlier && codeToContinue(earlier, settings.network);
     const packed = await prepareCode(source, python, withEarlierFlags(before, flags), io);
-    const run = { settings, source, cluster, earlier, packed, command: commandOf(source, isLocal ? python : undefined) };
+    const run = {
+      settings,
+      source,
+      cluster,
+      earlier,
+      packed,
+      command: commandOf(source, isLocal ? python : undefined),
+    };
     await (flags.dryRun === true ? printModel : trainModel)(run, io);
   } catch (error) {
     throw io.signal.aborted ? failed('Interrupted.', 'Run the same command again to go on.') : error;
