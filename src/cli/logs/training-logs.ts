@@ -1,4 +1,5 @@
 /** Finds and follows the logs of training pods. A replaced pod has another name, so they are found by their labels. */
+import { LABELS } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { compareNames } from '../../lib/base/index.ts';
 import { Pod } from '../../lib/kube/index.ts';
@@ -7,8 +8,6 @@ import { followLog, type Position } from './follow-log.ts';
 import type { LogRequest } from './read-lines.ts';
 
 const SELECTOR = { labels: { 'app.kubernetes.io/name': 'murmuration-training' } };
-const MODEL_LABEL = 'murmuration.dev/training-model';
-const VALIDATOR_LABEL = 'murmuration.dev/training-for';
 const CONTAINER = 'code';
 /** How often new pods are looked for. */
 const POLL_MS = 1000;
@@ -38,7 +37,7 @@ export async function trainingLogs(
   const { items } = await client.list(Pod, { namespace, selector: SELECTOR, signal });
   return items
     .flatMap(({ metadata: { name: pod, labels = {} }, status }): Log[] => {
-      const { [MODEL_LABEL]: model = '', [VALIDATOR_LABEL]: validator = '' } = labels;
+      const { [LABELS.trainingModel]: model = '', [LABELS.trainingFor]: validator = '' } = labels;
       if (!models.includes(model) && !validators.includes(validator)) return [];
       const preparing = status?.initContainerStatuses?.find(
         ({ state, started }) => state?.terminated?.exitCode !== 0 && (started !== true || status.phase === 'Pending'),

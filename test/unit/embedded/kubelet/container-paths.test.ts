@@ -32,7 +32,7 @@ describe('the paths of a container', () => {
   });
 
   it('are absolute for a container with another working directory', () => {
-    expect(pathsOf(['/keys'], '/pod/root').inText('--key=/keys/a')).toBe('--key=/pod/root/keys/a');
+    expect(pathsOf(['/keys'], '/pod/code').inText('--key=/keys/a')).toBe('--key=/pod/code/keys/a');
   });
 
   it('leave everything unchanged if nothing is mounted', () => {
