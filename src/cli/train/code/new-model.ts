@@ -38,8 +38,7 @@ export const codeNameOf = ({ file, folder }: CodeSource): string =>
 export function commandOf({ entry }: CodeSource, localPython: string | undefined): readonly string[] {
   const run = ['-m', 'murmuration', 'run', entry];
   if (localPython === undefined) return ['python', ...run];
-  // The embedded cluster takes a path that begins with /tmp for one in the pod's own folder.
-  return ['murmur', 'code', 'relay', '--', localPython.replace(/^\/tmp\//, '/./tmp/'), ...run];
+  return ['murmur', 'code', 'relay', '--', localPython, ...run];
 }
 
 /** It has only the fields that differ from the defaults. @throws CommandError if the API server would refuse it */

@@ -66,7 +66,9 @@ export async function checkCode(python: string, source: CodeSource, flags: CodeF
   const env = { ...io.env, PYTHONPATH: pythonPackageFolder(), PYTHONDONTWRITEBYTECODE: '1' };
   const { code, result, stderr } = await tryTool(command, { folder: source.folder, env, signal: io.signal });
   const { data: checked } = checkSchema.safeParse(parseJson(Buffer.from(result.split('\n').at(-1) ?? '')));
-  const output = stderr.slice(-SHOWN_LINES).map((line) => `\n  ${printable(line)}`);
+  // The package logs its error too.
+  const logged = stderr.filter((line) => line !== `murmuration: ${checked?.error}`);
+  const output = logged.slice(-SHOWN_LINES).map((line) => `\n  ${printable(line)}`);
   if (checked?.error)
     throw failed(
       `${source.file} cannot be trained: ${printable(checked.error)}${output.join('')}`,

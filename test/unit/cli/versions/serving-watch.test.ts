@@ -11,5 +11,5 @@ it.each([
   ['the weights in training are to answer', { version, serving: { policy: 'latest', validators } }, true],
   ['the operator does not count validators', { version, serving: { policy: 'best' } }, true],
 ])('a command waits for the served version, or not, if %s', (_, status, isDone) => {
-  expect(isServedByAll({ status } as unknown as Model)).toBe(isDone);
+  expect(isServedByAll({ spec: {}, status } as unknown as Model)).toBe(isDone);
 });

@@ -7,12 +7,10 @@ import { checkModels } from '../../../../src/cli/doctor/check-models.ts';
 import { fleetState } from '../../../../src/cli/fleet/state.ts';
 import { fleetText } from '../../../../src/cli/render/fleet.ts';
 import { followCode } from '../../../../src/cli/train/code/follow.ts';
-import { commandOf } from '../../../../src/cli/train/code/new-model.ts';
 import { findPython } from '../../../../src/cli/train/code/python.ts';
 import { situationText } from '../../../../src/cli/versions/listing.ts';
 import { withConnection } from '../../../../src/client/cluster/connection.ts';
 import { checkCommand } from '../../../../src/client/predict/servers.ts';
-import { pathsOf } from '../../../../src/embedded/kubelet/pod/container-paths.ts';
 import { FakeApi } from '../fake-api.ts';
 import { condition, convergedModel, fleet, now } from '../fleet/objects.ts';
 import { CHURN, csv, homeWith, train } from './files.ts';
@@ -130,11 +128,6 @@ describe('murmur train with code, before anything is sent', () => {
     const { folder } = await homeWithCode();
     const env = { PATH: `${folder}/app:${folder}/venv/bin` };
     expect(await findPython(undefined, { folder, env })).toBe(`${folder}/venv/bin/python`);
-  });
-
-  it('names a Python below /tmp so that the embedded cluster does not take it for a path of the pod', () => {
-    const command = commandOf({ kind: 'flower', folder: '/app', entry: '.', file: 'app' }, '/tmp/venv/bin/python');
-    expect(command.map(pathsOf(['/tmp']).inText)).toEqual(command);
   });
 });
 
