@@ -51,9 +51,8 @@ class _Functions:
         result = self.train_round(weights, round)
         return result if isinstance(result, Trained) else Trained(result)
 
-    def evaluate(self, weights: Weights, round: int) -> Mapping[str, float]:
-        result = self.measure(weights)
-        return result if isinstance(result, Mapping) or not hasattr(result, "__float__") else {"loss": result}
+    def evaluate(self, weights: Weights, round: int) -> Any:
+        return self.measure(weights)
 
 
 def _train_alone(trainer: _Functions) -> Weights:
