@@ -1,16 +1,17 @@
 #!/usr/bin/env bash
-# python.sh [numpy|flower|torch]: installs a Python for the tests of python/ into the cache
-# folder, once, and prints the path of its python3. All have NumPy and pytest. The default,
-# numpy, also has ruff and mypy.
+# python.sh [numpy|flower|oldest-flower|torch]: installs a Python for the tests of python/ into
+# the cache folder, once, and prints the path of its python3. All have NumPy and pytest. The
+# default, numpy, also has ruff and mypy.
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 kind=${1:-numpy}
 case $kind in
   numpy) packages=(numpy==2.4.6 pytest==9.2.0 safetensors==0.8.0 ruff==0.17.8 mypy==2.5.0) ;;
   flower) packages=(numpy==2.4.6 pytest==9.2.0 flwr==1.42.0 scikit-learn==1.9.1) ;;
+  oldest-flower) packages=(numpy==2.4.6 pytest==9.2.0 flwr==1.22.0) ;;
   # From conda-forge, since the wheels of PyPI bring gigabytes of CUDA.
   torch) packages=(python=3.12 numpy==2.5.4 pytest==9.1.1 'pytorch=2.13.0=cpu_generic*') ;;
-  *) die "There is no Python \"$kind\". Choose numpy, flower or torch." ;;
+  *) die "There is no Python \"$kind\". Choose numpy, flower, oldest-flower or torch." ;;
 esac
 home=$CACHE/python-$kind-$(printf '%s' "${packages[*]}" | "${sha256[@]}" | cut -c1-8)
 log=$CACHE/log/python-$kind.log

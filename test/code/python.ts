@@ -18,6 +18,9 @@ export const numpyPython = (): Promise<string> => installed('python.sh', 'numpy'
 /** The path of a Python with Flower, scikit-learn and pytest. */
 export const flowerPython = (): Promise<string> => installed('python.sh', 'flower');
 
+/** The path of a Python with pytest and the oldest Flower that is supported. */
+export const oldestFlowerPython = (): Promise<string> => installed('python.sh', 'oldest-flower');
+
 /** The path of a Python with PyTorch and pytest. */
 export const torchPython = (): Promise<string> => installed('python.sh', 'torch');
 

@@ -1,5 +1,12 @@
 import { expect, it } from 'vitest';
-import { flowerPython, kerasPython, numpyPython, runModule, torchPython } from '../../../code/python.ts';
+import {
+  flowerPython,
+  kerasPython,
+  numpyPython,
+  oldestFlowerPython,
+  runModule,
+  torchPython,
+} from '../../../code/python.ts';
 
 /** The last line of pytest if no test was skipped, as it would be without its framework. */
 const ALL_PASSED = /^\d+ passed(, \d+ warnings?)? in /m;
@@ -15,6 +22,9 @@ it('the Python package passes its tests with Keras', async () => {
   expect(output).toMatch(ALL_PASSED);
 });
 
-it('the Python package passes its tests with Flower', async () => {
-  expect(await runModule(await flowerPython(), ['pytest', '-q', 'tests/flower'])).toMatch(ALL_PASSED);
+it.each([
+  ['newest', flowerPython],
+  ['oldest', oldestFlowerPython],
+])('the Python package passes its tests with the %s Flower', async (_, python) => {
+  expect(await runModule(await python(), ['pytest', '-q', 'tests/flower'])).toMatch(ALL_PASSED);
 });
