@@ -124,7 +124,7 @@ export interface ShownModel extends VersionsOfModel {
   /** Set if it has no data, so that it is only stored and served. */
   readonly isServingOnly?: true;
   /** Set if it trains with its own code. Its updates are rounds then, and it answers no requests. */
-  readonly code?: { readonly rounds?: number; readonly isCompleted: boolean; readonly pullCommand: string };
+  readonly code?: { readonly isCompleted: boolean; readonly pullCommand: string };
   /** What validators are doing with data before they train, such as `embedding train.csv, 40 %`. */
   readonly loading?: string;
   /** The metric that is shown first. */

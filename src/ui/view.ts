@@ -209,11 +209,10 @@ function modelOf(
 
 function codeOf(model: Model): ShownModel['code'] {
   if (model.spec.code === undefined) return undefined;
-  return defined({
-    rounds: model.status?.code?.rounds,
+  return {
     isCompleted: findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.RoundsCompleted,
     pullCommand: `murmur pull ${model.metadata.name} --namespace ${model.metadata.namespace}`,
-  });
+  };
 }
 
 function rollbackCommandOf({ metadata }: Model, { versions, servedVersion }: VersionsOfModel): string | undefined {

@@ -58,7 +58,7 @@ test('a script trains on two validators, its pulled weights are good, and no tra
 
 test('more rounds continue the run', async () => {
   expect((await next('--python', python)).err).toContain('round 20/20');
-  expect((await next()).out).toMatch(/^20 .*murmur pull spirals/ms);
+  expect((await next()).out).toMatch(/^2\d .*murmur pull spirals/ms);
   expect(left).toEqual([]);
 });
 

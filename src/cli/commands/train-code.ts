@@ -13,7 +13,7 @@ import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { yamlText } from '../render/yaml.ts';
 import { type Cluster, confirmSending, findCluster, findModel, startCluster } from '../train/cluster.ts';
-import { followCode } from '../train/code/follow.ts';
+import { firstAgeOf, followCode } from '../train/code/follow.ts';
 import {
   type CodeFlags,
   codeChanges,
@@ -109,7 +109,11 @@ async function trainModel(run: Run, io: Io): Promise<void> {
   await withConnection(cluster.flags, { ...io, signal: new AbortController().signal }, async (connection) => {
     const written = await writeModel(connection, run, io);
     await sendData(connection, written, packed, io);
-    const following = { timeout: settings.timeout, isNew: written.isNew };
+    const following = {
+      timeout: settings.timeout,
+      isNew: written.isNew,
+      firstAge: firstAgeOf(run.earlier, written.model),
+    };
     const model = await whileTraining(connection, written, followCode(connection, written.model, following, io), io);
     printCodeResult(run, model, io);
   });

@@ -179,9 +179,9 @@ function headlineText(model: ModelLine): string {
   return `${targetText({ ...model, metrics })}${isAmbiguous ? ' in training' : ''}`;
 }
 
-/** `round 3/20`, or `round 3` if the code has not said how many it wants. */
+/** `round 3/20`. It is `round 23` if the code has not said how many it wants, or if the count includes those of earlier code. */
 export const roundText = (round: number, rounds: number | undefined): string =>
-  `round ${round}${rounds === undefined ? '' : `/${rounds}`}`;
+  `round ${round}${rounds === undefined || round > rounds ? '' : `/${rounds}`}`;
 
 /** Undefined unless training has stopped helping, or has ended. */
 export function plateauText({

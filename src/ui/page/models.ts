@@ -169,7 +169,6 @@ function standingOf(model: ShownModel): string {
     return taken === undefined ? 'has reached its target' : `reached its target after ${unbroken(duration(taken))}`;
   if (model.code?.isCompleted) return 'has finished its rounds';
   if (updates === 0) return 'has not begun to learn';
-  if (model.code?.rounds !== undefined) return `is learning, after round ${updates} of ${model.code.rounds}`;
   if (plateau !== undefined) return plateau.isStopped ? 'has stopped early' : 'is no longer improving';
   return left === undefined ? 'is learning' : `is learning, about ${unbroken(duration(left))} left`;
 }

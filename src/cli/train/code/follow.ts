@@ -12,8 +12,9 @@ import {
 import type { Connection } from '../../../client/cluster/connection.ts';
 import { type Listed, listFleets } from '../../../client/cluster/list.ts';
 import { failed, reasonOf, timedOut } from '../../../client/errors.ts';
-import { duration, plural } from '../../../client/numbers.ts';
+import { duration } from '../../../client/numbers.ts';
 import { printable } from '../../../client/pod/exchange.ts';
+import { deepEqual } from '../../../lib/base/index.ts';
 import { fleetState } from '../../fleet/state.ts';
 import type { Io } from '../../io.ts';
 import { problemsText, roundText } from '../../render/fleet.ts';
@@ -34,16 +35,23 @@ export interface CodeFollowOptions {
   readonly timeout: number;
   /** Whether this command has created the Model. */
   readonly isNew: boolean;
+  /** See {@link firstAgeOf}. */
+  readonly firstAge: number;
 }
 
 /** Shows rounds, metrics and voters. @returns the Model at the end @throws Untrainable, CommandError */
 export const followCode = (connection: Connection, model: Model, options: CodeFollowOptions, io: Io): Promise<Model> =>
-  runStep('training', io, (report) => untilCompleted(connection, model, options, report, io), progressText);
+  runStep(
+    'training',
+    io,
+    (report) => untilCompleted(connection, model, options, report, io),
+    (ended) => progressText(ended, options.firstAge),
+  );
 
 async function untilCompleted(
   connection: Connection,
   written: Model,
-  { timeout, isNew }: CodeFollowOptions,
+  { timeout, isNew, firstAge }: CodeFollowOptions,
   report: Report,
   io: Io,
 ): Promise<Model> {
@@ -78,7 +86,7 @@ async function untilCompleted(
     const fresh = problems.filter((one) => one.reason !== fault?.reason && !noted.has(`${one.name} ${one.reason}`));
     for (const one of fresh) noted.add(`${one.name} ${one.reason}`);
     for (const line of problemsText(fresh)) report.note(line);
-    report.say(fault === undefined ? progressText(model) : `${fault.reason}. Waiting for another attempt.`);
+    report.say(fault === undefined ? progressText(model, firstAge) : `${fault.reason}. Waiting for another attempt.`);
   }
   throw timedOut(
     `The Model ${name} has finished no round for ${duration(timeout)}. It keeps running.`,
@@ -113,14 +121,19 @@ function currentOf({ metadata, spec }: Model, { models }: Listed): Model {
   );
 }
 
+/** The age from which the rounds count, as far as this command knows. Other code or settings train all their rounds again. */
+export function firstAgeOf(earlier: Model | undefined, written: Model): number {
+  const withoutRounds = ({ spec }: Model) => ({ ...spec.code, rounds: 0 });
+  if (earlier === undefined || deepEqual(withoutRounds(earlier), withoutRounds(written))) return 0;
+  return Math.max(earlier.status?.updates ?? 0, earlier.status?.version?.age ?? 0);
+}
+
 /** `round 20/20   accuracy 0.960, loss 0.140   certified by 4 of 4` */
-function progressText(model: Model): string {
+function progressText(model: Model, firstAge: number): string {
   const { updates = 0, version, code } = model.status ?? {};
-  const round = Math.max(updates, version?.age ?? 0);
-  if (round === 0) {
-    const rounds = code?.rounds ?? model.spec.code?.rounds;
-    return `waiting for the first ${rounds === undefined ? 'round' : `of ${plural(rounds, 'round')}`}`;
-  }
+  const isCompleted = findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.RoundsCompleted;
+  const round = (isCompleted ? code?.rounds : undefined) ?? updates - firstAge;
+  if (round <= 0 && !isCompleted) return 'waiting for the first round';
   const voters = version?.certifiedBy === undefined ? '' : `certified by ${version.certifiedBy}`;
   return [roundText(round, code?.rounds), metricsText(trainingMetricsOf(model)), voters].filter(Boolean).join('   ');
 }

@@ -6,7 +6,7 @@ import { MAX_CODE_WEIGHTS, Model, ValidatorFleet } from '../../../../src/api/ind
 import { checkModels } from '../../../../src/cli/doctor/check-models.ts';
 import { fleetState } from '../../../../src/cli/fleet/state.ts';
 import { fleetText } from '../../../../src/cli/render/fleet.ts';
-import { followCode } from '../../../../src/cli/train/code/follow.ts';
+import { firstAgeOf, followCode } from '../../../../src/cli/train/code/follow.ts';
 import { findPython } from '../../../../src/cli/train/code/python.ts';
 import { situationText } from '../../../../src/cli/versions/listing.ts';
 import { withConnection } from '../../../../src/client/cluster/connection.ts';
@@ -73,7 +73,7 @@ async function clusterWith(states: Model[], runtimes?: readonly object[]) {
     run: (...words: string[]) => train(io, 'spirals/train.py', '--kubeconfig', kubeconfig, ...words),
     follow: (isNew: boolean) =>
       withConnection({ kubeconfig }, io, (connection) =>
-        followCode(connection, modelWith(), { timeout: 60_000, isNew }, io),
+        followCode(connection, modelWith(), { timeout: 60_000, isNew, firstAge: 0 }, io),
       ),
   };
 }
@@ -178,6 +178,11 @@ describe('murmur train with code, on a cluster with images', () => {
     const { follow, io } = await clusterWith([failing, failing, completed]);
     await follow(false);
     expect(io.written.err()).toContain('round 15/15   accuracy 0.960, loss 0.140   certified by 2 of 2');
+  });
+
+  it('counts the rounds anew for other settings, but not for more rounds', () => {
+    expect(firstAgeOf(completed, modelWith({}, { config: { rate: '1' } }))).toBe(15);
+    expect(firstAgeOf(completed, modelWith({}, { rounds: 20 }))).toBe(0);
   });
 
   it('gives up if no round follows a failure', async () => {
