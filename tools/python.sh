@@ -5,40 +5,46 @@
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 kind=${1:-numpy}
+from_conda=''
 case $kind in
   numpy) packages=(numpy==2.4.6 pytest==9.2.0 safetensors==0.8.0 ruff==0.17.8 mypy==2.5.0) ;;
   flower) packages=(numpy==2.4.6 pytest==9.2.0 flwr==1.42.0 scikit-learn==1.9.1) ;;
   oldest-flower) packages=(numpy==2.4.6 pytest==9.2.0 flwr==1.22.0) ;;
-  # From conda-forge, since the wheels of PyPI bring gigabytes of CUDA.
-  torch) packages=(python=3.12 numpy==2.5.4 pytest==9.1.1 'pytorch=2.13.0=cpu_generic*') ;;
+  torch)
+    packages=(pytest==9.2.0 transformers==5.27.1 accelerate==1.16.0)
+    # The wheels of PyTorch on PyPI bring gigabytes of CUDA.
+    from_conda='python=3.12 pip numpy==2.5.4 pytorch=2.13.0=cpu_generic*'
+    ;;
   *) die "There is no Python \"$kind\". Choose numpy, flower, oldest-flower or torch." ;;
 esac
-home=$CACHE/python-$kind-$(printf '%s' "${packages[*]}" | "${sha256[@]}" | cut -c1-8)
+home=$CACHE/python-$kind-$(printf '%s' "${packages[*]}$from_conda" | "${sha256[@]}" | cut -c1-8)
 log=$CACHE/log/python-$kind.log
 
 has_venv() { python3 -c 'import venv, ensurepip' 2> /dev/null; }
 
-install_with_pip() {
+create_venv() {
   has_venv || "$TOOLS/apt.sh" python3-venv || true
   has_venv || die "The tests of python/ need python3 with venv and pip, which are not installed." \
     "Install them (Debian: apt-get install python3-venv), then run this again."
   python3 -m venv "$home"
-  patiently "fetching ${packages[*]}" "$log" \
-    "$home/bin/python3" -m pip install --quiet --disable-pip-version-check --no-compile --only-binary :all: "${packages[@]}" ||
-    die "${packages[*]} could not be installed with pip: there are no wheels for $(python3 -V) on this machine, or the package index is not reachable." \
-      "Use Python 3.11 or newer, and check the settings of pip."
 }
 
-install_with_micromamba() {
+create_with_micromamba() {
   command -v micromamba > /dev/null || die "PyTorch is missing." "Install micromamba, then run this again."
-  patiently "fetching PyTorch" "$log" \
-    micromamba create --yes --no-pyc --prefix "$home" --override-channels --channel conda-forge "${packages[@]}"
+  local specs
+  read -ra specs <<< "$from_conda"
+  patiently "fetching $from_conda" "$log" \
+    micromamba create --yes --no-pyc --prefix "$home" --override-channels --channel conda-forge "${specs[@]}"
 }
 
 install() {
   [[ -e $home/complete && -x $home/bin/python3 ]] && return
   sweep '' "python-$kind-*"
-  if [[ $kind == torch ]]; then install_with_micromamba; else install_with_pip; fi
+  if [[ -n $from_conda ]]; then create_with_micromamba; else create_venv; fi
+  patiently "fetching ${packages[*]}" "$log" \
+    "$home/bin/python3" -m pip install --quiet --disable-pip-version-check --no-compile --only-binary :all: "${packages[@]}" ||
+    die "${packages[*]} could not be installed with pip: there are no wheels for $("$home/bin/python3" -V) on this machine, or the package index is not reachable." \
+      "Use Python 3.11 or newer, and check the settings of pip."
   : > "$home/complete"
 }
 

@@ -21,7 +21,7 @@ export const flowerPython = (): Promise<string> => installed('python.sh', 'flowe
 /** The path of a Python with pytest and the oldest Flower that is supported. */
 export const oldestFlowerPython = (): Promise<string> => installed('python.sh', 'oldest-flower');
 
-/** The path of a Python with PyTorch and pytest. */
+/** The path of a Python with PyTorch, transformers and pytest. */
 export const torchPython = (): Promise<string> => installed('python.sh', 'torch');
 
 /** The path of a Python with Keras and JAX. */

@@ -11,8 +11,9 @@ import {
 /** The last line of pytest if no test was skipped, as it would be without its framework. */
 const ALL_PASSED = /^\d+ passed(, \d+ warnings?)? in /m;
 
-it('the Python package passes its tests with PyTorch', async () => {
-  const output = await runModule(await torchPython(), ['pytest', '-q', 'tests/frameworks/test_pytorch.py']);
+it('the Python package passes its tests with PyTorch and the Trainer of Hugging Face', async () => {
+  const files = ['tests/frameworks/test_pytorch.py', 'tests/frameworks/test_huggingface.py'];
+  const output = await runModule(await torchPython(), ['pytest', '-q', ...files]);
   expect(output).toMatch(ALL_PASSED);
 });
 
