@@ -9,8 +9,11 @@ import { digestOf } from '../reconcile/digest.ts';
 const runDigest = (model: Model): string => digestOf([observedTrainingOf(model).specDigest, model.spec.code]);
 
 /** Validators need their pods to certify a version in place of a lost one. */
-const hasResult = (model: Model): boolean =>
-  model.status?.version !== undefined && findCondition(model, 'Replicated')?.reason !== REASONS.VersionLost;
+function hasResult(model: Model): boolean {
+  const { version, lostVersion } = model.status ?? {};
+  if (version === undefined || findCondition(model, 'Replicated')?.reason === REASONS.VersionLost) return false;
+  return lostVersion === undefined || Date.parse(version.certifiedAt) > Date.parse(lostVersion.certifiedAt);
+}
 
 /** Whether the status records that the last version of the present spec is certified, and that version is not lost. */
 export const isFinished = (model: Model): boolean =>
@@ -22,12 +25,8 @@ export function codeStatus(world: Reported): NonNullable<ModelStatus['code']> {
   const reports = currentReports(world).map(({ report }) => report);
   const ended = reports.filter(({ hasEnded }) => hasEnded).length;
   const haveAllEnded = ended > 0 && ended === learners.filter(counts).length;
-  const isOver = (isFinished(model) && !hasFallenBack(model, reports)) || (haveAllEnded && hasResult(model));
+  const isOver = isFinished(model) || (haveAllEnded && hasResult(model));
   const reported = reports.flatMap(({ rounds }) => rounds ?? []);
   const rounds = reported.length > 0 ? Math.max(...reported) : (model.spec.code?.rounds ?? model.status?.code?.rounds);
   return defined({ rounds, finished: isOver ? runDigest(model) : undefined });
 }
-
-/** The last version is lost, and only an earlier one is left. A validator that has ended since then has made up for it. */
-const hasFallenBack = ({ status }: Model, reports: readonly { readonly hasEnded?: true }[]): boolean =>
-  status?.lostVersion !== undefined && reports.length > 0 && !reports.some(({ hasEnded }) => hasEnded);

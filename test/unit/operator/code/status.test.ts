@@ -137,6 +137,13 @@ describe('the end of a run', () => {
     expect(verbs(fleet(model))).toHaveLength(4);
   });
 
+  it('does not hold with an earlier version in place of the lost one', () => {
+    const { serves: __, ...earlier } = keeping([version(15)]);
+    const learners = four({ ...earlier, inventory: [], hasEnded: true });
+    const model = judged(judged(finished(), learners), learners);
+    expect([model.status.version?.age, model.status.code?.finished]).toEqual([15, undefined]);
+  });
+
   it('leads to the advice to send the code again after a loss', () => {
     const model = judged(finished(codeModel({ upload: UPLOAD })), four({ ...WAITING, inventory: [] }));
     expect(messageOf(model, 'Replicated')).toContain('send the code: murmur train my-app --name loans -n garden');
