@@ -11,6 +11,7 @@ import {
 import { heightAfterLoss, needsTrueAge } from '../../network/membership/index.ts';
 import { completenessOf, stockOf } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
+import { effectiveSpec } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
 import { isFresh, STALE_MS } from '../reports/received-report.ts';
 import type { Findings } from './findings.ts';
@@ -102,7 +103,7 @@ function delaySentences(model: Model, lost: Version): readonly string[] {
   const hasEnd = epochs !== undefined || privacy !== undefined;
   if (!needsTrueAge(spec) || hasEnd || agreedUidOf(model) !== undefined) return [];
   const field = audit === undefined ? 'learning.optimizer.decaySteps' : 'learning.audit';
-  const delay = `With ${field}, the next version needs ${heightAfterLoss(lost.age, spec)} updates, unless all stake keys are new.`;
+  const delay = `With ${field}, the next version needs ${heightAfterLoss(lost.age, effectiveSpec(model))} updates, unless all stake keys are new.`;
   const isJob = metadata.annotations?.[ANNOTATIONS.job] !== undefined;
   return isJob ? [delay] : [delay, 'To get one sooner, delete the Model and create it again.'];
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { findCondition, Model, type ModelStatus } from '../../../../src/api/index.ts';
+import { findCondition, Model, type ModelStatus, withValue } from '../../../../src/api/index.ts';
 import { checkNotLost } from '../../../../src/client/cluster/lost-version.ts';
 import { inventoryTag, type ModelReport, type Report } from '../../../../src/network/overlay/index.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../../src/operator/model/status.ts';
@@ -130,6 +130,13 @@ describe('a Model that has lost all volumes', () => {
       expect(message).toContain('To get one sooner, delete the Model and create it again.');
     }
     expect(messageOf(statusAfter(training, UPLOAD), 'Replicated')).not.toContain('sooner');
+  });
+
+  it('says so too for a stored spec, which lacks the default of versions.everyAge', () => {
+    const spec = { ...UPLOAD, learning: { audit: {} } };
+    const parsed = model(statusAfter({ version: VERSION }, spec), spec);
+    const stored = { ...parsed, spec: withValue(parsed.spec, 'versions.everyAge', undefined) as typeof parsed.spec };
+    expect(messageOf(statusAfter({ ...allEmpty, model: stored }, spec), 'Replicated')).toContain('needs 2500 updates');
   });
 
   it('names the Model where a validator advises sending the file', () => {
