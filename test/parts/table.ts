@@ -60,7 +60,15 @@ export const PARTS: Readonly<Record<string, Part>> = {
   code: {
     about: 'training with your own code: the Python package, Flower apps, and training pods',
     tests: ['unit/**/code/*'],
-    sources: ['python', 'samples/code', 'src/client/code', 'src/validator/code', 'src/operator/code'],
+    sources: [
+      'python',
+      'samples/code',
+      'src/client/code',
+      'src/ml/learning/thread/code',
+      'src/validator/code',
+      'src/validator/learn/rounds',
+      'src/operator/code',
+    ],
   },
   data: {
     about: 'file formats and their limits, buckets, uploads, and new exports',

@@ -103,6 +103,7 @@ describe('a field without effect on code', () => {
     ['data.missing', 'drop'],
     ['data.split.validationRows', 10],
     ['learning.epochs', 2],
+    ['learning.tokens', {}],
     ['serving.validatorSelector', { pool: 'web' }],
     ['serving.service', {}],
   ])('is refused: %s', (path, value) => {
