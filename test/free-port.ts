@@ -2,13 +2,13 @@ import { createServer } from 'node:net';
 
 /** Below the node ports, and below the ports that the system gives to clients, which could take one before its server listens. */
 const [FIRST, COUNT] = [20_000, 10_000];
-/** A peer listens on four ports in a row: its internal node, direct channels, its joint node, and that for workers. */
-const IN_A_ROW = 4;
+/** A peer listens on five ports in a row: its internal node, direct channels, its joint node, that for workers, and training pods. */
+const IN_A_ROW = 5;
 
 /** Test processes begin far apart. */
 let next = ((process.pid * 97) % (COUNT / IN_A_ROW)) * IN_A_ROW;
 
-/** A port of 127.0.0.1 that nothing listens on, like the three after it. This process does not get them again. */
+/** A port of 127.0.0.1 that nothing listens on, like the four after it. This process does not get them again. */
 export async function freePort(): Promise<number> {
   for (let tries = 0; tries < COUNT / IN_A_ROW; tries += 1) {
     const port = FIRST + next;

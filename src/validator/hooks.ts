@@ -13,7 +13,7 @@ export interface LearnerHooks {
 }
 
 /** The part of the local learner with which proposed weights are judged. */
-export type Judged = Pick<Learner, 'score' | 'validate' | 'snapshot'>;
+export type Judged = Pick<Learner, 'score' | 'validate' | 'snapshot' | 'code'>;
 
 /** A further condition for proposed weights. @returns why they are rejected, if they are */
 export type WeightsCheck = (spec: CharterModel['spec'], proposed: Snapshot, own: Judged) => Promise<string | undefined>;

@@ -13,8 +13,19 @@ const learn = z.object({
   frame: bytesUpTo(MAX_LEARN_BYTES),
   rows: count.exactOptional(),
   run: z.string().max(64).exactOptional(),
+  /** With `code`: the age of the weights, so that they can be kept for their round without being decoded. */
+  round: count.exactOptional(),
 });
 const learned = z.object({ v: z.literal(1), age: count });
+
+/** Deadlines allow for 5 MB a second. */
+const BYTES_PER_MS = 5_000;
+
+/** The time that a transfer of weights gets in addition to its fixed deadline. */
+export const transferMs = (bytes: number): number => Math.floor(bytes / BYTES_PER_MS);
+
+/** How long the sender of a small model waits for the reply. */
+export const LEARN_WAIT_MS = 10_000;
 
 /** Sends a compressed model to a neighbour, which replies with the age of its own. */
 export const LEARN_PROTOCOL = declareProtocol({
@@ -23,7 +34,7 @@ export const LEARN_PROTOCOL = declareProtocol({
   request: versioned(checkedCborCodec(learn, { what: 'a model', maxBytes: MAX_LEARN_BYTES })),
   reply: versioned(checkedCborCodec(learned, { what: 'an answer to a model', maxBytes: 256 })),
   timeoutMs: 30_000,
-  waitMs: 10_000,
+  waitMs: LEARN_WAIT_MS,
   maxConcurrentPerPeer: 2,
   isFrequent: true,
 });

@@ -101,6 +101,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'http',
     // The features.
     'backup',
+    'code',
     'estimate',
     'pipeline',
     'privacy',

@@ -17,6 +17,7 @@ const processes: readonly Process[] = [
     features: [
       'audit',
       'backup',
+      'code',
       'estimate',
       'evidence',
       'jobs',

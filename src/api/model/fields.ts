@@ -143,8 +143,8 @@ const TABLE: Readonly<Record<string, SpecField>> = {
     fields: ['runtime', 'image', 'command', 'config', 'loss', 'ignoreStrategy'],
   },
   'code.upload': { since: '0.5.0', fields: ['cid', 'file'] },
-  // More rounds continue the run.
-  'code.rounds': { since: '0.5.0', views: [] },
+  // More rounds continue from the last one. They need a last version of their own, as more epochs do.
+  'code.rounds': { since: '0.5.0', views: ['training'] },
   'code.timeoutSeconds': { since: '0.5.0', views: [] },
 
   learning: agreed('0.1.0', {

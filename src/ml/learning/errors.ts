@@ -19,6 +19,17 @@ export class LearnerStoppedError extends Error {
 /** The model must start again in another thread. Nothing is known to be wrong with it. */
 export class LearnerMovedError extends LearnerStoppedError {}
 
+/** The code of a Model has raised an error, has taken too long, or has returned what cannot be used. */
+export class CodeFailedError extends Error {
+  override readonly name = 'CodeFailedError';
+  readonly reason = 'CodeFailed';
+}
+
+/** The process of the code that a learner has started with is no longer there. Create a new learner, which waits for the next. */
+export class CodeGoneError extends Error {
+  override readonly name = 'CodeGoneError';
+}
+
 /** There are checkpoints, but none of them can be used. */
 export class CheckpointsUnusableError extends Error {
   override readonly name = 'CheckpointsUnusableError';

@@ -5,9 +5,12 @@
  */
 
 export type { ClaimedUpdate, Repeated } from './audit/types.ts';
+export type { TrainingCode } from './code-types.ts';
 export {
   BackendUnavailableError,
   CheckpointsUnusableError,
+  CodeFailedError,
+  CodeGoneError,
   LearnerMovedError,
   LearnerStoppedError,
   TrainingDivergedError,

@@ -1,13 +1,21 @@
 import type { ExpectedErrors } from '../../lib/threads/index.ts';
 import { BadInputError, DataError, ModelError } from '../data/index.ts';
 import { PretrainedError } from '../pretrained/index.ts';
-import { BackendUnavailableError, LearnerStoppedError, TrainingDivergedError } from './errors.ts';
+import {
+  BackendUnavailableError,
+  CodeFailedError,
+  CodeGoneError,
+  LearnerStoppedError,
+  TrainingDivergedError,
+} from './errors.ts';
 
 /** What a thread throws that reads data, trains a model or predicts with it. */
 export const LEARNING_ERRORS: ExpectedErrors = {
   classes: {
     BackendUnavailableError,
     BadInputError,
+    CodeFailedError,
+    CodeGoneError,
     DataError,
     LearnerStoppedError,
     ModelError,

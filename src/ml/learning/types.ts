@@ -22,6 +22,7 @@ import type {
 } from '../data/index.ts';
 import type { Pipeline } from '../pipeline/index.ts';
 import type { Auditability, Claimant } from './audit/types.ts';
+import type { CodeFacts, TrainingCode } from './code-types.ts';
 import type { Relation } from './exchange/strategy.ts';
 import type { EmbeddingKeeper } from './head/embedding-keeper.ts';
 import type { LearnableModelSpec } from './spec.ts';
@@ -45,6 +46,8 @@ export interface Evaluation {
   readonly metrics?: Metrics;
   /** With `learning.baseline`: the same of the copy that is trained alone. Only for the weights in training. */
   readonly alone?: Metrics;
+  /** With `code`: its metrics with other names than the known ones. */
+  readonly otherMetrics?: Readonly<Record<string, number>>;
 }
 
 export type ErrorAnalysis = Omit<ModelEvaluation, 'version' | 'isOwn'>;
@@ -85,10 +88,12 @@ export interface Updated {
   readonly unused?: number;
   /** With `learning.audit`: no claim was made, so the update earns nothing. */
   readonly isUnclaimed?: true;
-  /** With `learning.epochs`: they are over, and the weights have settled with this update or an earlier one. */
+  /** With `learning.epochs` or the rounds of `code`: they are over, and the weights have settled with this update or an earlier one. */
   readonly end?: 'now' | 'earlier';
   /** With `learning.weighByRows`: the number of training rows. */
   readonly rows?: number;
+  /** With `code`: the number of rounds of the run, if it is known. */
+  readonly rounds?: number;
 }
 
 /** The sender of a message. */
@@ -205,6 +210,8 @@ export interface LearnerInit {
   readonly embeddings?: EmbeddingKeeper | undefined;
   /** With `spec.pipeline`: what runs the layers. */
   readonly pipeline?: Pick<Pipeline, 'train'> | undefined;
+  /** With `spec.code`: what trains and evaluates. Then `data` is not read, and the calls of the learner have no deadline of their own. */
+  readonly code?: TrainingCode | undefined;
   /** How features are scaled, if not computed from `data`: for a model that others train on other rows. */
   readonly scaling?: ModelInput['scaling'] | undefined;
   readonly encoding?: Encoding | undefined;
@@ -253,6 +260,8 @@ export interface LearnerFacts {
   readonly split?: SplitSummary | undefined;
   /** Size of the start state of an update: nothing longer needs to be read. 0 unless `audit` has terms. */
   readonly maxStateBytes: number;
+  /** Present with `LearnerInit.code`. Such a learner has no `input`. */
+  readonly code?: CodeFacts | undefined;
 }
 
 /** A validator's part of the rows, and with `learning.epochs` what was trained before it got that part. */

@@ -146,7 +146,7 @@ export class ModelServer {
 
   /** Follows new versions and frees unused ones. Call it about once a second. */
   refresh(): void {
-    this.#models.refresh(this.#options.models());
+    this.#models.refresh(this.#options.models().filter(isServable));
   }
 
   close(): void {
@@ -156,8 +156,9 @@ export class ModelServer {
   /** What would answer a request without a version; undefined until the base of a pretrained model has been loaded once. */
   #reported(uid: string): Selection | undefined {
     const model = this.#model(uid);
-    const selection = model && this.#models.select(model, { verb: 'status' });
-    return model === undefined || this.#models.isUnchecked(model) ? undefined : selection;
+    if (model === undefined || !isServable(model)) return undefined;
+    const selection = this.#models.select(model, { verb: 'status' });
+    return this.#models.isUnchecked(model) ? undefined : selection;
   }
 
   async #admitted<T>({ body }: Call, answer: () => Promise<T>): Promise<T | undefined> {
@@ -292,6 +293,9 @@ export class ModelServer {
     return this.#options.models().find((one) => one.uid === uid);
   }
 }
+
+/** Validators do not know how to compute the model of `code`. */
+const isServable = ({ spec }: CharterModel): boolean => spec.code === undefined;
 
 /** The answer to a call that no validator takes. */
 function refusalFor(model: CharterModel, call: Call): Answer | undefined {

@@ -14,6 +14,8 @@ export type Verb = (typeof VERBS)[number];
 
 /** Why a model does not take a verb, with the route that it does take; undefined if it does. */
 export function wrongRoute(model: CharterModel, verb: Verb, needsReceipt = false): string | undefined {
+  if (model.spec.code !== undefined)
+    return `Model "${model.name}" is trained by its own code, which validators cannot run for requests. Get its weights: murmur pull ${model.name}`;
   if (verb === 'metadata' || verb === 'status') return undefined;
   if (verb === 'rerank') return cannotRerank(model, needsReceipt);
   const { name, spec } = model;

@@ -57,7 +57,8 @@ export function buildHistory(components: HistoryComponents): Service {
   /** What a trainer needs before the gate can judge its present data; see ModelReport.awaits. */
   const awaitedBy = (uid: string, candidate: CID | undefined): ModelReport['awaits'] => {
     const run = tasks.get(uid)?.run;
-    if (run === undefined) return 'data';
+    const isFinished = components.charter()?.models.some((one) => one.uid === uid && one.code?.isFinished);
+    if (run === undefined) return isFinished ? undefined : 'data';
     const manifest = candidate && holdings.get(candidate)?.manifest;
     return manifest?.v === 2 && manifest.sha256.data !== run.sha256.data ? 'version' : undefined;
   };
@@ -80,7 +81,8 @@ export function buildHistory(components: HistoryComponents): Service {
         reportOf: (peer) => neighbours.report(peer),
         listenedMs: listenedMs(model),
       }),
-      hasOwnProbe: hasOwnProbe(spec.data),
+      // Validators never see the rows of code, so they cannot wait to hear whether these have changed.
+      hasOwnProbe: hasOwnProbe(spec.data) && spec.code === undefined,
       isPinned: kind === 'pinned',
       gate: spec.serving?.gate,
       length: historyLengthOf(spec),

@@ -1,11 +1,11 @@
 import type { OnDataProgress, OpenUpload } from '../../ml/data/index.ts';
 import { CheckpointStore, type TrainingSlot } from '../../ml/learning/index.ts';
-import type { Charter } from '../../network/membership/index.ts';
+import type { Charter, CharterModel } from '../../network/membership/index.ts';
 import { hasData, startAgeOf, type TrainingModel } from '../../network/membership/index.ts';
 import { askWithoutDecoding } from '../../network/protocol/index.ts';
 import { trustInModels } from '../../network/trust/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
-import { LEARN_PROTOCOL } from '../member-protocols.ts';
+import { LEARN_PROTOCOL, LEARN_WAIT_MS, transferMs } from '../member-protocols.ts';
 import { reachOf } from '../model-limits.ts';
 import type { BaseSource } from '../pretrained/types.ts';
 import { slotOf } from '../roster.ts';
@@ -94,7 +94,10 @@ export function buildLearning(components: LearningComponents): Learning {
     manifest: (uid) => (versions.stored.needsNewVersion(uid) ? undefined : versions.stored.newest(uid)?.manifest),
     certifyAt: (uid, height) => versions.certifyLast(uid, height),
   });
-  const describe: Service['modelReport'] = ({ uid }) => (epochs.hasEnded(uid) ? { hasEnded: true } : {});
+  // The operator then deletes the training pods, without which nothing can be measured.
+  const hasEnded = (model: CharterModel): boolean =>
+    epochs.hasEnded(model.uid) && (model.spec.code === undefined || versions.reports.isComplete(model));
+  const describe: Service['modelReport'] = (model) => (hasEnded(model) ? { hasEnded: true } : {});
   const gate = allGates(() => [epochs, pause, plateau, ...services().flatMap((service) => service.gate ?? [])]);
   const pace = buildPace({ ...components, gate, trainers, isAtPlateau: plateau.isAtPlateau });
   const curves = new LearningCurves({
@@ -153,6 +156,8 @@ function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions
   };
   return {
     loadData: async (model, signal, onProgress) => {
+      // The code reads its rows itself.
+      if (model.spec.code !== undefined) return { data: new Uint8Array() };
       const base = model.spec.architecture.pretrained && (await bases.ready(model, signal));
       return { ...(await filesOf(model, signal, onProgress)), base, embeddings: embeddings(model, signal) };
     },
@@ -185,7 +190,7 @@ function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions
       }),
     async catchUp(model, age, signal) {
       const certified = await versions.catchUp(model, age, signal);
-      if (certified === undefined || model.spec.learning.epochs === undefined) return certified;
+      if (certified === undefined || (model.spec.learning.epochs ?? model.spec.code) === undefined) return certified;
       return withTrainedAge(certified, age, topology().ages(model.uid, overlay.peerId));
     },
     startAge(uid) {
@@ -201,17 +206,21 @@ function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions
       provenAge: (uid) => topology().provenAge(uid, versions.latest(uid)?.age ?? 0),
     },
     reports: (uid) => neighbours.reportsOf(uid),
+    reportOf: (peer, uid) => neighbours.report(peer)?.models.find((one) => one.uid === uid),
+    certifiedAge: (uid) => versions.latest(uid)?.age ?? 0,
     trust: (peer) => trustInModels(reputation, peer, topology().peers()),
     isConvicted: (peer) => reputation.isConvicted(peer),
-    send: async (peer, { uid }, frame, signal, rows) => {
+    send: async (peer, { uid }, frame, signal, rows, round) => {
       const digests = components.tasks.get(uid)?.run?.sha256;
       const request = {
         model: uid,
         frame,
         ...(rows !== undefined && { rows }),
+        ...(round !== undefined && { round }),
         ...(digests && { run: runTagOf(digests) }),
       };
-      await askWithoutDecoding(overlay, peer, LEARN_PROTOCOL, request, { signal });
+      const timeoutMs = LEARN_WAIT_MS + transferMs(frame.byteLength);
+      await askWithoutDecoding(overlay, peer, LEARN_PROTOCOL, request, { signal, timeoutMs });
     },
     judged: (peer, gain) => reputation.mergeEffect(peer, gain),
     random: world.random,

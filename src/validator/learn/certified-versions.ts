@@ -7,7 +7,7 @@ import type { StoredVersions } from '../replicas/stored-versions.ts';
 /** What training needs of the versions that validators vote on. `Versions` of versions/versions.ts provides it. */
 export interface CertifiedVersions {
   readonly stored: StoredVersions;
-  readonly reports: { of(model: CharterModel): Pick<ModelReport, 'best'> };
+  readonly reports: { of(model: CharterModel): Pick<ModelReport, 'best'>; isComplete(model: CharterModel): boolean };
   /** The newest certificate of a model. */
   latest(uid: string): Certificate | undefined;
   /** The age of a model has grown, so a new version may be due. */

@@ -16,6 +16,7 @@ import type { TrainingGate } from '../training-gate.ts';
 import type { World } from '../world.ts';
 import type { Deliveries } from './deliveries.ts';
 import { ExchangeLoop, type ExchangeLoopOptions } from './exchange-loop.ts';
+import { RoundLoop, type RoundLoopOptions } from './rounds/round-loop.ts';
 import { RowWeights } from './row-weights.ts';
 
 /** What an exchange of models with neighbours needs; the same for all models of a validator. */
@@ -38,6 +39,7 @@ export interface NeighbourOptions
     message: Uint8Array,
     signal: AbortSignal,
     rows?: number,
+    round?: number,
   ) => Promise<void>;
   /** A neighbour's model was scored on the reference set. */
   readonly judged: (peer: string, gain: number) => void;
@@ -47,6 +49,9 @@ export interface NeighbourOptions
   readonly pace?: (model: TrainingModel) => ExchangeLoopOptions['pace'];
   /** What the other validators report of a model. */
   readonly reports: (uid: string) => readonly ModelReport[];
+  /** For Models with `code`: what one of them reports, and the age of the newest certified version. */
+  readonly reportOf?: (peer: string, uid: string) => ModelReport | undefined;
+  readonly certifiedAge?: (uid: string) => number;
   readonly metrics: ValidatorMetrics;
 }
 
@@ -58,6 +63,8 @@ export interface ExchangeEvents {
   readonly merged: (outcome: MergeOutcome) => void;
   /** The local model was trained. */
   readonly updated: (age: number) => void;
+  /** Present with `code`. */
+  readonly rounds?: Pick<RoundLoopOptions, 'firstAge' | 'onSettled'> | undefined;
 }
 
 /** The loop that trains a model and exchanges it with neighbours, as its spec says; counted in the metrics. */
@@ -65,8 +72,8 @@ export function exchangeLoopOf(
   model: TrainingModel,
   learner: Learner,
   options: NeighbourOptions,
-  { deliveries, log, merged, updated }: ExchangeEvents,
-): ExchangeLoop {
+  { deliveries, log, merged, updated, rounds }: ExchangeEvents,
+): ExchangeLoop | RoundLoop {
   const { self, ages, seat, gate, random, send, judged, metrics } = options;
   const { uid, name } = model;
   const { learning } = model.spec;
@@ -74,7 +81,7 @@ export function exchangeLoopOf(
   const rowWeights = weighsByRows(model.spec)
     ? new RowWeights({ members: options.members, isForeign: (peer) => seat?.ownerOf(peer) !== undefined })
     : undefined;
-  return new ExchangeLoop({
+  const loopOptions: ExchangeLoopOptions = {
     ...options,
     learner: gate?.meter?.(model, learner) ?? learner,
     routing: createRouting(learning, { self, uid, random, waitMilliseconds }),
@@ -89,7 +96,7 @@ export function exchangeLoopOf(
       ownerOf: seat.ownerOf,
       provenAge: () => seat.provenAge(uid),
     },
-    send: (peer, message, signal) => send(peer, model, message, signal, rowWeights?.claimTo(peer)),
+    send: (peer, message, signal, round) => send(peer, model, message, signal, rowWeights?.claimTo(peer), round),
     on: {
       sent: (peer, bytes, error) => {
         if (error === undefined) deliveries.taken();
@@ -111,6 +118,19 @@ export function exchangeLoopOf(
         metrics.updateSeconds.observe({ model: name }, milliseconds / 1000);
         updated(age);
       },
+    },
+  };
+  if (rounds === undefined) return new ExchangeLoop(loopOptions);
+  return new RoundLoop({
+    ...loopOptions,
+    ...rounds,
+    model,
+    self,
+    plannedRounds: learner.code?.rounds,
+    certifiedAge: () => options.certifiedAge?.(uid) ?? 0,
+    reportOf(peer) {
+      const report = options.reportOf?.(peer, uid);
+      return (report?.generation ?? 0) >= model.generation ? report : undefined;
     },
   });
 }

@@ -29,7 +29,7 @@ export async function followExport(
 ): Promise<boolean> {
   let isConverted = false;
   try {
-    const from = version && descriptionOf(version);
+    const from = version && learner.input && descriptionOf(version);
     const to = learner.input && describeModel(spec, learner.input);
     if (from === undefined || to === undefined || !needsConversion(from, to)) return false;
     const { age, tensors: own } = await learner.snapshot();

@@ -2,6 +2,8 @@ import type { Logger } from 'pino';
 import { trainsAlike } from '../../api/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import {
+  CodeFailedError,
+  CodeGoneError,
   type Learner,
   type LearnerInit,
   LearnerMovedError,
@@ -21,6 +23,7 @@ import { lastWeightsOf } from './last-weights.ts';
 import { progressLogger } from './log-progress.ts';
 import { movedDivergence, reportedLoss } from './measurements.ts';
 import { OwnData } from './own/own-data.ts';
+import { RoundLoop } from './rounds/round-loop.ts';
 import type { RunKeeper } from './run/run-keeper.ts';
 import { SameData } from './same-data.ts';
 import { CheckpointSaver } from './save-checkpoints.ts';
@@ -29,7 +32,7 @@ import { type SplitKeeper, SplitOutdatedError } from './split/split-keeper.ts';
 import { chooseStart, type Origin, startLearner } from './start-learner.ts';
 import type { ModelTaskOptions } from './task-options.ts';
 import { type ModelProgress, TaskProgress } from './task-progress.ts';
-import { dataSha256Of, type TrainingRun, trainingRunOf } from './training-run.ts';
+import { dataSha256Of, runOfLearner, type TrainingRun } from './training-run.ts';
 
 const second = 1000;
 /** How often the model is evaluated: as often as a report is sent, */
@@ -38,7 +41,15 @@ const EVALUATE_MS = 2 * second;
 const EVALUATE_SHARE = 0.05;
 /** How soon a checkpoint that could not be written is written again, if that is sooner than the next. */
 const SAVE_RETRY_MS = 15 * second;
-const UNMEASURED = { loss: undefined, accuracy: undefined, metrics: undefined, alone: undefined };
+const UNMEASURED = {
+  loss: undefined,
+  accuracy: undefined,
+  metrics: undefined,
+  alone: undefined,
+  otherMetrics: undefined,
+};
+
+type Loop = ExchangeLoop | RoundLoop;
 
 /**
  * One model on this validator, from its data to its checkpoints: loads the data, starts a learner, catches up and learns.
@@ -74,20 +85,25 @@ export class ModelTask {
   /** False once it was stopped for good. */
   #keepsWeights = true;
   #run: TrainingRun | undefined;
-  #loop: ExchangeLoop | undefined;
+  #loop: Loop | undefined;
   #running: Promise<void> = Promise.resolve();
 
   constructor(model: TrainingModel, partition: TrainingSlot, options: ModelTaskOptions) {
     const { metrics, problems, monotonic } = options;
     this.#model = model;
     this.firstGeneration = model.generation;
-    this.sameData = new SameData(() => this.#model, options.reports, options.watchData?.(model));
+    const readsRows = model.spec.code === undefined;
+    this.sameData = new SameData(
+      () => this.#model,
+      options.reports,
+      readsRows ? options.watchData?.(model) : undefined,
+    );
     this.#partition = partition;
-    this.split = options.split?.(model);
+    this.split = readsRows ? options.split?.(model) : undefined;
     this.runs = options.runs?.(() => this.#model);
     this.#options = options;
     this.#log = options.log.child({ model: model.name });
-    if (model.spec.data.partition === 'own')
+    if (readsRows && model.spec.data.partition === 'own')
       this.ownData = new OwnData({ ...options, files: options.ownFiles?.(model), log: this.#log });
     this.#checkpoints = new CheckpointSaver(model, {
       store: options.checkpoints(model),
@@ -123,6 +139,11 @@ export class ModelTask {
   /** What the learner trains, while the model is loaded. */
   get run(): TrainingRun | undefined {
     return this.#learner && this.#run;
+  }
+
+  /** With `code`: whether the learner has the weights after the last round of all validators. */
+  get hasTrainedAllRounds(): boolean {
+    return this.#loop instanceof RoundLoop && this.#loop.isOver;
   }
 
   get origin(): Origin | undefined {
@@ -166,8 +187,8 @@ export class ModelTask {
   }
 
   /** Takes a neighbour's model, which is merged in the next round. @param run see RunKeeper.admits */
-  receive(from: string, message: Uint8Array, rows?: number, run?: string): void {
-    if (this.runs?.admits(run) !== false) this.#loop?.receive(from, message, rows);
+  receive(from: string, message: Uint8Array, rows?: number, run?: string, round?: number): void {
+    if (this.runs?.admits(run) !== false) this.#loop?.receive(from, message, rows, round);
   }
 
   /** Stops learning and saves what was learned. With `keepsWeights`, they stay in {@link ModelTask.last}. */
@@ -184,7 +205,7 @@ export class ModelTask {
       } catch (error) {
         if (signal.aborted) break;
         if (error instanceof SplitOutdatedError || error instanceof AgeOutdatedError) this.#log.info(error.message);
-        else if (error instanceof LearnerMovedError) this.#log.warn(error.message);
+        else if (error instanceof LearnerMovedError || error instanceof CodeGoneError) this.#log.warn(error.message);
         else await this.#options.sleep(this.#progress.failed(error), signal).catch(() => undefined);
       }
     }
@@ -227,7 +248,8 @@ export class ModelTask {
     const ended = new AbortController();
     const end = AbortSignal.any([signal, ended.signal]);
     try {
-      const from = { age: resumed ?? 0, backend: learner.backend, part: `${slot.index + 1} of ${slot.of}` };
+      const backend = learner.code === undefined ? learner.backend : undefined;
+      const from = { age: resumed ?? 0, backend, part: `${slot.index + 1} of ${slot.of}` };
       this.#progress.loaded(from);
       this.#log.info(from, resumed === undefined ? 'starts to learn' : 'resumes learning from its checkpoint');
       const certified = await options.catchUp(model, from.age, end);
@@ -251,7 +273,7 @@ export class ModelTask {
       await this.ownData?.take(loaded, learner.misfits ?? [], this.#origin.age);
       this.sameData.check();
       const loop = this.#exchangeLoop(learner);
-      const run = learner.input && trainingRunOf(model.spec, learner.input, dataSha256, base);
+      const run = runOfLearner(model.spec, learner, dataSha256, base);
       this.#run = (run && learner.split && (await this.split?.adopt(learner.split, trainedAge, run))) ?? run;
       if (needsCheckpoint) await checkpoints.save(learner);
       this.#learner = learner;
@@ -266,7 +288,9 @@ export class ModelTask {
     } catch (error) {
       isSound = !(error instanceof TrainingDivergedError);
       // This fails if its thread has stopped. The last checkpoint is used then.
-      if (error instanceof LearnerMovedError && !(await checkpoints.save(learner).catch(() => true)))
+      const isOfCode = error instanceof CodeGoneError || error instanceof CodeFailedError;
+      const keepsProgress = error instanceof LearnerMovedError || (isOfCode && this.#learner !== undefined);
+      if (keepsProgress && !(await checkpoints.save(learner).catch(() => true)))
         this.#unsaved = await learner.snapshot();
       throw error;
     } finally {
@@ -284,7 +308,7 @@ export class ModelTask {
   }
 
   /** Trains, exchanges, evaluates and saves until `end` or new own data; rejects when one of these fails. */
-  async #work(learner: Learner, loop: ExchangeLoop, end: AbortSignal): Promise<void> {
+  async #work(learner: Learner, loop: Loop, end: AbortSignal): Promise<void> {
     const saveEvery = this.model.spec.learning.checkpointSeconds * second;
     await Promise.race([
       loop.run(end).catch(async (error: unknown) => {
@@ -321,15 +345,23 @@ export class ModelTask {
     });
   }
 
-  #exchangeLoop(learner: Learner): ExchangeLoop {
+  #exchangeLoop(learner: Learner): Loop {
+    const updated = (age: number): void => {
+      this.#progress.updated(age);
+      this.#options.aged(this);
+    };
     return exchangeLoopOf(this.model, learner, this.#options, {
       deliveries: this.#deliveries,
       log: this.#log,
       merged: ({ age, distance }) =>
         this.#progress.set({ age, divergence: movedDivergence(this.progress.divergence, distance) }),
-      updated: (age) => {
-        this.#progress.updated(age);
-        this.#options.aged(this);
+      updated,
+      rounds: learner.code && {
+        firstAge: () => this.runs?.epochsFrom?.age ?? 0,
+        onSettled: ({ age, rounds }) => {
+          this.#progress.set({ rounds });
+          updated(age);
+        },
       },
     });
   }
@@ -355,10 +387,10 @@ export class ModelTask {
       throw new AgeOutdatedError('the versions are lost; starting the learner again at an age above theirs');
     }
     if (this.runs?.agree()) await this.#applyPartition();
-    const { loss, accuracy, metrics, alone, milliseconds } = await learner.evaluate();
+    const { loss, accuracy, metrics, alone, otherMetrics, milliseconds } = await learner.evaluate();
     if (learner !== this.#learner) return EVALUATE_MS;
     const needsTraining = (): boolean => this.#options.gate?.state(this.model.uid) !== 'paused';
-    this.#progress.evaluated({ loss: reportedLoss(loss), accuracy, metrics, alone }, needsTraining);
+    this.#progress.evaluated({ loss: reportedLoss(loss), accuracy, metrics, alone, otherMetrics }, needsTraining);
     return Math.max(EVALUATE_MS, milliseconds / EVALUATE_SHARE - milliseconds);
   }
 }

@@ -5,6 +5,7 @@ import { isVolumeFull } from '../../lib/disk/index.ts';
 import { DataError, type DataProgress, ModelError } from '../../ml/data/index.ts';
 import {
   BackendUnavailableError,
+  CodeFailedError,
   LearnerStoppedError,
   type TrainingBackend,
   TrainingDivergedError,
@@ -28,6 +29,9 @@ export interface ModelProgress {
   readonly metrics?: Metrics | undefined;
   /** The metrics of `learning.baseline`. */
   readonly alone?: Metrics | undefined;
+  /** With `code`: its metrics with other names than the known ones, and the number of rounds of the run. */
+  readonly otherMetrics?: Readonly<Record<string, number>> | undefined;
+  readonly rounds?: number | undefined;
   readonly divergence?: number | undefined;
   readonly problem?: ProblemReport | undefined;
   readonly backend?: TrainingBackend | undefined;
@@ -43,7 +47,7 @@ export class TaskProgress {
   #progress: ModelProgress = { age: 0 };
   /** Learners in a row that failed. */
   #failures = 0;
-  /** The age at which training has diverged. The problem is shown until another attempt gets further, or needs no more training. */
+  /** The age at which training has diverged, or the code has failed. The problem is shown until another attempt gets further, or needs no more training. */
   #divergedAt: number | undefined;
   /** Whether the problem arose after the data were read. Reading them again does not end it. */
   #cannotResume = false;
@@ -108,8 +112,8 @@ export class TaskProgress {
       this.#setProblem({ reason: REASONS.VolumeFull, message: error.message });
     } else if (error instanceof ModelError) {
       this.#setProblem({ reason: REASONS.ArchitectureInvalid, message: error.message });
-    } else if (error instanceof TrainingDivergedError) {
-      this.#setProblem({ reason: REASONS.TrainingDiverged, message: error.message });
+    } else if (error instanceof TrainingDivergedError || error instanceof CodeFailedError) {
+      this.#setProblem({ reason: error.reason, message: error.message });
       this.#divergedAt = this.#progress.age;
     } else if (error instanceof BackendUnavailableError) {
       this.#setProblem({ reason: REASONS.Stuck, message: error.message });

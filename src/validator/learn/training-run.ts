@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { CID } from 'multiformats/cid';
 import { HeldOutHistory, hasOwnProbe, type TrainingSpec, viewOf } from '../../api/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
-import { describeModel, type ModelInput, sha256OfJson, specSha256Of } from '../../ml/learning/index.ts';
+import { describeModel, type Learner, type ModelInput, sha256OfJson, specSha256Of } from '../../ml/learning/index.ts';
 import type { Provenance } from '../../network/chunks/index.ts';
 import type { LoadedData } from './start-learner.ts';
 
@@ -18,8 +18,28 @@ export const heldOutOf = (run: TrainingRun | undefined): HeldOutHistory | undefi
  * @param base CID of the pretrained model, if there is one
  */
 export function trainingRunOf(spec: TrainingSpec, input: ModelInput, dataSha256: string, base?: string): TrainingRun {
+  return runWith({ ...describeModel(spec, input) }, spec, dataSha256, base);
+}
+
+/** The run of a learner that is ready. Of the model of `code`, only the digest of its frozen tensors is known. */
+export function runOfLearner(
+  spec: TrainingSpec,
+  { input, code }: Pick<Learner, 'input' | 'code'>,
+  dataSha256: string,
+  base?: string,
+): TrainingRun | undefined {
+  if (code === undefined) return input && trainingRunOf(spec, input, dataSha256, base);
+  return runWith({ code: code.frozen === undefined ? {} : { frozen: code.frozen } }, spec, dataSha256);
+}
+
+function runWith(
+  description: TrainingRun['description'],
+  spec: TrainingSpec,
+  dataSha256: string,
+  base?: string,
+): TrainingRun {
   return {
-    description: { ...describeModel(spec, input) },
+    description,
     sha256: {
       spec: specSha256Of(spec),
       data: dataSha256,
@@ -51,7 +71,10 @@ export const isComparable = (a: TrainingRun, b: TrainingRun): boolean =>
 export const hasSameBase = (a: TrainingRun, b: TrainingRun): boolean => a.base?.toString() === b.base?.toString();
 
 /** The digest of the shared data. If there are none, it is the same on all validators and says nothing about their rows. */
-export function dataSha256Of({ data: spec }: TrainingSpec, { digest, data }: LoadedData): string {
+export function dataSha256Of(model: TrainingSpec, { digest, data }: LoadedData): string {
+  // The code chooses the rows. So other code counts as other data, and its rounds count anew.
+  if (model.code !== undefined) return validationSha256Of(model);
+  const { data: spec } = model;
   if (hasOwnProbe(spec)) return sha256OfJson(spec.source);
   // Only a built-in dataset has neither, and it is in memory.
   const known = digest ?? spec.sha256?.toLowerCase();

@@ -211,6 +211,9 @@ function byImportance(options: ReportOptions): readonly { readonly holding: Hold
 const STARTED_AGAIN =
   'Training has started again, since the earlier weights do not fit the columns or classes that are read now. To keep an earlier version, save it with murmur pull before it is deleted.';
 
+const CODE_STARTED_AGAIN =
+  'Training has started again, since the earlier weights do not fit the tensors that the code has now. To keep an earlier version, save it with murmur pull before it is deleted.';
+
 function modelReport(
   { model, progress, learner, sameData, hasDiscardedWeights, runs }: ModelTask,
   { latest, selected, certifiedAt, holdings }: ReportOptions,
@@ -241,13 +244,13 @@ function modelReport(
         }),
     ...(progress.problem && { problem: fittingProblem(progress.problem) }),
     ...(progress.data === undefined ? {} : { loading: progressText(progress.data) }),
-    ...(learner?.input === undefined
+    ...((learner?.input ?? learner?.code) === undefined
       ? {}
       : {
           notes: truncateNotes([
-            ...(hasDiscardedWeights ? [STARTED_AGAIN] : []),
+            ...(hasDiscardedWeights ? [learner?.code === undefined ? STARTED_AGAIN : CODE_STARTED_AGAIN] : []),
             ...(runs?.note === undefined ? [] : [runs.note]),
-            ...(learner.input.notes ?? []),
+            ...(learner?.input?.notes ?? []),
           ]),
         }),
     ...(sameData.digest === undefined ? {} : { data: { generation: model.generation, digest: sameData.digest } }),

@@ -279,13 +279,15 @@ const searchText = (model: CharterModel, task: string): string =>
 
 /** What the model does. @param classes undefined until they are counted in the data */
 function taskOf({ spec }: CharterModel, classes: number | undefined): string {
+  if (spec.code !== undefined) return 'training with its own code';
   const of = dataSourceOf(spec.data?.source)?.describe().dataset;
   const { task = 'classification' } = spec;
   const into = task === 'classification' && classes !== undefined ? ` into ${classes} classes` : '';
   return `${task}${of === undefined || of === '' ? '' : ` of ${of}`}${into}`;
 }
 
-function architectureOf({ spec: { architecture } }: CharterModel): string {
+function architectureOf({ spec: { architecture, code } }: CharterModel): string {
+  if (code !== undefined) return 'code';
   const { hub, claim } = architecture.pretrained ?? {};
   if (claim !== undefined) return [claim.claimName, claim.path ?? []].flat().join('/');
   if (hub !== undefined) return hub;

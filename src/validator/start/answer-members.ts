@@ -29,13 +29,13 @@ export function answerMembers(overlay: ProtocolServer, options: AnswerMembersOpt
   serve(overlay, CHALLENGE_PROTOCOL, (request) => answerChallenge(store, self, request));
   /** Peers with a waiting model. Only one per peer may wait, so that its other models are still accepted. */
   const waiting = new Set<string>();
-  serve(overlay, LEARN_PROTOCOL, async ({ model, frame, rows, run }, from, signal) => {
+  serve(overlay, LEARN_PROTOCOL, async ({ model, ...sent }, from, signal) => {
     if (options.isLeftOut?.(from, model)) throw new Refusal('not-allowed', 'the model selects other trainers');
     if (options.task(model)?.learner === undefined && !waiting.has(from)) {
       waiting.add(from);
       await untilStarted(model, options, signal).finally(() => waiting.delete(from));
     }
-    return { age: takeModel(options.task(model), from, frame, rows, run) };
+    return { age: takeModel(options.task(model), from, sent) };
   });
 }
 
@@ -46,8 +46,15 @@ async function untilStarted(model: string, { task, sleep }: AnswerMembersOptions
   }
 }
 
+interface SentModel {
+  readonly frame: Uint8Array;
+  readonly rows?: number;
+  readonly run?: string;
+  readonly round?: number;
+}
+
 /** @returns the age of the own model */
-function takeModel(task: ModelTask | undefined, from: string, frame: Uint8Array, rows?: number, run?: string): number {
+function takeModel(task: ModelTask | undefined, from: string, { frame, rows, run, round }: SentModel): number {
   if (task?.learner === undefined)
     throw new Refusal('not-here', 'this validator is not training the model, or not yet');
   if (frame.byteLength > task.learner.maxMessageBytes) {
@@ -56,6 +63,9 @@ function takeModel(task: ModelTask | undefined, from: string, frame: Uint8Array,
       `the message has ${frame.byteLength} bytes, the limit for this model is ${task.learner.maxMessageBytes}`,
     );
   }
-  task.receive(from, frame, rows, run);
+  // The weights of a round are sent until they are taken.
+  if (round !== undefined && task.runs?.admits(run) === false)
+    throw new Refusal('not-here', 'this validator is training another run of the model');
+  task.receive(from, frame, rows, run, round);
   return task.progress.age;
 }

@@ -7,6 +7,7 @@ import { Holdings } from '../../network/chunks/index.ts';
 import { buildAdapters } from '../adapters/build-adapters.ts';
 import { buildAudits } from '../audit/build-audits.ts';
 import { buildBackup } from '../backup/build-backup.ts';
+import { buildCode } from '../code/build-code.ts';
 import { openContext, type ValidatorContext } from '../context/context.ts';
 import type { ValidatorOptions } from '../context/options.ts';
 import { ServiceRegistry } from '../context/service-registry.ts';
@@ -206,6 +207,8 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     voting,
     versions: versionsService(context, versions),
     embeddings,
+    // Before learning, whose tasks need its pods.
+    code: uploads && buildCode({ ...context, tasks, versions, uploads: uploads.open }),
     learning,
     jobs,
     privacy,

@@ -13,7 +13,7 @@ import { Replication } from './replication.ts';
 import { Retention } from './retention.ts';
 import { serveUploads } from './routes.ts';
 import { UploadStore } from './upload-store.ts';
-import { namesAllUploads, wantedUploads } from './wanted.ts';
+import { namesAllUploads, sharedUploadOf, wantedUploads } from './wanted.ts';
 
 const CHECK_MS = 2000;
 
@@ -60,7 +60,7 @@ export async function buildUploads(components: UploadsComponents, opened: AsyncD
     // The operator must know at once that this validator has the only copy, since it may be deleted in the next second.
     gatewayRoutes: (http) => serveUploads(http, store, () => events.emit('news')),
     modelReport({ spec }) {
-      const cid = spec.data?.source.upload?.cid;
+      const cid = sharedUploadOf(spec);
       return cid === undefined ? {} : { upload: { cid, state: stateOf(cid) } };
     },
     onCharter(charter) {

@@ -1,6 +1,6 @@
 /** Which uploads a charter asks a validator to hold. Pure. */
 import { ownFileOf } from '../../api/index.ts';
-import type { Charter } from '../../network/membership/index.ts';
+import type { Charter, CharterModel } from '../../network/membership/index.ts';
 
 export interface WantedUpload {
   /** uid of the Model. */
@@ -13,13 +13,17 @@ export interface WantedUpload {
   readonly from: 'validators' | 'operator' | 'client';
 }
 
+/** The CID of the upload that all validators hold. A Model has either data or code. */
+export const sharedUploadOf = ({ data, code }: CharterModel['spec']): string | undefined =>
+  (code?.upload ?? data?.source.upload)?.cid;
+
 /** @param self peer id of the validator */
 export function wantedUploads({ members, models }: Charter, self: string): readonly WantedUpload[] {
   const member = members.find(({ peerId }) => peerId === self);
   if (member === undefined) return [];
   return models.flatMap(({ uid, spec, configMapCid }) => {
     const named = [
-      ['validators', spec.data?.source.upload?.cid],
+      ['validators', sharedUploadOf(spec)],
       ['operator', configMapCid],
       ['client', ownFileOf(spec.data, member.name)?.cid],
     ] as const;

@@ -18,7 +18,7 @@ const LOSS_TOLERANCE = 0.001;
 const PRETRAINED_TOLERANCE = { float32: 0.005, int8: 0.05, int4: 0.05 } as const;
 const MIN_LOSS_TOLERANCE = 1e-6;
 
-/** How long fetching a proposal may take; after that it is judged later. */
+/** How long fetching a small proposal may take; after that it is judged later. */
 export const JUDGE_MS = 10_000;
 
 /** What a voter knows besides the weights. */
@@ -163,7 +163,7 @@ async function checkWeights(
     if (why !== undefined) return { why };
   }
   const nearLocal = (theirs: number, ours: number): Objection | undefined =>
-    theirs <= maxLossOf(spec, ours)
+    theirs <= maxLossOf(spec, ours, learner.code)
       ? undefined
       : { why: 'its loss is far above that of the local model', theirs, ours };
   const claimed = manifest.v === 2 ? manifest.validationLoss : undefined;

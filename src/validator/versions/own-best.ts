@@ -47,6 +47,21 @@ export class OwnBest {
     return this.losses(uid).find(({ cid }) => cid === best)?.loss;
   }
 
+  /** Whether the choice stays as it is until another version is certified: all that can measure the newest have done so, and were heard. */
+  hasChosen({ uid, spec }: CharterModel): boolean {
+    if (!hasValidationRows(spec, servingPolicyOf(spec))) return true;
+    const { stored, task, colleagues } = this.#options;
+    const run = task(uid)?.run;
+    const losses = run && this.#losses.get(run);
+    const newest = stored.certified(uid)[0]?.cid.toString();
+    if (newest === undefined || losses?.has(newest) !== true) return false;
+    const isAwaited = (report: ModelReport | undefined): boolean =>
+      report !== undefined &&
+      (report.problem ?? report.hasEnded ?? report.losses?.find(({ cid }) => cid === newest)) === undefined;
+    const chosen = chooseBest(this.#election(uid, losses), spec.learning.earlyStopping?.minDelta);
+    return !colleagues(uid).some(isAwaited) && chosen?.cid === stored.best(uid)?.cid.toString();
+  }
+
   /** Measures what is new, and chooses again. Never rejects; what fails is tried again in the next call. */
   async update({ uid, spec }: CharterModel, signal: AbortSignal): Promise<void> {
     const { stored, task, log } = this.#options;

@@ -4,6 +4,7 @@ import { MalformedError } from '../../lib/codec/index.ts';
 import { assemble, buildVersion, type Manifest, parseBlockCid } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { Certificate, Proposal, Verdict, VotingSet } from '../../network/trust/index.ts';
+import { transferMs } from '../member-protocols.ts';
 import { BestOffers } from './best-offers.ts';
 import { JUDGE_MS, judge, type OpenedVersion, type VoterContext } from './judge-version.ts';
 import { contentOf } from './propose-version.ts';
@@ -82,15 +83,11 @@ export class Proposals {
       checks: this.#options.checks(),
       open: async () => {
         let opened: OpenedVersion | undefined;
-        const limit = AbortSignal.any([this.#links.signal, AbortSignal.timeout(JUDGE_MS)]);
+        const maxBytes = task(proposal.model)?.learner?.maxMessageBytes;
+        const limit = AbortSignal.any([this.#links.signal, AbortSignal.timeout(JUDGE_MS + transferMs(maxBytes ?? 0))]);
         await problems.writing('proposal', async () => {
           // At first only the proposer has it; others are asked too, as they receive it.
-          opened = await this.open(
-            proposal,
-            [proposal.proposer],
-            limit,
-            task(proposal.model)?.learner?.maxMessageBytes,
-          );
+          opened = await this.open(proposal, [proposal.proposer], limit, maxBytes);
         });
         return opened;
       },

@@ -17,7 +17,7 @@ const MAX_OTHERS = 10;
 
 export interface VersionReportsOptions {
   readonly stored: Pick<StoredVersions, 'best' | 'pinned' | 'candidate' | 'certified' | 'isLost' | 'manifest' | 'read'>;
-  readonly ownBest?: Pick<OwnBest, 'losses' | 'update'>;
+  readonly ownBest?: Pick<OwnBest, 'losses' | 'update' | 'hasChosen'>;
   readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'run'> | undefined;
   /** Whether a model has stopped training, so that measuring its other versions slows nothing down. */
   readonly hasStopped?: (uid: string) => boolean;
@@ -58,6 +58,14 @@ export class VersionReports {
     const { run, metrics } = this.#metrics.get(cid) ?? {};
     const baseline = run && this.#baselines.get(run);
     return metrics && baseline && { metrics, baseline };
+  }
+
+  /** Whether the best version is chosen, and nothing is left to measure. Then the learner is no longer needed. */
+  isComplete(model: CharterModel): boolean {
+    const { ownBest, task } = this.#options;
+    const run = task(model.uid)?.run;
+    if (run === undefined || ownBest?.hasChosen(model) === false) return false;
+    return this.#wanted(model).every(({ cid }) => this.#metrics.get(cid.toString())?.run === run);
   }
 
   /** Measures the versions that have no metrics yet. Never rejects; one with a role that fails is tried again in the next call. */

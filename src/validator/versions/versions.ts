@@ -80,7 +80,7 @@ export class Versions {
       charterSeq: () => charter()?.seq ?? 0,
       rules: (uid) => {
         const spec = this.#model(uid)?.spec;
-        const isSlow = spec?.architecture.pretrained?.lora !== undefined;
+        const isSlow = (spec?.architecture.pretrained?.lora ?? spec?.code) !== undefined;
         return spec && { ...spec.versions, everyAge: everyAgeOf(spec), isSlow };
       },
       ...(options.votingSet === undefined ? {} : { votingSet: options.votingSet }),

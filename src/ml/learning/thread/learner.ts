@@ -4,6 +4,7 @@ import { ModelError } from '../../data/index.ts';
 import { LearnerMovedError, LearnerStoppedError } from '../errors.ts';
 import { LEARNING_ERRORS } from '../thread-errors.ts';
 import type { LearnerFacts, LearnerInit, TrainingBackend } from '../types.ts';
+import { serveCode } from './code/remote-code.ts';
 import type { Client } from './core/operation.ts';
 import { servePipeline } from './lora/remote-pipeline.ts';
 import {
@@ -66,6 +67,7 @@ class WorkerClient implements Omit<Learner, keyof Operations>, Tenant {
   input: Learner['input'];
   audit: Learner['audit'];
   split: Learner['split'];
+  code: Learner['code'];
   /** Not all of it, which would keep the data files in memory. */
   readonly #init: Pick<LearnerInit, 'model' | 'log' | 'spent' | 'onProgress'>;
   readonly #threads: TrainingThreads;
@@ -86,14 +88,25 @@ class WorkerClient implements Omit<Learner, keyof Operations>, Tenant {
   #activity = 'started';
 
   constructor(init: LearnerInit, threads: TrainingThreads) {
-    const { log, spent, onProgress, deadlineMilliseconds, startStallMilliseconds, embeddings, pipeline, ...rest } =
-      init;
+    const {
+      log,
+      spent,
+      onProgress,
+      deadlineMilliseconds,
+      startStallMilliseconds,
+      embeddings,
+      pipeline,
+      code,
+      ...rest
+    } = init;
     const { model } = init;
     this.name = model.name;
     this.#init = { model, log, spent, onProgress };
     this.#threads = threads;
     this.#isBusyAfter = loadMeter(threads.clock);
-    const patience = model.spec.architecture.pretrained === undefined ? 1 : PRETRAINED_PATIENCE;
+    const ofModel = model.spec.architecture.pretrained === undefined ? 1 : PRETRAINED_PATIENCE;
+    // A training pod may be pending for any time, and its tasks have deadlines of their own.
+    const patience = code === undefined ? ofModel : Number.POSITIVE_INFINITY;
     const tokens = model.spec.architecture.pretrained?.lora?.maxLength ?? 0;
     this.#limits = {
       callMs: deadlineMilliseconds ?? DEFAULT_DEADLINE_MS * patience * Math.max(1, tokens / PATIENCE_TOKENS),
@@ -104,6 +117,7 @@ class WorkerClient implements Omit<Learner, keyof Operations>, Tenant {
       ...rest,
       ...(embeddings && { keeperPort: serveKeeper(embeddings, (error) => this.#end(toError(error))) }),
       ...(pipeline && { pipelinePort: servePipeline(pipeline) }),
+      ...(code && { codePort: serveCode(code) }),
       ...(init.audit && model.spec.learning.audit && { sharers: joinStateBudget(signal) }),
     };
     this.#started = untilAborted(this.#place(options, threads.mayShare(init)), signal);
@@ -169,7 +183,9 @@ class WorkerClient implements Omit<Learner, keyof Operations>, Tenant {
   async #start(thread: TrainingThread, options: WorkerOptions): Promise<void> {
     this.#thread = thread;
     thread.join(this);
-    const ports = [options.keeperPort, options.pipelinePort?.port].filter((port) => port !== undefined);
+    const ports = [options.keeperPort, options.pipelinePort?.port, options.codePort?.port].filter(
+      (port) => port !== undefined,
+    );
     try {
       const facts = await thread.call<Started>(
         { kind: 'start', learner: this.id, options },

@@ -4,8 +4,8 @@ import type { ModelSize } from '../model/job-size.ts';
 import type { Blueprint } from '../rounds/setup.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
 import type { BackendName, BaseModel, LearnerInit, LearnerLog, ModelInput, TrainingBackend } from '../types.ts';
+import type { BlockingPort } from './blocking-call.ts';
 import type { HeldOutRows } from './held-out-rows.ts';
-import type { PipelinePort } from './lora/remote-pipeline.ts';
 import type { Schedule } from './lora/schedule.ts';
 import type { Oversight } from './oversight.ts';
 
@@ -36,7 +36,7 @@ export interface EngineOptions
     | 'onProgress'
   > {
   /** Leads to `LearnerInit.pipeline`. */
-  readonly pipelinePort?: PipelinePort | undefined;
+  readonly pipelinePort?: BlockingPort | undefined;
   /** LearnerInit.backend. It chooses the executor of a pretrained model. */
   readonly wantedBackend?: BackendName | undefined;
   /** Called before the layers are allocated. It can throw to prevent that. */

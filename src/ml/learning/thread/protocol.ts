@@ -2,11 +2,11 @@ import type { MessagePort } from 'node:worker_threads';
 import type { WireError } from '../../../lib/threads/index.ts';
 import type { DataProgress } from '../../data/index.ts';
 import type { LearnerFacts, LearnerInit, LearnerLog, Snapshot } from '../types.ts';
+import type { BlockingPort } from './blocking-call.ts';
 import type { OperationsOf } from './core/feature.ts';
 import type { RequestOf } from './core/operation.ts';
 import { coreOperations } from './core/operations.ts';
 import { FEATURES } from './features/list.ts';
-import type { PipelinePort } from './lora/remote-pipeline.ts';
 
 export type Operations = typeof coreOperations & OperationsOf<typeof FEATURES>;
 
@@ -20,10 +20,19 @@ export const OPERATIONS: Operations = Object.assign(
 /** A LearnerInit without what stays on the main thread. */
 export type WorkerOptions = Omit<
   LearnerInit,
-  'log' | 'spent' | 'onProgress' | 'deadlineMilliseconds' | 'startStallMilliseconds' | 'embeddings' | 'pipeline'
+  | 'log'
+  | 'spent'
+  | 'onProgress'
+  | 'deadlineMilliseconds'
+  | 'startStallMilliseconds'
+  | 'embeddings'
+  | 'pipeline'
+  | 'code'
 > & {
   /** Leads to `LearnerInit.pipeline`. */
-  readonly pipelinePort?: PipelinePort;
+  readonly pipelinePort?: BlockingPort;
+  /** Leads to `LearnerInit.code`. */
+  readonly codePort?: BlockingPort;
   /** Leads to `LearnerInit.embeddings`. */
   readonly keeperPort?: MessagePort;
   /** See joinStateBudget. */

@@ -5,6 +5,8 @@ import { notify, serve, toWire } from '../../../lib/threads/index.ts';
 import type { DataProgress, OnDataProgress } from '../../data/index.ts';
 import { type Backend, loadBackend } from '../runtime/tensorflow/backend.ts';
 import type { LearnerLog } from '../types.ts';
+import { type CodeEngine, createCodeEngine } from './code/code-engine.ts';
+import { remoteCode } from './code/remote-code.ts';
 import { cpuSeconds } from './cpu-time.ts';
 import { createEngine, type Engine } from './engine.ts';
 import { collectGarbage, freeStart } from './free-memory.ts';
@@ -25,7 +27,10 @@ import { trainingBackend } from './training-backend.ts';
 
 const PROGRESS_MS = 1000;
 
-const engines = new Map<number, Engine>();
+/** Code holds nothing here that would have to be disposed of. */
+type Running = CodeEngine & Partial<Pick<Engine, 'dispose'>>;
+
+const engines = new Map<number, Running>();
 let backend: Promise<Backend> | undefined;
 // Nothing may run during a start, which switches the backend of TensorFlow.js for a while.
 const inTurn = oneAtATime();
@@ -36,13 +41,15 @@ serve(
 
 async function handle(command: Command): Promise<Started | Answer[]> {
   if (command.kind === 'start') return start(command.learner, command.options);
-  if (command.kind === 'run') return command.requests.map((one) => answer(engines.get(command.learner) as Engine, one));
-  engines.get(command.learner)?.dispose();
+  if (command.kind === 'run')
+    return command.requests.map((one) => answer(engines.get(command.learner) as Running, one));
+  engines.get(command.learner)?.dispose?.();
   if (engines.delete(command.learner)) collectGarbage();
   return undefined;
 }
 
 async function start(learner: number, init: WorkerOptions): Promise<Started> {
+  if (init.codePort !== undefined) return startCode(learner, createCodeEngine(remoteCode(init.codePort), init));
   const { name: model, spec } = init.model;
   const log: LearnerLog = (...entry) => notify<Notice>({ learner, log: entry });
   let isLarge = false;
@@ -85,7 +92,13 @@ async function start(learner: number, init: WorkerOptions): Promise<Started> {
   return { backend: engine.backend, maxMessageBytes, input, misfits, audit, split, maxStateBytes };
 }
 
-function answer(engine: Engine, request: Request): Answer {
+function startCode(learner: number, engine: CodeEngine): Started {
+  engines.set(learner, engine);
+  const { backend, maxMessageBytes, input, audit, maxStateBytes, code } = engine;
+  return { backend, maxMessageBytes, input, audit, maxStateBytes, code };
+}
+
+function answer(engine: Running, request: Request): Answer {
   const before = cpuSeconds();
   try {
     return { result: perform(engine, request), cpuSeconds: cpuSeconds() - before };
@@ -103,7 +116,7 @@ function exitIfTrapped(error: unknown, others = engines.size): void {
     if (one.name === 'RuntimeError') process.exit(1);
 }
 
-function perform(engine: Engine, request: Request): unknown {
+function perform(engine: Running, request: Request): unknown {
   const started = performance.now();
   const result = Reflect.apply(engine[request.operation], engine, request.arguments);
   return OPERATIONS[request.operation].isTimed ? { ...result, milliseconds: performance.now() - started } : result;

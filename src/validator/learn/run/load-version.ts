@@ -28,7 +28,7 @@ export async function loadVersion(
     // A learner takes over the memory of the weights that it is given.
     await learner.load({ age, tensors: structuredClone(tensors) });
   } catch (error) {
-    const from = descriptionOf(manifest);
+    const from = learner.input && descriptionOf(manifest);
     const isAdapter = spec.architecture.pretrained?.lora !== undefined;
     if (!(error instanceof ModelError) || isAdapter || from === undefined || learner.input === undefined) throw error;
     await learner.load({ age, tensors: convertWeights(tensors, from, describeModel(spec, learner.input), true) });

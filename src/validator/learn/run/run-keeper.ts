@@ -62,6 +62,10 @@ export interface Entered {
   readonly needsCheckpoint: boolean;
 }
 
+/** The rounds of `code` count from where epochs would. */
+const countsAnew = ({ code, learning }: TrainingModel['spec']): boolean =>
+  code !== undefined || countsEpochsAnew(learning);
+
 /**
  * Knows which run the weights of one task belong to, and gives each learner the weights that the run goes on from. Call `enter` for each
  * learner before it trains, `save` after each checkpoint, and `agree` now and then.
@@ -96,7 +100,8 @@ export class RunKeeper {
    */
   admits(tag: string | undefined): boolean {
     if (this.#record === undefined || tag === runTagOf(this.#record)) return true;
-    return !this.#mayGiveUp() && (tag === undefined || this.#options.model().spec.learning.epochs === undefined);
+    const { learning, code } = this.#options.model().spec;
+    return !this.#mayGiveUp() && (tag === undefined || (learning.epochs ?? code) === undefined);
   }
 
   /** @throws ResumeError, VolumeFullError, LearnerStoppedError */
@@ -120,7 +125,7 @@ export class RunKeeper {
     this.note = first.note;
 
     const isAnew = beginsEpochs(world, first.hasGoneBack === true);
-    const counts = countsEpochsAnew(spec.learning);
+    const counts = countsAnew(spec);
     // The last version of a finished run is above its steps, and is the one age that all validators know.
     const firstAge = counts ? Math.max(origin.age, world.newest?.age ?? 0) : origin.age;
     if (isAnew && firstAge > origin.age && (origin.age > 0 || first.manifest !== undefined))
@@ -141,7 +146,7 @@ export class RunKeeper {
   agree(): boolean {
     const { model, stored } = this.#options;
     const record = this.#record;
-    if (record === undefined || !countsEpochsAnew(model().spec.learning)) return false;
+    if (record === undefined || !countsAnew(model().spec)) return false;
     const own = withRows(record.epochsFrom, undefined);
     const epochsFrom = agreedEpochsStart(own, record, storedRunOf(stored.newest(model().uid), stored));
     if (deepEqual(epochsFrom, own)) return false;

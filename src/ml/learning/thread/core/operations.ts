@@ -15,7 +15,7 @@ export const coreOperations = {
   /**
    * Trains `localSteps` mini-batches on this validator's part of the data, unless the strategy has nothing to train now. The age
    * grows by `localSteps`; the loss is their mean. If it rejects with TrainingDivergedError, weights and age are as before.
-   * @param leased with `learning.privacy`, the most steps to take instead. Default: none
+   * @param leased with `learning.privacy`, the most steps to take instead. With `code`, 1 trains a round and 0 settles it. Default: none
    */
   update: operation<(leased?: number) => Updated>({ isRefusedWhenTooBusy: true }),
   /** Trains on another part of the rows, for example after the fleet has grown. Weights and age do not change. */

@@ -16,7 +16,7 @@ export type Exchange = Pick<ParticipantOptions, 'trainee' | 'guard' | 'outliers'
 /**
  * All that the core knows of a model: flat weights go in, and trained weights or a loss come out. It sees neither rows nor layers.
  * The core owns the weights and passes them to each call. Methods are synchronous, so one that computes elsewhere blocks the thread
- * meanwhile, as `trainThrough` does for a pipeline.
+ * meanwhile, with `callBlocking`.
  */
 export interface Trainable {
   readonly init: ModelInit;

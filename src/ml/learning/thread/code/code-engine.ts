@@ -1,0 +1,94 @@
+/** Assembles a Model with `spec.code` in the training thread. It loads neither TensorFlow.js nor a feature. */
+import { weighsByRows } from '../../../../api/index.ts';
+import { ModelError } from '../../../data/index.ts';
+import { layoutOf } from '../../model/weight-layout.ts';
+import type { LearnerFacts, LearnerInit, MergeOutcome, Sender, Updated } from '../../types.ts';
+import { Core } from '../core/core.ts';
+import type { Handlers } from '../core/operation.ts';
+import { coreOperations } from '../core/operations.ts';
+import { OPERATIONS, type Operations } from '../protocol.ts';
+import { CodeModel, EvaluationError, flatWeightsOf } from './code-model.ts';
+import type { CallCode } from './remote-code.ts';
+
+export type CodeEngine = Handlers<Operations> & LearnerFacts;
+
+/**
+ * A round has two updates. `update(1)` trains. `update(0)` settles the round, once the models of others are merged. Only settled weights
+ * are evaluated, saved and proposed. They take the place of the running average, which would lag far behind in a run of twenty rounds.
+ * @throws CodeFailedError, CodeGoneError; ModelError if `resume` does not fit
+ */
+export function createCodeEngine(
+  call: CallCode,
+  { model: init, partition, resume }: Pick<LearnerInit, 'model' | 'partition' | 'resume'>,
+): CodeEngine {
+  const started = call('start', { index: partition.index, of: partition.of });
+  const start = flatWeightsOf(started.tensors, layoutOf(started.tensors), 'the first weights');
+  const model = new CodeModel(init, partition, call, started, start);
+  const core: Core = new Core(model, start, [
+    {
+      steps: ({ train }) => ({
+        train,
+        update: (run, leased) =>
+          leased === 0 ? settle(core, model) : { ...run(), ...rowsOf(model, weighsByRows(init.spec)) },
+      }),
+      onLoad() {
+        model.settledAge = core.age;
+      },
+    },
+  ]);
+  if (resume !== undefined) core.load(resume);
+
+  const own: Partial<Handlers<Operations>> = {
+    merge: (bytes, sender) => merge(core, bytes, sender),
+    evaluate(snapshot) {
+      // This is called regularly, so a pod that has gone is noticed even while nothing is trained.
+      call('check');
+      return core.evaluate(snapshot);
+    },
+    snapshot: () => ({ ...core.snapshot(), age: model.settledAge }),
+    // The last version must have the last round.
+    best: (limit) => (model.hasEnded ? undefined : core.best(limit)),
+    analyze: (snapshot) => ({
+      rows: 0,
+      metrics: core.evaluate(snapshot).metrics ?? {},
+      baseline: { metrics: model.baseline.metrics ?? {} },
+    }),
+    validationRow: () => undefined,
+  };
+  const coreNames = Object.keys(coreOperations) as (keyof typeof coreOperations)[];
+  const handlers: Handlers<Operations> = Object.assign(
+    Object.fromEntries(Object.keys(OPERATIONS).map((name) => [name, () => refuse(name)])),
+    ...[Object.fromEntries(coreNames.map((name) => [name, core[name].bind(core)])), own],
+  );
+  const { maxMessageBytes } = core.participant;
+  const facts = { backend: 'cpu', input: undefined, audit: undefined, maxStateBytes: 0 } as const;
+  return { ...handlers, ...facts, maxMessageBytes, code: model.facts };
+}
+
+const rowsOf = ({ rows }: CodeModel, isWeighed: boolean): Pick<Updated, 'rows'> =>
+  isWeighed && rows !== undefined ? { rows } : {};
+
+function settle(core: Core, model: CodeModel): Updated {
+  const { flat, age } = core.participant.own;
+  const { loss } = model.checked(flat, 'the merged weights');
+  core.participant.load(flat, age);
+  model.settledAge = age;
+  const { rounds, hasEnded } = model;
+  // With `unused`, the core validates the weights.
+  return { age, loss, unused: 0, ...(rounds !== undefined && { rounds }), ...(hasEnded && { end: 'earlier' }) };
+}
+
+/** Weights that make the code raise an error are refused, but their sender is not blamed. */
+function merge(core: Core, bytes: Uint8Array, sender: Sender | undefined): MergeOutcome {
+  try {
+    return core.merge(bytes, sender);
+  } catch (error) {
+    if (!(error instanceof EvaluationError)) throw error;
+    const unjudged = { distance: Number.NaN, gain: Number.NaN };
+    return { ...unjudged, age: core.age, accepted: false, isNews: false, reason: error.message };
+  }
+}
+
+function refuse(operation: string): never {
+  throw new ModelError(`A Model with code has no operation ${operation}, since validators do not compute its model.`);
+}

@@ -1,0 +1,157 @@
+import { createHash } from 'node:crypto';
+import { dropOldest } from '../../../../lib/base/index.ts';
+import { allFinite, type NamedTensor } from '../../../../lib/codec/index.ts';
+import type { CodeFacts, CodeStarted } from '../../code-types.ts';
+import { CodeFailedError } from '../../errors.ts';
+import { Guard } from '../../exchange/guard.ts';
+import { guardOptionsOf, outliersOf } from '../../exchange/strategies.ts';
+import type { Trainee } from '../../exchange/trainee.ts';
+import { describe, fromTensors, type Layout, layoutOf, sameTensor } from '../../model/weight-layout.ts';
+import type { Evaluation, ModelInit, TrainingSlot } from '../../types.ts';
+import { BestWeights } from '../core/best-weights.ts';
+import type { Exchange, StepPolicy, Trainable } from '../core/trainable.ts';
+import type { CallCode } from './remote-code.ts';
+
+/** The evaluations of this many weights are remembered. */
+const MAX_EVALUATIONS = 128;
+
+/** The code has raised an error in an evaluation. It may still be able to evaluate other weights. */
+export class EvaluationError extends CodeFailedError {}
+
+/** A model that the code of a training pod trains and evaluates. A step is a round of the code. */
+export class CodeModel implements Trainable {
+  readonly init: ModelInit;
+  readonly layout: Layout;
+  readonly steps: StepPolicy;
+  readonly validation: BestWeights;
+  readonly facts: CodeFacts;
+  /** The evaluation of the first weights. */
+  readonly baseline: Evaluation;
+  /** The age of the weights that the last round has left, after those of the others were merged. */
+  settledAge = 0;
+  /** The number of rows of the last round, if the code has told it. */
+  rows: number | undefined;
+  readonly #call: CallCode;
+  /** By the digest of the weights. */
+  readonly #evaluations = new Map<string, Evaluation>();
+  #slot: TrainingSlot;
+  /** The round after which the code has said that it has no further one. */
+  #finishedAfter: number | undefined;
+
+  /** @param start the flat weights of `started` @throws CodeFailedError, CodeGoneError */
+  constructor(init: ModelInit, slot: TrainingSlot, call: CallCode, started: CodeStarted, start: Float32Array) {
+    const { tensors, rounds, frozen } = started;
+    // Messages carry the uid, so those of a validator with other frozen tensors are refused.
+    this.init =
+      frozen === undefined ? init : { ...init, uid: `${init.uid} with frozen tensors ${frozen.slice(0, 16)}` };
+    this.layout = layoutOf(tensors);
+    this.#call = call;
+    this.#slot = slot;
+    this.steps = { train: (weights, age) => this.#train(weights, age), update: (run) => run() };
+    // Weights are validated only when a round has settled, never by their age.
+    const never = { rows: 0, batchSize: 1, gap: Number.MAX_SAFE_INTEGER };
+    this.validation = new BestWeights({ ...never, lossOf: (weights) => this.score(weights).loss });
+    this.baseline = this.checked(start, 'the first weights');
+    this.facts = { rounds, frozen, baselineLoss: this.baseline.loss };
+  }
+
+  /** The number of rounds of the run, if it is known. */
+  get rounds(): number | undefined {
+    return this.#finishedAfter ?? this.facts.rounds;
+  }
+
+  get hasEnded(): boolean {
+    return this.rounds !== undefined && this.#roundOf(this.settledAge) >= this.rounds;
+  }
+
+  exchange(train: Trainee['train']): Exchange {
+    const { spec } = this.init;
+    const trainee: Trainee = {
+      layout: this.layout,
+      baselineLoss: this.baseline.loss,
+      train,
+      referenceLoss: (weights) => this.score(weights).loss,
+    };
+    const guard = new Guard(trainee, guardOptionsOf(spec));
+    // The running average is replaced after each round, so it needs no evaluations to protect it from drift.
+    return { trainee, guard, outliers: outliersOf(spec, trainee), isDrifting: () => false };
+  }
+
+  /** The code has only one set of rows to evaluate on. */
+  test(weights: Float32Array): Evaluation {
+    return this.score(weights);
+  }
+
+  /** A negative loss becomes NaN, which is above every limit. @throws EvaluationError, CodeFailedError, CodeGoneError */
+  score(weights: Float32Array): Evaluation {
+    const key = createHash('sha256').update(weights).digest('base64');
+    const evaluation = this.#evaluations.get(key) ?? this.#evaluate(weights);
+    this.#evaluations.delete(key);
+    dropOldest(this.#evaluations.set(key, evaluation), MAX_EVALUATIONS);
+    return evaluation;
+  }
+
+  /** Evaluates weights of this validator. Without their loss, it could judge no others. @throws CodeFailedError, CodeGoneError */
+  checked(weights: Float32Array, what: string): Evaluation {
+    const evaluation = this.score(weights);
+    if (!Number.isNaN(evaluation.loss)) return evaluation;
+    throw new CodeFailedError(
+      `The loss of ${what} is missing, negative or not finite. Let the evaluation return a loss of 0 or more, or lower the learning rate.`,
+    );
+  }
+
+  repartition(slot: TrainingSlot): void {
+    this.#slot = slot;
+  }
+
+  #evaluate(weights: Float32Array): Evaluation {
+    const result = this.#call('evaluate', this.#tensorsOf(weights), this.#roundOf(this.settledAge));
+    if ('error' in result) throw new EvaluationError(`The code has failed in an evaluation: ${result.error}`);
+    const { loss, metrics, otherMetrics } = result;
+    const accuracy = metrics.accuracy ?? Number.NaN;
+    if (!(loss >= 0)) return { loss: Number.NaN, accuracy, metrics, otherMetrics };
+    return { loss, accuracy, metrics: { ...metrics, loss }, otherMetrics };
+  }
+
+  #train(weights: Float32Array, age: number): ReturnType<Trainee['train']> {
+    const round = this.#roundOf(age) + 1;
+    const { index, of } = this.#slot;
+    const { tensors, rows, loss, isFinished } = this.#call('train', this.#tensorsOf(weights), round, { index, of });
+    const what = `the weights of round ${round}`;
+    const trained = flatWeightsOf(tensors, this.layout, what);
+    this.checked(trained, what);
+    weights.set(trained);
+    this.rows = rows;
+    if (isFinished) this.#finishedAfter = round;
+    return { steps: 1, loss };
+  }
+
+  /** After a change of the code, ages go on and rounds count anew. */
+  #roundOf(age: number): number {
+    return Math.max(0, age - (this.#slot.epochsFrom?.age ?? 0));
+  }
+
+  #tensorsOf(weights: Float32Array): readonly NamedTensor[] {
+    return this.layout.slots.map(({ name, shape, offset, length }) => ({
+      name,
+      shape,
+      data: weights.subarray(offset, offset + length),
+    }));
+  }
+}
+
+/** @throws CodeFailedError that names the first tensor that differs from the layout, or is not finite */
+export function flatWeightsOf(tensors: readonly NamedTensor[], layout: Layout, what: string): Float32Array {
+  for (let at = 0; at < Math.max(tensors.length, layout.slots.length); at++) {
+    const [tensor, slot] = [tensors[at], layout.slots[at]];
+    if (tensor === undefined || slot === undefined || !sameTensor(tensor, slot))
+      throw new CodeFailedError(
+        `In ${what}, tensor ${at} is ${describe(tensor)}, but in the first weights it is ${describe(slot)}. Return the same tensors each time.`,
+      );
+    if (!allFinite(tensor.data))
+      throw new CodeFailedError(
+        `In ${what}, tensor ${describe(tensor)} has a number that is NaN or infinite, so they are discarded. Lower the learning rate.`,
+      );
+  }
+  return fromTensors(tensors, layout);
+}

@@ -1,0 +1,139 @@
+import type { FastifyInstance } from 'fastify';
+import { REASONS } from '../../api/index.ts';
+import { aborted, deepEqual, errorMessage, systemClock } from '../../lib/base/index.ts';
+import { gauge } from '../../lib/metrics/index.ts';
+import type { OpenUpload } from '../../ml/data/index.ts';
+import type { CharterModel } from '../../network/membership/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
+import type { ValidatorContext } from '../context/context.ts';
+import type { Tasks } from '../learn/model-tasks.ts';
+import type { Service } from '../service.ts';
+import type { Versions } from '../versions/versions.ts';
+import { Wakeup } from '../wakeup.ts';
+import { codeOverLink } from './code-over-link.ts';
+import { type Caller, codeAddress, createCodeServer } from './server.ts';
+import { TrainingPod } from './training-pod.ts';
+
+const WAITING = 'The training pod is not running, or its code has not joined yet. See kubectl get pods.';
+
+export interface CodeComponents
+  extends Pick<ValidatorContext, 'options' | 'world' | 'state' | 'charter' | 'roster' | 'metrics' | 'events'> {
+  readonly tasks: Tasks;
+  readonly versions: Pick<Versions, 'stored' | 'reports'>;
+  readonly uploads: OpenUpload;
+}
+
+/** What a process of the code cannot follow while it runs. */
+const programOf = ({ spec: { code } }: CharterModel): unknown => [
+  code?.runtime,
+  code?.upload?.cid,
+  code?.image,
+  code?.command,
+];
+
+/** Connects the learners of Models with `code` to their training pods. Its port is open once the charter has such a Model. */
+export function buildCode(components: CodeComponents): Service {
+  const { options, world, state, charter, roster, tasks, versions, uploads, events } = components;
+  const pods = new Map<string, { readonly pod: TrainingPod; program: unknown }>();
+  const modelOf = (uid: string) => charter()?.models.find((one) => one.uid === uid);
+  const isFinished = (uid: string): boolean => modelOf(uid)?.code?.isFinished === true;
+  const otherMetric = gauge(components.metrics.registry, {
+    name: 'murmuration_local_code_metric',
+    help: 'Further metrics that the code of a Model has measured for the weights in training, by their names in the code.',
+    labels: ['model', 'metric'],
+  });
+
+  const callerOf = (tokenDigest: string): Caller | undefined => {
+    const model = charter()?.models.find(({ code }) => code?.tokenDigest === tokenDigest);
+    const pod = model && pods.get(model.uid)?.pod;
+    return model && pod && { pod, upload: model.spec.code?.upload?.cid, isFinished: isFinished(model.uid) };
+  };
+  let http: FastifyInstance | undefined;
+  let cannotListen: string | undefined;
+  const wakeup = new Wakeup(world.sleep);
+  const listen = async (): Promise<void> => {
+    if (http !== undefined || pods.size === 0) return;
+    const server = createCodeServer({ callerOf, uploads });
+    const address = codeAddress(options.listen);
+    try {
+      await server.listen(address);
+      http = server;
+      cannotListen = undefined;
+    } catch (error) {
+      cannotListen = `The validator cannot open port ${address.port} for training pods: ${errorMessage(error).slice(0, 300)}`;
+      await server.close();
+    }
+  };
+
+  /** Without a learner, the age and the metrics of a finished Model come from its versions. */
+  const describeFinished = (model: CharterModel, age: number): Partial<ModelReport> => {
+    const manifest = versions.stored.newest(model.uid)?.manifest;
+    const firstAge = (manifest?.v === 2 ? manifest.epochsFrom?.age : undefined) ?? 0;
+    const lastAge = Math.min(manifest?.age ?? 0, firstAge + (model.spec.code?.rounds ?? Number.POSITIVE_INFINITY));
+    const { best } = versions.reports.of(model);
+    const { approved } = state.history.of(model.uid);
+    const metrics = best?.metrics ?? (approved?.cid === best?.cid ? approved?.metrics : undefined);
+    return { age: age || lastAge, hasEnded: true, ...(best && metrics && { best: { ...best, metrics } }) };
+  };
+  const describe = (model: CharterModel): Partial<ModelReport> => {
+    const [task, pod] = [tasks.get(model.uid), pods.get(model.uid)?.pod];
+    if (task === undefined || pod === undefined) return {};
+    const { age, problem, rounds = model.spec.code?.rounds } = task.progress;
+    const known = rounds === undefined ? {} : { rounds };
+    if (isFinished(model.uid)) return { ...known, ...describeFinished(model, age) };
+    if (pod.hasJoined || problem !== undefined) return known;
+    return { ...known, problem: { reason: REASONS.WaitingForCode, message: cannotListen ?? WAITING } };
+  };
+
+  /** It cannot wait for `stop`: other loops wait for learners, and these for a round of the code. */
+  const stopTasks = async (until: AbortSignal): Promise<void> => {
+    await aborted(until);
+    await Promise.all(tasks.list().map((task) => task.model.spec.code && task.stop()));
+  };
+
+  return {
+    onCharter({ models }) {
+      const trained = models.filter(({ uid, spec }) => spec.code && roster.trainersOf(uid).self() !== undefined);
+      for (const [uid, known] of pods) {
+        const model = trained.find((one) => one.uid === uid);
+        if (model === undefined || isFinished(uid) || !deepEqual(programOf(model), known.program)) known.pod.dismiss();
+        if (model === undefined) pods.delete(uid);
+        else known.program = programOf(model);
+      }
+      for (const model of trained)
+        if (!pods.has(model.uid)) pods.set(model.uid, { pod: new TrainingPod(systemClock), program: programOf(model) });
+      if (pods.size > 0) wakeup.wake();
+    },
+    gate: { state: (uid) => (isFinished(uid) ? 'paused' : 'train'), isOver: isFinished },
+    learnerHooks: {
+      create(init, next, stopped) {
+        const code = tasks.get(init.model.uid)?.model.spec.code;
+        if (code === undefined) return next(init);
+        // A Model that has just left the charter gets a pod that nobody can reach, until its task is stopped.
+        const link = (pods.get(init.model.uid)?.pod ?? new TrainingPod(systemClock)).connect();
+        stopped.addEventListener('abort', link.close, { signal: link.broken });
+        return next({ ...init, code: codeOverLink(link, init.model, code) });
+      },
+      async loaded({ spec }) {
+        // The others send their weights again once they know that the code has joined.
+        if (spec.code !== undefined) events.emit('news');
+      },
+    },
+    loops: [
+      { what: 'open the port for training pods', everyMs: 2_000, wakeup, run: listen },
+      { what: 'stop training through pods', run: stopTasks },
+    ],
+    modelReport: describe,
+    modelStatus: describe,
+    refreshMetrics() {
+      otherMetric.reset();
+      for (const { model, progress } of tasks.list())
+        for (const [metric, value] of Object.entries(progress.otherMetrics ?? {}))
+          otherMetric.set({ model: model.name, metric }, value);
+    },
+    async stop() {
+      for (const { pod } of pods.values()) pod.close();
+      await http?.close();
+    },
+  };
+}

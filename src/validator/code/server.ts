@@ -1,0 +1,98 @@
+/** The HTTP server of docs/reference/code-protocol.md. */
+import { createHash } from 'node:crypto';
+import { Readable } from 'node:stream';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { type ListenAddress, listenHost, PORTS } from '../../api/index.ts';
+import { errorMessage } from '../../lib/base/index.ts';
+import type { OpenUpload } from '../../ml/data/index.ts';
+import { createServer, refuse } from '../json-server.ts';
+import { asciiJson, MAX_BODY_BYTES, resultOf } from './messages.ts';
+import type { TrainingPod } from './training-pod.ts';
+
+const BYTES = 'application/octet-stream';
+const SESSION = /^[A-Za-z0-9]{1,64}$/;
+/** For each Model. A process has one open request, and each can fill much memory. */
+const MAX_REQUESTS = 4;
+/** How long a request waits for the rest of an upload. */
+const UPLOAD_MS = 2_000;
+const BAD_RESULT = 'The header Murmuration-Result is not JSON of at most 8 KiB with the fields of the protocol.';
+
+/** The Model that a token belongs to. */
+export interface Caller {
+  readonly pod: TrainingPod;
+  /** CID of `code.upload`. */
+  readonly upload: string | undefined;
+  readonly isFinished: boolean;
+}
+
+export interface CodeServerOptions {
+  /** @param tokenDigest SHA-256 in hex */
+  readonly callerOf: (tokenDigest: string) => Caller | undefined;
+  readonly uploads: OpenUpload;
+}
+
+/** As far from the port for peers as their defaults are from each other, so that validators on one machine differ in it too. */
+export function codeAddress(listen: string): ListenAddress {
+  const [, host = '', port = PORTS.p2p] = /^\/ip[46]\/([^/]+)\/tcp\/(\d+)/.exec(listen) ?? [];
+  return { host: listenHost(host), port: Number(port) === 0 ? 0 : Number(port) + PORTS.code - PORTS.p2p };
+}
+
+export function createCodeServer({ callerOf, uploads }: CodeServerOptions): FastifyInstance {
+  const http = createServer();
+  const identify = ({ headers }: FastifyRequest): Caller | undefined => {
+    const [, token] = /^Bearer (\S+)$/.exec(headers.authorization ?? '') ?? [];
+    return token === undefined ? undefined : callerOf(createHash('sha256').update(token).digest('hex'));
+  };
+  const unknown = 'No Model of this validator has this token, or not yet.';
+  const requests = new WeakMap<TrainingPod, number>();
+  // Before a body is read.
+  http.addHook('onRequest', async (request, reply) => {
+    const pod = identify(request)?.pod;
+    if (pod === undefined) return refuse(reply, 401, unknown);
+    const count = (change: number) => requests.set(pod, (requests.get(pod) ?? 0) + change);
+    if ((requests.get(pod) ?? 0) >= MAX_REQUESTS) return refuse(reply, 503, 'This Model has too many open requests.');
+    count(1);
+    reply.raw.once('close', () => count(-1));
+  });
+  http.removeAllContentTypeParsers();
+  http.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body));
+
+  http.get('/v1/code', async (request, reply) => {
+    const upload = identify(request)?.upload;
+    if (upload === undefined) return refuse(reply, 404, 'The Model has no code.upload.');
+    const left = new AbortController();
+    reply.raw.once('close', () => left.abort());
+    const timer = setTimeout(() => left.abort(new Error('not all of it has arrived')), UPLOAD_MS);
+    try {
+      const { size, parts } = await uploads(upload, undefined, { signal: left.signal, onPart: () => undefined });
+      return reply.type(BYTES).header('content-length', size).send(Readable.from(parts));
+    } catch (error) {
+      const why = errorMessage(left.signal.aborted ? left.signal.reason : error);
+      return refuse(reply, 503, `The upload cannot be read yet: ${why}`);
+    } finally {
+      clearTimeout(timer);
+    }
+  });
+
+  http.post('/v1/next', { bodyLimit: MAX_BODY_BYTES }, async (request, reply) => {
+    const caller = identify(request);
+    if (caller === undefined) return refuse(reply, 401, unknown);
+    const { 'murmuration-session': session, 'murmuration-result': header = '{}' } = request.headers;
+    if (typeof session !== 'string' || !SESSION.test(session))
+      return refuse(reply, 400, 'The header Murmuration-Session must have 1 to 64 letters and digits.');
+    if (caller.isFinished) return reply.header('murmuration-task', asciiJson({ id: 'finished', do: 'stop' })).send();
+    const result = resultOf(String(header));
+    if (result === undefined) {
+      caller.pod.fail(`The code has broken the protocol. ${BAD_RESULT}`);
+      return refuse(reply, 400, BAD_RESULT);
+    }
+    const left = new AbortController();
+    reply.raw.once('close', () => left.abort());
+    const body = Buffer.isBuffer(request.body) ? request.body : Buffer.alloc(0);
+    const task = await caller.pod.next(session, { result, body }, left.signal);
+    if (task === undefined) return reply.code(204).send();
+    reply.header('murmuration-task', asciiJson(task.fields));
+    return task.body === undefined ? reply.send() : reply.type(BYTES).send(task.body);
+  });
+  return http;
+}

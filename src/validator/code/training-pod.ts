@@ -1,0 +1,173 @@
+import { randomUUID } from 'node:crypto';
+import { aborted, type Clock, deadline, dropOldest, untilAborted } from '../../lib/base/index.ts';
+import { CodeFailedError, CodeGoneError } from '../../ml/learning/index.ts';
+import type { Result } from './messages.ts';
+
+/** A request without a task is answered after this time. */
+const POLL_MS = 30_000;
+/** Code that has no task and does not ask for one for this time has gone. */
+const GONE_MS = 15_000;
+const MAX_DISMISSED = 64;
+
+export interface Task {
+  readonly fields: { readonly do: 'start' | 'train' | 'evaluate' | 'stop'; readonly [field: string]: unknown };
+  readonly body?: Uint8Array;
+}
+
+export interface Answer {
+  readonly result: Result;
+  readonly body: Buffer;
+}
+
+/** The way of one learner to the code. It breaks for good when the code that has answered `start` fails or goes. */
+export interface Link {
+  /** One task at a time. The time runs from when the code takes it. @throws CodeFailedError, CodeGoneError */
+  ask(task: Task, timeoutMs: number): Promise<Answer>;
+  /** Its reason is what `ask` throws. */
+  readonly broken: AbortSignal;
+  close(): void;
+}
+
+interface OpenTask {
+  readonly id: string;
+  readonly task: Task;
+  readonly timeoutMs: number;
+  readonly resolve: (answer: Answer) => void;
+  /** Present while the code has the task. */
+  cancelTimeout?: (() => void) | undefined;
+}
+
+/** The code of one Model, which asks this validator for tasks. It outlives learners, and processes of the code. */
+export class TrainingPod {
+  readonly #clock: Clock;
+  #session: string | undefined;
+  /** Sessions that get only `stop`. */
+  readonly #dismissed = new Set<string>();
+  #link: AbortController | undefined;
+  #hasJoined = false;
+  #open: OpenTask | undefined;
+  /** Ends the request that waits for a task. */
+  #endPoll: (() => void) | undefined;
+  #cancelGone: (() => void) | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Whether running code has answered `start` for the present learner. */
+  get hasJoined(): boolean {
+    return this.#hasJoined;
+  }
+
+  /** Takes the place of the earlier link. */
+  connect(): Link {
+    this.#break(new CodeGoneError('Another learner has taken the code.'));
+    const link = new AbortController();
+    this.#link = link;
+    return {
+      broken: link.signal,
+      ask: async (task, timeoutMs) => {
+        link.signal.throwIfAborted();
+        const { promise, resolve } = Promise.withResolvers<Answer>();
+        this.#open = { id: randomUUID(), task, timeoutMs, resolve };
+        this.#endPoll?.();
+        return untilAborted(promise, link.signal);
+      },
+      close: () => {
+        if (this.#link === link) this.#break(new CodeGoneError('Training was stopped.'));
+      },
+    };
+  }
+
+  /** Takes a result, and waits for the next task; undefined if there is none in time. @param left aborted when the request ends */
+  async next(session: string, answer: Answer, left: AbortSignal): Promise<Task | undefined> {
+    if (this.#dismissed.has(session)) return stop();
+    const { id, error } = answer.result;
+    if (error !== undefined && id === undefined) this.fail(`The code has failed: ${error}`);
+    if (session !== this.#session) this.dismiss();
+    this.#session = session;
+    this.#endPoll?.();
+    this.#cancelGone?.();
+    this.#take(answer);
+    // Code that has failed may want to end, and is not kept waiting.
+    if (error !== undefined) return this.#withoutTask();
+    if (this.#open === undefined) {
+      const poll = deadline(this.#clock, [left], POLL_MS);
+      const end = (): void => poll.abort(undefined);
+      this.#endPoll = end;
+      await aborted(poll.signal);
+      poll.done();
+      if (this.#dismissed.has(session)) return stop();
+      // A later request of the same session has taken over.
+      if (this.#endPoll !== end) return undefined;
+    }
+    this.#endPoll = undefined;
+    return this.#open === undefined || left.aborted ? this.#withoutTask() : this.#handOut(this.#open);
+  }
+
+  /** Ends the present learner with this message. */
+  fail(message: string): void {
+    this.#break(new CodeFailedError(message));
+  }
+
+  /** Tells the present process of the code to stop. */
+  dismiss(): void {
+    if (this.#session !== undefined) dropOldest(this.#dismissed.add(this.#session), MAX_DISMISSED);
+    this.#lose();
+    this.#endPoll?.();
+  }
+
+  /** Ends all waits and timers, but does not stop the code. */
+  close(): void {
+    this.#break(new CodeGoneError('The validator stops.'));
+    this.#lose();
+    this.#endPoll?.();
+    this.#endPoll = undefined;
+  }
+
+  #take(answer: Answer): void {
+    const open = this.#open;
+    if (open?.cancelTimeout === undefined || open.id !== answer.result.id) return;
+    open.cancelTimeout();
+    this.#open = undefined;
+    if (open.task.fields.do === 'start' && answer.result.error === undefined) this.#hasJoined = true;
+    open.resolve(answer);
+  }
+
+  /** Code that asks again without the result has not got the task, and gets it again. */
+  #handOut(open: OpenTask): Task {
+    const { id, task, timeoutMs } = open;
+    open.cancelTimeout ??= this.#clock.after(timeoutMs, () => {
+      this.fail(
+        `The code has not finished the task ${task.fields.do} within ${timeoutMs / 1000} s. See its log, or raise code.timeoutSeconds.`,
+      );
+      this.dismiss();
+    });
+    return { ...task, fields: { id, ...task.fields } };
+  }
+
+  #withoutTask(): undefined {
+    this.#cancelGone?.();
+    if (this.#session !== undefined) this.#cancelGone = this.#clock.after(GONE_MS, () => this.#lose());
+    return undefined;
+  }
+
+  #lose(): void {
+    this.#session = undefined;
+    this.#cancelGone?.();
+    if (this.#hasJoined) this.#break(new CodeGoneError('The training pod has gone. Waiting for the next one.'));
+    // An open `start` waits for the next process.
+    this.#open?.cancelTimeout?.();
+    if (this.#open !== undefined) this.#open.cancelTimeout = undefined;
+  }
+
+  #break(error: Error): void {
+    this.#open?.cancelTimeout?.();
+    this.#open = undefined;
+    this.#hasJoined = false;
+    this.#link?.abort(error);
+    this.#link = undefined;
+  }
+}
+
+const stop = (): Task => ({ fields: { id: randomUUID(), do: 'stop' } });

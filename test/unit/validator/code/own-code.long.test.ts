@@ -1,0 +1,147 @@
+import { createHash } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import type { CharterModel } from '../../../../src/network/membership/index.ts';
+import { codeAddress } from '../../../../src/validator/code/server.ts';
+import { digits, eventually, Flock } from '../flock.ts';
+import { runPod, type Script, TOKEN, vector } from './scripted-pod.ts';
+
+const tokenDigest = createHash('sha256').update(TOKEN).digest('hex');
+
+const modelWith = (code: object, generation = 1): CharterModel => ({
+  ...digits({
+    data: { partition: 'own' },
+    code: { runtime: 'local', ...code },
+    learning: { waitMilliseconds: 50, fanout: 3, merge: 'pooled', compression: { bits: 32 } },
+    versions: { everyAge: 5, minimumVoters: 1 },
+    serving: { version: 'best', gate: {} },
+  }),
+  generation,
+  code: { tokenDigest },
+});
+
+/** Each validator can learn only the weight with its index. So the loss falls to 0 only if their weights are merged. */
+const learns =
+  (rounds: number[] = []): Script =>
+  (task, [weights]) => {
+    if (task.do === 'start') return { tensors: vector(0, 0, 0), result: { rounds: 7 } };
+    const values = [...weights!.data];
+    if (task.do === 'evaluate') {
+      const loss = values.reduce((sum, value) => sum + (1 - value) ** 2, 0);
+      return { result: { loss, metrics: { accuracy: 1 - loss / 3, bleu: 12 } } };
+    }
+    rounds.push(task.round!);
+    return { tensors: vector(...values.with(task.index!, 1)), result: { rows: 10 } };
+  };
+
+async function fleetOf(size: number) {
+  const flock = await Flock.make();
+  const birds = await Promise.all(Array.from({ length: size }, (_, at) => flock.hatch(`flock-${at}`)));
+  const members = birds.map(({ member }) => member);
+  const pods: ReturnType<typeof runPod>[] = [];
+  const states = () => Promise.all(birds.map(async ({ name }) => (await flock.status(name)).models[0]));
+  return {
+    flock,
+    birds,
+    apply: (model: CharterModel) =>
+      flock.charter(
+        members,
+        [model],
+        [{ model: model.uid, index: 0, of: 1, holders: members.map((one) => one.peerId) }],
+      ),
+    startPod(at: number, script: Script) {
+      pods.push(runPod(`http://127.0.0.1:${codeAddress(members[at]!.addresses[0]!).port}`, script));
+      return pods.at(-1)!;
+    },
+    states,
+    until: (what: string, holds: (state: Awaited<ReturnType<typeof states>>[number]) => boolean) =>
+      eventually(what, 45, async () => {
+        const all = await states();
+        return all.every((state) => state !== undefined && holds(state)) ? all : undefined;
+      }),
+    async [Symbol.asyncDispose]() {
+      await Promise.all(pods.map((pod) => pod.kill()));
+      await flock[Symbol.asyncDispose]();
+    },
+  };
+}
+
+test('pods train in step, survive a replacement, and leave a best version that outlives them', async () => {
+  await using fleet = await fleetOf(3);
+  const { flock, birds, startPod, until } = fleet;
+  await fleet.apply(modelWith({}));
+  await Promise.all(birds.map((bird) => flock.start(bird)));
+  await until('all to wait for their pods', ({ problem }) => problem?.reason === 'WaitingForCode');
+
+  const rounds: number[][] = [[], [], []];
+  startPod(0, learns(rounds[0]));
+  await eventually('the first round', 30, async () => rounds[0]![0]);
+  await sleep(1000);
+  expect(rounds[0], 'the rounds of a pod that is alone').toEqual([1]);
+  startPod(1, learns(rounds[1]));
+  const crashing = startPod(2, (task, weights) => {
+    if (task.do !== 'train' || task.round !== 3) return learns(rounds[2])(task, weights);
+    void crashing.kill();
+    startPod(2, learns(rounds[2]));
+    return {};
+  });
+  const ended = await until('the end', ({ hasEnded }) => hasEnded === true);
+  expect(rounds).toEqual([0, 1, 2].map(() => [1, 2, 3, 4, 5, 6, 7]));
+  for (const state of ended) {
+    expect(state).toMatchObject({ age: 7, rounds: 7, certified: { age: 10 }, best: { cid: state.certified.cid } });
+    // Seven averages of three leave (2/3)^7 of the way to each weight.
+    expect(state.best.metrics.loss).toBeCloseTo(3 * (2 / 3) ** 14, 3);
+    expect(state.problem).toBeUndefined();
+  }
+  const { url } = flock.birds.get('flock-0')!.running;
+  expect(await (await fetch(`${url}/metrics`)).text()).toMatch(/^murmuration_local_code_metric{.*"bleu"} 12$/m);
+  const refusal = await fetch(`${url}/v1/models/digits:predict`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: '{"instances":[[1]]}',
+  });
+  expect(await refusal.text()).toContain('murmur pull digits');
+
+  await fleet.apply(modelWith({ rounds: 9 }, 2));
+  await until('two more rounds', ({ hasEnded, age, certified }) => hasEnded && age === 9 && certified.age === 15);
+  expect(rounds[0]!.slice(7)).toEqual([8, 9]);
+
+  const changed = modelWith({ rounds: 2, config: { rate: '2' } }, 3);
+  await fleet.apply(changed);
+  const [last] = await until('a run with other settings', ({ hasEnded, age }) => hasEnded && age === 17);
+  expect(rounds[0]!.slice(9)).toEqual([1, 2]);
+
+  await fleet.apply({ ...changed, code: { tokenDigest, isFinished: true } });
+  await Promise.all(birds.map(({ name }) => flock.stop(name)));
+  await Promise.all(birds.map((bird) => flock.start(bird)));
+  const restarted = await until('the ages after a restart', ({ age }) => age === 17);
+  for (const state of restarted) {
+    expect(state).toMatchObject({ hasEnded: true, best: { cid: last.best.cid } });
+    expect(state.problem).toBeUndefined();
+  }
+  const certificate = await fetch(`${flock.birds.get('flock-0')!.running.url}/v1/models/digits/certificate`);
+  expect(await certificate.json()).toMatchObject({ served: { cid: last.best.cid } });
+}, 180_000);
+
+test('failures of the code are shown, and end when it works', async () => {
+  await using fleet = await fleetOf(1);
+  await fleet.apply(modelWith({ rounds: 2 }));
+  await fleet.flock.start(fleet.birds[0]!);
+  const failures = [
+    [{ tensors: vector(0, Number.NaN, 0) }, 'tensor w [3] has a number that is NaN'],
+    [{ tensors: vector(0, 0) }, 'tensor 0 is w [2], but in the first weights it is w [3]'],
+    [{ result: { error: 'ValueError: no rows' } }, 'The code has failed in round 2: ValueError: no rows'],
+  ] as const;
+  let failure: (typeof failures)[number] | undefined = failures[0];
+  const rounds: number[] = [];
+  fleet.startPod(0, (task, weights) =>
+    task.do === 'train' && task.round === 2 && failure !== undefined ? failure[0] : learns(rounds)(task, weights),
+  );
+  for (const next of failures) {
+    failure = next;
+    await fleet.until(next[1], ({ problem }) => problem?.reason === 'CodeFailed' && problem.message.includes(next[1]));
+  }
+  failure = undefined;
+  await fleet.until('the end', ({ hasEnded, problem }) => hasEnded === true && problem === undefined);
+  expect(rounds).toEqual([1, 2]);
+}, 120_000);

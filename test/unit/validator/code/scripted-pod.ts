@@ -1,0 +1,63 @@
+import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { NamedTensor } from '../../../../src/lib/codec/index.ts';
+import { encodeSafetensors } from '../../../../src/ml/pretrained/index.ts';
+import { tensorsOf } from '../../../../src/validator/code/messages.ts';
+
+export const TOKEN = 'token-of-the-test';
+
+export interface ScriptedTask {
+  readonly id: string;
+  readonly do: 'start' | 'train' | 'evaluate' | 'stop';
+  readonly round?: number;
+  readonly index?: number;
+}
+
+export interface Reply {
+  readonly result?: object;
+  readonly tensors?: readonly NamedTensor[];
+}
+
+export type Script = (task: ScriptedTask, weights: readonly NamedTensor[]) => Reply | Promise<Reply>;
+
+export const vector = (...values: number[]): NamedTensor[] => [
+  { name: 'w', shape: [values.length], data: Float32Array.from(values) },
+];
+
+/** One process of the code, which follows docs/reference/code-protocol.md until it gets `stop` or is killed. */
+export function runPod(url: string, script: Script): { readonly ended: Promise<string>; kill(): Promise<string> } {
+  const killed = new AbortController();
+  const { signal } = killed;
+  const session = randomBytes(8).toString('hex');
+  const run = async (): Promise<string> => {
+    for (let reply: Reply = {}; !signal.aborted; ) {
+      const headers = {
+        authorization: `Bearer ${TOKEN}`,
+        'content-type': 'application/octet-stream',
+        'murmuration-session': session,
+        'murmuration-result': JSON.stringify(reply.result ?? {}),
+      };
+      const sent: Buffer<ArrayBuffer> = Buffer.from(reply.tensors ? encodeSafetensors(reply.tensors) : []);
+      const answer = await fetch(`${url}/v1/next`, { method: 'POST', headers, body: sent, signal })
+        .then(async (response) => ({ response, body: Buffer.from(await response.arrayBuffer()) }))
+        .catch(() => undefined);
+      if (answer?.response.status !== 200) {
+        await sleep(50);
+        continue;
+      }
+      const task: ScriptedTask = JSON.parse(answer.response.headers.get('murmuration-task')!);
+      if (task.do === 'stop') return 'stopped';
+      const { result, tensors } = await script(task, answer.body.length ? await tensorsOf(answer.body, 1e6) : []);
+      reply = { result: { ...result, id: task.id }, ...(tensors && { tensors }) };
+    }
+    return 'killed';
+  };
+  const ended = run();
+  return {
+    ended,
+    kill() {
+      killed.abort();
+      return ended;
+    },
+  };
+}

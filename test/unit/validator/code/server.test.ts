@@ -1,0 +1,160 @@
+import { createHash } from 'node:crypto';
+import { describe, expect, it } from 'vitest';
+import type { Clock } from '../../../../src/lib/base/index.ts';
+import { CodeFailedError, CodeGoneError } from '../../../../src/ml/learning/index.ts';
+import { encodeSafetensors } from '../../../../src/ml/pretrained/index.ts';
+import { evaluationOf, maxWeightsOf, tensorsOf } from '../../../../src/validator/code/messages.ts';
+import { codeAddress, createCodeServer } from '../../../../src/validator/code/server.ts';
+import { TrainingPod } from '../../../../src/validator/code/training-pod.ts';
+import { TOKEN, vector } from './scripted-pod.ts';
+
+function setUp() {
+  const timers = new Set<{ readonly ms: number; readonly run: () => void }>();
+  const clock: Clock = {
+    now: () => 0,
+    monotonic: () => 0,
+    after(ms, run) {
+      const timer = { ms, run };
+      timers.add(timer);
+      return () => void timers.delete(timer);
+    },
+  };
+  /** Waits for a timer of this length, and lets it run out. */
+  const runOut = async (ms: number): Promise<void> => {
+    await expect.poll(() => [...timers].some((timer) => timer.ms === ms), { interval: 1 }).toBe(true);
+    for (const timer of [...timers]) if (timer.ms === ms && timers.delete(timer)) timer.run();
+  };
+  const pod = new TrainingPod(clock);
+  const http = createCodeServer({
+    callerOf: (digest) =>
+      digest === createHash('sha256').update(TOKEN).digest('hex')
+        ? { pod, upload: 'cid', isFinished: false }
+        : undefined,
+    uploads: async () => ({ size: 3, parts: ReadableStream.from([Buffer.from('zip')]) }),
+  });
+  const next = async (session: string, result: object | string = {}, token = TOKEN) => {
+    const headers = {
+      authorization: `Bearer ${token}`,
+      'murmuration-session': session,
+      'murmuration-result': typeof result === 'string' ? result : JSON.stringify(result),
+    };
+    const response = await http.inject({ method: 'POST', url: '/v1/next', headers });
+    const header = String(response.headers['murmuration-task'] ?? '{}');
+    return { status: response.statusCode, header, task: JSON.parse(header) };
+  };
+  const link = pod.connect();
+  const start = () => link.ask({ fields: { do: 'start', config: { town: 'Zürich' } } }, 5000);
+  /** Lets session `a` answer `start`. Its request then waits. */
+  const join = async () => {
+    const started = start();
+    const waiting = next('a', { id: (await next('a')).task.id });
+    await started;
+    return { waiting };
+  };
+  return { http, link, next, start, join, runOut };
+}
+
+describe('the server for training pods', () => {
+  it('refuses another token and a bad session', async () => {
+    const { next } = setUp();
+    expect((await next('a', {}, 'other')).status).toBe(401);
+    expect((await next('a-b')).status).toBe(400);
+  });
+
+  it('sends the upload', async () => {
+    const { http } = setUp();
+    expect((await http.inject({ url: '/v1/code', headers: { authorization: `Bearer ${TOKEN}` } })).body).toBe('zip');
+  });
+
+  it('sends a task in ASCII, and again until its result comes', async () => {
+    const { next, start } = setUp();
+    void start();
+    const first = await next('a');
+    expect(first.header).toContain('Z\\u00fcrich');
+    expect((await next('a', { id: 'earlier' })).task).toEqual(first.task);
+  });
+
+  it('answers 204 without a task, and notices code that asks no more', async () => {
+    const { link, join, runOut } = setUp();
+    const { waiting } = await join();
+    await runOut(30_000);
+    expect((await waiting).status).toBe(204);
+    await runOut(15_000);
+    expect(link.broken.reason).toBeInstanceOf(CodeGoneError);
+  });
+
+  it('stops a session that another has replaced', async () => {
+    const { link, next, join } = setUp();
+    const { waiting } = await join();
+    void next('b');
+    expect((await waiting).task.do).toBe('stop');
+    expect(link.broken.reason).toBeInstanceOf(CodeGoneError);
+  });
+
+  it('gives an open start to the next session', async () => {
+    const { next, start } = setUp();
+    void start();
+    await next('a');
+    expect((await next('b')).task.do).toBe('start');
+  });
+
+  it('fails a task that takes too long, and stops its code', async () => {
+    const { next, start, runOut } = setUp();
+    const failure = start().catch(String);
+    await next('a');
+    await runOut(5000);
+    expect(await failure).toContain('has not finished the task start within 5 s');
+    expect((await next('a')).task.do).toBe('stop');
+  });
+
+  it.each([
+    [{ error: 'No module\nnamed torch' }, 204, 'The code has failed: No module named torch'],
+    ['{"rows": -1}', 400, 'broken the protocol'],
+    [{ padding: 'x'.repeat(9000) }, 400, 'broken the protocol'],
+  ])('fails the learner after a bad result %#', async (result, status, message) => {
+    const { next, start } = setUp();
+    const failure = start().catch(String);
+    expect((await next('a', result)).status).toBe(status);
+    expect(await failure).toContain(message);
+  });
+
+  it('listens four ports after that for peers', () => {
+    expect(codeAddress('/ip4/0.0.0.0/tcp/4001')).toEqual({ host: '', port: 4005 });
+    expect(codeAddress('/ip4/127.0.0.1/tcp/20000')).toEqual({ host: '127.0.0.1', port: 20_004 });
+  });
+});
+
+describe('what the code sends', () => {
+  const body = Buffer.from(encodeSafetensors([...vector(1, 2), { name: 'b', shape: [], data: Float32Array.of(3) }]));
+
+  it('has its tensors sorted by name', async () => {
+    const tensors = await tensorsOf(body, 3);
+    expect(tensors.map(({ name, data }) => [name, ...data])).toEqual([
+      ['b', 3],
+      ['w', 1, 2],
+    ]);
+  });
+
+  it.each([
+    [body, 2, 'has sent 3 weights, but the limit is 2'],
+    [body.subarray(0, -1), 3, 'not a valid safetensors file'],
+    [Buffer.alloc(0), 3, 'not a valid safetensors file'],
+    [Buffer.from(body.toString('latin1').replace('F32', 'I32'), 'latin1'), 3, 'tensor "w" as I32'],
+  ])('is refused if it cannot be used %#', async (bytes, maxWeights, message) => {
+    await expect(tensorsOf(bytes, maxWeights)).rejects.toThrow(CodeFailedError);
+    await expect(tensorsOf(bytes, maxWeights)).rejects.toThrow(message);
+  });
+
+  it('may have more weights with 8 bits', () => {
+    expect([maxWeightsOf({ bits: 32 }), maxWeightsOf({ bits: 8 })]).toEqual([16e6, 48 * 2 ** 20]);
+  });
+
+  it('has only known metrics in their range reported, and a limited number of others', () => {
+    const many = Object.fromEntries(Array.from({ length: 50 }, (_, at) => [`m${at}`, at]));
+    const evaluation = evaluationOf({ loss: 1, metrics: { accuracy: 96, f1: 0.5, auc: null, ...many } });
+    if ('error' in evaluation) throw new Error(evaluation.error);
+    expect(evaluation.metrics).toEqual({ f1: 0.5 });
+    expect(evaluation.otherMetrics.accuracy).toBe(96);
+    expect(Object.keys(evaluation.otherMetrics)).toHaveLength(32);
+  });
+});
