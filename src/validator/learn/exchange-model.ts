@@ -63,17 +63,44 @@ export interface ExchangeEvents {
   readonly merged: (outcome: MergeOutcome) => void;
   /** The local model was trained. */
   readonly updated: (age: number) => void;
-  /** Present with `code`. */
-  readonly rounds?: Pick<RoundLoopOptions, 'firstAge' | 'onSettled'> | undefined;
 }
 
 /** The loop that trains a model and exchanges it with neighbours, as its spec says; counted in the metrics. */
-export function exchangeLoopOf(
+export const exchangeLoopOf = (
   model: TrainingModel,
   learner: Learner,
   options: NeighbourOptions,
-  { deliveries, log, merged, updated, rounds }: ExchangeEvents,
-): ExchangeLoop | RoundLoop {
+  events: ExchangeEvents,
+): ExchangeLoop => new ExchangeLoop(loopOptionsOf(model, learner, options, events));
+
+/** The same for a Model with `code`. */
+export function roundLoopOf(
+  model: TrainingModel,
+  learner: Learner,
+  options: NeighbourOptions,
+  events: ExchangeEvents & Pick<RoundLoopOptions, 'firstAge' | 'onSettled'>,
+): RoundLoop {
+  return new RoundLoop({
+    ...loopOptionsOf(model, learner, options, events),
+    model,
+    self: options.self,
+    firstAge: events.firstAge,
+    onSettled: events.onSettled,
+    plannedRounds: learner.code?.rounds,
+    certifiedAge: () => options.certifiedAge?.(model.uid) ?? 0,
+    reportOf(peer) {
+      const report = options.reportOf?.(peer, model.uid);
+      return (report?.generation ?? 0) >= model.generation ? report : undefined;
+    },
+  });
+}
+
+function loopOptionsOf(
+  model: TrainingModel,
+  learner: Learner,
+  options: NeighbourOptions,
+  { deliveries, log, merged, updated }: ExchangeEvents,
+): ExchangeLoopOptions {
   const { self, ages, seat, gate, random, send, judged, metrics } = options;
   const { uid, name } = model;
   const { learning } = model.spec;
@@ -81,7 +108,7 @@ export function exchangeLoopOf(
   const rowWeights = weighsByRows(model.spec)
     ? new RowWeights({ members: options.members, isForeign: (peer) => seat?.ownerOf(peer) !== undefined })
     : undefined;
-  const loopOptions: ExchangeLoopOptions = {
+  return {
     ...options,
     learner: gate?.meter?.(model, learner) ?? learner,
     routing: createRouting(learning, { self, uid, random, waitMilliseconds }),
@@ -120,17 +147,4 @@ export function exchangeLoopOf(
       },
     },
   };
-  if (rounds === undefined) return new ExchangeLoop(loopOptions);
-  return new RoundLoop({
-    ...loopOptions,
-    ...rounds,
-    model,
-    self,
-    plannedRounds: learner.code?.rounds,
-    certifiedAge: () => options.certifiedAge?.(uid) ?? 0,
-    reportOf(peer) {
-      const report = options.reportOf?.(peer, uid);
-      return (report?.generation ?? 0) >= model.generation ? report : undefined;
-    },
-  });
 }

@@ -17,7 +17,7 @@ import type { TrainingModel } from '../../network/membership/index.ts';
 import { POLL_MS } from './data-watch.ts';
 import { Deliveries } from './deliveries.ts';
 import type { ExchangeLoop } from './exchange-loop.ts';
-import { exchangeLoopOf } from './exchange-model.ts';
+import { type ExchangeEvents, exchangeLoopOf, roundLoopOf } from './exchange-model.ts';
 import { followExport } from './follow-export.ts';
 import { lastWeightsOf } from './last-weights.ts';
 import { progressLogger } from './log-progress.ts';
@@ -350,18 +350,20 @@ export class ModelTask {
       this.#progress.updated(age);
       this.#options.aged(this);
     };
-    return exchangeLoopOf(this.model, learner, this.#options, {
+    const events: ExchangeEvents = {
       deliveries: this.#deliveries,
       log: this.#log,
       merged: ({ age, distance }) =>
         this.#progress.set({ age, divergence: movedDivergence(this.progress.divergence, distance) }),
       updated,
-      rounds: learner.code && {
-        firstAge: () => this.runs?.epochsFrom?.age ?? 0,
-        onSettled: ({ age, rounds }) => {
-          this.#progress.set({ rounds });
-          updated(age);
-        },
+    };
+    if (learner.code === undefined) return exchangeLoopOf(this.model, learner, this.#options, events);
+    return roundLoopOf(this.model, learner, this.#options, {
+      ...events,
+      firstAge: () => this.runs?.epochsFrom?.age ?? 0,
+      onSettled: ({ age, rounds }) => {
+        this.#progress.set({ rounds });
+        updated(age);
       },
     });
   }

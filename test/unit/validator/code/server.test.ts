@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import type { Clock } from '../../../../src/lib/base/index.ts';
 import { CodeFailedError, CodeGoneError } from '../../../../src/ml/learning/index.ts';
@@ -30,7 +31,7 @@ function setUp() {
       digest === createHash('sha256').update(TOKEN).digest('hex')
         ? { pod, upload: 'cid', isFinished: false }
         : undefined,
-    uploads: async () => ({ size: 3, parts: ReadableStream.from([Buffer.from('zip')]) }),
+    uploads: async () => ({ size: 3, parts: Readable.from([Buffer.from('zip')]) }),
   });
   const next = async (session: string, result: object | string = {}, token = TOKEN) => {
     const headers = {

@@ -56,10 +56,9 @@ export function createCodeEngine(
     validationRow: () => undefined,
   };
   const coreNames = Object.keys(coreOperations) as (keyof typeof coreOperations)[];
-  const handlers: Handlers<Operations> = Object.assign(
-    Object.fromEntries(Object.keys(OPERATIONS).map((name) => [name, () => refuse(name)])),
-    ...[Object.fromEntries(coreNames.map((name) => [name, core[name].bind(core)])), own],
-  );
+  const refusals = Object.fromEntries(Object.keys(OPERATIONS).map((name) => [name, () => refuse(name)]));
+  const ofCore = Object.fromEntries(coreNames.map((name) => [name, core[name].bind(core)]));
+  const handlers = { ...refusals, ...ofCore, ...own } as Handlers<Operations>;
   const { maxMessageBytes } = core.participant;
   const facts = { backend: 'cpu', input: undefined, audit: undefined, maxStateBytes: 0 } as const;
   return { ...handlers, ...facts, maxMessageBytes, code: model.facts };
