@@ -1,13 +1,18 @@
 /** The messages of docs/reference/code-protocol.md. All that a pod sends is hostile until it is checked here. */
 import { z } from 'zod';
-import { isHigherBetter, type Learning, METRIC_NAMES, type MetricName, type Metrics } from '../../api/index.ts';
+import {
+  isHigherBetter,
+  type Learning,
+  MAX_CODE_WEIGHTS,
+  METRIC_NAMES,
+  type MetricName,
+  type Metrics,
+} from '../../api/index.ts';
 import { fromLittleEndian, jsonIfValid, type NamedTensor } from '../../lib/codec/index.ts';
 import { CodeFailedError, type TrainingCode } from '../../ml/learning/index.ts';
 import { PretrainedError, parseSafetensorsHeader } from '../../ml/pretrained/index.ts';
 import { MAX_TENSORS } from '../../network/chunks/index.ts';
 
-/** A validator needs about twelve times their bytes. */
-const MAX_CODE_WEIGHTS = 48 * 2 ** 20;
 /** With the names and shapes of their tensors, this many bytes of weights fit into a message to another validator. */
 const MESSAGE_BYTES = 64_000_000;
 const MAX_NAME_BYTES = 256;

@@ -88,9 +88,9 @@ export class TrainingPod {
     this.#session = session;
     this.#endPoll?.();
     this.#cancelGone?.();
-    this.#take(answer);
+    const isNew = this.#take(answer) || id === undefined;
     // Code that has failed may want to end, and is not kept waiting.
-    if (error !== undefined) return this.#withoutTask();
+    if (error !== undefined && isNew) return this.#withoutTask();
     if (this.#open === undefined) {
       const poll = deadline(this.#clock, [left], POLL_MS);
       const end = (): void => poll.abort(undefined);
@@ -125,13 +125,15 @@ export class TrainingPod {
     this.#endPoll = undefined;
   }
 
-  #take(answer: Answer): void {
+  /** @returns whether it is the result of the open task */
+  #take(answer: Answer): boolean {
     const open = this.#open;
-    if (open?.cancelTimeout === undefined || open.id !== answer.result.id) return;
+    if (open?.cancelTimeout === undefined || open.id !== answer.result.id) return false;
     open.cancelTimeout();
     this.#open = undefined;
     if (open.task.fields.do === 'start' && answer.result.error === undefined) this.#hasJoined = true;
     open.resolve(answer);
+    return true;
   }
 
   /** Code that asks again without the result has not got the task, and gets it again. */

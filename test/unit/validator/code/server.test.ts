@@ -119,6 +119,15 @@ describe('the server for training pods', () => {
     expect(await failure).toContain(message);
   });
 
+  it('gives further tasks to code that sends an error twice', async () => {
+    const { next, start } = setUp();
+    void start();
+    const failure = { id: (await next('a')).task.id, error: 'no rows' };
+    expect((await next('a', failure)).status).toBe(204);
+    void start();
+    expect((await next('a', failure)).task.do).toBe('start');
+  });
+
   it('listens four ports after that for peers', () => {
     expect(codeAddress('/ip4/0.0.0.0/tcp/4001')).toEqual({ host: '', port: 4005 });
     expect(codeAddress('/ip4/127.0.0.1/tcp/20000')).toEqual({ host: '127.0.0.1', port: 20_004 });
