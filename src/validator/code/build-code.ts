@@ -1,4 +1,5 @@
 import type { FastifyInstance } from 'fastify';
+import type { Gauge, Registry } from 'prom-client';
 import { REASONS } from '../../api/index.ts';
 import { aborted, deepEqual, errorMessage, systemClock } from '../../lib/base/index.ts';
 import { gauge } from '../../lib/metrics/index.ts';
@@ -23,6 +24,13 @@ export interface CodeComponents
   readonly uploads: OpenUpload;
 }
 
+export const codeMetric = (registry: Registry): Gauge<'model' | 'metric'> =>
+  gauge(registry, {
+    name: 'murmuration_local_code_metric',
+    help: 'Further metrics that the code of a Model has measured for the weights in training, by their names in the code.',
+    labels: ['model', 'metric'],
+  });
+
 /** What a process of the code cannot follow while it runs. */
 const programOf = ({ spec: { code } }: CharterModel): unknown => [
   code?.runtime,
@@ -37,11 +45,7 @@ export function buildCode(components: CodeComponents): Service {
   const pods = new Map<string, { readonly pod: TrainingPod; program: unknown }>();
   const modelOf = (uid: string) => charter()?.models.find((one) => one.uid === uid);
   const isFinished = (uid: string): boolean => modelOf(uid)?.code?.isFinished === true;
-  const otherMetric = gauge(components.metrics.registry, {
-    name: 'murmuration_local_code_metric',
-    help: 'Further metrics that the code of a Model has measured for the weights in training, by their names in the code.',
-    labels: ['model', 'metric'],
-  });
+  const otherMetric = codeMetric(components.metrics.registry);
 
   const callerOf = (tokenDigest: string): Caller | undefined => {
     const model = charter()?.models.find(({ code }) => code?.tokenDigest === tokenDigest);

@@ -2,6 +2,7 @@ import { pino } from 'pino';
 import type { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { assemble } from '../../../../src/operator/start/assembly.ts';
 import { auditMetrics } from '../../../../src/validator/audit/audit-metrics.ts';
+import { codeMetric } from '../../../../src/validator/code/build-code.ts';
 import { createValidatorMetrics } from '../../../../src/validator/context/metrics.ts';
 import { pipelineMetrics } from '../../../../src/validator/pipeline/pipeline-metrics.ts';
 import { receiptMetrics } from '../../../../src/validator/receipts/build-answer-checks.ts';
@@ -27,6 +28,7 @@ export function ofOperator(): Registry {
 export function ofValidator(): Registry {
   const { registry } = createValidatorMetrics();
   auditMetrics(registry);
+  codeMetric(registry);
   pipelineMetrics([registry]);
   receiptMetrics(registry);
   userMetrics(registry);

@@ -100,7 +100,7 @@ it('stops at once when aborted before the start, and is ready only with a charte
 
 it('stops training before it saves and closes its servers, and the network last, also after a failed start', async () => {
   const order =
-    'audits workers forgeries learning versions adapters bases receipts curves reputation gateway http serving pipelines uploads replicas history network';
+    'audits workers forgeries learning code versions adapters bases receipts curves reputation gateway http serving pipelines uploads replicas history network';
   const stopped: string[] = [];
   const write = (line: string): void => {
     const { msg, service } = JSON.parse(line);
