@@ -1,6 +1,7 @@
 """The HTTP client of `POST /v1/next`. It uses http.client, which never sends the token to a proxy."""
 
 import contextlib
+import faulthandler
 import http.client
 import json
 import os
@@ -23,6 +24,7 @@ _SILENCE_SECONDS = 90.0
 _LAST_ANSWER_SECONDS = 2.0
 _FIRST_RETRY_SECONDS = 0.05
 _MAX_RETRY_SECONDS = 2.0
+_STANDARD_ERROR = 2
 
 
 class RefusedError(CodeError):
@@ -62,13 +64,18 @@ class Connection:
 
     def exchange(self, result: Mapping[str, Any], body: Sequence[memoryview] = ()) -> Answer:
         """Delivers a result and waits for the next task, however long the validator is away."""
+        faulthandler.cancel_dump_traceback_later()
         answer = self._post_until_accepted(result, body, is_last=False)
         while answer is None:
             answer = self._post_until_accepted({}, (), is_last=False)
+        if "timeoutSeconds" in answer.fields:
+            # Code that hangs would keep its pod and its GPU. This shows where it is and ends it, even within C code.
+            faulthandler.dump_traceback_later(answer.fields["timeoutSeconds"], exit=True, file=_STANDARD_ERROR)
         return answer
 
     def send_last(self, result: Mapping[str, Any]) -> None:
         """Delivers a result after which the process takes no further task."""
+        faulthandler.cancel_dump_traceback_later()
         self._post_until_accepted(result, (), is_last=True)
 
     def _post_until_accepted(

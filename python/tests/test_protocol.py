@@ -159,3 +159,11 @@ def test_check_reports_a_syntax_error(tmp_path: Path) -> None:
     ended = python("-m", "murmuration", "check", str(write(tmp_path, "def train(:")))
     assert ended.returncode == 1
     assert json.loads(ended.stdout)["error"].startswith("SyntaxError at train.py:1")
+
+
+def test_code_that_hangs_ends_and_shows_where(validator: ScriptedValidator) -> None:
+    validator.run(script(validator.folder, train="__import__('time').sleep(600)"))
+    validator.start(index=0, of=1)
+    validator.offer({"do": "train", "round": 1, "index": 0, "of": 1, "timeoutSeconds": 0.2}, ONES)
+    assert validator.exit_code() == 1
+    assert "in train" in validator.log

@@ -145,7 +145,7 @@ export class TrainingPod {
       );
       this.dismiss();
     });
-    return { ...task, fields: { id, ...task.fields } };
+    return { ...task, fields: { id, timeoutSeconds: timeoutMs / 1000, ...task.fields } };
   }
 
   #withoutTask(): undefined {
