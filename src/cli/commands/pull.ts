@@ -1,3 +1,5 @@
+import { glob } from 'node:fs/promises';
+import { join } from 'node:path';
 import { chooseModel } from '../../client/cluster/choose.ts';
 import { toCommandError, withConnection } from '../../client/cluster/connection.ts';
 import { listFleets } from '../../client/cluster/list.ts';
@@ -28,11 +30,17 @@ export interface PullFlags extends ClusterFlags, OutputFlags {
   readonly release: string;
 }
 
+/** A Model with code is named after the folder of that code, so its weights go beside it. */
+export async function defaultFolder(model: string, cwd: string): Promise<string> {
+  const code = await Array.fromAsync(glob(['*.py', 'pyproject.toml'], { cwd: join(cwd, model) }));
+  return code.length === 0 ? `./${model}` : `./${model}-weights`;
+}
+
 /** Downloads a certified version, verifies its signatures and chunks, and writes a folder with the model in the chosen format. */
 export async function pull(flags: PullFlags, io: Io): Promise<void> {
   const { model, authority, release } = flags;
   const version = flags.version === undefined ? undefined : parseVersion(flags.version);
-  const shown = flags.out ?? `./${model}`;
+  const shown = flags.out ?? (await defaultFolder(model, io.folder));
   const target = await targetFolder(shown, io.folder);
   const { pulled, isCode } = await withConnection(flags, io, async (connection) => {
     const listed = await listFleets(connection.client, connection.namespace, io.signal);
