@@ -77,4 +77,4 @@ fault-test: ## Run the fault tests: unreliable networks, crashes, random specs
 	@KUBEBUILDER_ASSETS="$$(tools/get.sh envtest)" && export KUBEBUILDER_ASSETS && $(NODE) npx vitest run --project fault
 
 e2e: ## Run the parts that need a kind cluster
-	@tools/test-parts.sh full operations workloads
+	@tools/test-parts.sh full operations workloads code

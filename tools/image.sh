@@ -3,6 +3,7 @@
 # image.sh base                 pulls or builds the base image
 # image.sh build TARGET TAG     builds a target of the Dockerfile, unless TAG exists
 # image.sh anvil FOLDER TAG     builds an image of the program FOLDER/anvil, unless TAG exists
+# image.sh numpy TAG            builds an image with Python, NumPy and safetensors, unless TAG exists
 # image.sh load TAG CLUSTER     loads TAG into the nodes of a kind cluster
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -66,6 +67,24 @@ anvil_image() {
   DOCKER_BUILDKIT=0 patiently "building image $2" "$CACHE/log/image-anvil.log" docker build --tag "$2" "$1"
 }
 
+numpy_image() {
+  docker image inspect "$1" > /dev/null 2>&1 && return
+  "$TOOLS/image.sh" base
+  local folder=$CACHE/image-numpy arguments
+  mapfile -t arguments < <(build_arguments)
+  mkdir -p "$folder"
+  # It names no user, like most images with Python.
+  cat > "$folder/Dockerfile" << DOCKERFILE
+FROM $NODE_BASE_IMAGE
+RUN apt-get update \\
+ && apt-get install -y --no-install-recommends python3-pip python-is-python3 \\
+ && rm -rf /var/lib/apt/lists/* \\
+ && pip install --break-system-packages --no-cache-dir --no-compile --only-binary=:all: numpy==2.4.6 safetensors==0.8.0
+DOCKERFILE
+  DOCKER_BUILDKIT=0 patiently "building image $1" "$CACHE/log/image-numpy.log" \
+    docker build --network host --tag "$1" "${arguments[@]}" "$folder"
+}
+
 load() {
   local tag=$1 cluster=$2 kind
   kind=$("$TOOLS/get.sh" kind)
@@ -82,7 +101,8 @@ case ${1:-} in
     once "image-$2" build "$2" "$3"
     ;;
   anvil) once image-anvil anvil_image "$2" "$3" ;;
+  numpy) once image-numpy numpy_image "$2" ;;
   load) load "$2" "$3" ;;
   base) once base-image base_image ;;
-  *) die "usage: tools/image.sh tag | base | build TARGET TAG | anvil FOLDER TAG | load TAG CLUSTER" ;;
+  *) die "usage: tools/image.sh tag | base | build TARGET TAG | anvil FOLDER TAG | numpy TAG | load TAG CLUSTER" ;;
 esac

@@ -58,8 +58,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
     forgeProfile: 'default',
   },
   code: {
-    about: 'training with your own code: the Python package, Flower apps, and training pods',
-    tests: ['unit/**/code/*'],
+    about: 'training with your own code: the Python package, Flower apps, and training pods on kind',
+    tests: ['unit/**/code/*', 'e2e/code'],
     sources: [
       'python',
       'samples/code',

@@ -1,5 +1,4 @@
 /** Runs the commands of docs/tutorials/own-code.md. */
-import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,24 +7,11 @@ import { LABELS } from '../../src/api/index.ts';
 import { Pod } from '../../src/lib/kube/index.ts';
 import { Model } from '../../src/operator/kinds.ts';
 import { numpyPython } from '../code/python.ts';
+import { spiralsAccuracy } from '../code/spirals.ts';
 import { condition, eventually, Home } from './cluster.ts';
 
 const tutorial = readFileSync('docs/tutorials/own-code.md', 'utf8');
 const left = (tutorial.match(/(?<=^ +\$ \.\/murmur ).*/gm) ?? []).map((line) => line.split(' '));
-
-/** Prints the accuracy of a pulled model on new points of the sample's spirals. */
-const MEASURE = `
-import sys
-import numpy as np
-from safetensors.numpy import load_file
-weights = load_file(sys.argv[1])
-generator = np.random.default_rng(7)
-labels, radius = generator.integers(3, size=1000), generator.uniform(0.2, 2, 1000)
-angle = 2 * np.pi * labels / 3 + 1.5 * radius + generator.normal(0, 0.25, 1000)
-points = np.stack([radius * np.cos(angle), radius * np.sin(angle)], axis=1)
-hidden = np.maximum(points @ weights["hidden.weight"] + weights["hidden.bias"], 0)
-print(((hidden @ weights["output.weight"] + weights["output.bias"]).argmax(axis=1) == labels).mean())
-`;
 
 let home: Home;
 let python: string;
@@ -51,8 +37,7 @@ test('a script trains on two validators, its pulled weights are good, and no tra
 
   const folder = join(home.folder, 'spirals');
   await next('--out', folder);
-  const accuracy = execFileSync(python, ['-c', MEASURE, join(folder, 'model.safetensors')], { encoding: 'utf8' });
-  expect(Number(accuracy)).toBeGreaterThan(0.9);
+  expect(spiralsAccuracy(python, folder)).toBeGreaterThan(0.9);
   await noTrainingPods();
 });
 

@@ -1,0 +1,6 @@
+/** Training pods on real Kubernetes. The fleet of `murmur up` is deleted first, since they need the processor time. */
+import { removal } from './removal.ts';
+import { trainingPods } from './training-pods.ts';
+
+removal();
+trainingPods();
