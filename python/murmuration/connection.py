@@ -18,6 +18,8 @@ from .errors import CodeError, log
 URL_VARIABLE = "MURMURATION_URL"
 TOKEN_VARIABLE = "MURMURATION_TOKEN_FILE"
 
+# The name of a replaced validator resolves to its old address for a while, at which nothing answers or refuses.
+_CONNECT_SECONDS = 5.0
 # The validator answers within 30 seconds, so a much longer silence means that the connection is dead.
 _SILENCE_SECONDS = 90.0
 # The validator reads a result at once, but holds its answer until it has a task.
@@ -104,8 +106,9 @@ class Connection:
         }
         if body:
             headers["Content-Type"] = "application/octet-stream"
-        with contextlib.closing(http.client.HTTPConnection(self._url.netloc, timeout=_SILENCE_SECONDS)) as client:
+        with contextlib.closing(http.client.HTTPConnection(self._url.netloc, timeout=_CONNECT_SECONDS)) as client:
             client.connect()
+            client.sock.settimeout(_SILENCE_SECONDS)
             # A validator that refuses a request may close before it has read the body. Its answer says why.
             with contextlib.suppress(BrokenPipeError, ConnectionResetError):
                 client.request("POST", f"{self._url.path.rstrip('/')}/v1/next", body or None, headers)
