@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { CharterModel } from '../../../../src/network/membership/index.ts';
 import { codeAddress } from '../../../../src/validator/code/server.ts';
+import { patient } from '../../../time-limits.ts';
 import { digits, eventually, Flock } from '../flock.ts';
 import { runPod, type Script, TOKEN, vector } from './scripted-pod.ts';
 
@@ -119,8 +120,11 @@ test('pods train in step, survive a replacement, and leave a best version that o
     expect(state).toMatchObject({ hasEnded: true, best: { cid: last.best.cid } });
     expect(state.problem).toBeUndefined();
   }
-  const certificate = await fetch(`${flock.birds.get('flock-0')!.running.url}/v1/models/digits/certificate`);
-  expect(await certificate.json()).toMatchObject({ served: { cid: last.best.cid } });
+  // The gate may still need the verdicts of the others.
+  const route = `${flock.birds.get('flock-0')!.running.url}/v1/models/digits/certificate`;
+  await expect
+    .poll(async () => (await fetch(route)).json(), { timeout: patient(20_000) })
+    .toMatchObject({ served: { cid: last.best.cid } });
 }, 180_000);
 
 test('failures of the code are shown, and end when it works', async () => {
