@@ -1,14 +1,14 @@
-import { DEFAULT_CODE_TIMEOUT_SECONDS, everyAgeOf, REASONS } from '../../../api/index.ts';
+import { DEFAULT_CODE_TIMEOUT_SECONDS, everyAgeOf } from '../../../api/index.ts';
 import { CodeFailedError, type MergeOutcome, type Updated } from '../../../ml/learning/index.ts';
 import type { TrainingModel } from '../../../network/membership/index.ts';
 import { Wakeup } from '../../wakeup.ts';
 import type { ExchangeLoopOptions } from '../exchange-loop.ts';
 import { Patience, type PatienceOptions } from './patience.ts';
+import { type Message, RoundMail } from './round-mail.ts';
 import { partnersOf } from './round-partners.ts';
 
 /** How soon a wait notices the report or the certificate that ends it. */
 const RECHECK_MS = 100;
-const RESEND_MS = 500;
 
 export interface RoundLoopOptions
   extends Omit<ExchangeLoopOptions, 'routing' | 'sendPolicy' | 'pace' | 'seat' | 'random' | 'now' | 'neighbours'>,
@@ -23,12 +23,6 @@ export interface RoundLoopOptions
   readonly onSettled: (settled: Updated) => void;
 }
 
-/** The weights that a validator had at an age. */
-interface Message {
-  readonly age: number;
-  readonly bytes: Uint8Array;
-}
-
 /**
  * The exchange loop of a Model with `code`, whose rounds are few and expensive. Validators stay in step: each trains a round, sends the
  * result, waits for that of its partners, and merges them. patience.ts says how long it waits. A validator that has fallen behind by two
@@ -38,14 +32,7 @@ export class RoundLoop {
   readonly #options: RoundLoopOptions;
   readonly #patience: Patience;
   readonly #wakeup: Wakeup;
-  /** At most two for each peer, oldest first. */
-  readonly #inbox = new Map<string, readonly Message[]>();
-  /** The highest age that each peer has sent. */
-  readonly #heard = new Map<string, number>();
-  /** The newest own message, and the peers that have not taken it yet, or have been sent it a second time. */
-  #sent: (Message & { readonly owed: Set<string>; readonly repeated: Set<string> }) | undefined;
-  readonly #sending = new Set<string>();
-  #signal: AbortSignal | undefined;
+  readonly #mail: RoundMail;
   #age = 0;
   /** The age at which no validator had rounds left. */
   #overAt: number | undefined;
@@ -54,6 +41,7 @@ export class RoundLoop {
     const timeoutMs = 1000 * (options.model.spec.code?.timeoutSeconds ?? DEFAULT_CODE_TIMEOUT_SECONDS);
     this.#options = options;
     this.#patience = new Patience({ ...options, timeoutMs, others: () => this.#others() });
+    this.#mail = new RoundMail(options);
     this.#wakeup = new Wakeup(options.sleep);
   }
 
@@ -66,22 +54,16 @@ export class RoundLoop {
   receive(peer: string, bytes: Uint8Array, rows?: number, age?: number): void {
     const { isConvicted, rowWeights } = this.#options;
     if (age === undefined || isConvicted?.(peer)) return;
-    if (age <= (this.#heard.get(peer) ?? -1)) {
-      this.#repeatTo(peer);
-      return;
-    }
-    this.#heard.set(peer, age);
-    if (age < this.#age) return;
+    if (!this.#mail.receive(peer, { age, bytes }, this.#age)) return;
     rowWeights?.heard(peer, rows);
     this.#patience.delivered(peer);
-    this.#inbox.set(peer, [...(this.#inbox.get(peer) ?? []), { age, bytes }].slice(-2));
     this.#wakeup.wake();
   }
 
   /** Runs until aborted. Rejects when the learner stops, or the code fails. */
   async run(signal: AbortSignal): Promise<void> {
     const { isPaused, firstAge, monotonic } = this.#options;
-    this.#signal = signal;
+    this.#mail.open(signal);
     let from = firstAge();
     let settled = await this.#settle();
     // Untrained weights are never sent. Others tell the partners that this validator has started again.
@@ -89,7 +71,7 @@ export class RoundLoop {
     for (let changedAt = monotonic(); !signal.aborted; ) {
       // It is asked also after the end, since that has the last weights certified.
       const rests = isPaused?.() === true || settled.end !== undefined;
-      if (rests && this.#inbox.size === 0 && from === firstAge()) {
+      if (rests && this.#mail.isEmpty && from === firstAge()) {
         if (settled.end !== undefined && !this.#awaitsEnd(changedAt)) this.#overAt = this.#age;
         await this.#wakeup.sleep(RECHECK_MS, signal);
         continue;
@@ -128,13 +110,7 @@ export class RoundLoop {
   /** Merges the newest due message of each peer. */
   async #mergeAndSettle(isDue: (message: Message) => boolean): Promise<Updated> {
     const before = this.#age;
-    const due = [...this.#inbox].flatMap(([peer, messages]) => {
-      const message = messages.findLast((one) => one.age >= before && isDue(one));
-      const later = messages.filter(({ age }) => age > (message?.age ?? before));
-      if (later.length === 0) this.#inbox.delete(peer);
-      else this.#inbox.set(peer, later);
-      return message === undefined || this.#options.isConvicted?.(peer) ? [] : [{ peer, message }];
-    });
+    const due = this.#mail.take(before, isDue).filter(({ peer }) => !this.#options.isConvicted?.(peer));
     const outcomes: MergeOutcome[] = [];
     for (const { peer, message } of due) outcomes.push(await this.#merge(peer, message));
     // A single peer with other tensors must not stop those that agree.
@@ -165,7 +141,7 @@ export class RoundLoop {
 
   #awaitsPartners(since: number): boolean {
     const missing = this.#partners().senders.filter(
-      (peer) => (this.#heard.get(peer) ?? -1) < this.#age && !this.#options.isConvicted?.(peer),
+      (peer) => (this.#mail.heardOf(peer) ?? -1) < this.#age && !this.#options.isConvicted?.(peer),
     );
     // Each is asked, so that their times run side by side.
     return missing.filter((peer) => this.#patience.awaits(peer, this.#age, since)).length > 0;
@@ -173,7 +149,7 @@ export class RoundLoop {
 
   #awaitsEnd(since: number): boolean {
     const hasRoundsLeft = (peer: string): boolean =>
-      this.#patience.hasRoundsLeft(peer, this.#heard.get(peer) ?? 0, since);
+      this.#patience.hasRoundsLeft(peer, this.#mail.heardOf(peer) ?? 0, since);
     return this.#awaitsPartners(since) || this.#others().some(hasRoundsLeft);
   }
 
@@ -181,48 +157,10 @@ export class RoundLoop {
     while (!signal.aborted && isWaiting()) await this.#wakeup.sleep(RECHECK_MS, signal);
   }
 
-  /** Sends the present weights in the background. Earlier ones that have not been taken are given up. */
   async #send(): Promise<void> {
     const { receivers } = this.#partners();
     const bytes = receivers.length === 0 ? undefined : await this.#options.learner.message();
-    this.#sent = bytes && { age: this.#age, bytes, owed: new Set(receivers), repeated: new Set() };
-    for (const peer of receivers) void this.#deliver(peer);
-  }
-
-  /** A peer that sends an age again has restarted, and lost what it had received. Once is enough, or two could answer each other for ever. */
-  #repeatTo(peer: string): void {
-    const sent = this.#sent;
-    if (sent === undefined || sent.repeated.has(peer)) return;
-    sent.repeated.add(peer);
-    sent.owed.add(peer);
-    void this.#deliver(peer);
-  }
-
-  /** Tries until the peer has taken the newest message that is meant for it. Never rejects. */
-  async #deliver(peer: string): Promise<void> {
-    const { send, sleep, reportOf, on } = this.#options;
-    const signal = this.#signal;
-    if (signal === undefined || this.#sending.has(peer)) return;
-    this.#sending.add(peer);
-    const isAway = (report = reportOf(peer)): boolean =>
-      report === undefined || report.problem?.reason === REASONS.WaitingForCode;
-    for (let hasFailed = false; !signal.aborted && this.#sent?.owed.has(peer); ) {
-      const { bytes, age, owed } = this.#sent;
-      if (!hasFailed || !isAway()) {
-        owed.delete(peer);
-        try {
-          await send(peer, bytes, signal, age);
-          on.sent(peer, bytes.byteLength);
-          hasFailed = false;
-        } catch (error) {
-          owed.add(peer);
-          on.sent(peer, bytes.byteLength, error);
-          hasFailed = true;
-        }
-      }
-      if (hasFailed) await sleep(RESEND_MS, signal).catch(() => undefined);
-    }
-    this.#sending.delete(peer);
+    this.#mail.post(bytes && { age: this.#age, bytes }, receivers);
   }
 
   #partners(): ReturnType<typeof partnersOf> {

@@ -1,0 +1,112 @@
+import { REASONS } from '../../../api/index.ts';
+import type { ExchangeLoopOptions } from '../exchange-loop.ts';
+import type { PatienceOptions } from './patience.ts';
+
+const RESEND_MS = 500;
+
+export type RoundMailOptions = Pick<ExchangeLoopOptions, 'send' | 'sleep' | 'on'> & Pick<PatienceOptions, 'reportOf'>;
+
+/** The weights that a validator had at an age. */
+export interface Message {
+  readonly age: number;
+  readonly bytes: Uint8Array;
+}
+
+/** Keeps the weights of partners until their round, and offers the own ones until each partner has taken them. */
+export class RoundMail {
+  readonly #options: RoundMailOptions;
+  /** At most two for each peer, oldest first. */
+  readonly #inbox = new Map<string, readonly Message[]>();
+  /** The highest age that each peer has sent. */
+  readonly #heard = new Map<string, number>();
+  /** The newest own message, and the peers that have not taken it yet, or have been sent it a second time. */
+  #sent: (Message & { readonly owed: Set<string>; readonly repeated: Set<string> }) | undefined;
+  readonly #sending = new Set<string>();
+  #signal: AbortSignal | undefined;
+
+  constructor(options: RoundMailOptions) {
+    this.#options = options;
+  }
+
+  get isEmpty(): boolean {
+    return this.#inbox.size === 0;
+  }
+
+  /** Messages are sent from now on, until the signal is aborted. */
+  open(signal: AbortSignal): void {
+    this.#signal = signal;
+  }
+
+  /** The highest age that a peer has sent. */
+  heardOf(peer: string): number | undefined {
+    return this.#heard.get(peer);
+  }
+
+  /** @returns whether the message is kept: it is new, and not older than the own weights */
+  receive(peer: string, message: Message, ownAge: number): boolean {
+    if (message.age <= (this.#heard.get(peer) ?? -1)) {
+      this.#repeatTo(peer);
+      return false;
+    }
+    this.#heard.set(peer, message.age);
+    if (message.age < ownAge) return false;
+    this.#inbox.set(peer, [...(this.#inbox.get(peer) ?? []), message].slice(-2));
+    return true;
+  }
+
+  /** Removes and returns the newest due message of each peer. Earlier ones are dropped. */
+  take(
+    ownAge: number,
+    isDue: (message: Message) => boolean,
+  ): readonly { readonly peer: string; readonly message: Message }[] {
+    return [...this.#inbox].flatMap(([peer, messages]) => {
+      const message = messages.findLast((one) => one.age >= ownAge && isDue(one));
+      const later = messages.filter(({ age }) => age > (message?.age ?? ownAge));
+      if (later.length === 0) this.#inbox.delete(peer);
+      else this.#inbox.set(peer, later);
+      return message === undefined ? [] : [{ peer, message }];
+    });
+  }
+
+  /** Sends a message in the background. Earlier ones that have not been taken are given up. */
+  post(message: Message | undefined, receivers: readonly string[]): void {
+    this.#sent = message && { ...message, owed: new Set(receivers), repeated: new Set() };
+    for (const peer of receivers) void this.#deliver(peer);
+  }
+
+  /** A peer that sends an age again has restarted, and lost what it had received. Once is enough, or two could answer each other for ever. */
+  #repeatTo(peer: string): void {
+    const sent = this.#sent;
+    if (sent === undefined || sent.repeated.has(peer)) return;
+    sent.repeated.add(peer);
+    sent.owed.add(peer);
+    void this.#deliver(peer);
+  }
+
+  /** Tries until the peer has taken the newest message that is meant for it. Never rejects. */
+  async #deliver(peer: string): Promise<void> {
+    const { send, sleep, reportOf, on } = this.#options;
+    const signal = this.#signal;
+    if (signal === undefined || this.#sending.has(peer)) return;
+    this.#sending.add(peer);
+    const isAway = (report = reportOf(peer)): boolean =>
+      report === undefined || report.problem?.reason === REASONS.WaitingForCode;
+    for (let hasFailed = false; !signal.aborted && this.#sent?.owed.has(peer); ) {
+      const { bytes, age, owed } = this.#sent;
+      if (!hasFailed || !isAway()) {
+        owed.delete(peer);
+        try {
+          await send(peer, bytes, signal, age);
+          on.sent(peer, bytes.byteLength);
+          hasFailed = false;
+        } catch (error) {
+          owed.add(peer);
+          on.sent(peer, bytes.byteLength, error);
+          hasFailed = true;
+        }
+      }
+      if (hasFailed) await sleep(RESEND_MS, signal).catch(() => undefined);
+    }
+    this.#sending.delete(peer);
+  }
+}
