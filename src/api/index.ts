@@ -15,7 +15,8 @@ export { type Architecture, type ArchitectureSource, LAYERS, Layers, PRESETS } f
 export { Unaudited, unauditedBySpec, WorkStatus, whyUnaudited } from './model/audit.ts';
 export { BackupReport, backupFolderOf, MAX_BACKUP_MESSAGE, SavedVersion } from './model/backup.ts';
 export type { ClassWeights } from './model/class-weights.ts';
-export { DEFAULT_CODE_TIMEOUT_SECONDS, MAX_CODE_WEIGHTS, type ModelCode } from './model/code.ts';
+export { DEFAULT_CODE_TIMEOUT_SECONDS, type ModelCode } from './model/code.ts';
+export { codeMemoryBytes, codeVolumeBytes, MAX_CODE_WEIGHTS } from './model/code-size.ts';
 export * from './model/complete-spec.ts';
 export {
   chosenTestRows,

@@ -9,9 +9,6 @@ import { refuse } from './pretrained-rules.ts';
 /** How long one task of the code may take, unless `code.timeoutSeconds` says otherwise. */
 export const DEFAULT_CODE_TIMEOUT_SECONDS = 1800;
 
-/** The most weights that code may exchange. Frozen ones are not sent, and do not count. */
-export const MAX_CODE_WEIGHTS = 48 * 1024 * 1024;
-
 export const code = z.object({
   runtime: label('code.runtime').describe('Name of the entry in runtimes of the ValidatorNodes that runs the code.'),
   upload: z
