@@ -5323,6 +5323,42 @@ spec:
                       type: integer
                       minimum: 0
                       format: int64
+                    round:
+                      description: Number of finished rounds of the run. Absent until its code has joined.
+                      type: integer
+                      minimum: 0
+                      format: int64
+                    firstAge:
+                      description: The age at which the run began. Other code begins another run.
+                      type: integer
+                      minimum: 0
+                      format: int64
+                    earlierRuns:
+                      description: How far the training was at the last changes of the spec, oldest first.
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          firstAge:
+                            type: integer
+                            minimum: 0
+                            description: The age at which it began.
+                            format: int64
+                          round:
+                            type: integer
+                            minimum: 0
+                            description: Number of rounds that it had finished.
+                            format: int64
+                          lastAge:
+                            type: integer
+                            minimum: 0
+                            description: The number of its last version.
+                            format: int64
+                        required:
+                          - firstAge
+                          - round
+                          - lastAge
                     finished:
                       description: Digest of the spec whose last version is certified. While it is the present one, no training pods run.
                       type: string

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { command, imageName } from '../containers.ts';
 import { label } from '../metadata.ts';
 import { has, integer, type Rule, type Transition } from '../rules.ts';
+import { MAX_EARLIER_RUNS } from './code-rounds.ts';
 import { hasSource, uploadCid } from './data.ts';
 import { refuse } from './pretrained-rules.ts';
 
@@ -48,6 +49,19 @@ export type ModelCode = z.output<typeof code>;
 
 export const codeStatus = z.object({
   rounds: z.int().min(0).optional().describe('Number of rounds of the run.'),
+  round: z.int().min(0).optional().describe('Number of finished rounds of the run. Absent until its code has joined.'),
+  firstAge: z.int().min(0).optional().describe('The age at which the run began. Other code begins another run.'),
+  earlierRuns: z
+    .array(
+      z.object({
+        firstAge: z.int().min(0).describe('The age at which it began.'),
+        round: z.int().min(0).describe('Number of rounds that it had finished.'),
+        lastAge: z.int().min(0).describe('The number of its last version.'),
+      }),
+    )
+    .max(MAX_EARLIER_RUNS)
+    .optional()
+    .describe('How far the training was at the last changes of the spec, oldest first.'),
   finished: z
     .string()
     .max(64)

@@ -1,10 +1,10 @@
 /** Whether the run of a Model's code is over. Pure. */
 import { findCondition, type ModelStatus, REASONS } from '../../api/index.ts';
-import { defined } from '../../lib/base/index.ts';
 import type { Model } from '../kinds.ts';
 import { observedTrainingOf } from '../model/observed-training.ts';
 import { counts, currentReports, type Reported } from '../model/world.ts';
 import { digestOf } from '../reconcile/digest.ts';
+import { roundsStatus } from './rounds.ts';
 
 const runDigest = (model: Model): string => digestOf([observedTrainingOf(model).specDigest, model.spec.code]);
 
@@ -26,7 +26,5 @@ export function codeStatus(world: Reported): NonNullable<ModelStatus['code']> {
   const ended = reports.filter(({ hasEnded }) => hasEnded).length;
   const haveAllEnded = ended > 0 && ended === learners.filter(counts).length;
   const isOver = isFinished(model) || (haveAllEnded && hasResult(model));
-  const reported = reports.flatMap(({ rounds }) => rounds ?? []);
-  const rounds = reported.length > 0 ? Math.max(...reported) : (model.spec.code?.rounds ?? model.status?.code?.rounds);
-  return defined({ rounds, finished: isOver ? runDigest(model) : undefined });
+  return { ...roundsStatus(model, reports), ...(isOver && { finished: runDigest(model) }) };
 }

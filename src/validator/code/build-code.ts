@@ -1,7 +1,7 @@
 import type { FastifyInstance } from 'fastify';
 import type { Gauge, Registry } from 'prom-client';
 import { REASONS } from '../../api/index.ts';
-import { aborted, deepEqual, errorMessage, systemClock } from '../../lib/base/index.ts';
+import { aborted, deepEqual, defined, errorMessage, systemClock } from '../../lib/base/index.ts';
 import { gauge } from '../../lib/metrics/index.ts';
 import type { OpenUpload } from '../../ml/data/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
@@ -83,7 +83,7 @@ export function buildCode(components: CodeComponents): Service {
     const [task, pod] = [tasks.get(model.uid), pods.get(model.uid)?.pod];
     if (task === undefined || pod === undefined) return {};
     const { age, problem, rounds = model.spec.code?.rounds } = task.progress;
-    const known = rounds === undefined ? {} : { rounds };
+    const known = defined({ rounds, firstAge: task.run && (task.runs?.epochsFrom?.age ?? 0) });
     if (isFinished(model.uid)) return { ...known, ...describeFinished(model, age) };
     if (pod.hasJoined || problem !== undefined) return known;
     return { ...known, problem: { reason: REASONS.WaitingForCode, message: cannotListen ?? WAITING } };

@@ -113,6 +113,7 @@ const report = z.object({
         votingAge: count.exactOptional(),
         isDone: z.literal(true).exactOptional(),
         rounds: count.exactOptional(),
+        firstAge: count.exactOptional(),
         hasEnded: z.literal(true).exactOptional(),
         isPaused: z.literal(true).exactOptional(),
         best: version.exactOptional(),

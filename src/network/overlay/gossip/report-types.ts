@@ -96,6 +96,8 @@ export interface ModelReport {
   readonly isDone?: true;
   /** With `code`: the number of rounds of the run, if it is known. */
   readonly rounds?: number;
+  /** With `code`, while it has joined: the age from which these rounds count. */
+  readonly firstAge?: number;
   /** The steps of `learning.epochs` or the rounds of `code` are taken, and a version was certified after them. */
   readonly hasEnded?: true;
   /** The model of a job is not trained now, since the work would not be paid. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { findCondition, type Model } from '../../../../src/api/index.ts';
+import { findCondition, type Model, roundOfVersion } from '../../../../src/api/index.ts';
 import type { CharterModel } from '../../../../src/network/membership/index.ts';
 import type { ModelReport } from '../../../../src/network/overlay/index.ts';
 import { codeCharterPart } from '../../../../src/operator/code/charter.ts';
@@ -147,5 +147,30 @@ describe('the end of a run', () => {
   it('leads to the advice to send the code again after a loss', () => {
     const model = judged(finished(codeModel({ upload: UPLOAD })), four({ ...WAITING, inventory: [] }));
     expect(messageOf(model, 'Replicated')).toContain('send the code: murmur train my-app --name loans -n garden');
+  });
+});
+
+describe('the rounds in the status', () => {
+  const at = (age: number, more: Partial<ModelReport>) => four({ ...STORED, age, firstAge: 0, ...more });
+  const ofEighteen = () => judged(judged(codeModel(), at(18, { rounds: 18 })), at(18, { rounds: 18, hasEnded: true }));
+
+  it('are those that were trained, although the last version has a higher number', () => {
+    const { code } = judged(ofEighteen(), four({ ...STORED, age: 20 })).status;
+    expect(code).toMatchObject({ round: 18, rounds: 18, firstAge: 0 });
+    expect([15, 20].map((age) => roundOfVersion(code, age))).toEqual([15, 18]);
+  });
+
+  it('count anew with other code, and earlier versions keep theirs', () => {
+    const changed = judged(edited(ofEighteen(), codeSpec({ config: { rate: '2' } })), four(WAITING));
+    expect(changed.status.code?.round).toBeUndefined();
+    const { code } = judged(changed, at(26, { rounds: 6, firstAge: 20, generation: 2 })).status;
+    expect(code).toMatchObject({ round: 6, firstAge: 20 });
+    expect([20, 25, 30].map((age) => roundOfVersion(code, age))).toEqual([18, 5, 6]);
+  });
+
+  it('go on with more rounds', () => {
+    const longer = edited(ofEighteen(), codeSpec({ rounds: 30 }));
+    const { code } = judged(longer, at(27, { rounds: 30, generation: 2 })).status;
+    expect([20, 25].map((age) => roundOfVersion(code, age))).toEqual([18, 25]);
   });
 });
