@@ -466,7 +466,7 @@ spec:
                       message: "architecture.lambda can only be used with preset: pegasos: remove it."
                       fieldPath: .lambda
                 data:
-                  description: Data that the model is trained and tested on. Without them, a pretrained model is served as it is.
+                  description: Data that the model is trained and tested on. Without them, a pretrained model is served as it is. code needs none.
                   type: object
                   properties:
                     source:
@@ -1824,11 +1824,11 @@ spec:
                 - rule: "!has(self.task) || self.task != 'regression' || !has(self.data) || !has(self.data.classes)"
                   message: "data.classes cannot be used with task: regression: remove it."
                   fieldPath: .data.classes
-                - rule: "!has(self.learning) || !has(self.learning.validatorSelector) || has(self.data)"
+                - rule: "!has(self.learning) || !has(self.learning.validatorSelector) || (has(self.data) || has(self.code))"
                   message: "learning.validatorSelector needs data to train on: remove it, or use serving.validatorSelector."
                   fieldPath: .learning.validatorSelector
-                - rule: "!has(self.code) || ((has(self.data) && has(self.data.partition)) && self.data.partition == 'own' && !(has(self.data.source) && (has(self.data.source.builtin) || has(self.data.source.url) || has(self.data.source.configMap) || has(self.data.source.claim) || has(self.data.source.upload))))"
-                  message: "code reads its own rows on each validator: set data.partition: own, without data.source."
+                - rule: "!has(self.code) || !has(self.data) || (has(self.data.partition) && self.data.partition == 'own' && !(has(self.data.source) && (has(self.data.source.builtin) || has(self.data.source.url) || has(self.data.source.configMap) || has(self.data.source.claim) || has(self.data.source.upload))))"
+                  message: "data.source and any data.partition but own cannot be used with code, which reads its own rows on each validator: remove data."
                   fieldPath: .data
                 - rule: "!has(self.code) || !(has(self.learning) && has(self.learning.strategy)) || self.learning.strategy == 'gossip'"
                   message: "learning.strategy must be gossip with code: remove it."
@@ -1932,7 +1932,7 @@ spec:
                 - rule: "!has(self.architecture) || !has(self.architecture.preset) || self.architecture.preset != 'pegasos' || !has(self.learning) || !has(self.learning.optimizer) || !has(self.learning.optimizer.weightDecay)"
                   message: "learning.optimizer.weightDecay cannot be used with preset: pegasos: remove it, and set architecture.lambda."
                   fieldPath: .learning.optimizer.weightDecay
-                - rule: has(self.data) || (has(self.architecture) && has(self.architecture.pretrained))
+                - rule: (has(self.data) || has(self.code)) || (has(self.architecture) && has(self.architecture.pretrained))
                   message: "data is required: only a model with architecture.pretrained can be served without training."
                   fieldPath: .data
                 - rule: (has(self.architecture) && has(self.architecture.pretrained)) || !((has(self.task) && self.task == 'embedding') || (has(self.task) && self.task == 'generation'))
@@ -2103,7 +2103,7 @@ spec:
                 - rule: "!(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora)) || !(has(self.learning) && has(self.learning.baseline)) || !self.learning.baseline"
                   message: "learning.baseline cannot be used with architecture.pretrained.lora, since a second adapter would double the cost: remove it."
                   fieldPath: .learning.baseline
-                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(!has(self.data) || !has(self.data.partition) || self.data.partition != 'own')"
+                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(!has(self.code) && (!has(self.data) || !has(self.data.partition) || self.data.partition != 'own'))"
                   message: "learning.privacy needs data.partition: own, since the rows of data.source are public: set it, and give validators the private rows in spec.data."
                   fieldPath: .learning.privacy
                 - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.data) && !(has(self.data.source) && (has(self.data.source.builtin) || has(self.data.source.url) || has(self.data.source.configMap) || has(self.data.source.claim) || has(self.data.source.upload))))"
@@ -2124,13 +2124,13 @@ spec:
                 - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.learning.batchSize) && self.learning.batchSize != 32)"
                   message: "learning.batchSize cannot be used with learning.privacy: remove it, and set learning.privacy.samplingRate."
                   fieldPath: .learning.batchSize
-                - rule: "!((has(self.learning) && has(self.learning.weighByRows)) && self.learning.weighByRows) || ((has(self.data) && has(self.data.partition)) && self.data.partition == 'own' && (!has(self.learning.strategy) || self.learning.strategy == 'gossip') && !has(self.learning.privacy))"
+                - rule: "!((has(self.learning) && has(self.learning.weighByRows)) && self.learning.weighByRows) || has(self.code) || ((has(self.data) && has(self.data.partition)) && self.data.partition == 'own' && (!has(self.learning.strategy) || self.learning.strategy == 'gossip') && !has(self.learning.privacy))"
                   message: "learning.weighByRows needs data.partition: own and strategy: gossip, and cannot be used with learning.privacy, which hides the number of rows: remove it."
                   fieldPath: .learning.weighByRows
-                - rule: "!has(self.learning) || !has(self.learning.audit) || has(self.data)"
+                - rule: "!has(self.learning) || !has(self.learning.audit) || (has(self.data) || has(self.code))"
                   message: "learning.audit needs data, since it audits training: set data, or remove learning.audit."
                   fieldPath: .learning.audit
-                - rule: "!(has(self.learning) && has(self.learning.workers)) || (has(self.data))"
+                - rule: "!(has(self.learning) && has(self.learning.workers)) || (has(self.data) || has(self.code))"
                   message: "learning.workers needs data, since workers only train: set data, or remove it."
                   fieldPath: .learning.workers
                 - rule: "!(has(self.learning) && has(self.learning.workers)) || !has(self.learning.strategy) || self.learning.strategy == 'gossip'"
@@ -2163,7 +2163,7 @@ spec:
                 - rule: "!(has(self.serving) && has(self.serving.gate)) || !has(self.serving.version) || self.serving.version != 'latest'"
                   message: "serving.gate cannot be used with serving.version latest, since the weights in training pass no gate: remove one of them."
                   fieldPath: .serving.gate
-                - rule: "!(has(self.serving) && has(self.serving.gate)) || has(self.data)"
+                - rule: "!(has(self.serving) && has(self.serving.gate)) || (has(self.data) || has(self.code))"
                   message: "serving.gate needs data, since a Model without data has only one version: remove it."
                   fieldPath: .serving.gate
                 - rule: "!has(self.pipeline) || (has(self.architecture) && has(self.architecture.pretrained))"

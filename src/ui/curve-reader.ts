@@ -1,6 +1,6 @@
 /** Reads learning curves periodically while the page has viewers. */
 import { isDeepStrictEqual } from 'node:util';
-import { type Model, trainingMetricsOf } from '../api/index.ts';
+import { isTrained, type Model, trainingMetricsOf } from '../api/index.ts';
 import { type Clock, pause } from '../lib/base/index.ts';
 import type { Broadcast } from './broadcast.ts';
 import type { CurvePoint, ModelCurves } from './page-state.ts';
@@ -36,7 +36,7 @@ export class CurveReader {
     while (!signal.aborted) {
       const present = listed();
       for (const model of present?.models ?? []) {
-        if (model.spec.data === undefined) continue;
+        if (!isTrained(model.spec)) continue;
         this.#recordStatus(model);
         if (present !== undefined && to.hasListeners) await this.#read(model, present);
       }

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { type Condition, type Conditioned, findCondition, MODEL_CONDITIONS, REASONS } from '../conditions.ts';
 import type { Rule } from '../rules.ts';
+import { IS_TRAINED } from './data.ts';
 
 /** Audits have no options: every validator has to draw and credit in the same way. */
 export const audit = z.object({});
@@ -48,7 +49,7 @@ export function whyUnaudited(model: Conditioned): Pick<Condition, 'reason' | 'me
 /** Rules of a Model's spec about audits. */
 export const auditRules: readonly Rule[] = [
   {
-    cel: '!has(self.learning) || !has(self.learning.audit) || has(self.data)',
+    cel: `!has(self.learning) || !has(self.learning.audit) || ${IS_TRAINED}`,
     says: 'learning.audit needs data, since it audits training: set data, or remove learning.audit.',
     at: '.learning.audit',
   },

@@ -74,8 +74,8 @@ const WITH_CODE = { cel: 'has(self.code)', words: 'with code' };
 /** Refuses the fields that need validators to know the rows or the graph of a model. Those with defaults get a warning instead. */
 export const codeRules: readonly Rule[] = [
   {
-    cel: `!has(self.code) || (${has('data.partition')} && self.data.partition == 'own' && !${hasSource('self.data')})`,
-    says: 'code reads its own rows on each validator: set data.partition: own, without data.source.',
+    cel: `!has(self.code) || !has(self.data) || (has(self.data.partition) && self.data.partition == 'own' && !${hasSource('self.data')})`,
+    says: 'data.source and any data.partition but own cannot be used with code, which reads its own rows on each validator: remove data.',
     at: '.data',
   },
   {

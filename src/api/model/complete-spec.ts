@@ -2,7 +2,7 @@
 import { isRecord } from '../../lib/base/index.ts';
 import { fieldAt } from '../rules.ts';
 import { withCodeDefaults } from './code-defaults.ts';
-import { hasOwnProbe } from './data.ts';
+import { dataOf, hasOwnProbe } from './data.ts';
 import { chosen, GENERAL_DEFAULTS } from './explicit.ts';
 import { WITNESS_DEFAULTS } from './learning.ts';
 import { chosenLoraRate } from './lora-defaults.ts';
@@ -27,14 +27,16 @@ export const isComplete = (written: unknown): boolean =>
   Object.keys(WITNESS_DEFAULTS).every((name) => fieldAt(written, `learning.${name}`) !== undefined);
 
 /** Whether some defaults of this model are not the general ones. */
-export const hasOwnDefaults = ({ architecture, data }: ModelSpec): boolean =>
-  data !== undefined && (architecture.pretrained !== undefined || hasOwnProbe(data) || isTabular({ architecture }));
+export const hasOwnDefaults = ({ architecture, data, code }: ModelSpec): boolean =>
+  code !== undefined ||
+  (data !== undefined && (architecture.pretrained !== undefined || hasOwnProbe(data) || isTabular({ architecture })));
 
 /** Adds the defaults that the API server leaves out. */
 export function withDefaults(spec: ModelSpec): ModelSpec {
   const { learningRate, batchSize, localSteps, everyAge, testRows } = GENERAL_DEFAULTS;
   const fill = <T extends object>(given: T, defaults: Partial<T>): T => ({ ...defaults, ...given });
-  const { learning, versions, data } = spec;
+  const { learning, versions } = spec;
+  const data = dataOf(spec);
   return {
     ...spec,
     learning: {

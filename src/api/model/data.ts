@@ -317,6 +317,25 @@ export const data = withRules(
 export type ModelData = z.output<typeof data>;
 export type DataSource = ModelData['source'];
 
+/** Each validator has rows of its own, and there are no others. */
+export const ONLY_OWN_DATA: ModelData = data.parse({ partition: 'own' });
+
+/** A spec as the API server stores it. With `code`, it need not have `data`, while a complete spec does. See ADR 42. */
+interface StoredSpec<Data> {
+  readonly code?: object | undefined;
+  readonly data?: Data | undefined;
+}
+
+/** The data of a spec, or those that its `code` implies. */
+export const dataOf = <Data>({ code, data: given }: StoredSpec<Data>): Data | ModelData | undefined =>
+  given ?? (code === undefined ? undefined : ONLY_OWN_DATA);
+
+/** False for a pretrained model that is only stored and served. */
+export const isTrained = (spec: StoredSpec<object>): boolean => dataOf(spec) !== undefined;
+
+/** CEL expression for {@link isTrained}. */
+export const IS_TRAINED = '(has(self.data) || has(self.code))';
+
 /** How a validator's own table is written. It has no defaults, since they would replace running pods. */
 export const OwnReading = z.object({
   label: columnName

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { fraction } from '../quantity.ts';
 import { has, integer, type Rule } from '../rules.ts';
+import { IS_TRAINED } from './data.ts';
 import { isHigherBetter, METRIC_NAMES, type MetricName, type Metrics } from './metrics.ts';
 
 const DEFAULT_MIN_LEAD = '0.5';
@@ -38,7 +39,7 @@ export const gateRules: readonly Rule[] = [
     at: '.serving.gate',
   },
   {
-    cel: `!${has('serving.gate')} || has(self.data)`,
+    cel: `!${has('serving.gate')} || ${IS_TRAINED}`,
     says: 'serving.gate needs data, since a Model without data has only one version: remove it.',
     at: '.serving.gate',
   },

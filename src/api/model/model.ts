@@ -8,7 +8,7 @@ import { architecture } from './architecture.ts';
 import { auditRules } from './audit.ts';
 import { backup } from './backup.ts';
 import { code, codeRules, codeStatus, codeTransition } from './code.ts';
-import { data, type ModelData } from './data.ts';
+import { data, IS_TRAINED, type ModelData } from './data.ts';
 import { explicit, GENERAL_DEFAULTS } from './explicit.ts';
 import { featureRules } from './features.ts';
 import { gateRules } from './gate.ts';
@@ -91,7 +91,9 @@ export const ModelSpec = withRules(
       .describe('Architecture of the model. Default: a small multi-layer perceptron.'),
     data: data
       .optional()
-      .describe('Data that the model is trained and tested on. Without them, a pretrained model is served as it is.'),
+      .describe(
+        'Data that the model is trained and tested on. Without them, a pretrained model is served as it is. code needs none.',
+      ),
     code: code
       .optional()
       .describe('Trains with your own code, in a pod beside each validator, instead of architecture.'),
@@ -120,7 +122,7 @@ export const ModelSpec = withRules(
       at: '.data.classes',
     },
     {
-      cel: '!has(self.learning) || !has(self.learning.validatorSelector) || has(self.data)',
+      cel: `!has(self.learning) || !has(self.learning.validatorSelector) || ${IS_TRAINED}`,
       says: 'learning.validatorSelector needs data to train on: remove it, or use serving.validatorSelector.',
       at: '.learning.validatorSelector',
     },
@@ -142,7 +144,7 @@ export const ModelSpec = withRules(
 );
 export type ModelSpec = z.output<typeof ModelSpec>;
 
-/** The spec of a model that is trained. Others are pretrained models that are only stored and served. */
+/** The complete spec of a model that is trained. Others are pretrained models that are only stored and served. For a stored spec, see `isTrained`. */
 export type TrainingSpec = ModelSpec & { readonly data: ModelData };
 export const isTraining = (spec: ModelSpec): spec is TrainingSpec => spec.data !== undefined;
 export const TrainingSpec = ModelSpec.refine(isTraining, 'data is required for training.');

@@ -1,4 +1,5 @@
 import { has, immutable, type Rule, type Transition } from '../rules.ts';
+import { IS_TRAINED } from './data.ts';
 import { fieldsWhere } from './fields.ts';
 import type { TaskName } from './metrics.ts';
 
@@ -36,7 +37,7 @@ export const refuse = (paths: readonly string[], when: Circumstance, then: strin
 /** Refuses combinations of task, data and pretrained model that mean nothing. */
 export const pretrainedRules: readonly Rule[] = [
   {
-    cel: `has(self.data) || ${IS_PRETRAINED}`,
+    cel: `${IS_TRAINED} || ${IS_PRETRAINED}`,
     says: 'data is required: only a model with architecture.pretrained can be served without training.',
     at: '.data',
   },

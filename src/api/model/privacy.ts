@@ -58,7 +58,7 @@ export const BATCH_NORMALIZATION_REFUSED =
 export const privacyRules: readonly Rule[] = [
   refuse(
     '.learning.privacy',
-    `!has(self.data) || !has(self.data.partition) || self.data.partition != 'own'`,
+    `!has(self.code) && (!has(self.data) || !has(self.data.partition) || self.data.partition != 'own')`,
     'learning.privacy needs data.partition: own, since the rows of data.source are public: set it, and give validators ' +
       'the private rows in spec.data.',
   ),

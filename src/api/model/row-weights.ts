@@ -1,6 +1,6 @@
 import { has, type Rule } from '../rules.ts';
 import type { Architecture } from './architecture.ts';
-import type { ModelData } from './data.ts';
+import { dataOf, type ModelData } from './data.ts';
 import type { Learning } from './learning.ts';
 import { isTabular } from './tabular.ts';
 
@@ -11,8 +11,8 @@ interface WeighedSpec {
   readonly learning: Pick<Learning, 'weighByRows' | 'strategy' | 'privacy'>;
 }
 
-const canWeigh = ({ data, learning }: WeighedSpec): boolean =>
-  data?.partition === 'own' && learning.strategy === 'gossip' && learning.privacy === undefined;
+const canWeigh = (spec: WeighedSpec): boolean =>
+  dataOf(spec)?.partition === 'own' && spec.learning.strategy === 'gossip' && spec.learning.privacy === undefined;
 
 /** Whether validators tell each other their numbers of rows, and merge by them. */
 export const weighsByRows = (spec: WeighedSpec): boolean =>
@@ -20,7 +20,7 @@ export const weighsByRows = (spec: WeighedSpec): boolean =>
 
 export const rowWeightsRule: Rule = {
   cel:
-    `!(${has('learning.weighByRows')} && self.learning.weighByRows) || (${has('data.partition')} && self.data.partition == 'own' && ` +
+    `!(${has('learning.weighByRows')} && self.learning.weighByRows) || has(self.code) || (${has('data.partition')} && self.data.partition == 'own' && ` +
     `(!has(self.learning.strategy) || self.learning.strategy == 'gossip') && !has(self.learning.privacy))`,
   says: 'learning.weighByRows needs data.partition: own and strategy: gossip, and cannot be used with learning.privacy, which hides the number of rows: remove it.',
   at: '.learning.weighByRows',

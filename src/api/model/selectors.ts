@@ -1,5 +1,6 @@
 /** Who trains a Model and who serves it. The operator and the validators decide with the same functions. See ADR 73. */
 import type { ValidatorNode } from '../validator-node.ts';
+import { isTrained } from './data.ts';
 import type { ModelSpec } from './model.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -26,7 +27,7 @@ export const trains = (who: Selectable, spec: Partial<ModelSpec>): boolean =>
 export function serves(who: Selectable, spec: ModelSpec): boolean {
   const { validatorSelector, version, receipts } = spec.serving ?? {};
   if (!matches(validatorSelector, who)) return false;
-  if (version === 'latest' && spec.data !== undefined) return trains(who, spec);
+  if (version === 'latest' && isTrained(spec)) return trains(who, spec);
   return who.role === 'validator' || (who.role === 'server' && receipts !== 'always');
 }
 

@@ -1,4 +1,5 @@
 import { CODE_DEFAULTS } from './code-defaults.ts';
+import { dataOf } from './data.ts';
 import { chosen } from './explicit.ts';
 import { DEFAULT_PATIENCE, type Learning } from './learning.ts';
 import type { ServingPolicy } from './serving.ts';
@@ -10,9 +11,13 @@ interface ValidatedSpec {
 }
 
 /** Whether rows are held out for validation. A model that serves its latest weights has none, unless it asks for them or stops early. */
-export const hasValidationRows = ({ data, learning }: ValidatedSpec, policy: ServingPolicy): boolean =>
-  data !== undefined &&
-  (policy.kind !== 'latest' || learning.earlyStopping !== undefined || data.split.validationRows !== undefined);
+export function hasValidationRows(spec: ValidatedSpec, policy: ServingPolicy): boolean {
+  const data = dataOf(spec);
+  if (data === undefined) return false;
+  return (
+    policy.kind !== 'latest' || spec.learning.earlyStopping !== undefined || data.split.validationRows !== undefined
+  );
+}
 
 export function patienceOf({ code, learning: { earlyStopping } }: ValidatedSpec): number {
   const patience = earlyStopping && chosen(earlyStopping, 'patience');

@@ -2,6 +2,7 @@
 import { deepEqual } from '../../lib/base/index.ts';
 import { fieldAt } from '../rules.ts';
 import { completeSpec, isComplete, type SpecOrigin } from './complete-spec.ts';
+import { ONLY_OWN_DATA } from './data.ts';
 import { chosen, GENERAL_DEFAULTS } from './explicit.ts';
 import { WITNESS_DEFAULTS } from './learning.ts';
 import { isTraining, ModelSpec, type TrainingSpec } from './model.ts';
@@ -70,11 +71,10 @@ const noEffect = (field: string, when: string): string => `${field} has no effec
 
 /** Rules cannot refuse fields with defaults, since a complete spec has them all. */
 function unusedWithCode({ data, learning, serving }: TrainingSpec, written: unknown): readonly string[] {
-  const usual = ModelSpec.shape.data.unwrap().parse({ partition: 'own' });
   const isWritten = (path: string): boolean => !isComplete(written) && fieldAt(written, path) !== undefined;
   const isSet = {
-    'data.format': data.format !== usual.format,
-    'data.split': !deepEqual(data.split, usual.split),
+    'data.format': data.format !== ONLY_OWN_DATA.format,
+    'data.split': !deepEqual(data.split, ONLY_OWN_DATA.split),
     'learning.batchSize': learning.batchSize !== GENERAL_DEFAULTS.batchSize || isWritten('learning.batchSize'),
     [OPTIMIZER]: !deepEqual(learning.optimizer, DEFAULT_OPTIMIZER),
   };

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { address, service } from '../exposure.ts';
 import { has, integer, type Rule } from '../rules.ts';
 import { ROWS_PER_PRICE } from '../worker-pay.ts';
+import { IS_TRAINED } from './data.ts';
 
 /** Maximum number of workers of all Models of a network, since the size of a charter is limited. */
 export const MAX_WORKERS = 256;
@@ -39,7 +40,7 @@ const MAX_PAID_BATCH = 4 * ROWS_PER_PRICE;
 
 /** Rules of a Model's spec about workers. features.ts has the features that exclude them. */
 export const workerRules: readonly Rule[] = [
-  needs(has('data'), 'needs data, since workers only train: set data, or remove it.'),
+  needs(IS_TRAINED, 'needs data, since workers only train: set data, or remove it.'),
   needs(
     `!has(self.learning.strategy) || self.learning.strategy == 'gossip'`,
     'cannot be used with this strategy: set learning.strategy to gossip.',

@@ -2,33 +2,7 @@
  * Summarises the custom resources of a namespace: `up`, `status` and `top` show this, and `-o json` prints it. A pure
  * function of the listed objects and the time.
  */
-import {
-  type Condition,
-  type Conditioned,
-  findCondition,
-  heldOutWarnings,
-  isJointNetwork,
-  isTrainingServed,
-  type MetricName,
-  type Metrics,
-  MODEL_CONDITIONS,
-  type Model,
-  type ModelShard,
-  mainMetricOf,
-  NODE_CONDITIONS,
-  parseMetrics,
-  REASONS,
-  readyText,
-  type TaskName,
-  trainingMetricsOf,
-  type ValidatorFleet,
-  type ValidatorNode,
-  type VersionsOfModel,
-  versionsOfModel,
-  type WorkersStatus,
-  type WorkStatus,
-  whyUnaudited,
-} from '../../api/index.ts';
+import { type Condition, type Conditioned, findCondition, heldOutWarnings, isJointNetwork, isTrainingServed, type MetricName, type Metrics, MODEL_CONDITIONS, type Model, type ModelShard, mainMetricOf, NODE_CONDITIONS, parseMetrics, REASONS, readyText, type TaskName, trainingMetricsOf, type ValidatorFleet, type ValidatorNode, type VersionsOfModel, versionsOfModel, type WorkersStatus, type WorkStatus, whyUnaudited, isTrained } from '../../api/index.ts';
 import type { Listed } from '../../client/cluster/list.ts';
 import { compareNames, defined } from '../../lib/base/index.ts';
 import { type ChainLine, chainLines } from './chain-line.ts';
@@ -238,7 +212,7 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
     task: model.spec.task ?? 'classification',
     builtinData: model.spec.data?.source.builtin,
     pretrained: pretrainedLine(model),
-    servingOnly: model.spec.data === undefined || undefined,
+    servingOnly: !isTrained(model.spec) || undefined,
     mainMetric: mainMetricOf(model.spec),
     metrics: trainingMetricsOf(model),
     alone: status?.alone && parseMetrics(status.alone),

@@ -1,5 +1,5 @@
 /** Decides which panels `murmur plot` draws. Pure. */
-import { type MetricName, type Model, metricOf, TASK_METRICS, type TaskName } from '../../api/index.ts';
+import { type MetricName, type Model, metricOf, TASK_METRICS, type TaskName, isTrained } from '../../api/index.ts';
 import { usageError } from '../../client/errors.ts';
 import type { Sample } from './fetch-curves.ts';
 
@@ -19,7 +19,7 @@ export const DEFAULT_METRICS: Readonly<Record<TaskName, readonly PlotMetric[]>> 
  */
 export function chooseMetrics({ metadata, spec }: Model, requested: string | undefined): readonly PlotMetric[] {
   const { task = 'classification', learning } = spec;
-  if (spec.data === undefined) {
+  if (!isTrained(spec)) {
     throw usageError(
       `Model ${metadata.name} has no learning curves: it has no data, so it is not trained.`,
       'Plot a Model with data.',

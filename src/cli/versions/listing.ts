@@ -1,12 +1,5 @@
 /** What `murmur versions` prints. Pure. */
-import {
-  type MetricName,
-  type Model,
-  mainMetricOf,
-  parseMetrics,
-  type StoredVersionStatus,
-  type VersionRole,
-} from '../../api/index.ts';
+import { type MetricName, type Model, mainMetricOf, parseMetrics, type StoredVersionStatus, type VersionRole, isTrained } from '../../api/index.ts';
 import { count, duration, unknown } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { defined } from '../../lib/base/index.ts';
@@ -61,7 +54,7 @@ export function versionsTable(model: Model, { now, isWide = false }: TableOption
     { head: 'ROLE', cell: ({ roles = [] }) => roles.map((role) => ROLE_LABELS[role]).join(', ') || unknown },
     { head: 'CERTIFIED', cell: ({ certifiedAt }) => (certifiedAt === undefined ? unknown : timeText(certifiedAt)) },
     { head: 'DATA', cell: ({ data }) => (data === undefined ? unknown : dataText(data)) },
-    ...(model.spec.data === undefined ? [] : [...metrics]).map(
+    ...(!isTrained(model.spec) ? [] : [...metrics]).map(
       (metric): Column<StoredVersionStatus> => ({
         head: METRIC_LABELS[metric].toUpperCase(),
         cell: (version) => metricValue(metric, parseMetrics(version.metrics)[metric]),
@@ -76,7 +69,7 @@ export function versionsTable(model: Model, { now, isWide = false }: TableOption
 /** Says what answers, and what can be done next. @param where the flags that select the cluster */
 export function situationText(model: Model, where: string): readonly string[] {
   const { lostVersion, version } = model.status ?? {};
-  const isWithoutHistory = model.spec.data !== undefined && version !== undefined && !hasHistory(model);
+  const isWithoutHistory = isTrained(model.spec) && version !== undefined && !hasHistory(model);
   return [
     ...(lostVersion === undefined
       ? []
@@ -92,7 +85,7 @@ function answeringText(model: Model, where: string): readonly string[] {
   const { name } = model.metadata;
   const { servedVersion, heldBack, lostVersion, serving, version } = model.status ?? {};
   const seeWhy = `See why: murmur status ${where}`;
-  if (model.spec.data === undefined)
+  if (!isTrained(model.spec))
     return [
       version === undefined
         ? `The pretrained model of ${name} is not stored yet. ${seeWhy}`

@@ -1,5 +1,5 @@
 /** What a rollback and a promotion change in a Model. Pure. See ADR 97. */
-import { ANNOTATIONS, agreedUidOf, type Model, type StoredVersionStatus } from '../../api/index.ts';
+import { ANNOTATIONS, agreedUidOf, type Model, type StoredVersionStatus, isTrained } from '../../api/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { heldBackText, versionText } from './figures.ts';
@@ -61,7 +61,7 @@ export function planRollback(model: Model, options: RollbackOptions): Plan {
   const { name } = model.metadata;
   const { to, train, where } = options;
   const { heldBack, servedVersion } = model.status ?? {};
-  if (model.spec.data === undefined)
+  if (!isTrained(model.spec))
     throw usageError(
       `The Model ${name} has no data, so it has only one version.`,
       'Create another Model for another base.',

@@ -1,5 +1,5 @@
 /** Finds the version that was asked for, or the one that answers predictions, and the proof that it is certified. */
-import { hasOwnProbe, servingPolicyOf } from '../../api/index.ts';
+import { dataOf, hasOwnProbe, servingPolicyOf } from '../../api/index.ts';
 import { bestVersionOf, parseBlockCid } from '../../network/chunks/index.ts';
 import { vouchedVersions } from '../../network/membership/index.ts';
 import type { Certificate } from '../../network/trust/index.ts';
@@ -53,7 +53,7 @@ export async function chooseVersion(
   if ('cid' in choice) return byCid(choice.cid, from, context);
   if (wanted === undefined && choice.kind === 'best' && from.model.spec.serving?.gate !== undefined)
     return approved(from, context);
-  const chosen = choice.kind === 'best' && hasOwnProbe(from.model.spec.data) ? await findChosen(from) : undefined;
+  const chosen = choice.kind === 'best' && hasOwnProbe(dataOf(from.model.spec)) ? await findChosen(from) : undefined;
   if (chosen !== undefined) return byCid(chosen, from, context);
   const answers = await findCertificate(from);
   const newest = await verified(answers, from, context);

@@ -64,6 +64,11 @@ export async function giveOwnData(options: OwnDataOptions, io: ClientIo): Promis
 /** @throws CommandError unless the Model trains on own data */
 export function specWithOwnData({ metadata: { name }, spec: stored }: Model): TrainingSpec {
   const spec = ModelSpec.parse(stored);
+  if (spec.code !== undefined)
+    throw usageError(
+      `The Model ${name} trains with code, which reads its own rows.`,
+      'Put the file where the code reads it, such as a volume in podTemplate of its runtime.',
+    );
   if (isTraining(spec) && spec.data.partition === 'own') return spec;
   throw usageError(
     `The Model ${name} does not train on own data.`,

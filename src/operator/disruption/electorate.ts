@@ -1,4 +1,4 @@
-import { findCondition, isTraining, LABELS, maxUnavailableOf, NODE_CONDITIONS } from '../../api/index.ts';
+import { findCondition, isTrained, LABELS, maxUnavailableOf, NODE_CONDITIONS } from '../../api/index.ts';
 import { type Existing, Pod, type Stores } from '../../lib/kube/index.ts';
 import { cappedWeights } from '../../network/trust/index.ts';
 import { type Network, ValidatorFleet, type ValidatorNode } from '../kinds.ts';
@@ -33,7 +33,7 @@ export function electorateOf(
     weight: seats === undefined ? stakeOf(node) : Number(seats.has(node.status?.stake?.publicKey)),
   }));
   const minimumVoters = minimumVotersOf(
-    lookup.modelsOf(stores, namespace, network).filter(({ spec }) => isTraining(spec)),
+    lookup.modelsOf(stores, namespace, network).filter(({ spec }) => isTrained(spec)),
   );
   const trusted = new Set(trustedVoters(weighted, ({ node }) => isConvicted(node), minimumVoters));
   return {

@@ -1,4 +1,4 @@
-import { findCondition, isTraining, meets, metricOf, REASONS } from '../../api/index.ts';
+import { findCondition, isTrained, meets, metricOf, REASONS } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
 import { isServed } from '../objects/effective-spec.ts';
 import {
@@ -38,7 +38,7 @@ export function modelConditions(
   const serving = servingCondition(found);
   const replicated = replicatedCondition(found);
   const failure = failureOf(found, refused, serving);
-  if (!isTraining(found.model.spec)) {
+  if (!isTrained(found.model.spec)) {
     const ready = failure ?? storedCondition(found, replicated, serving);
     return [ready, replicated, serving, ...kstatusOf(ready)];
   }
@@ -263,7 +263,7 @@ function replicatedCondition(found: Findings): DesiredCondition {
   const lost = lostReplicas(found);
   if (lost !== undefined) return lost;
   if (versions.version === undefined) {
-    const why = isTraining(model.spec)
+    const why = isTrained(model.spec)
       ? 'No version has been certified yet.'
       : 'The pretrained model is not stored yet.';
     return unknownCondition('Replicated', REASONS.NoVersion, why);

@@ -1,5 +1,6 @@
 import {
   type Condition,
+  dataOf,
   findCondition,
   hasValidationRows,
   isPlateau,
@@ -50,7 +51,7 @@ export function improvingCondition(
 ): DesiredCondition | undefined {
   const { spec } = model;
   if (!hasValidationRows(spec, policy)) return undefined;
-  const withOwnData = spec.data?.partition === 'own' ? reports : [];
+  const withOwnData = dataOf(spec)?.partition === 'own' ? reports : [];
   const newRowsAge = Math.max(0, ...withOwnData.map(({ report }) => report.ownDataAge ?? 0));
   const found = majority(({ certified, best }) => {
     if (certified === undefined) return undefined;

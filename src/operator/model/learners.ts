@@ -1,7 +1,7 @@
 /** What the ValidatorNodes of a network are to one Model. Pure. */
 import {
   isServer,
-  isTraining,
+  isTrained,
   isTrue,
   type ModelSpec,
   NODE_CONDITIONS,
@@ -20,7 +20,7 @@ export const isOutOfService = (node: ValidatorNode): boolean =>
 
 /** A pretrained model that is served as it is needs no votes. In a network without validators, its servers agree on its files. */
 export const isOnServersAlone = (spec: ModelSpec, nodes: readonly ValidatorNode[]): boolean =>
-  !isTraining(spec) && spec.pipeline === undefined && nodes.length > 0 && nodes.every(isServer);
+  !isTrained(spec) && spec.pipeline === undefined && nodes.length > 0 && nodes.every(isServer);
 
 /** @param nodes the validators and servers of the network */
 export function learnersOf(

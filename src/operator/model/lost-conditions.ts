@@ -3,6 +3,7 @@ import {
   ANNOTATIONS,
   agreedUidOf,
   findCondition,
+  isTrained,
   type ModelStatus,
   modelUid,
   ownFileOf,
@@ -147,7 +148,7 @@ function incompleteText(found: Findings, { cid, age }: Version): string {
 function incompleteVersions(found: Findings): readonly Version[] {
   const { model, learners, others = [], now, policy, served } = found;
   const { version } = found.versions;
-  if (version === undefined || model.spec.data === undefined || model.status?.agreedUid !== undefined) return [];
+  if (version === undefined || !isTrained(model.spec) || model.status?.agreedUid !== undefined) return [];
   const reports = currentReports(found).map(({ report }) => report);
   const pinned = policy.kind === 'pinned' ? reports.flatMap((report) => report.pinned ?? []).slice(0, 1) : [];
   // A recorded version may have been replaced and deleted. And the chunks of a new one move faster than reports arrive.

@@ -1,4 +1,4 @@
-import { findCondition, isTraining, isTrue, METRIC_NAMES, type ModelStatus, modelUid } from '../../api/index.ts';
+import { findCondition, isTrained, isTrue, METRIC_NAMES, type ModelStatus, modelUid } from '../../api/index.ts';
 import type { Model } from '../kinds.ts';
 import { type Gauges, SeriesSets, type Show } from '../metrics/gauges.ts';
 import { UNMET_HELP, unmetConditions } from '../metrics/unmet-conditions.ts';
@@ -118,7 +118,7 @@ export function modelMetrics(gauges: Gauges) {
       const labels = { namespace, network: model.spec.network, model: name };
       unmet.set(labels, unmetConditions(status.conditions));
       // The other metrics are about training and votes, and so are their alerts.
-      if (!isTraining(model.spec)) return;
+      if (!isTrained(model.spec)) return;
       const show = series.replace(`${namespace}/${name}`);
       const reports = learners.flatMap(({ node, received }) => {
         const report = isFresh(received, now) ? modelReport(received, uid) : undefined;

@@ -1,5 +1,6 @@
 import {
   findCondition,
+  isTrained,
   isVersionNumber,
   PRETRAINED_REASONS,
   REASONS,
@@ -74,7 +75,7 @@ export function servingCondition(all: Findings): DesiredCondition {
 
 function whyNobody({ model: { spec }, policy }: Findings): string {
   const none = `No ValidatorNode of network ${spec.network} matches serving.validatorSelector`;
-  if (policy.kind === 'latest' && spec.data !== undefined)
+  if (policy.kind === 'latest' && isTrained(spec))
     return `${none} and trains the model, as serving.version latest requires. Set serving.version to best, or select trainers.`;
   if (spec.serving?.receipts === 'always')
     return `${none} and has a stake key, as serving.receipts always requires. Select validators instead of servers.`;

@@ -1,7 +1,7 @@
 import {
   agreedUidOf,
   isHigherBetter,
-  isTraining,
+  isTrained,
   isVersionNumber,
   MODEL_CONDITIONS,
   type ModelSpec,
@@ -50,9 +50,8 @@ export function modelStatus(
   const { model, now, shards, learners, listening } = world;
   const { generation } = model.metadata;
   const { observedData, isChanged, reports } = dataInUse(world);
-  const isTrained = isTraining(model.spec);
   const pretrained = pretrainedStatus(world);
-  const versions = isTrained ? versionStatus(world) : baseVersionStatus(world, pretrained?.base);
+  const versions = isTrained(model.spec) ? versionStatus(world) : baseVersionStatus(world, pretrained?.base);
   const isGone = learners.length === 0 || (model.status?.version?.age ?? 0) > (versions.version?.age ?? 0);
   const isOutdated = isChanged || isGone;
   const before = isOutdated ? undefined : model.status;
@@ -62,11 +61,11 @@ export function modelStatus(
   const { defaultVersion = defaultVersionOf(model), serviceRefusal } = world;
   const policy = servingPolicyOf(effectiveSpec(model, defaultVersion));
   const majority = majorityAmong(world, reports);
-  const roles = isTrained
+  const roles = isTrained(model.spec)
     ? servedStatus(world, { policy, majority, versions, isGone, isDataChanged: isChanged })
     : servedBase(versions.version);
   const { status: served, promoted } = roles;
-  const validators = countServing(world, isTrained ? served.servedVersion?.cid : undefined, isWaiting);
+  const validators = countServing(world, isTrained(model.spec) ? served.servedVersion?.cid : undefined, isWaiting);
   const measured = numbers(model.spec, reports, before);
   const improving = improvingCondition(model, policy, majority, isOutdated, reports);
   const found = { ...world, reports, goal, pretrained, versions, isWaiting, policy, served, promoted, improving };
@@ -102,7 +101,7 @@ export function modelStatus(
     ...defaultedStatus(model),
     ...(warnings.length === 0 ? {} : { warnings: warnings }),
     ...defined({ pretrained }),
-    ...(isTrained
+    ...(isTrained(model.spec)
       ? {
           ...toleranceOf(world),
           observedData,

@@ -1,4 +1,4 @@
-import { findCondition, modelUid, REASONS } from '../../api/index.ts';
+import { findCondition, isTrained, modelUid, REASONS } from '../../api/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
 import { isFresh, modelReport } from '../reports/received-report.ts';
@@ -33,7 +33,7 @@ export function stillLoading(found: Findings): DesiredCondition | undefined {
 function missingStep({ model }: Findings, report: ModelReport | undefined): string | undefined {
   if (report === undefined || !isCurrent(model, report))
     return 'does not run the current spec yet. If this lasts, see its log: its release may be too old for the spec';
-  if (model.spec.data === undefined) return undefined;
+  if (!isTrained(model.spec)) return undefined;
   if (report.loading !== undefined) return 'is reading the data';
   // In every release, a loss proves that the data were read and the trainer runs. A closed job has no trainer.
   return report.loss === null && report.isPaused !== true
@@ -57,7 +57,7 @@ export function isAnswered(found: Findings): boolean {
   const isRight = (answer: string): boolean => {
     if (policy.kind === 'pinned') return answer === named;
     // While training finds better versions, a server can be one ahead of the status.
-    return named === undefined || answer !== UNCERTIFIED || model.spec.data === undefined;
+    return named === undefined || answer !== UNCERTIFIED || !isTrained(model.spec);
   };
   const current = new Set(reports.map(({ node }) => node));
   return learners.some((learner) => {

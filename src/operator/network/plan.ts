@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { isTraining, isVersionNumber, modelUid, PORTS } from '../../api/index.ts';
+import { isTrained, isVersionNumber, modelUid, PORTS } from '../../api/index.ts';
 import {
   type CharterModel,
   hasData,
@@ -168,7 +168,7 @@ function charterModel(model: Model, members: readonly Member[], apiKeys: ApiKeyD
   const { name, generation = 0 } = model.metadata;
   const uid = modelUid(model);
   const labels = labelsOf(model);
-  const certified = isTraining(model.spec) ? certifiedOf(model, members) : {};
+  const certified = isTrained(model.spec) ? certifiedOf(model, members) : {};
   return {
     uid,
     name,

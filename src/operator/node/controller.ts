@@ -1,6 +1,6 @@
 import {
   type Condition,
-  isTraining,
+  isTrained,
   modelUid,
   NODE_CONDITIONS,
   selectable,
@@ -284,11 +284,11 @@ function statusOf(
   deps: ReconcileDependencies,
 ): ValidatorNodeStatus {
   const models = lookup.modelsOf(stores, key.namespace, world.node.spec.network);
-  const isTrained = ({ spec }: Model): boolean => isTraining(spec) && trains(selectable(world.node), spec);
+  const isTrainedHere = ({ spec }: Model): boolean => isTrained(spec) && trains(selectable(world.node), spec);
   const status = nodeStatus(
     world,
-    new Map(models.filter(isTrained).map((model) => [modelUid(model), model.metadata.name])),
-    new Map(models.map((model) => [modelUid(model), isTrained(model) ? whyPaused(model) : 'NoData'])),
+    new Map(models.filter(isTrainedHere).map((model) => [modelUid(model), model.metadata.name])),
+    new Map(models.map((model) => [modelUid(model), isTrainedHere(model) ? whyPaused(model) : 'NoData'])),
   );
   const whole: ValidatorNodeStatus = { ...status, ...givenUpVersions(world, models) };
   return deps.features.reduce((next, feature) => feature.status(next, world, models), whole);

@@ -1,4 +1,4 @@
-import { isTraining } from '../../api/index.ts';
+import { isTrained } from '../../api/index.ts';
 import { convertedStageBytes, ownStoredBytes } from '../../ml/pipeline/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
 import { partOf, type ShardVersion } from './parts.ts';
@@ -44,7 +44,7 @@ export interface Room {
 }
 
 export function roomOf(models: readonly Model[]): Room {
-  const trained = models.filter(({ spec }) => isTraining(spec));
+  const trained = models.filter(({ spec }) => isTrained(spec));
   const whole = models.filter(({ spec }) => spec.pipeline === undefined);
   const ofSplits = models.map(({ spec, status }) => {
     const base = status?.pretrained?.base;

@@ -148,7 +148,7 @@ describe.runIf(helm.found)('the admission policy', () => {
 
   it.each<[KindName, object]>([
     ['Model', model({ endpoint: 'https://hub.test' })],
-    ['Model', { code: { runtime: 'torch', image: 'b:1' }, data: { partition: 'own' } }],
+    ['Model', { code: { runtime: 'torch', image: 'b:1' } }],
     ['ValidatorNode', {}],
     ['ValidatorFleet', { replicas: 1 }],
     ['ValidatorFleet', fleet(pod({ nodeSelector: { pool: 'a' } }))],

@@ -7,7 +7,7 @@ const runtime = { name: 'torch', image: 'acme/torch:2' };
 const withCode = (title: string, spec: object, says?: string): Case => ({
   title: `with code ${title}`,
   kind: 'Model',
-  spec: { code, data, ...spec },
+  spec: { code, ...spec },
   ...(says && { says }),
 });
 
@@ -40,14 +40,18 @@ export const CODE_CASES: readonly Case[] = [
     },
   }),
   withCode('and a gate', { serving: { gate: {} } }),
-  withCode('and no data', { data: undefined }, 'set data.partition: own'),
-  withCode('and shared data', { data: { ...data, source: { builtin: 'digits' } } }, 'without data.source'),
+  withCode('and selected trainers', { learning: { validatorSelector: { pool: 'gpu' } } }),
+  withCode('and weights by rows', { learning: { weighByRows: true } }),
+  withCode('and the partition that it implies', { data }),
+  withCode('and another partition', { data: { partition: 'byLabel' } }, 'any data.partition but own'),
+  withCode('and shared data', { data: { ...data, source: { builtin: 'digits' } } }, 'data.source and any'),
   withCode('and a preset', { architecture: { preset: 'mlp' } }, 'architecture.preset cannot be used with code'),
   withCode('and a label', { data: { ...data, label: 'y' } }, 'data.label cannot be used with code'),
   withCode('and epochs', { learning: { epochs: 3 } }, 'set code.rounds'),
   withCode('and an aggregator', { learning: { strategy: 'federated' } }, 'must be gossip with code'),
   withCode('and a Service', { serving: { service: { type: 'NodePort' } } }, 'answers no requests'),
-  { ...withCode('that gets more rounds', { code: { ...code, rounds: 9 } }), before: { code, data } },
+  { ...withCode('that gets more rounds', { code: { ...code, rounds: 9 } }), before: { code } },
+  { ...withCode('that drops its data', {}), before: { code, data } },
   {
     ...withCode('that is added later', {}, 'code cannot be added or removed'),
     before: { data: { source: { builtin: 'digits' } } },

@@ -7,8 +7,7 @@ import type { ModelReport } from '../../../src/network/overlay/index.ts';
 import { Model } from '../../../src/operator/kinds.ts';
 import { fleet, has, model, type Stage, setStage, untilSettled } from './stage.ts';
 
-const withRounds = (rounds: number): object =>
-  model('own', { data: { partition: 'own' }, code: { runtime: 'torch', rounds } });
+const withRounds = (rounds: number): object => model('own', { data: undefined, code: { runtime: 'torch', rounds } });
 const withImage = (image: string): object => fleet('flock', 1, { runtimes: [{ name: 'torch', image }] });
 
 let stage: Stage;

@@ -6,7 +6,7 @@ const runtime = { name: 'torch', image: 'acme/torch:2' };
 /** A Model with code, whatever it was before. */
 const withCode = {
   code: { runtime: runtime.name },
-  data: { partition: 'own' },
+  data: undefined,
   task: undefined,
   architecture: undefined,
   learning: undefined,

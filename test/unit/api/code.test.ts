@@ -18,7 +18,8 @@ import { defaultedStatus, modelWarnings } from '../../../src/operator/model/writ
 import { effectiveSpec } from '../../../src/operator/objects/effective-spec.ts';
 
 const SCHEMA = customResourceDefinition('Model').spec.versions[0]?.schema.openAPIV3Schema as Schema;
-const CODE = { code: { runtime: 'torch' }, data: { partition: 'own' } };
+const CODE = { code: { runtime: 'torch' } };
+const WITH_DATA = { ...CODE, data: { partition: 'own' } };
 const STOPPING = { ...CODE, learning: { earlyStopping: {} } };
 
 /** A Model after the API server has stored it, and the operator has written its status. */
@@ -95,6 +96,28 @@ describe('the defaults of a Model with code', () => {
   });
 });
 
+describe('code implies own data', () => {
+  test('so validators get the same spec whether these are written or not', () => {
+    expect(effectiveSpec(created(CODE)).data?.partition).toBe('own');
+    expect(effectiveSpec(created(CODE))).toEqual(effectiveSpec(created(WITH_DATA)));
+    expect(created(CODE).status).toEqual(created(WITH_DATA).status);
+  });
+
+  test.each(['iid', 'byLabel'])('and refuses the partition %s', (partition) => {
+    const { error } = ModelSpec.safeParse({ ...CODE, data: { partition, source: { builtin: 'digits' } } });
+    expect(error?.issues.map(({ message }) => message).join()).toContain('any data.partition but own');
+  });
+
+  test.each([
+    ['learning.audit', {}],
+    ['learning.workers', { admit: 'Invited' }],
+    ['learning.privacy', { epsilon: '1' }],
+  ])('so the refusal of %s does not ask for data', (path, value) => {
+    const { error } = ModelSpec.safeParse(withValue(CODE, path, value));
+    expect(error?.issues.map(({ message }) => message)).toEqual([expect.stringContaining('cannot be used with code')]);
+  });
+});
+
 describe('a field without effect on code', () => {
   test.each([
     ['architecture.preset', 'mlp'],
@@ -107,7 +130,7 @@ describe('a field without effect on code', () => {
     ['serving.validatorSelector', { pool: 'web' }],
     ['serving.service', {}],
   ])('is refused: %s', (path, value) => {
-    const { error } = ModelSpec.safeParse(withValue(CODE, path, value));
+    const { error } = ModelSpec.safeParse(withValue(WITH_DATA, path, value));
     expect(error?.issues.map(({ message }) => message).join()).toContain(`${path} cannot be used with code`);
   });
 
@@ -119,7 +142,7 @@ describe('a field without effect on code', () => {
     ['learning.optimizer.name', 'adam', 'learning.optimizer'],
     ['serving.receipts', 'onRequest', 'serving.receipts'],
   ])('gets one warning: %s', (path, value, named) => {
-    expect(modelWarnings(created(withValue(CODE, path, value)))).toEqual([
+    expect(modelWarnings(created(withValue(WITH_DATA, path, value)))).toEqual([
       expect.stringContaining(`${named} has no effect with code`),
     ]);
   });

@@ -24,7 +24,7 @@ const USES: Readonly<Record<FeatureName, Values>> = {
   trainers: { 'learning.validatorSelector': { pool: 'gpu' } },
   workers: { 'learning.workers.admit': 'Invited' },
   resume: { 'learning.resumeFrom': '100' },
-  code: { 'code.runtime': 'torch', data: { partition: 'own' } },
+  code: { 'code.runtime': 'torch', data: undefined },
   agreement: {},
   job: {},
 };

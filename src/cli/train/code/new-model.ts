@@ -52,7 +52,6 @@ export function newCodeModel(options: CodeModelOptions) {
     spec: defined({
       network: network === DEFAULT_NETWORK ? undefined : network,
       code: defined({ runtime, upload, command, config, rounds, loss, ignoreStrategy }),
-      data: { partition: 'own' },
       learning: localSteps === undefined ? undefined : { localSteps },
       shards: validators < SHARD_REPLICAS ? { replicas: validators } : undefined,
     }),

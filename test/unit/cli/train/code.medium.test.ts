@@ -36,7 +36,7 @@ const modelWith = (status: object = {}, more: object = {}): Model =>
   Model.parse({
     ...convergedModel(),
     metadata: { name: 'spirals', namespace: 'default', uid: 'u', generation: 2 },
-    spec: { code: { ...code, ...more }, data: { partition: 'own' } },
+    spec: { code: { ...code, ...more } },
     status: { observedGeneration: 2, ...status },
   });
 const version = { ...convergedModel().status!.version!, age: 15, certifiedBy: '2 of 2' };
@@ -87,7 +87,6 @@ describe('murmur train with code, before anything is sent', () => {
       metadata: { name: 'spirals' },
       spec: {
         code: { runtime: 'local', upload: { file: 'train.py' }, rounds: 3, config: { a: '1', b: 'x=y' } },
-        data: { partition: 'own' },
         learning: { localSteps: 7 },
       },
     });
