@@ -10,7 +10,7 @@ import type { Io } from '../io.ts';
 const TIMEOUT_MS = 2000;
 
 const customKind = (kind: string) =>
-  defineKind<KubeObject>({
+  defineKind<KubeObject & { readonly spec?: { readonly code?: object } }>({
     group: 'murmuration.dev',
     version: 'v1alpha1',
     kind,
@@ -22,6 +22,7 @@ const kinds = {
   validators: customKind('ValidatorNode'),
   fleets: customKind('ValidatorFleet'),
   models: customKind('Model'),
+  modelsWithCode: customKind('Model'),
   namespaces: Namespace,
 } as const;
 
@@ -45,7 +46,8 @@ async function namesOf({ named, flags }: Completion, io: Io): Promise<readonly s
   const list = async (name: ResourceKind): Promise<readonly string[]> => {
     const scope = name === 'namespaces' ? {} : { namespace };
     const { items } = await client.list(kinds[name] as (typeof kinds)['models'], { ...scope, signal });
-    return items.map(({ metadata }) => metadata.name);
+    const fitting = items.filter(({ spec }) => name !== 'modelsWithCode' || spec?.code !== undefined);
+    return fitting.map(({ metadata }) => metadata.name);
   };
   try {
     return (await Promise.all(named.map(list))).flat();

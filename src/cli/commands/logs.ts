@@ -3,7 +3,7 @@ import { failed, reasonOf, usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { chooseLogs, type LogContainer } from '../logs/choose-logs.ts';
+import { chooseLogs, type LogContainer, whyNoTrainingLog } from '../logs/choose-logs.ts';
 import { after, followLog, type Position } from '../logs/follow-log.ts';
 import { lineText, outputText } from '../logs/line-text.ts';
 import { mergeLogs } from '../logs/merge-logs.ts';
@@ -44,9 +44,17 @@ export async function logs(flags: LogsFlags, io: Io): Promise<void> {
     }
     const logs = [...validators, ...(previous === true ? [] : await findTraining())];
     if (logs.length === 0) {
-      const none = 'There are no such training pods. They and their logs exist only while a Model with code trains.';
-      if (flags.follow !== true) throw failed(none, `See the state of the Model: murmur status ${where}`);
-      io.note(`${none} Waiting for one.`);
+      const none = await whyNoTrainingLog(connection, training, io.signal);
+      const follow = [
+        'murmur logs',
+        ...flags.names,
+        ...(flags.container === 'code' ? ['--container code'] : []),
+        '--follow',
+        where,
+      ];
+      if (flags.follow !== true)
+        throw failed(none, `To keep the output of the next run, start this before it: ${follow.join(' ')}`);
+      io.note(`${none} Waiting for a training pod.`);
     }
     const print = printer(flags, logs, io);
     const refusals: string[] = [];

@@ -1,5 +1,6 @@
 import { glob } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type ModelStatus, roundOfVersion } from '../../api/index.ts';
 import { chooseModel } from '../../client/cluster/choose.ts';
 import { toCommandError, withConnection } from '../../client/cluster/connection.ts';
 import { listFleets } from '../../client/cluster/list.ts';
@@ -42,7 +43,7 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
   const version = flags.version === undefined ? undefined : parseVersion(flags.version);
   const shown = flags.out ?? (await defaultFolder(model, io.folder));
   const target = await targetFolder(shown, io.folder);
-  const { pulled, isCode } = await withConnection(flags, io, async (connection) => {
+  const { pulled, code } = await withConnection(flags, io, async (connection) => {
     const listed = await listFleets(connection.client, connection.namespace, io.signal);
     const chosen = chooseModel(listed, model, connection);
     const { spec, status } = chosen;
@@ -58,7 +59,7 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
       : stepsOf(pullOptions, context);
     try {
       await runSteps(run.steps, io, (reason) => abort.abort(reason));
-      return { pulled: await run.outcome(), isCode: spec.code !== undefined };
+      return { pulled: await run.outcome(), code: spec.code && (status?.code ?? {}) };
     } catch (error) {
       if (!io.signal.aborted && !isOnlyBase && version === undefined) checkNotLost(chosen, 'Replicated');
       if (!io.signal.aborted) throw toCommandError(error, connection);
@@ -76,15 +77,15 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
   });
   for (const warning of pulled.warnings) io.err.write(`Warning: ${warning}\n`);
   if (flags.output === 'json') printJson(io.out, 'Pulled', pulled);
-  else io.out.write(`${pulledText(pulled, shown, isCode).join('\n')}\n`);
+  else io.out.write(`${pulledText(pulled, shown, code).join('\n')}\n`);
 }
 
 function pulledText(
   { model, format, merged, version, signedBy, vouchedFor, verifiedThrough }: Pulled,
   shown: string,
-  isCode: boolean,
+  code: ModelStatus['code'],
 ): readonly string[] {
-  const { file, usage } = mainFileOf(format, isCode);
+  const { file, usage } = mainFileOf(format, code !== undefined);
   const next = `Next:  ${usage(`${shown}/${file}`)}`;
   if (format === 'transformers' && !merged)
     return [
@@ -94,8 +95,10 @@ function pulledText(
     ];
   const by = signersText(signedBy, vouchedFor);
   const how = verifiedThrough === undefined ? 'signed' : 'named as the best in a later version that was signed';
+  const round = roundOfVersion(code, version.trainedUpdates);
+  const ofCode = round === undefined ? `version ${version.updates}` : `round ${round}`;
   return [
-    `${model} at ${count(version.updates)} ${isCode ? 'rounds' : 'updates'}, ${how} by ${by}: ${merged ? 'merged into its base' : bytes(version.bytes)} in ${shown}`,
+    `${model} at ${code === undefined ? `${count(version.updates)} updates` : ofCode}, ${how} by ${by}: ${merged ? 'merged into its base' : bytes(version.bytes)} in ${shown}`,
     `version ${version.cid}`,
     next,
   ];

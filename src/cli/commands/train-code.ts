@@ -6,6 +6,7 @@ import { type Listed, listedKinds, listFleets, listNetworks } from '../../client
 import { failed, usageError } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
+import { quoted } from '../../client/repeated-flags.ts';
 import { changeSpec, createModel, type WrittenModel } from '../../client/train/write-model.ts';
 import type { PackedUpload } from '../../client/upload/pack.ts';
 import { keyOf } from '../../lib/kube/index.ts';
@@ -13,23 +14,25 @@ import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { yamlText } from '../render/yaml.ts';
 import { type Cluster, confirmSending, findCluster, findModel, startCluster } from '../train/cluster.ts';
-import { firstAgeOf, followCode } from '../train/code/follow.ts';
+import { commandOf, earlierArguments, earlierPython } from '../train/code/command.ts';
+import { followCode } from '../train/code/follow.ts';
 import {
   type CodeFlags,
   codeChanges,
   codeNameOf,
   codeToContinue,
-  commandOf,
   keptFlags,
   newCodeModel,
   withEarlierFlags,
 } from '../train/code/new-model.ts';
-import { prepareCode } from '../train/code/prepare.ts';
+import { type PreparedCode, prepareCode } from '../train/code/prepare.ts';
 import { printCodeResult } from '../train/code/print-result.ts';
-import { findPython } from '../train/code/python.ts';
+import { choosePython } from '../train/code/python.ts';
+import { checkRoom, needsOfCode } from '../train/code/room.ts';
 import { chooseRuntime, fleetsWithoutLocal, LOCAL_RUNTIME, networkForCode } from '../train/code/runtime.ts';
 import type { CodeSource } from '../train/code/source.ts';
 import { chooseFleet } from '../train/fleet.ts';
+import { KEEPS_GATE } from '../train/gate.ts';
 import { checkName } from '../train/new-model.ts';
 import { fleetOfDryRun } from '../train/printed-network.ts';
 import { sendData, whileTraining } from '../train/send.ts';
@@ -39,6 +42,8 @@ import { applyManifest } from '../up/manifest.ts';
 export interface TrainCodeFlags extends CodeFlags, ClusterFlags, OutputFlags {
   readonly name?: string;
   readonly network?: string;
+  /** False with --no-gate. */
+  readonly gate?: boolean;
   readonly embedded?: boolean;
   readonly dryRun?: boolean;
   readonly yes?: boolean;
@@ -46,50 +51,63 @@ export interface TrainCodeFlags extends CodeFlags, ClusterFlags, OutputFlags {
   readonly timeout: number;
 }
 
-interface Run {
+interface Run extends PreparedCode {
   readonly settings: TrainCodeFlags & { readonly name: string };
   readonly source: CodeSource;
   readonly cluster: Cluster;
   /** The Model that has the name already. */
   readonly earlier: Model | undefined;
-  readonly packed: PackedUpload;
   readonly command: readonly string[];
+  /** What the Model keeps although the command line does not have it, such as `--rounds 3`. */
+  readonly kept: readonly string[];
 }
 
-/** The size of a script's model is not known before it runs, so it gets validators that could hold a pretrained one. */
-const sizesOf = ({ bytes }: PackedUpload) => ({ bytes, isPretrained: true, machineBytes: totalmem() });
+/** The size of a script's model is not known before it runs. A new fleet is that for a pretrained model, which holds the largest one. */
+const sizesOf = ({ packed, weights, earlier }: Run) => ({
+  bytes: packed.bytes,
+  isPretrained: true,
+  needs: weights === undefined ? undefined : needsOfCode(weights, earlier?.spec),
+  machineBytes: totalmem(),
+});
 
 /** Trains a Model with the user's code. Nothing is created before the code has been checked. */
 export async function trainCode(source: CodeSource, flags: TrainCodeFlags, io: Io): Promise<void> {
   try {
-    checkName(flags.name);
-    const settings = { ...flags, name: flags.name ?? codeNameOf(source) };
-    const cluster = await findCluster(settings, io);
-    const isLocal = cluster.embedded !== undefined;
-    const python = isLocal || flags.python !== undefined ? await findPython(flags.python, io) : undefined;
-    const earlier = cluster.isNew || flags.dryRun ? undefined : await findModel(cluster, settings.name, io);
-    const before = earlier && codeToContinue(earlier, settings.network);
-    const packed = await prepareCode(source, python, withEarlierFlags(before, flags), io);
-    const run = {
-      settings,
-      source,
-      cluster,
-      earlier,
-      packed,
-      command: commandOf(source, isLocal ? python : undefined),
-    };
+    const run = await prepareRun(source, flags, io);
     await (flags.dryRun === true ? printModel : trainModel)(run, io);
   } catch (error) {
     throw io.signal.aborted ? failed('Interrupted.', 'Run the same command again to go on.') : error;
   }
 }
 
-async function printModel({ settings, cluster, packed, command }: Run, io: Io): Promise<void> {
+async function prepareRun(source: CodeSource, flags: TrainCodeFlags, io: Io): Promise<Run> {
+  checkName(flags.name);
+  const settings = { ...flags, name: flags.name ?? codeNameOf(source) };
+  const cluster = await findCluster(settings, io);
+  const isLocal = cluster.embedded !== undefined;
+  const earlier = cluster.isNew || flags.dryRun ? undefined : await findModel(cluster, settings.name, io);
+  const before = earlier && codeToContinue(earlier, settings.network);
+  const needsPython = isLocal || flags.python !== undefined;
+  const chosen = needsPython ? await choosePython(flags.python, earlierPython(before), io) : undefined;
+  const prepared = await prepareCode(source, chosen?.python, withEarlierFlags(before, flags), io);
+  const scriptArguments = flags.scriptArguments ?? earlierArguments(source, before);
+  const command = commandOf(source, { localPython: isLocal ? chosen?.python : undefined, scriptArguments, before });
+  const keptArguments = flags.scriptArguments === undefined ? scriptArguments.map(quoted) : [];
+  const kept = [
+    ...(before === undefined ? [] : keptFlags(before, flags)),
+    ...(chosen?.isKept ? [`--python ${quoted(chosen.python)}`] : []),
+    ...(keptArguments.length === 0 ? [] : ['--', ...keptArguments]),
+  ];
+  return { ...prepared, settings, source, cluster, earlier, command, kept };
+}
+
+async function printModel(run: Run, io: Io): Promise<void> {
+  const { settings, cluster, packed, command } = run;
   const isLocal = cluster.embedded !== undefined;
   const runtime = settings.runtime ?? (isLocal ? LOCAL_RUNTIME.name : undefined);
   if (runtime === undefined)
     throw usageError('A dry run does not ask the cluster for its runtimes.', 'Name the one to use with --runtime.');
-  const choice = isLocal ? await fleetOfDryRun(settings, async () => sizesOf(packed), io) : undefined;
+  const choice = isLocal ? await fleetOfDryRun(settings, async () => sizesOf(run), io) : undefined;
   const network = choice?.network ?? settings.network ?? DEFAULT_NETWORK;
   const validators = choice?.validators;
   const model = newCodeModel({ ...settings, network, validators, runtime, command, upload: packed.source });
@@ -109,11 +127,7 @@ async function trainModel(run: Run, io: Io): Promise<void> {
   await withConnection(cluster.flags, { ...io, signal: new AbortController().signal }, async (connection) => {
     const written = await writeModel(connection, run, io);
     await sendData(connection, written, packed, io);
-    const following = {
-      timeout: settings.timeout,
-      isNew: written.isNew,
-      firstAge: firstAgeOf(run.earlier, written.model),
-    };
+    const following = { timeout: settings.timeout, isNew: written.isNew };
     const model = await whileTraining(connection, written, followCode(connection, written.model, following, io), io);
     printCodeResult(run, model, io);
   });
@@ -122,7 +136,7 @@ async function trainModel(run: Run, io: Io): Promise<void> {
 /** Asks, gives an embedded cluster its fleet and runtime, and creates or changes the Model. */
 async function writeModel(connection: Connection, run: Run, io: Io): Promise<WrittenModel> {
   const { client, namespace, where } = connection;
-  const { settings, source, cluster, earlier, packed } = run;
+  const { settings, source, cluster, earlier, packed, weights, command, kept } = run;
   const isLocal = cluster.embedded !== undefined;
   const before = earlier?.spec.code;
   const listed: Listed = {
@@ -132,7 +146,7 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   const wanted = settings.runtime ?? before?.runtime ?? (isLocal ? LOCAL_RUNTIME.name : undefined);
   const addsRuntime = isLocal && wanted === LOCAL_RUNTIME.name;
   const { network, validators, fleet } = chooseFleet(listed, {
-    ...sizesOf(packed),
+    ...sizesOf(run),
     network: earlier?.spec.network ?? settings.network ?? networkForCode(listed, wanted),
     replicas: earlier?.spec.shards.replicas,
     isOwnCluster: addsRuntime,
@@ -142,11 +156,11 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   const lacking = addsRuntime ? fleetsWithoutLocal(listed, network) : [];
   const others = listed.fleets.filter((one) => !lacking.includes(one));
   const runtime = chooseRuntime({ ...listed, fleets: others }, network, wanted);
-  const options = { ...settings, namespace, network, validators, runtime, upload: packed.source };
-  const command = commandToWrite(run, before);
+  if (weights !== undefined) checkRoom(listed, { network, weights, needs: needsOfCode(weights, earlier?.spec), where });
+  const options = { ...settings, namespace, network, validators, runtime, command, upload: packed.source };
   detail('model', `${settings.name} ${before === undefined ? 'is new' : continuationText(before, packed)}`, io);
-  const kept = before === undefined ? [] : keptFlags(before, settings);
   if (kept.length > 0) detail('note', printable(`The Model keeps ${kept.join(' ')}`), io);
+  if (settings.gate === false && earlier?.spec.serving?.gate !== undefined) detail('note', KEEPS_GATE, io);
   const size = plural(validators, fleet ? 'new validator' : 'validator');
   detail('fleet', `${size} in network ${network}, with the runtime ${runtime}`, io);
   if (isLocal) detail('warning', 'Nothing is isolated: the code runs as you, and can read all your files.', io);
@@ -155,13 +169,9 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   if (fleet !== undefined) await applyManifest(client, [fleet], namespace);
   for (const one of lacking) await addLocalRuntime(connection, one);
   return earlier === undefined
-    ? createModel(client, newCodeModel({ ...options, command }))
-    : changeSpec(client, earlier, codeChanges({ ...options, command }));
+    ? createModel(client, newCodeModel(options))
+    : changeSpec(client, earlier, codeChanges(options));
 }
-
-/** In an image, the command may have been edited, for example to use torchrun. It stays as long as the same file runs. */
-const commandToWrite = ({ cluster, source, command }: Run, before: ModelCode | undefined): readonly string[] =>
-  cluster.embedded === undefined && before?.upload?.file === source.file ? (before.command ?? command) : command;
 
 const continuationText = (before: ModelCode, packed: PackedUpload): string =>
   before.upload?.cid === packed.source.cid ? 'has this code already' : 'goes on with the changed code';

@@ -14,7 +14,7 @@ import { hasOutdatedResume, rollbackToEnd } from '../train/after-rollback.ts';
 import { type Cluster, confirmSending, findCluster, findModel, startCluster } from '../train/cluster.ts';
 import { checkAuditedEpochs, continuation, learningChanges, specToContinue } from '../train/earlier-model.ts';
 import { chooseFleet, type FleetOptions } from '../train/fleet.ts';
-import { whyGateIsGone, whyNoGate } from '../train/gate.ts';
+import { KEEPS_GATE, whyGateIsGone, whyNoGate } from '../train/gate.ts';
 import type { InspectFlags } from '../train/inspect.ts';
 import type { LoraFlags } from '../train/lora-flags.ts';
 import { newModel } from '../train/new-model.ts';
@@ -187,8 +187,7 @@ function changeModel(
   const clearsResume = earlier.spec.data?.source.upload?.cid !== packed.source.cid && hasOutdatedResume(earlier);
   if (clearsResume)
     detail('note', 'learning.resumeFrom is removed, so that training goes on from the best version.', io);
-  if (settings.gate === false && earlier.spec.serving?.gate !== undefined)
-    detail('note', '--no-gate is for new Models. This one keeps its spec.serving.gate.', io);
+  if (settings.gate === false && earlier.spec.serving?.gate !== undefined) detail('note', KEEPS_GATE, io);
   const data = { ...found.data, source: { upload: packed.source } };
   return changeData(client, earlier, data, clearsResume ? { ...learning, resumeFrom: null } : learning);
 }

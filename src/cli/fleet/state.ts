@@ -2,7 +2,35 @@
  * Summarises the custom resources of a namespace: `up`, `status` and `top` show this, and `-o json` prints it. A pure
  * function of the listed objects and the time.
  */
-import { type Condition, type Conditioned, findCondition, heldOutWarnings, isJointNetwork, isTrainingServed, type MetricName, type Metrics, MODEL_CONDITIONS, type Model, type ModelShard, mainMetricOf, NODE_CONDITIONS, parseMetrics, REASONS, readyText, type TaskName, trainingMetricsOf, type ValidatorFleet, type ValidatorNode, type VersionsOfModel, versionsOfModel, type WorkersStatus, type WorkStatus, whyUnaudited, isTrained } from '../../api/index.ts';
+import {
+  type Condition,
+  type Conditioned,
+  findCondition,
+  heldOutWarnings,
+  isJointNetwork,
+  isTrained,
+  isTrainingServed,
+  type MetricName,
+  type Metrics,
+  MODEL_CONDITIONS,
+  type Model,
+  type ModelShard,
+  type ModelStatus,
+  mainMetricOf,
+  NODE_CONDITIONS,
+  parseMetrics,
+  REASONS,
+  readyText,
+  type TaskName,
+  trainingMetricsOf,
+  type ValidatorFleet,
+  type ValidatorNode,
+  type VersionsOfModel,
+  versionsOfModel,
+  type WorkersStatus,
+  type WorkStatus,
+  whyUnaudited,
+} from '../../api/index.ts';
 import type { Listed } from '../../client/cluster/list.ts';
 import { compareNames, defined } from '../../lib/base/index.ts';
 import { type ChainLine, chainLines } from './chain-line.ts';
@@ -52,7 +80,7 @@ export interface ModelLine extends VersionsOfModel {
   /** Set once training has ended after `learning.epochs`. */
   readonly epochsCompleted?: true;
   /** Set if it trains with its own code. Its updates are rounds then, and it answers no requests. */
-  readonly code?: { readonly rounds?: number; readonly completed: boolean };
+  readonly code?: Omit<NonNullable<ModelStatus['code']>, 'finished'> & { readonly completed: boolean };
   readonly serving?: {
     /** best, latest or pinned. */
     readonly policy: string;
@@ -203,6 +231,7 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
   const warnings = [...(model.status?.warnings ?? []), ...heldOutWarnings(model)];
   const isStopped = isCurrent && improving === 'False' && model.spec.learning.earlyStopping !== undefined;
   const serving = model.spec.code === undefined ? status?.serving : undefined;
+  const { finished: _, ...run } = status?.code ?? {};
   const completed = isCurrent && findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.RoundsCompleted;
   return defined({
     ...objectKeyOf(model),
@@ -222,7 +251,7 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
     privacy: privacyOf(model),
     epochsCompleted: findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.EpochsCompleted || undefined,
     budgetSpent: findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.PrivacyBudgetSpent || undefined,
-    code: model.spec.code && defined({ rounds: status?.code?.rounds, completed }),
+    code: model.spec.code && { ...run, completed },
     ...versionsOfModel(model),
     serving:
       serving &&

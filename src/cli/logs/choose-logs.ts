@@ -1,8 +1,9 @@
 /** Turns the names and the container of `murmur logs` into logs of validators and of training pods. */
-import { LABELS } from '../../api/index.ts';
+import { findCondition, LABELS, MODEL_CONDITIONS, type Model, REASONS } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
 import { failed, usageError } from '../../client/errors.ts';
+import { printable } from '../../client/pod/exchange.ts';
 import { Forbidden, NotFound } from '../../lib/kube/index.ts';
 import { chooseNodes } from '../fleet/choose-nodes.ts';
 import type { Log, TrainingChoice } from './training-logs.ts';
@@ -28,7 +29,7 @@ export async function chooseLogs(
     items.some(({ metadata }) => metadata.name === name || metadata.labels?.[LABELS.fleet] === name);
   const needsModels =
     container === 'code' || (container === 'validator' && (names.length === 0 || !names.every(isOfNodes)));
-  const withCode = needsModels ? await modelsWithCode(connection, signal) : [];
+  const withCode = needsModels ? (await modelsWithCode(connection, signal)).map(({ metadata }) => metadata.name) : [];
   const isModel = (name: string): boolean => withCode.includes(name) && (container === 'code' || !isOfNodes(name));
   const models = names.length === 0 ? withCode : names.filter(isModel);
   const others = names.filter((name) => !isModel(name));
@@ -48,11 +49,31 @@ export async function chooseLogs(
   return { validators, training: { models, validators: [] } };
 }
 
+/** Says why the chosen Models have no training pod, and so no output. */
+export async function whyNoTrainingLog(
+  connection: Connection,
+  { models }: TrainingChoice,
+  signal: AbortSignal,
+): Promise<string> {
+  const chosen = (await modelsWithCode(connection, signal)).filter(({ metadata }) => models.includes(metadata.name));
+  const reasons = chosen.flatMap((model) => {
+    const { name } = model.metadata;
+    const learning = findCondition(model, MODEL_CONDITIONS.Learning);
+    if (learning?.reason === REASONS.RoundsCompleted)
+      return `The run of ${name} has ended, so its training pods were deleted, and their output with them.`;
+    return learning?.status === 'False' ? printable(`${name} has no training pod: ${learning.message}`) : [];
+  });
+  return (
+    reasons.join('\n') ||
+    'There are no such training pods. They and their logs exist only while a Model with code trains.'
+  );
+}
+
 /** None for a role that may read only validators and their logs. */
-async function modelsWithCode({ client, namespace }: Connection, signal: AbortSignal): Promise<readonly string[]> {
+async function modelsWithCode({ client, namespace }: Connection, signal: AbortSignal): Promise<readonly Model[]> {
   try {
     const { items } = await client.list(listedKinds.models, { namespace, signal });
-    return items.filter(({ spec }) => spec?.code !== undefined).map(({ metadata }) => metadata.name);
+    return items.filter(({ spec }) => spec?.code !== undefined);
   } catch (error) {
     if (error instanceof Forbidden || error instanceof NotFound) return [];
     throw error;

@@ -1,5 +1,5 @@
 /** Decides which panels `murmur plot` draws. Pure. */
-import { type MetricName, type Model, metricOf, TASK_METRICS, type TaskName, isTrained } from '../../api/index.ts';
+import { isTrained, type MetricName, type Model, metricOf, TASK_METRICS, type TaskName } from '../../api/index.ts';
 import { usageError } from '../../client/errors.ts';
 import type { Sample } from './fetch-curves.ts';
 

@@ -15,6 +15,7 @@ export function addTrain(program: Command, io: Io): void {
       '<file>',
       'a table, labelled texts, conversations, or images with a folder for each class, of at most 4 GiB; or a Python script or Flower app',
     )
+    .argument('[arguments...]', 'after --: the arguments of a Python script')
     .option('--name <name>', 'name of the Model; one that exists goes on with this file (default: after the file)')
     .option('--base <model>', 'model of Hugging Face to start from, for texts, images and conversations')
     .option('--dry-run', 'only print the Model and its size; needs no cluster')
@@ -49,17 +50,23 @@ export function addTrain(program: Command, io: Io): void {
     ['murmur train chats.jsonl --epochs 3 --schedule cosine', 'fine-tune for a fixed length'],
     ['murmur train photos', 'images, with a folder for each class'],
     ['murmur train train.py --rounds 20', 'your own training code, sent with its folder'],
+    ['murmur train train.py -- --lr 0.1', 'with arguments for the script'],
     ['murmur train ./my-flower-app', 'an unchanged Flower app'],
     ['murmur train chats.jsonl --dry-run > model.yaml', 'a Model for git'],
-  ]).action(async (file, flags) => {
-    const { checkFlagsFit, findCode } = await import('../train/code/source.ts');
+  ]).action(async (file, words, flags) => {
+    const { checkArgumentsFit, checkFlagsFit, findCode } = await import('../train/code/source.ts');
     const code = await findCode(file, io.folder);
     const given = train.options.filter((option) => train.getOptionValueSource(option.attributeName()) === 'cli');
     checkFlagsFit(
       code,
       given.flatMap(({ long }) => long ?? []),
     );
-    if (code !== undefined) return (await import('../commands/train-code.ts')).trainCode(code, flags, io);
+    checkArgumentsFit(code, words);
+    // Only the raw words show a `--` with nothing after it, which removes the arguments of an earlier run.
+    const { rawArgs } = program as Command & { readonly rawArgs: readonly string[] };
+    const scriptArguments = words.length > 0 || rawArgs.at(-1) === '--' ? words : undefined;
+    if (code !== undefined)
+      return (await import('../commands/train-code.ts')).trainCode(code, { ...flags, scriptArguments }, io);
     return (await import('../commands/train.ts')).train({ ...flags, file }, io);
   });
 }

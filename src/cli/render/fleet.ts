@@ -208,6 +208,6 @@ function progressText(model: ModelLine): string {
   if (model.scaledToZero) return 'scaled to zero';
   if ((model.updates ?? 0) === 0 && !model.code?.completed) return 'starting';
   if (plateau !== undefined) return plateau;
-  if (model.code !== undefined) return roundText(model.updates ?? 0, model.code.rounds);
+  if (model.code !== undefined) return model.code.round ? roundText(model.code.round, model.code.rounds) : 'starting';
   return model.timeLeft === undefined ? 'learning' : `learning, about ${duration(model.timeLeft)} left`;
 }

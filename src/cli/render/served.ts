@@ -1,5 +1,5 @@
 /** Formats which weights of a model answer, and how good they are. Pure. */
-import type { VersionFigures } from '../../api/index.ts';
+import { roundOfVersion, type VersionFigures } from '../../api/index.ts';
 import { count, plural } from '../../client/numbers.ts';
 import type { ModelLine } from '../fleet/state.ts';
 import { metricsText } from './metrics.ts';
@@ -30,9 +30,9 @@ export function servedText(model: ModelLine): readonly string[] {
   if (servedVersion !== undefined && ready < total)
     lines.push(`  loaded    on ${count(ready)} of ${plural(total, 'validator')}`);
   if (passedOver !== undefined) {
-    lines.push(`  pinned    instead of ${figuresText(passedOver, `${passedOver.role} version`)}`);
+    lines.push(`  pinned    instead of ${figuresText(model, passedOver, `${passedOver.role} version`)}`);
   }
-  if (heldBack !== undefined) lines.push(`  held back ${figuresText(heldBack, 'version')}`);
+  if (heldBack !== undefined) lines.push(`  held back ${figuresText(model, heldBack, 'version')}`);
   if (lostVersion !== undefined) lines.push(`  lost      version ${lostVersion.age} (${lostVersion.short})`);
   return lines;
 }
@@ -42,20 +42,22 @@ function answeringText(model: ModelLine): string | undefined {
   if (model.servingOnly) return undefined;
   if (model.code !== undefined) {
     const pulled = servedVersion ?? model.versions?.find(({ roles }) => roles.includes('best'));
-    return pulled && figuresText(pulled, 'version', 'round');
+    return pulled && figuresText(model, pulled, 'version');
   }
   if (servedVersion !== undefined) {
     if (servedVersion.cid === pretrained?.base) return 'the base';
     // The policy is best then too, but the best version is the one that is held back.
     const role = model.heldBack === undefined ? (serving?.policy ?? 'certified') : 'earlier';
-    return figuresText(servedVersion, `${role} version`);
+    return figuresText(model, servedVersion, `${role} version`);
   }
   if (serving?.training) return updates > 0 ? 'the weights in training' : undefined;
   return serving !== undefined && (version ?? lostVersion) !== undefined ? 'no version' : undefined;
 }
 
 /** `best version 500: accuracy 0.975, loss 0.102  (bafy…lju, 450 updates)` */
-function figuresText({ age, short, updates, metrics }: VersionFigures, name: string, unit = 'update'): string {
+function figuresText({ code }: ModelLine, { age, short, updates, metrics }: VersionFigures, name: string): string {
   const measured = metricsText(metrics);
-  return `${name} ${age}${measured === '' ? '' : `: ${measured}`}  (${short}, ${plural(updates, unit)})`;
+  const round = roundOfVersion(code, updates);
+  const trained = code === undefined ? plural(updates, 'update') : round && `round ${round}`;
+  return `${name} ${age}${measured === '' ? '' : `: ${measured}`}  (${[short, trained].filter(Boolean).join(', ')})`;
 }

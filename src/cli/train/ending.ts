@@ -2,7 +2,7 @@
 import { findCondition, MODEL_CONDITIONS, type Model, REASONS } from '../../api/index.ts';
 import { hasLostVersion } from '../../client/cluster/lost-version.ts';
 import { isServedByAll, servingText } from '../versions/serving-watch.ts';
-import { candidateOf, hasHistory } from '../versions/stored.ts';
+import { candidateOf, hasHistory, pinOf } from '../versions/stored.ts';
 
 export type Ending =
   /** All validators answer with the best version, or with the weights in training. */
@@ -48,4 +48,20 @@ export function endingOf(model: Model): Ending {
   if (heldBack === undefined) return { is: 'waiting', text: `validators are loading version ${best.age}` };
   const isDecided = heldBack.cid === best.cid && findCondition(model, MODEL_CONDITIONS.Promoted)?.status === 'False';
   return isDecided ? { is: 'heldBack' } : { is: 'waiting', text: `the gate is comparing version ${best.age}` };
+}
+
+/** For a Model with code, whose versions no validator loads. Undefined while it trains. */
+export function codeEndingOf(model: Model): Ending | undefined {
+  const { version, heldBack } = model.status ?? {};
+  const { reason } = findCondition(model, MODEL_CONDITIONS.Learning) ?? {};
+  // An edited Model may also stop at its target, or early.
+  const isStopped = version !== undefined && (reason === REASONS.TargetReached || reason === REASONS.EarlyStopped);
+  if (reason !== REASONS.RoundsCompleted && !isStopped) return undefined;
+  if (pinOf(model) !== undefined) return { is: 'pinned' };
+  const { status = 'True' } = findCondition(model, MODEL_CONDITIONS.Promoted) ?? {};
+  if (status === 'True') return { is: 'served' };
+  const best = candidateOf(model);
+  return status === 'False' && heldBack?.cid === best?.cid
+    ? { is: 'heldBack' }
+    : { is: 'waiting', text: `the gate is comparing version ${best?.age}` };
 }

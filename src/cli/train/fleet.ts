@@ -38,11 +38,11 @@ export interface FleetOptions {
   readonly where?: string;
 }
 
-/** Those of a base that the user has chosen. */
-type Needs = Pick<SizeEstimate, 'memoryBytes' | 'storageBytes'>;
+/** Those of a base that the user has chosen, or of the weights of code. */
+export type Needs = Pick<SizeEstimate, 'memoryBytes' | 'storageBytes'>;
 const NO_NEEDS: Needs = { memoryBytes: 0, storageBytes: 0 };
 
-const inGibibytes = (bytes: number): string => `${Math.ceil(bytes / mebibyte / 1024)}Gi`;
+export const inGibibytes = (bytes: number): string => `${Math.ceil(bytes / mebibyte / 1024)}Gi`;
 
 export interface FleetChoice {
   readonly network: string;

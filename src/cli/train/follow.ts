@@ -2,7 +2,6 @@
 import {
   completeSpec,
   everyAgeOf,
-  isServer,
   type Model,
   type ModelEvaluation,
   mainMetricOf,
@@ -12,28 +11,24 @@ import {
   UNTRAINABLE,
 } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
-import { type Listed, listFleets } from '../../client/cluster/list.ts';
-import { CommandError, failed, reasonOf, timedOut } from '../../client/errors.ts';
+import type { Listed } from '../../client/cluster/list.ts';
+import { CommandError, timedOut } from '../../client/errors.ts';
 import { duration, plural } from '../../client/numbers.ts';
 import { ONLY_SERVED } from '../../client/predict/fetch-evaluation.ts';
 import { presentEvaluation } from '../../client/train/ask-validators.ts';
-import { deepEqual } from '../../lib/base/index.ts';
 import { heightAfterLoss } from '../../network/membership/index.ts';
-import { type FleetState, fleetState } from '../fleet/state.ts';
+import type { FleetState } from '../fleet/state.ts';
 import type { Io } from '../io.ts';
-import { problemsText } from '../render/fleet.ts';
 import { metricText } from '../render/metrics.ts';
 import { storingText } from '../render/pretrained.ts';
-import { isTransient } from '../up/follow.ts';
 import type { Report } from '../up/show-steps.ts';
-import { isObserved } from '../versions/serving-watch.ts';
 import { endRollback, type Rollback } from './after-rollback.ts';
 import { type Ending, endingOf, finalVersionOf, hasStopped } from './ending.ts';
 import { gateRefusalOf, OUTDATED_FIX } from './gate.ts';
 import { inFlags } from './inspect.ts';
+import { ModelWatch } from './model-watch.ts';
 import { runStep } from './steps.ts';
 
-const POLL_MS = 500;
 /** Validators try again after these, so they count only if they last. */
 const RETRIED: readonly string[] = [
   REASONS.DataUnreachable,
@@ -42,11 +37,7 @@ const RETRIED: readonly string[] = [
   REASONS.TrainerCrashed,
   REASONS.VolumeFull,
 ];
-/** The first versions from new data often fail at the gate, so only the last verdict is shown. */
-const VERDICTS: readonly string[] = [REASONS.HeldBack, REASONS.PromotionRequired];
 const RETRY_MS = 45_000;
-/** Until a new best version is measured, the verdict of the gate is about the one before it. */
-const VERDICT_MS = 3000;
 
 /** Validators cannot train the Model as it is. */
 export class Untrainable extends CommandError {}
@@ -88,19 +79,10 @@ async function untilDone(
   report: Report,
   io: Io,
 ): Promise<Trained> {
-  const seen = new Set<string>();
-  // Unless a pin has to be removed, the advice about a lost version is to run this command.
-  if (written.status?.serving?.policy !== 'pinned') seen.add(`${written.metadata.name} ${REASONS.VersionLost}`);
-  let [advancedAt, healthyAt, undecidedAt] = [io.now(), io.now(), io.now()];
+  const watch = new ModelWatch(written, report, io);
+  let healthyAt = io.now();
   let awaited: string | undefined;
-  for (; io.now() - advancedAt < timeout; await io.wait(POLL_MS, io.signal)) {
-    const listed = await listFleets(connection.client, connection.namespace, io.signal).catch((error: unknown) => {
-      if (!isTransient(error)) throw error;
-      report.say(`${reasonOf(error)} Trying again.`);
-    });
-    if (listed === undefined) continue;
-    const model = currentOf(written, listed);
-    if (!isObserved(model)) continue;
+  for await (const { model, listed, state } of watch.looks(connection, timeout)) {
     const ended = rollback && (await endRollback(connection, { model, listed, rollback }, io));
     if (ended !== undefined) {
       report.note(ended);
@@ -108,12 +90,9 @@ async function untilDone(
     }
     const measured = hasStopped(model) ? await measure(connection, model, listed, io) : undefined;
     const ending = measured && endingOf(model);
-    if (ending?.is !== 'heldBack') undecidedAt = io.now();
-    const isFinal = ending?.is === 'heldBack' ? io.now() - undecidedAt >= VERDICT_MS : true;
-    if (ending !== undefined && ending.is !== 'waiting' && isFinal) return { model, ending: ending.is, ...measured };
+    const settled = watch.settle(ending);
+    if (settled !== undefined) return { model, ending: settled, ...measured };
     awaited = ending?.is === 'waiting' ? ending.text : undefined;
-    const nodes = listed.nodes.filter(({ spec }) => spec.network === model.spec.network && !isServer({ spec }));
-    const state = fleetState({ models: [model], nodes, fleets: [], shards: [] }, io.now());
     const fault = state.problems.find(
       ({ kind, reason }) =>
         reason === REASONS.VolumeFull || (kind === 'Model' && UNTRAINABLE.some((one) => one === reason)),
@@ -125,15 +104,9 @@ async function untilDone(
       throw new Untrainable('failed', refusal, OUTDATED_FIX);
     if (fault !== undefined && (!RETRIED.includes(fault.reason) || io.now() - healthyAt >= RETRY_MS))
       throw new Untrainable('failed', `${fault.kind} ${fault.name}: ${fault.reason}: ${inFlags(fault.message)}`);
-    const fresh = state.problems.filter(
-      ({ name, reason }) => !seen.has(`${name} ${reason}`) && !VERDICTS.includes(reason),
-    );
-    for (const { name, reason } of fresh) seen.add(`${name} ${reason}`);
-    for (const line of problemsText(fresh)) report.note(line);
+    watch.note(state.problems);
     const preparing = awaited ?? preparingText(state);
-    const stage = `${preparing} ${progressOf(model)}`;
-    if (!seen.has(stage)) advancedAt = io.now();
-    seen.add(stage);
+    watch.reach(`${preparing} ${progressOf(model)}`);
     report.say(preparing ?? trainingText(model));
   }
   throw timedOut(
@@ -164,16 +137,6 @@ function progressOf({ spec: stored, status }: Model): string {
   const lost = status?.lostVersion;
   const certified = status?.version?.age ?? (lost === undefined ? 0 : heightAfterLoss(lost.age, spec));
   return `${certified} ${Math.min(status?.updates ?? 0, certified + 2 * everyAgeOf(spec))}`;
-}
-
-function currentOf({ metadata, spec }: Model, { models }: Listed): Model {
-  const model = models.find((one) => one.metadata.uid === metadata.uid);
-  if (model === undefined) throw failed(`The Model ${metadata.name} was deleted.`, 'Run this again to create it.');
-  if (deepEqual(model.spec.data?.source, spec.data?.source)) return model;
-  throw failed(
-    `Somebody else has changed the data of the Model ${metadata.name}.`,
-    'If it is managed in git, commit the data.source that --dry-run prints, and run this again.',
-  );
 }
 
 function preparingText({ models: [model], validators }: FleetState): string | undefined {

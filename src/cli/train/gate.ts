@@ -28,21 +28,24 @@ export const gateRefusalOf = ({ status }: Model): string | undefined =>
     ({ reason, message }) => reason === REASONS.ValidatorsOutdated && message.includes('serving.gate'),
   )?.message;
 
+export const KEEPS_GATE = '--no-gate is for new Models. This one keeps its spec.serving.gate.';
+
 export const OUTDATED_FIX = 'Upgrade the operator and the validators, or train a new Model with --no-gate.';
 
 /**
  * Ends a command whose new version does not answer, so that a script does not go on as if it did.
- * @param again the command that sends better data
+ * @param again the command that sends better data or code
  * @param command completes the words of a command with the program and the flags of the cluster
  */
 export function heldBackError(model: Model, again: string, command: (words: string) => string): CommandError {
   const promote = command(`promote ${model.metadata.name} ${model.status?.heldBack?.age}`);
   const isWorse = model.status?.conditions?.some(({ reason }) => reason === REASONS.HeldBack);
+  const isCode = model.spec.code !== undefined;
+  const correct = isCode ? 'Correct the code, and run' : 'Correct the data, and send them';
+  const serve = isCode ? 'accept' : 'serve';
   return failed(
     heldBackText(model).join('\n'),
-    isWorse
-      ? `Correct the data, and send them: ${again}\n     Or serve this version anyway: ${promote}`
-      : `To serve it: ${promote}`,
+    isWorse ? `${correct}: ${again}\n     Or ${serve} this version anyway: ${promote}` : `To ${serve} it: ${promote}`,
   );
 }
 

@@ -50,16 +50,25 @@ export function heldBackText(model: Model): readonly string[] {
   if (heldBack === undefined) return [];
   const { age, comparison } = heldBack;
   const verdict = `Version ${age} ${verdictText(model)}.`;
-  const answers = servedVersion === undefined ? 'No version answers' : `Version ${servedVersion.age} still answers`;
+  const isCode = model.spec.code !== undefined;
+  const answers = isCode ? stillPulledText(servedVersion) : stillAnswersText(servedVersion);
   if (comparison === undefined) return [verdict, `${answers}.`];
   const { metric, value, baseline, needed, served } = comparison;
   const shown = (text: string): string => metricValue(metric, Number(text));
   const limit = `${isHigherBetter(metric) ? 'at least' : 'at most'} ${shown(needed)}`;
   return [
     `${verdict} Its ${METRIC_LABELS[metric]} is ${shown(value)} (baseline ${shown(baseline)}), and the gate asks for ${limit}.`,
-    `${answers}. It had ${shown(served.value)} (baseline ${shown(served.baseline)}) on its own data.`,
+    `${answers}. It had ${shown(served.value)} (baseline ${shown(served.baseline)}) ${isCode ? 'with its own code' : 'on its own data'}.`,
   ];
 }
+
+type Numbered = Pick<StoredVersionStatus, 'age'> | undefined;
+
+const stillAnswersText = (served: Numbered): string =>
+  served === undefined ? 'No version answers' : `Version ${served.age} still answers`;
+
+const stillPulledText = (served: Numbered): string =>
+  `murmur pull still downloads ${served === undefined ? 'the earlier version' : `version ${served.age}`}`;
 
 function verdictText(model: Model): string {
   const promoted = findCondition(model, MODEL_CONDITIONS.Promoted);

@@ -1,5 +1,14 @@
 /** What `murmur versions` prints. Pure. */
-import { type MetricName, type Model, mainMetricOf, parseMetrics, type StoredVersionStatus, type VersionRole, isTrained } from '../../api/index.ts';
+import {
+  isTrained,
+  type MetricName,
+  type Model,
+  mainMetricOf,
+  parseMetrics,
+  roundOfVersion,
+  type StoredVersionStatus,
+  type VersionRole,
+} from '../../api/index.ts';
 import { count, duration, unknown } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { defined } from '../../lib/base/index.ts';
@@ -49,11 +58,21 @@ export function versionsTable(model: Model, { now, isWide = false }: TableOption
     ...compared.filter((metric) => metric !== 'loss'),
     'loss',
   ]);
+  const isCode = model.spec.code !== undefined;
+  const round: Column<StoredVersionStatus> = {
+    head: 'ROUND',
+    cell: ({ updates }) => count(roundOfVersion(model.status?.code, updates)),
+  };
   const columns: readonly Column<StoredVersionStatus>[] = [
     { head: 'VERSION', cell: ({ age }) => String(age) },
-    { head: 'ROLE', cell: ({ roles = [] }) => roles.map((role) => ROLE_LABELS[role]).join(', ') || unknown },
+    ...(isCode ? [round] : []),
+    {
+      head: 'ROLE',
+      cell: ({ roles = [] }) =>
+        roles.map((role) => (isCode && role === 'served' ? 'to pull' : ROLE_LABELS[role])).join(', ') || unknown,
+    },
     { head: 'CERTIFIED', cell: ({ certifiedAt }) => (certifiedAt === undefined ? unknown : timeText(certifiedAt)) },
-    { head: 'DATA', cell: ({ data }) => (data === undefined ? unknown : dataText(data)) },
+    { head: isCode ? 'CODE' : 'DATA', cell: ({ data }) => (data === undefined ? unknown : dataText(data)) },
     ...(!isTrained(model.spec) ? [] : [...metrics]).map(
       (metric): Column<StoredVersionStatus> => ({
         head: METRIC_LABELS[metric].toUpperCase(),
@@ -120,10 +139,9 @@ function pullingText(model: Model, where: string): readonly string[] {
   const pin = pinOf(model);
   if (pin !== undefined)
     return [`Version ${numberOf(model, pin)} is pinned. To download it: ${pull}`, `To remove the pin: ${promote}`];
-  return [
-    `A Model with code answers no requests. To download its weights: ${pull}`,
-    ...(heldBack === undefined ? [] : [`The gate holds version ${heldBack.age} back. To let it pass: ${promote}`]),
-  ];
+  if (heldBack !== undefined)
+    return [...heldBackText(model), `To accept it: murmur promote ${name} ${heldBack.age} ${where}`];
+  return [`A Model with code answers no requests. To download its weights: ${pull}`];
 }
 
 function pinnedText(model: Model, pin: string, where: string): readonly string[] {
@@ -154,6 +172,7 @@ export function versionsJson(model: Model): object {
       cid,
       age,
       updates,
+      round: roundOfVersion(model.status?.code, updates),
       roles,
       certifiedAt: known.certifiedAt,
       servedUntil: known.servedUntil,

@@ -1,5 +1,5 @@
 /** What a rollback and a promotion change in a Model. Pure. See ADR 97. */
-import { ANNOTATIONS, agreedUidOf, type Model, type StoredVersionStatus, isTrained } from '../../api/index.ts';
+import { ANNOTATIONS, agreedUidOf, isTrained, type Model, type StoredVersionStatus } from '../../api/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { heldBackText, versionText } from './figures.ts';

@@ -17,14 +17,18 @@ export interface CodeFlags {
   readonly loss?: string;
   readonly ignoreStrategy?: boolean;
   readonly python?: string;
+  /** The words after `--`. Undefined if there is no `--`. */
+  readonly scriptArguments?: readonly string[] | undefined;
 }
 
-export interface CodeModelOptions extends Omit<CodeFlags, 'runtime' | 'python'> {
+export interface CodeModelOptions extends Omit<CodeFlags, 'runtime' | 'python' | 'scriptArguments'> {
   readonly name: string;
   readonly namespace?: string | undefined;
   readonly network?: string | undefined;
   /** How many will train it, if that is known. */
   readonly validators?: number | undefined;
+  /** Default: true. */
+  readonly gate?: boolean | undefined;
   readonly runtime: string;
   readonly command: readonly string[];
   readonly upload: PackedUpload['source'];
@@ -34,26 +38,18 @@ export interface CodeModelOptions extends Omit<CodeFlags, 'runtime' | 'python'> 
 export const codeNameOf = ({ file, folder }: CodeSource): string =>
   modelNameOf(['train.py', 'main.py'].includes(file) ? basename(folder) : file);
 
-/** @param localPython the Python of this machine, on an embedded cluster. Only Node reaches Services there, so it relays. */
-export function commandOf({ entry }: CodeSource, localPython: string | undefined): readonly string[] {
-  const run = ['-m', 'murmuration', 'run', entry];
-  if (localPython === undefined) return ['python', ...run];
-  return ['murmur', 'code', 'relay', '--', localPython, ...run];
-}
-
 /** It has only the fields that differ from the defaults. @throws CommandError if the API server would refuse it */
 export function newCodeModel(options: CodeModelOptions) {
-  const { name, namespace, network, validators = SHARD_REPLICAS, localSteps } = options;
-  const { runtime, upload, command, config, rounds, loss, ignoreStrategy } = options;
+  const { name, namespace, network, validators = SHARD_REPLICAS, gate = true } = options;
   const model = {
     apiVersion: API_VERSION,
     kind: 'Model',
     metadata: defined({ name, namespace }),
     spec: defined({
       network: network === DEFAULT_NETWORK ? undefined : network,
-      code: defined({ runtime, upload, command, config, rounds, loss, ignoreStrategy }),
-      learning: localSteps === undefined ? undefined : { localSteps },
+      ...codeChanges(options),
       shards: validators < SHARD_REPLICAS ? { replicas: validators } : undefined,
+      serving: gate ? { gate: {} } : undefined,
     }),
   };
   const [issue] = Model.safeParse(model).error?.issues ?? [];

@@ -14,6 +14,12 @@ import type { CodeSource } from './source.ts';
 const ARCHIVE = 'code.zip';
 const MAX_SHOWN_PATHS = 8;
 
+export interface PreparedCode {
+  readonly packed: PackedUpload;
+  /** How many the code exchanges. That of a script is known only once it runs. */
+  readonly weights: number | undefined;
+}
+
 /**
  * Packs and checks the code, and says what of it has no effect.
  * @param python undefined if the code runs in an image, whose packages this machine need not have
@@ -24,7 +30,7 @@ export async function prepareCode(
   python: string | undefined,
   flags: CodeFlags,
   io: Io,
-): Promise<PackedUpload> {
+): Promise<PreparedCode> {
   const archive = await runStep(
     'folder',
     io,
@@ -40,6 +46,7 @@ export async function prepareCode(
       `${source.file} is itself left out of what is sent.`,
       'Copy it to an ordinary file that is neither hidden nor ignored.',
     );
+  let weights: number | undefined;
   if (python !== undefined) {
     const checked = await runStep(
       'code',
@@ -47,13 +54,14 @@ export async function prepareCode(
       () => checkCode(python, source, flags, io),
       (found) => checkedText(source, { ...found, rounds: flags.rounds ?? found.rounds }),
     );
+    weights = checked.weights ?? undefined;
     detail('python', python, io);
     for (const part of checked.ignored) detail('no effect', printable(part), io);
   } else if (source.kind === 'flower') {
     detail('note', 'Client sampling, central evaluation and the final save of the ServerApp have no effect.', io);
     detail('note', 'The app was not checked. If this machine has its packages, add --python python3.', io);
   }
-  return packBytes(ARCHIVE, archive.bytes, source.file);
+  return { packed: await packBytes(ARCHIVE, archive.bytes, source.file), weights };
 }
 
 /** `Flower app: 20 rounds, 4 tensors, 2 410 weights, loss from val_loss` */

@@ -1,42 +1,61 @@
 /** Prints the end of `train` for code: the version to pull, and what to do next. */
-import { type Model, parseMetrics } from '../../../api/index.ts';
+import { join, relative } from 'node:path';
+import { type Model, parseMetrics, roundOfVersion } from '../../../api/index.ts';
 import { isCheckout } from '../../../client/folders.ts';
+import { quoted } from '../../../client/repeated-flags.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { printJson } from '../../render/json.ts';
 import { metricsText } from '../../render/metrics.ts';
 import { commandsText, murmurCommand } from '../../up/next-commands.ts';
+import { heldBackJson } from '../../versions/figures.ts';
 import { candidateOf, numberOf, pinOf } from '../../versions/stored.ts';
 import type { Cluster } from '../cluster.ts';
+import { codeEndingOf } from '../ending.ts';
+import { heldBackError } from '../gate.ts';
 import { commandIn } from '../print-result.ts';
+import type { CodeSource } from './source.ts';
 
 interface CodeRun {
   readonly settings: ClusterFlags & OutputFlags;
+  readonly source: CodeSource;
   readonly cluster: Pick<Cluster, 'flags' | 'isNew'>;
   /** The Model before this command has changed it. */
   readonly earlier: Model | undefined;
 }
 
-export function printCodeResult({ settings, cluster, earlier }: CodeRun, model: Model, io: Io): void {
+/** @throws CommandError after printing, if the version is held back */
+export function printCodeResult({ settings, source, cluster, earlier }: CodeRun, model: Model, io: Io): void {
   const { name, namespace } = model.metadata;
   const command = commandIn(cluster, settings, io);
   const best = candidateOf(model);
+  const round = best && roundOfVersion(model.status?.code, best.updates);
   const metrics = parseMetrics(best?.metrics ?? model.status?.bestVersion?.metrics);
   const warnings = warningsOf(earlier, model, command);
-  if (settings.output === 'json') {
-    const version = best && { cid: best.cid, age: best.age, updates: best.updates };
-    const rounds = model.status?.code?.rounds;
-    printJson(io.out, 'CodeTrainingResult', { model: name, namespace, rounds, version, metrics, warnings });
-    return;
+  if (settings.output === 'json')
+    printJson(io.out, 'CodeTrainingResult', {
+      model: name,
+      namespace,
+      rounds: model.status?.code?.rounds,
+      version: best && { cid: best.cid, age: best.age, updates: best.updates, round },
+      heldBack: heldBackJson(model),
+      metrics,
+      warnings,
+    });
+  if (codeEndingOf(model)?.is === 'heldBack') {
+    const path = relative(io.folder, join(source.folder, source.entry)) || '.';
+    throw heldBackError(model, command(`train ${quoted(path)} --name ${name}`), command);
   }
+  if (settings.output === 'json') return;
   const next: (readonly [string, string])[] = [
     [command(`pull ${name}`), 'download it as model.safetensors'],
     [command(`versions ${name}`), 'compare its versions'],
   ];
   if (cluster.isNew) next.push([`${murmurCommand(isCheckout(), io.env)} down`, 'remove the cluster with its models']);
   const figures = metricsText(metrics);
+  const from = round === undefined ? '' : `, from round ${round}`;
   const lines = [
-    ...(best === undefined ? [] : [`The best version is ${best.age}${figures === '' ? '.' : `: ${figures}`}`]),
+    ...(best === undefined ? [] : [`The best version is ${best.age}${from}${figures === '' ? '.' : `: ${figures}`}`]),
     ...warnings.map((warning) => `! ${warning}`),
     ...commandsText(next),
   ];
@@ -45,7 +64,7 @@ export function printCodeResult({ settings, cluster, earlier }: CodeRun, model: 
 
 function warningsOf(earlier: Model | undefined, model: Model, command: (words: string) => string): readonly string[] {
   const { name } = model.metadata;
-  const { version, heldBack } = model.status ?? {};
+  const { version } = model.status ?? {};
   const warnings: string[] = [];
   if (version !== undefined && version.cid === earlier?.status?.version?.cid)
     warnings.push(
@@ -56,7 +75,5 @@ function warningsOf(earlier: Model | undefined, model: Model, command: (words: s
     warnings.push(
       `Version ${numberOf(model, pin)} is pinned, so that one is pulled. To end that: ${command(`promote ${name}`)}`,
     );
-  else if (heldBack !== undefined)
-    warnings.push(`The gate holds version ${heldBack.age} back. To let it pass: ${command(`promote ${name}`)}`);
   return warnings;
 }

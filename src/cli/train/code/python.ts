@@ -4,7 +4,7 @@ import { delimiter, join, resolve } from 'node:path';
 import { z } from 'zod';
 import { MAX_CODE_WEIGHTS } from '../../../api/index.ts';
 import { pythonPackageFolder } from '../../../client/code/index.ts';
-import { failed, usageError } from '../../../client/errors.ts';
+import { CommandError, failed, usageError } from '../../../client/errors.ts';
 import { count } from '../../../client/numbers.ts';
 import { parseJson, printable } from '../../../client/pod/exchange.ts';
 import type { Io } from '../../io.ts';
@@ -44,6 +44,24 @@ export async function findPython(given: string | undefined, { env, folder }: Pic
     given === undefined ? `There is no Python ${place}.` : `--python ${given} is not a program.`,
     'Activate the virtual environment of your code, or name its Python with --python.',
   );
+}
+
+/**
+ * The Python of `--python`, else that of the earlier run if it still exists, else the active one.
+ * @returns `isKept`: whether the earlier one takes the place of another that is active
+ * @throws CommandError
+ */
+export async function choosePython(
+  given: string | undefined,
+  earlier: string | undefined,
+  io: Pick<Io, 'env' | 'folder'>,
+): Promise<{ readonly python: string; readonly isKept: boolean }> {
+  if (given !== undefined || earlier === undefined || !(await isProgram(earlier)))
+    return { python: await findPython(given, io), isKept: false };
+  const active = await findPython(undefined, io).catch((error: unknown) => {
+    if (!(error instanceof CommandError)) throw error;
+  });
+  return { python: earlier, isKept: active !== earlier };
 }
 
 async function isProgram(path: string): Promise<boolean> {

@@ -9,24 +9,28 @@ export const LOCAL_RUNTIME = { name: 'local', image: `${ownRepository}:local`, a
 
 /** A fleet, or a ValidatorNode that belongs to none. */
 interface Trainer {
-  readonly title: string;
-  /** The path of its runtimes. */
-  readonly field: string;
-  readonly spec: Pick<ValidatorNode['spec'], 'network' | 'runtimes'>;
+  readonly kind: 'ValidatorFleet' | 'ValidatorNode';
+  readonly name: string;
+  /** The path of `spec` in the object. */
+  readonly path: string;
+  readonly spec: Pick<ValidatorNode['spec'], 'network' | 'runtimes' | 'resources' | 'storage'>;
 }
 
 const trainingFleets = ({ fleets }: Listed): readonly ValidatorFleet[] =>
   fleets.filter(({ spec }) => spec.replicas > 0 && !isServer(spec.template));
 
-const trainersOf = (listed: Listed): readonly Trainer[] => [
-  ...trainingFleets(listed).map(({ metadata, spec }) => ({
-    title: `ValidatorFleet ${metadata.name}`,
-    field: 'spec.template.spec.runtimes',
-    spec: spec.template.spec,
-  })),
+export const trainersOf = (listed: Listed): readonly Trainer[] => [
+  ...trainingFleets(listed).map(
+    ({ metadata, spec }): Trainer => ({
+      kind: 'ValidatorFleet',
+      name: metadata.name,
+      path: 'spec.template.spec',
+      spec: spec.template.spec,
+    }),
+  ),
   ...listed.nodes
     .filter((node) => !node.metadata.ownerReferences?.length && !isServer(node))
-    .map(({ metadata, spec }) => ({ title: `ValidatorNode ${metadata.name}`, field: 'spec.runtimes', spec })),
+    .map(({ metadata, spec }): Trainer => ({ kind: 'ValidatorNode', name: metadata.name, path: 'spec', spec })),
 ];
 
 const openRuntimes = ({ spec }: Trainer): readonly string[] =>
@@ -55,7 +59,8 @@ export function chooseRuntime(listed: Listed, network: string, wanted: string | 
   const name = wanted ?? offered[0] ?? 'python';
   const lacking = trainers.find((trainer) => !openRuntimes(trainer).includes(name));
   if (lacking === undefined) return name;
-  const { title, field, spec } = lacking;
+  const { spec } = lacking;
+  const [title, field] = [`${lacking.kind} ${lacking.name}`, `${lacking.path}.runtimes`];
   const risk = 'Whoever may write a Model can then run code with the volumes and Secrets of that runtime.';
   const closed = spec.runtimes?.find((one) => one.name === name || (wanted === undefined && offered.length === 0));
   if (closed !== undefined)

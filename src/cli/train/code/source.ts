@@ -2,6 +2,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { failed, fileReason, usageError } from '../../../client/errors.ts';
+import { printable } from '../../../client/pod/exchange.ts';
 import { errorCode } from '../../../lib/disk/index.ts';
 
 /** A Python script or a Flower app on this machine. */
@@ -27,6 +28,11 @@ const COMMON_FLAGS = [
 export async function findCode(file: string, workingFolder: string): Promise<CodeSource | undefined> {
   const path = resolve(workingFolder, file);
   const name = basename(path);
+  if (name.endsWith('.ipynb'))
+    throw usageError(
+      `${name} is a notebook, which cannot be trained.`,
+      'Export it as a Python script, remove the lines that begin with % or ! in the notebook, and name the .py file.',
+    );
   if (name.endsWith('.py') && !file.includes('://')) {
     const found = await stat(path).catch((error: unknown) => {
       throw failed(`${path} cannot be read: ${fileReason(error)}.`, 'Check its name and permissions.');
@@ -66,4 +72,15 @@ export function checkFlagsFit(source: CodeSource | undefined, given: readonly st
       '--local-steps is for scripts. A Flower app decides itself how long a round is.',
       'Leave it out. To change the run config of the app, use --config NAME=VALUE.',
     );
+}
+
+/** @param words those after the name of the file @throws CommandError unless there are none, or a script gets them */
+export function checkArgumentsFit(source: CodeSource | undefined, words: readonly string[]): void {
+  if (words.length === 0 || source?.kind === 'script') return;
+  throw usageError(
+    `${printable(words[0] ?? '')} is one argument too many: only a Python script takes arguments.`,
+    source === undefined
+      ? 'Name one file or folder. Put a name with spaces in quotes.'
+      : 'To change the run config of the app, use --config NAME=VALUE.',
+  );
 }

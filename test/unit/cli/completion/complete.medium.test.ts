@@ -49,6 +49,21 @@ describe('completion', () => {
     expect(io.written.out()).toBe('flock-0\n');
   });
 
+  it('offers logs the Models with code, and no others', async () => {
+    const items = [
+      { metadata: { name: 'app' }, spec: { code: { runtime: 'torch' } } },
+      { metadata: { name: 'apples' }, spec: {} },
+    ];
+    await using api = await FakeApi.start({
+      [`GET ${nodes}`]: { items: [] },
+      [`GET ${nodes.replace('validatornodes', 'validatorfleets')}`]: { items: [] },
+      [`GET ${nodes.replace('validatornodes', 'models')}`]: { items },
+    });
+    const io = fakeIo({ folder, env: { HOME: folder } });
+    await run(['__complete', '--', 'logs', '-n', 'vision', '--kubeconfig', await api.kubeconfig(folder), 'ap'], io);
+    expect(io.written.out()).toBe('app\n');
+  });
+
   it('says nothing where no cluster answers', async () => {
     const io = fakeIo({ folder, env: { HOME: folder } });
     expect(await run(['__complete', '--', 'peers', ''], io)).toBe(0);

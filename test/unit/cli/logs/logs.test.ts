@@ -133,6 +133,17 @@ describe('murmur logs with a Model that has code', () => {
     expect(end).toMatchObject({ code: 1, err: expect.stringContaining('exist only while a Model with code trains') });
   });
 
+  it.each([
+    ['RoundsCompleted', /The run of app has ended, so its training pods were deleted.*murmur logs app --follow/s],
+    ['RuntimeRefused', /app has no training pod: Add a runtime\./],
+  ])('says why there is no output after %s', async (reason, expected) => {
+    const conditions = [{ type: 'Learning', status: 'False', reason, message: 'Add a runtime.' }];
+    const items = [{ metadata: { name: 'app' }, spec: { code: { runtime: 'local' } }, status: { conditions } }];
+    const models = 'GET /apis/murmuration.dev/v1alpha1/namespaces/default/models';
+    const { err } = await logs(['app'], { ...training, [models]: { items }, [`GET ${pods}`]: { items: [] } });
+    expect(err).toMatch(expected);
+  });
+
   it('follows the pod that replaces another', async () => {
     const io = fakeIo({ folder, env: { HOME: folder } });
     const lists = [[pod('app-a', 'flock-0')]];

@@ -2,15 +2,28 @@ import { chmod, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import { MAX_CODE_WEIGHTS, Model, ValidatorFleet } from '../../../../src/api/index.ts';
+import {
+  codeMemoryBytes,
+  codeVolumeBytes,
+  MAX_CODE_WEIGHTS,
+  Model,
+  ValidatorFleet,
+} from '../../../../src/api/index.ts';
 import { checkModels } from '../../../../src/cli/doctor/check-models.ts';
+import { GRACE_PERIOD_MS } from '../../../../src/cli/fleet/problems.ts';
 import { fleetState } from '../../../../src/cli/fleet/state.ts';
 import { fleetText } from '../../../../src/cli/render/fleet.ts';
-import { firstAgeOf, followCode } from '../../../../src/cli/train/code/follow.ts';
-import { findPython } from '../../../../src/cli/train/code/python.ts';
-import { situationText } from '../../../../src/cli/versions/listing.ts';
+import { commandOf, earlierArguments, earlierPython } from '../../../../src/cli/train/code/command.ts';
+import { followCode } from '../../../../src/cli/train/code/follow.ts';
+import { printCodeResult } from '../../../../src/cli/train/code/print-result.ts';
+import { choosePython, findPython } from '../../../../src/cli/train/code/python.ts';
+import { checkRoom, needsOfCode } from '../../../../src/cli/train/code/room.ts';
+import { NEW_VALIDATOR } from '../../../../src/cli/train/fleet.ts';
+import { situationText, versionsTable } from '../../../../src/cli/versions/listing.ts';
 import { withConnection } from '../../../../src/client/cluster/connection.ts';
 import { checkCommand } from '../../../../src/client/predict/servers.ts';
+import { mergePatch } from '../../../../src/embedded/fields/index.ts';
+import { parseQuantity } from '../../../../src/lib/base/index.ts';
 import { FakeApi } from '../fake-api.ts';
 import { condition, convergedModel, fleet, now } from '../fleet/objects.ts';
 import { CHURN, csv, homeWith, train } from './files.ts';
@@ -40,15 +53,40 @@ const modelWith = (status: object = {}, more: object = {}): Model =>
     status: { observedGeneration: 2, ...status },
   });
 const version = { ...convergedModel().status!.version!, age: 15, certifiedBy: '2 of 2' };
-const trained = { updates: 15, loss: '0.14', accuracy: '0.96', version, code: { rounds: 15 } };
+const trained = { updates: 15, loss: '0.14', accuracy: '0.96', version, code: { rounds: 15, round: 15, firstAge: 0 } };
 const ready = condition('Ready', 'True', 'Reconciled');
-const completed = modelWith({ ...trained, conditions: [ready, condition('Learning', 'False', 'RoundsCompleted')] });
+const ended = condition('Learning', 'False', 'RoundsCompleted');
+const completed = modelWith({ ...trained, conditions: [ready, ended] });
 const failure = condition('Learning', 'False', 'CodeFailed', 1, 'ZeroDivisionError: division by zero');
 const failing = modelWith({ ...trained, conditions: [ready, failure] });
+const script = { kind: 'script', folder: '/spirals', entry: 'train.py', file: 'train.py' } as const;
+
+/** Other code has trained 6 rounds after the first 15, and its version 25 is worse. */
+function afterWorseCode(promoted = condition('Promoted', 'False', 'HeldBack')): Model {
+  const earlier = { cid: 'earlier', short: 'earlier', age: 15, updates: 15 };
+  const worse = { cid: 'worse', short: 'worse', age: 25, updates: 25 };
+  const comparison = {
+    metric: 'loss',
+    value: '1',
+    baseline: '1.1',
+    needed: '0.6',
+    served: { metric: 'loss', value: '0.1', baseline: '1.1' },
+  };
+  return modelWith({
+    ...{ updates: 21, version: { ...version, ...worse }, servedVersion: earlier, bestVersion: worse },
+    heldBack: { ...worse, comparison },
+    versions: [
+      { ...worse, roles: ['heldBack', 'best'] },
+      { ...earlier, roles: ['served'] },
+    ],
+    code: { rounds: 6, round: 6, firstAge: 15, earlierRuns: [{ firstAge: 0, round: 15, lastAge: 15 }] },
+    conditions: [ready, ended, promoted],
+  });
+}
 
 /** A cluster of somebody else. A write interrupts the command. @param states of the Model, one for each look at it */
-async function clusterWith(states: Model[], runtimes?: readonly object[]) {
-  const io = await homeWithCode();
+async function clusterWith(states: Model[], runtimes?: readonly object[], report: object = {}) {
+  const io = await homeWithCode(report);
   const list = (items: readonly object[]) => ({ metadata: { resourceVersion: '1' }, items });
   const write = () => {
     io.stop.abort();
@@ -73,7 +111,7 @@ async function clusterWith(states: Model[], runtimes?: readonly object[]) {
     run: (...words: string[]) => train(io, 'spirals/train.py', '--kubeconfig', kubeconfig, ...words),
     follow: (isNew: boolean) =>
       withConnection({ kubeconfig }, io, (connection) =>
-        followCode(connection, modelWith(), { timeout: 60_000, isNew, firstAge: 0 }, io),
+        followCode(connection, modelWith(), { timeout: 120_000, isNew }, io),
       ),
   };
 }
@@ -88,11 +126,19 @@ describe('murmur train with code, before anything is sent', () => {
       spec: {
         code: { runtime: 'local', upload: { file: 'train.py' }, rounds: 3, config: { a: '1', b: 'x=y' } },
         learning: { localSteps: 7 },
+        serving: { gate: {} },
       },
     });
     expect(parse(out).spec.code.command.join(' ')).toMatch(
       /^murmur code relay -- \/.*\/venv\/bin\/python -m murmuration run train.py$/,
     );
+  });
+
+  it('passes on the words after --, and leaves out the gate on request', async () => {
+    const words = ['--no-gate', '--dry-run', '--', '--rounds', '$(HOME)'];
+    const { spec } = parse((await train(await homeWithCode(), 'spirals/train.py', ...words)).out);
+    expect(spec.code.command.slice(-3)).toEqual(['train.py', '--rounds', '$$(HOME)']);
+    expect([spec.code.rounds, spec.serving]).toEqual([undefined, undefined]);
   });
 
   it('says what of a Flower app has no effect', async () => {
@@ -108,6 +154,9 @@ describe('murmur train with code, before anything is sent', () => {
     [['spirals/train.py', '--ignore-strategy'], {}, '--ignore-strategy is for Flower apps'],
     [['rows.csv', '--rounds', '2'], {}, '--rounds is for a Python script'],
     [['app', '--config', 'rate'], {}, 'Write NAME=VALUE'],
+    [['app', 'fast'], {}, 'only a Python script takes arguments'],
+    [['rows.csv', 'more.csv'], {}, 'more.csv is one argument too many'],
+    [['spirals.ipynb'], {}, 'Export it as a Python script'],
     [['missing.py'], {}, 'missing.py cannot be read'],
     [['app', '--python', './none'], {}, '--python ./none is not a program'],
     [['app'], { weights: MAX_CODE_WEIGHTS + 1 }, 'validators exchange at most'],
@@ -127,6 +176,27 @@ describe('murmur train with code, before anything is sent', () => {
     const { folder } = await homeWithCode();
     const env = { PATH: `${folder}/app:${folder}/venv/bin` };
     expect(await findPython(undefined, { folder, env })).toBe(`${folder}/venv/bin/python`);
+  });
+
+  it('keeps the Python of the earlier run while it exists, unless another one is named', async () => {
+    const io = await homeWithCode();
+    const active = join(io.folder, 'venv/bin/python');
+    expect(await choosePython(undefined, '/bin/sh', io)).toEqual({ python: '/bin/sh', isKept: true });
+    expect(await choosePython(undefined, '/bin/sh', { ...io, env: {} })).toEqual({ python: '/bin/sh', isKept: true });
+    expect(await choosePython(active, '/bin/sh', io)).toEqual({ python: active, isKept: false });
+    expect(await choosePython(undefined, join(io.folder, 'gone'), io)).toEqual({ python: active, isKept: false });
+  });
+
+  it('reads the Python and the arguments back from a command', () => {
+    const options = { localPython: '/my $env/python', scriptArguments: ['train.py', '$$'], before: undefined };
+    const before = { ...code, command: [...commandOf(script, options)] };
+    expect([earlierPython(before), earlierArguments(script, before)]).toEqual(['/my $env/python', ['train.py', '$$']]);
+    expect(earlierArguments({ ...script, file: 'other.py', entry: 'other.py' }, before)).toEqual([]);
+  });
+
+  it('creates a fleet that holds the largest model of a script', () => {
+    expect(parseQuantity(NEW_VALIDATOR.memory)).toBeGreaterThanOrEqual(codeMemoryBytes(MAX_CODE_WEIGHTS));
+    expect(parseQuantity(NEW_VALIDATOR.storage)).toBeGreaterThanOrEqual(codeVolumeBytes(MAX_CODE_WEIGHTS));
   });
 });
 
@@ -159,6 +229,27 @@ describe('murmur train with code, on a cluster with images', () => {
     expect(writes()[0].spec.code).toEqual({ ...changes, runtime: 'torch', upload: expect.anything() });
   });
 
+  it.each([
+    [[], ['--old']],
+    [['--', '--new'], ['--new']],
+    [['--'], []],
+  ])('gives a script that had arguments, after the words %j, the arguments %j', async (words, expected) => {
+    const { run, writes } = await clusterWith([modelWith({}, { command: ['torchrun', 'train.py', '--old'] })], [torch]);
+    expect((await run('--yes', ...words)).err.includes('keeps -- --old')).toBe(words.length === 0);
+    expect(writes()[0].spec.code.command).toEqual(['torchrun', 'train.py', ...expected]);
+  });
+
+  it('sends nothing to validators that are too small, and advises a patch that is enough', async () => {
+    const weights = 110_000_000;
+    const { run, writes } = await clusterWith([], [torch], { weights });
+    const { err } = await run('--yes', '--python', 'venv/bin/python');
+    expect(writes()).toEqual([]);
+    const [, patch = ''] = /kubectl patch validatorfleet flock .* --type merge -p '(.*)'/.exec(err) ?? [];
+    const fleets = [ValidatorFleet.parse(mergePatch(ValidatorFleet.parse(fleet(3, 3)), JSON.parse(patch)))];
+    const options = { network: 'default', weights, needs: needsOfCode(weights, undefined), where: '' };
+    expect(() => checkRoom({ fleets, nodes: [], models: [], shards: [] }, options)).not.toThrow();
+  });
+
   it('writes nothing if the Model has this code already', async () => {
     const { out } = await (await clusterWith([])).run('--runtime', 'torch', '--dry-run', '-o', 'json');
     const { run, writes } = await clusterWith([modelWith({}, JSON.parse(out).spec.code)], [torch]);
@@ -179,9 +270,37 @@ describe('murmur train with code, on a cluster with images', () => {
     expect(io.written.err()).toContain('round 15/15   accuracy 0.960, loss 0.140   certified by 2 of 2');
   });
 
-  it('counts the rounds anew for other settings, but not for more rounds', () => {
-    expect(firstAgeOf(completed, modelWith({}, { config: { rate: '1' } }))).toBe(15);
-    expect(firstAgeOf(completed, modelWith({}, { rounds: 20 }))).toBe(0);
+  it('shows the wait for training pods as a problem only if it lasts', async () => {
+    const since = { lastTransitionTime: '1970-01-01T00:00:00Z' };
+    const waiting = modelWith({
+      conditions: [ready, { ...condition('Learning', 'False', 'WaitingForCode'), ...since }],
+    });
+    for (const looks of [3, 130]) {
+      const { follow, io } = await clusterWith([...Array<Model>(looks).fill(waiting), completed]);
+      await io.wait(GRACE_PERIOD_MS, io.signal);
+      await follow(false);
+      expect(io.written.err().includes('WaitingForCode')).toBe(looks === 130);
+    }
+  });
+
+  it('does not advise itself after the loss of a version', async () => {
+    const lost = modelWith({ conditions: [ready, condition('Replicated', 'False', 'VersionLost', 1, 'Run train.')] });
+    const { follow, io } = await clusterWith([lost, completed]);
+    await follow(false);
+    expect(io.written.err()).not.toContain('VersionLost');
+  });
+
+  it('waits for the verdict of the gate, and fails if the new version is held back', async () => {
+    const { follow, io } = await clusterWith([
+      afterWorseCode(condition('Promoted', 'Unknown', 'InProgress')),
+      afterWorseCode(),
+    ]);
+    const model = await follow(false);
+    expect(io.written.err()).toContain('round 6/6');
+    const run = { settings: {}, source: script, cluster: { flags: {}, isNew: false }, earlier: completed };
+    expect(() => printCodeResult(run, model, io)).toThrow(
+      /Version 25 is held back\. Its loss is 1.*\nmurmur pull still downloads version 15\./,
+    );
   });
 
   it('gives up if no round follows a failure', async () => {
@@ -198,6 +317,13 @@ describe('a Model with code', () => {
     expect(fleetText(state, 200).join('\n')).toMatch(/rounds completed.*murmur pull spirals/s);
     expect(situationText(completed, '-n default').join()).toContain('murmur pull spirals');
     expect(() => checkCommand(completed, 'predict')).toThrow('answers no requests');
+  });
+
+  it('shows the round of each version in its own run', () => {
+    const model = afterWorseCode();
+    expect(versionsTable(model, { now }).join('\n')).toMatch(/VERSION +ROUND.*\n25 +6 +held back.*\n15 +15 +to pull/);
+    const status = fleetText(fleetState(listed(model), now), 200).join('\n');
+    expect(status).toMatch(/version 15 .*round 15\).*held back version 25 .*round 6\)/s);
   });
 
   it('shows failing code although it has a version to pull', () => {

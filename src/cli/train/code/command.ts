@@ -1,0 +1,49 @@
+/** The command of a training pod, and what a later run reads back from it. Pure. */
+import type { ModelCode } from '../../../api/index.ts';
+import type { CodeSource } from './source.ts';
+
+/** On an embedded cluster, only Node reaches Services, so it relays the connection. */
+const RELAY = ['murmur', 'code', 'relay', '--'];
+
+/** Kubernetes would replace `$(NAME)` in a command. */
+const escaped = (word: string): string => word.split('$').join('$$');
+const unescaped = (word: string): string => word.split('$$').join('$');
+
+export interface CommandOptions {
+  /** The Python of this machine, on an embedded cluster. */
+  readonly localPython: string | undefined;
+  readonly scriptArguments: readonly string[];
+  /** The code of the Model so far. */
+  readonly before: ModelCode | undefined;
+}
+
+/** In an image, the command may have been edited, for example to use torchrun. It stays as long as the same file runs. */
+export function commandOf(source: CodeSource, options: CommandOptions): readonly string[] {
+  const { localPython, scriptArguments, before } = options;
+  const run = ['-m', 'murmuration', 'run', source.entry];
+  if (localPython !== undefined) return [...RELAY, localPython, ...run, ...scriptArguments].map(escaped);
+  const start = splitCommand(source, before)?.start ?? ['python', ...run].map(escaped);
+  return [...start, ...scriptArguments.map(escaped)];
+}
+
+/** The Python that has run the code on an embedded cluster. */
+export function earlierPython(before: ModelCode | undefined): string | undefined {
+  const { command = [] } = before ?? {};
+  const python = RELAY.every((word, at) => command[at] === word) ? command[RELAY.length] : undefined;
+  return python && unescaped(python);
+}
+
+/** The arguments that the same script has got so far. */
+export const earlierArguments = (source: CodeSource, before: ModelCode | undefined): readonly string[] =>
+  splitCommand(source, before)?.rest.map(unescaped) ?? [];
+
+/** Divides the command after the name of the script. Undefined if the Model has run another file. */
+function splitCommand(
+  { file, entry }: CodeSource,
+  before: ModelCode | undefined,
+): { readonly start: readonly string[]; readonly rest: readonly string[] } | undefined {
+  if (before?.command === undefined || before.upload?.file !== file) return undefined;
+  const { command } = before;
+  const end = command.includes(escaped(entry)) ? command.indexOf(escaped(entry)) + 1 : command.length;
+  return { start: command.slice(0, end), rest: command.slice(end) };
+}
