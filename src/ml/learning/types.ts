@@ -103,6 +103,8 @@ export interface Sender {
   readonly peer?: string;
   /** 0..1: how far to move towards its model. */
   readonly trust: number;
+  /** 0..1: the share of its model in the merged one, where the caller averages several. Default: as `learning.merge` says. */
+  readonly share?: number;
   /** Ages of the model that the other validators report; without any, every age is believed. See believable-age.ts. */
   readonly ages?: readonly number[];
   /** Present if it is a seat of another owner. Then `ages` does not count, but the highest age that is proven. */

@@ -1,4 +1,4 @@
-import { SPLIT_FORMAT } from '../../api/index.ts';
+import { REASONS, SPLIT_FORMAT } from '../../api/index.ts';
 import type { JointCharter } from '../../network/membership/index.ts';
 import type { ModelReport, Report } from '../../network/overlay/index.ts';
 
@@ -21,7 +21,7 @@ export function jointReportOf(report: Report, options: JointReportOptions): Repo
   const { joint, models, votingAge, evidence, isForeign } = options;
   const audits = report.audits?.filter(({ model, peerId }) => models.includes(model) && isForeign?.(peerId)) ?? [];
   const shared = (model: ModelReport): ModelReport => {
-    const { uid, age, accuracy, metrics, alone, certified, isDone, commitment, split } = model;
+    const { uid, age, accuracy, metrics, alone, certified, isDone, commitment, split, rounds, problem } = model;
     const votes = votingAge(uid);
     return {
       uid,
@@ -35,6 +35,8 @@ export function jointReportOf(report: Report, options: JointReportOptions): Repo
       ...(isDone && { isDone }),
       ...(commitment && { commitment }),
       ...(split && { split }),
+      // With `code`, the others must know whether to wait for our rounds. They do not learn why there are none.
+      ...(rounds !== undefined && problem && { problem: { reason: REASONS.WaitingForCode, message: '' } }),
       ...(votes === undefined ? {} : { votingAge: votes }),
     };
   };

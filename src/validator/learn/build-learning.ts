@@ -206,7 +206,11 @@ function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions
       provenAge: (uid) => topology().provenAge(uid, versions.latest(uid)?.age ?? 0),
     },
     reports: (uid) => neighbours.reportsOf(uid),
-    reportOf: (peer, uid) => neighbours.report(peer)?.models.find((one) => one.uid === uid),
+    reportOf(peer, uid) {
+      const { models } = topology().report(peer) ?? {};
+      return models?.find((one) => one.uid === uid);
+    },
+    joint: () => charter()?.joint && topology(),
     certifiedAge: (uid) => versions.latest(uid)?.age ?? 0,
     trust: (peer) => trustInModels(reputation, peer, topology().peers()),
     isConvicted: (peer) => reputation.isConvicted(peer),

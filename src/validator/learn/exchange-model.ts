@@ -52,6 +52,8 @@ export interface NeighbourOptions
   /** For Models with `code`: what one of them reports, and the age of the newest certified version. */
   readonly reportOf?: (peer: string, uid: string) => ModelReport | undefined;
   readonly certifiedAge?: (uid: string) => number;
+  /** For them too: the topology, if the network is joint. */
+  readonly joint?: RoundLoopOptions['joint'];
   readonly metrics: ValidatorMetrics;
 }
 
@@ -60,7 +62,7 @@ export interface ExchangeEvents {
   readonly deliveries: Deliveries;
   readonly log: Logger;
   /** A neighbour's model was merged. */
-  readonly merged: (outcome: MergeOutcome) => void;
+  readonly merged: (outcome: Pick<MergeOutcome, 'distance'> & { readonly age?: number }) => void;
   /** The local model was trained. */
   readonly updated: (age: number) => void;
 }
@@ -80,8 +82,12 @@ export function roundLoopOf(
   options: NeighbourOptions,
   events: ExchangeEvents & Pick<RoundLoopOptions, 'firstAge' | 'onSettled'>,
 ): RoundLoop {
+  // Other owners open heights by the age in reports. It must grow only once a round has settled.
+  const merged: ExchangeEvents['merged'] = ({ distance }) => events.merged({ distance });
   return new RoundLoop({
-    ...loopOptionsOf(model, learner, options, events),
+    ...loopOptionsOf(model, learner, options, { ...events, merged }),
+    joint: () => options.joint?.(),
+    provenAge: () => options.seat?.provenAge(model.uid) ?? 0,
     model,
     self: options.self,
     firstAge: events.firstAge,
@@ -90,7 +96,10 @@ export function roundLoopOf(
     certifiedAge: () => options.certifiedAge?.(model.uid) ?? 0,
     reportOf(peer) {
       const report = options.reportOf?.(peer, model.uid);
-      return (report?.generation ?? 0) >= model.generation ? report : undefined;
+      if (report === undefined) return undefined;
+      // Generations differ between owners, and the rounds are those of the agreement whatever another owner says.
+      if (options.seat?.ownerOf(peer) !== undefined) return { ...report, rounds: model.spec.code?.rounds ?? 0 };
+      return (report.generation ?? 0) >= model.generation ? report : undefined;
     },
   });
 }

@@ -353,7 +353,7 @@ export class ModelTask {
     const events: ExchangeEvents = {
       deliveries: this.#deliveries,
       log: this.#log,
-      merged: ({ age, distance }) =>
+      merged: ({ age = this.progress.age, distance }) =>
         this.#progress.set({ age, divergence: movedDivergence(this.progress.divergence, distance) }),
       updated,
     };

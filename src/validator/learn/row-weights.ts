@@ -47,6 +47,22 @@ export class RowWeights {
     return ours === undefined || theirs === undefined ? 1 : Math.min(1, theirs / ours);
   }
 
+  /**
+   * How much the weights of each of these peers count in a round of `code`, where the own ones count 1. The highest claims, as many as may
+   * be lies, count like the next one. So a false number gives no peer more weight than an honest one has.
+   * @param isCommon whether the own number is limited too. Then all who average the same weights get the same result
+   */
+  weightsInRound(peers: readonly string[], isCommon: boolean): ReadonlyMap<string, number> {
+    const claimed = this.claimTo(peers[0] ?? '');
+    if (claimed === undefined) return new Map();
+    const own = Math.max(1, claimed);
+    const rowsOf = (peer: string): number => Math.max(1, this.#claims.get(peer) ?? own);
+    const sorted = [own, ...peers.map(rowsOf)].sort((a, b) => b - a);
+    const believed = sorted[Math.max(1, Math.floor(peers.length / 3))] ?? own;
+    const limit = isCommon ? believed : Math.max(own, believed);
+    return new Map(peers.map((peer) => [peer, Math.min(rowsOf(peer), limit) / Math.min(own, limit)]));
+  }
+
   /** Validators that have not sent a model here count as the mean of the others. */
   #ofFleet(own: number): number {
     const members = this.#options.members();

@@ -174,7 +174,9 @@ export class Versions {
    */
   certifyLast(uid: string, height: number): void {
     const model = this.#model(uid);
-    if (model === undefined || height <= startAgeOf(model) || this.#options.charter()?.joint !== undefined) return;
+    if (model === undefined || height <= startAgeOf(model)) return;
+    // Owners end at different ages, and VotingAges brings them to one height. With `code`, all end after the agreed rounds.
+    if (this.#options.charter()?.joint !== undefined && model.spec.code === undefined) return;
     const lost = this.stored.needsNewVersion(uid) ? this.latest(uid) : undefined;
     const lowest = lost === undefined ? 0 : heightAfterLoss(lost.age, model.spec);
     this.#certifier.conclude(uid, Math.max(height, lowest, firstHeightOf(model)));

@@ -126,7 +126,7 @@ export class Participant {
   }
 
   /** See Learner.merge. */
-  merge(bytes: Uint8Array, { relation, trust, ages = [], peer, foreign }: Sender = EQUAL): MergeOutcome {
+  merge(bytes: Uint8Array, { relation, trust, ages = [], peer, foreign, share: given }: Sender = EQUAL): MergeOutcome {
     const decoded = this.#decode(bytes);
     if (typeof decoded === 'string') return this.#refused(decoded);
     // Between an aggregator and its members the age identifies the round, and is not limited.
@@ -134,8 +134,9 @@ export class Participant {
     const age = foreign === undefined ? believed : ageAmongOwners(this.own.age, decoded.age, foreign.provenAge);
     const payload = { ...decoded, age };
     const { strategy, guard, outliers, trainee } = this.#options;
-    const candidate = strategy.interpret(this.own, payload, relation);
-    if (typeof candidate === 'string') return this.#refused(`Message refused: ${candidate}.`);
+    const interpreted = strategy.interpret(this.own, payload, relation);
+    if (typeof interpreted === 'string') return this.#refused(`Message refused: ${interpreted}.`);
+    const candidate = given === undefined ? interpreted : { ...interpreted, share: given };
     if (foreign !== undefined) guard.metOtherOwner?.();
     const isWhole = candidate.isWhole === true;
     const {

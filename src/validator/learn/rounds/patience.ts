@@ -10,6 +10,8 @@ export type RoundReport = Pick<ModelReport, 'age' | 'rounds' | 'problem'>;
 export interface PatienceOptions {
   /** The other trainers. */
   readonly others: () => readonly string[];
+  /** Whether the rest could certify a version without these trainers. */
+  readonly canDoWithout: (missing: readonly string[]) => boolean;
   /** What a trainer has lately reported of the present spec. */
   readonly reportOf: (peer: string) => RoundReport | undefined;
   /** The age from which the rounds of the run count. */
@@ -21,7 +23,7 @@ export interface PatienceOptions {
 
 /**
  * Decides how long to wait for another validator. One whose pod trains is waited for. One without a working pod is waited for once, and
- * then left out until it is back. If half of all are missing, the rest waits for good: it could certify nothing.
+ * then left out until it is back. If so many are missing that the rest could certify nothing, it waits for good.
  */
 export class Patience {
   readonly #options: PatienceOptions;
@@ -40,9 +42,13 @@ export class Patience {
     this.#overdue.delete(peer);
   }
 
+  isWorking(peer: string): boolean {
+    return this.#reportIfWorking(peer) !== undefined;
+  }
+
   /** Whether to go on waiting for a peer's weights of this age. @param since when the wait began */
   awaits(peer: string, age: number, since: number): boolean {
-    const { monotonic, timeoutMs, others } = this.#options;
+    const { monotonic, timeoutMs, others, canDoWithout } = this.#options;
     const report = this.#reportIfWorking(peer);
     if (report !== undefined && (report.age > age || this.#lastAgeOf(report) < age)) return false;
     if (report !== undefined && report.age < age) {
@@ -52,8 +58,8 @@ export class Patience {
     const idleSince = this.#idleSince.get(peer) ?? monotonic();
     this.#idleSince.set(peer, idleSince);
     if (monotonic() - idleSince < Math.min(ABSENT_MS, timeoutMs)) return true;
-    const working = 1 + others().filter((other) => this.#reportIfWorking(other) !== undefined).length;
-    return report === undefined && 2 * working <= 1 + others().length;
+    const missing = others().filter((other) => !this.isWorking(other));
+    return report === undefined && !canDoWithout(missing);
   }
 
   /** Whether a peer has further rounds to train. @param sentAge that of its newest weights here */

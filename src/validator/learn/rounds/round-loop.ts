@@ -1,20 +1,20 @@
 import { DEFAULT_CODE_TIMEOUT_SECONDS, everyAgeOf } from '../../../api/index.ts';
 import { CodeFailedError, type MergeOutcome, type Updated } from '../../../ml/learning/index.ts';
-import type { TrainingModel } from '../../../network/membership/index.ts';
 import { Wakeup } from '../../wakeup.ts';
 import type { ExchangeLoopOptions } from '../exchange-loop.ts';
+import { type Circle, Circles, type CirclesOptions, type Round } from './circles.ts';
 import { Patience, type PatienceOptions } from './patience.ts';
-import { type Message, RoundMail } from './round-mail.ts';
-import { partnersOf } from './round-partners.ts';
+import { RoundMail } from './round-mail.ts';
+import { RoundMerger, type RoundMergerOptions } from './round-merger.ts';
 
 /** How soon a wait notices the report or the certificate that ends it. */
 const RECHECK_MS = 100;
 
 export interface RoundLoopOptions
   extends Omit<ExchangeLoopOptions, 'routing' | 'sendPolicy' | 'pace' | 'seat' | 'random' | 'now' | 'neighbours'>,
-    Pick<PatienceOptions, 'reportOf' | 'firstAge'> {
-  readonly model: TrainingModel;
-  readonly self: string;
+    Pick<PatienceOptions, 'reportOf' | 'firstAge'>,
+    Pick<RoundMergerOptions, 'provenAge'>,
+    Pick<CirclesOptions, 'model' | 'self' | 'joint'> {
   /** As the spec or the start of the code has named them. */
   readonly plannedRounds: number | undefined;
   /** 0 before the first version. */
@@ -25,23 +25,35 @@ export interface RoundLoopOptions
 
 /**
  * The exchange loop of a Model with `code`, whose rounds are few and expensive. Validators stay in step: each trains a round, sends the
- * result, waits for that of its partners, and merges them. patience.ts says how long it waits. A validator that has fallen behind by two
- * rounds takes the age of the others with their weights. One that has no rounds left goes on merging.
+ * result, waits for that of its partners, and merges them. circles.ts says who they are, and patience.ts how long it waits. A validator that
+ * has fallen behind by two rounds takes the age of the others with their weights. One that has no rounds left goes on merging.
  */
 export class RoundLoop {
   readonly #options: RoundLoopOptions;
+  readonly #circles: Circles;
   readonly #patience: Patience;
+  readonly #merger: RoundMerger;
   readonly #wakeup: Wakeup;
-  readonly #mail: RoundMail;
+  /** Each circle gets other weights of the same age. */
+  readonly #mails: Readonly<Record<Circle, RoundMail>>;
   #age = 0;
   /** The age at which no validator had rounds left. */
   #overAt: number | undefined;
 
   constructor(options: RoundLoopOptions) {
     const timeoutMs = 1000 * (options.model.spec.code?.timeoutSeconds ?? DEFAULT_CODE_TIMEOUT_SECONDS);
+    const circles = new Circles(options);
+    const mail = (): RoundMail => new RoundMail(options);
     this.#options = options;
-    this.#patience = new Patience({ ...options, timeoutMs, others: () => this.#others() });
-    this.#mail = new RoundMail(options);
+    this.#circles = circles;
+    this.#patience = new Patience({
+      ...options,
+      timeoutMs,
+      others: () => this.#others(),
+      canDoWithout: (missing) => circles.canDoWithout(missing),
+    });
+    this.#merger = new RoundMerger({ ...options, circles, lastAge: () => this.#lastAge() });
+    this.#mails = { fleet: mail(), ownSeats: mail(), followers: mail(), owners: mail(), leaders: mail() };
     this.#wakeup = new Wakeup(options.sleep);
   }
 
@@ -53,8 +65,9 @@ export class RoundLoop {
   /** Takes the weights that a peer had at an age. */
   receive(peer: string, bytes: Uint8Array, rows?: number, age?: number): void {
     const { isConvicted, rowWeights } = this.#options;
-    if (age === undefined || isConvicted?.(peer)) return;
-    if (!this.#mail.receive(peer, { age, bytes }, this.#age)) return;
+    const circle = this.#circles.of(peer);
+    if (age === undefined || circle === undefined || isConvicted?.(peer)) return;
+    if (!this.#mails[circle].receive(peer, { age, bytes }, this.#age)) return;
     rowWeights?.heard(peer, rows);
     this.#patience.delivered(peer);
     this.#wakeup.wake();
@@ -63,21 +76,21 @@ export class RoundLoop {
   /** Runs until aborted. Rejects when the learner stops, or the code fails. */
   async run(signal: AbortSignal): Promise<void> {
     const { isPaused, firstAge, monotonic } = this.#options;
-    this.#mail.open(signal);
+    for (const mail of Object.values(this.#mails)) mail.open(signal);
     let from = firstAge();
     let settled = await this.#settle();
     // Untrained weights are never sent. Others tell the partners that this validator has started again.
-    if (settled.age > from) await this.#send();
+    if (settled.age > from) await this.#send(this.#circles.steps().flat());
     for (let changedAt = monotonic(); !signal.aborted; ) {
       // It is asked also after the end, since that has the last weights certified.
       const rests = isPaused?.() === true || settled.end !== undefined;
-      if (rests && this.#mail.isEmpty && from === firstAge()) {
+      if (rests && !this.#hasMail() && from === firstAge()) {
         if (settled.end !== undefined && !this.#awaitsEnd(changedAt)) this.#overAt = this.#age;
         await this.#wakeup.sleep(RECHECK_MS, signal);
         continue;
       }
       from = firstAge();
-      settled = (await (rests ? this.#mergeAndSettle(() => true) : this.#round(signal))) ?? settled;
+      settled = (await (rests ? this.#mergeLate() : this.#round(signal))) ?? settled;
       changedAt = monotonic();
     }
   }
@@ -87,15 +100,18 @@ export class RoundLoop {
     const { learner, model, rowWeights, waitMilliseconds, certifiedAge, monotonic, on } = this.#options;
     const began = monotonic();
     const trained = await learner.update(1);
-    const trainedAt = monotonic();
+    const milliseconds = monotonic() - began;
     this.#age = trained.age;
     rowWeights?.trained(trained.rows);
-    await this.#send();
-    await this.#waitWhile(() => this.#awaitsPartners(trainedAt), signal);
-    if (signal.aborted) return undefined;
-    // The weights of a partner that is one round ahead are kept for the next round.
-    const settled = await this.#mergeAndSettle(({ age }) => age !== trained.age + 1);
-    const milliseconds = trainedAt - began;
+    for (const step of this.#circles.steps()) {
+      const since = monotonic();
+      await this.#send(step.filter((circle) => circle !== 'followers'));
+      await this.#waitWhile(() => this.#awaitsPartners(step, since), signal);
+      if (signal.aborted) return undefined;
+      this.#merger.begin(this.#age);
+      await this.#merge(step, (circle, age) => this.#merger.isDue(circle, age, this.#age));
+    }
+    const settled = await this.#settleAndPassOn(trained.age);
     on.updated({ ...settled, milliseconds });
     if (settled.end !== undefined) return settled;
     // Votes need the code too, and would wait behind each further round.
@@ -107,29 +123,37 @@ export class RoundLoop {
     return settled;
   }
 
-  /** Merges the newest due message of each peer. */
-  async #mergeAndSettle(isDue: (message: Message) => boolean): Promise<Updated> {
+  /** Merges what arrives while nothing is trained. The average of a seat's own fleet is complete by then. */
+  async #mergeLate(): Promise<Updated> {
     const before = this.#age;
-    const due = this.#mail.take(before, isDue).filter(({ peer }) => !this.#options.isConvicted?.(peer));
-    const outcomes: MergeOutcome[] = [];
-    for (const { peer, message } of due) outcomes.push(await this.#merge(peer, message));
-    // A single peer with other tensors must not stop those that agree.
-    if (2 * outcomes.length > this.#partners().senders.length && outcomes.every(isUnjudged))
+    const last = this.#circles.steps().at(-1) ?? [];
+    await this.#merge(last, () => true);
+    for (const mail of this.#mailsBesides(last)) mail.take(this.#age, () => true);
+    return this.#settleAndPassOn(before);
+  }
+
+  /** Merges the newest due message of each party. */
+  async #merge(step: readonly Circle[], isDue: (circle: Circle, age: number) => boolean): Promise<void> {
+    const due = step
+      .flatMap((circle) => this.#mails[circle].take(this.#age, ({ age }) => isDue(circle, age)))
+      .filter(({ peer }) => !this.#options.isConvicted?.(peer));
+    const outcomes = await this.#merger.merge(due, this.#age);
+    const { senders } = this.#circles.partners('fleet', this.#present());
+    // A single peer with other tensors must not stop those that agree. Among owners, each checks its tensors against the agreement.
+    if (step.includes('fleet') && 2 * outcomes.length > senders.length && outcomes.every(isUnjudged))
       throw new CodeFailedError(
         `The weights of the other validators cannot be used here. Let the code build the same model on all. ${outcomes[0]?.reason}`,
       );
-    const settled = await this.#settle();
-    if (settled.age > before && settled.end === undefined) await this.#send();
-    return settled;
+    this.#age = Math.max(this.#age, ...outcomes.map(({ age }) => age));
   }
 
-  async #merge(peer: string, { bytes }: Message): Promise<MergeOutcome> {
-    const { learner, rowWeights, ages, on } = this.#options;
-    const trust = this.#options.trust(peer) * (rowWeights?.weightOf(peer) ?? 1);
-    const { byteLength } = bytes; // merging transfers the bytes to the worker
-    const outcome = await learner.merge(bytes, { relation: 'peer', peer, trust, ages: ages?.(peer) ?? [] });
-    on.merged(peer, byteLength, outcome);
-    return outcome;
+  /** Followers get each result. The others need it only if this validator has skipped rounds. @param sentAge that of what they have got */
+  async #settleAndPassOn(sentAge: number): Promise<Updated> {
+    const settled = await this.#settle();
+    const hasSkipped = settled.age > sentAge && settled.end === undefined;
+    const circles = this.#circles.steps().flat();
+    await this.#send(circles.filter((circle) => hasSkipped || circle === 'followers'));
+    return settled;
   }
 
   async #settle(): Promise<Updated> {
@@ -139,39 +163,65 @@ export class RoundLoop {
     return settled;
   }
 
-  #awaitsPartners(since: number): boolean {
-    const missing = this.#partners().senders.filter(
-      (peer) => (this.#mail.heardOf(peer) ?? -1) < this.#age && !this.#options.isConvicted?.(peer),
-    );
-    // Each is asked, so that their times run side by side.
-    return missing.filter((peer) => this.#patience.awaits(peer, this.#age, since)).length > 0;
+  #awaitsPartners(step: readonly Circle[], since: number): boolean {
+    const { isConvicted, reportOf } = this.#options;
+    const circles = this.#circles;
+    const awaited = step.flatMap((circle) => {
+      const senders = circles.partners(circle, this.#present()).senders.filter((peer) => !isConvicted?.(peer));
+      const heard = senders.filter((peer) => (this.#mails[circle].heardOf(peer) ?? -1) >= this.#age);
+      const parties = new Set(heard.map((peer) => circles.partyOf(peer)));
+      const missing = senders.filter((peer) => !parties.has(circles.partyOf(peer)));
+      // A seat may itself be waiting for another owner, and nothing that is trained meanwhile would reach the others.
+      if (circle === 'leaders' && missing.every((peer) => (reportOf(peer)?.age ?? 0) < this.#age)) return missing;
+      const trainsOutOfReach = (peer: string): boolean =>
+        this.#mails[circle].heardOf(peer) === undefined && circles.isOutOfReach(peer) && this.#patience.isWorking(peer);
+      // Each is asked, so that their times run side by side.
+      return missing.filter((peer) => !trainsOutOfReach(peer) && this.#patience.awaits(peer, this.#age, since));
+    });
+    return awaited.length > 0;
   }
 
   #awaitsEnd(since: number): boolean {
-    const hasRoundsLeft = (peer: string): boolean =>
-      this.#patience.hasRoundsLeft(peer, this.#mail.heardOf(peer) ?? 0, since);
-    return this.#awaitsPartners(since) || this.#others().some(hasRoundsLeft);
+    const hasRoundsLeft = (peer: string): boolean => {
+      const heard = this.#mails[this.#circles.of(peer) ?? 'fleet'].heardOf(peer);
+      return this.#patience.hasRoundsLeft(peer, heard ?? 0, since);
+    };
+    const isMerging = this.#merger.isOpenAt(this.#age);
+    const last = this.#circles.steps().at(-1) ?? [];
+    return (isMerging && this.#awaitsPartners(last, since)) || this.#others().some(hasRoundsLeft);
   }
 
   async #waitWhile(isWaiting: () => boolean, signal: AbortSignal): Promise<void> {
     while (!signal.aborted && isWaiting()) await this.#wakeup.sleep(RECHECK_MS, signal);
   }
 
-  async #send(): Promise<void> {
-    const { receivers } = this.#partners();
-    const bytes = receivers.length === 0 ? undefined : await this.#options.learner.message();
-    this.#mail.post(bytes && { age: this.#age, bytes }, receivers);
+  /** Sends the present weights. */
+  async #send(circles: readonly Circle[]): Promise<void> {
+    const posts = circles.map((circle) => ({ circle, ...this.#circles.partners(circle, this.#present()) }));
+    const isWanted = posts.some(({ receivers }) => receivers.length > 0);
+    const bytes = isWanted ? await this.#options.learner.message() : undefined;
+    for (const { circle, receivers } of posts) this.#mails[circle].post(bytes && { age: this.#age, bytes }, receivers);
   }
 
-  #partners(): ReturnType<typeof partnersOf> {
-    const { model, self, members, plannedRounds, firstAge } = this.#options;
-    const isLast = plannedRounds !== undefined && this.#age >= firstAge() + plannedRounds;
-    return partnersOf(this.#age, { ...model.spec.learning, uid: model.uid, self, members: members(), isLast });
+  #hasMail(): boolean {
+    return Object.values(this.#mails).some(({ isEmpty }) => !isEmpty);
+  }
+
+  #mailsBesides(circles: readonly string[]): readonly RoundMail[] {
+    return Object.entries(this.#mails).flatMap(([circle, mail]) => (circles.includes(circle) ? [] : mail));
+  }
+
+  #present(): Round {
+    return { age: this.#age, isLast: this.#age >= this.#lastAge() };
+  }
+
+  #lastAge(): number {
+    const { firstAge, plannedRounds = Number.POSITIVE_INFINITY } = this.#options;
+    return firstAge() + plannedRounds;
   }
 
   #others(): readonly string[] {
-    const { members, self, isConvicted } = this.#options;
-    return members().filter((peer) => peer !== self && !isConvicted?.(peer));
+    return this.#circles.others().filter((peer) => !this.#options.isConvicted?.(peer));
   }
 }
 

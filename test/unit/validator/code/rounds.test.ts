@@ -28,6 +28,7 @@ describe('patience', () => {
     let now = 0;
     const patience = new Patience({
       others: () => Object.keys(reports),
+      canDoWithout: (missing) => 2 * missing.length <= Object.keys(reports).length,
       reportOf: (peer) => reports[peer],
       firstAge: () => 0,
       timeoutMs: HOUR / 2,

@@ -23,7 +23,7 @@ export function createCodeEngine(
 ): CodeEngine {
   const started = call('start', { index: partition.index, of: partition.of });
   const start = flatWeightsOf(started.tensors, layoutOf(started.tensors), 'the first weights');
-  const model = new CodeModel(init, partition, call, started, start);
+  const model: CodeModel = new CodeModel(init, partition, call, started, start, () => core.participant.average);
   const core: Core = new Core(model, start, [
     {
       steps: ({ train }) => ({
@@ -69,12 +69,22 @@ const rowsOf = ({ rows }: CodeModel, isWeighed: boolean): Pick<Updated, 'rows'> 
 
 function settle(core: Core, model: CodeModel): Updated {
   const { flat, age } = core.participant.own;
+  if (!model.guard.settles(() => lossOrNaN(model, flat))) flat.set(core.participant.average);
   const { loss } = model.checked(flat, 'the merged weights');
   core.participant.load(flat, age);
   model.settledAge = age;
   const { rounds, hasEnded } = model;
   // With `unused`, the core validates the weights.
   return { age, loss, unused: 0, ...(rounds !== undefined && { rounds }), ...(hasEnded && { end: 'earlier' }) };
+}
+
+function lossOrNaN(model: CodeModel, weights: Float32Array): number {
+  try {
+    return model.score(weights).loss;
+  } catch (error) {
+    if (error instanceof EvaluationError) return Number.NaN;
+    throw error;
+  }
 }
 
 /** Weights that make the code raise an error are refused, but their sender is not blamed. */

@@ -3,14 +3,13 @@ import { dropOldest } from '../../../../lib/base/index.ts';
 import { allFinite, type NamedTensor } from '../../../../lib/codec/index.ts';
 import type { CodeFacts, CodeStarted } from '../../code-types.ts';
 import { CodeFailedError } from '../../errors.ts';
-import { Guard } from '../../exchange/guard.ts';
-import { guardOptionsOf, outliersOf } from '../../exchange/strategies.ts';
 import type { Trainee } from '../../exchange/trainee.ts';
 import { describe, fromTensors, type Layout, layoutOf, sameTensor } from '../../model/weight-layout.ts';
 import type { Evaluation, ModelInit, TrainingSlot } from '../../types.ts';
 import { BestWeights } from '../core/best-weights.ts';
 import type { Exchange, StepPolicy, Trainable } from '../core/trainable.ts';
 import type { CallCode } from './remote-code.ts';
+import { RoundGuard } from './round-guard.ts';
 
 /** The evaluations of this many weights are remembered. */
 const MAX_EVALUATIONS = 128;
@@ -25,6 +24,7 @@ export class CodeModel implements Trainable {
   readonly steps: StepPolicy;
   readonly validation: BestWeights;
   readonly facts: CodeFacts;
+  readonly guard: RoundGuard;
   /** The evaluation of the first weights. */
   readonly baseline: Evaluation;
   /** The age of the weights that the last round has left, after those of the others were merged. */
@@ -38,8 +38,19 @@ export class CodeModel implements Trainable {
   /** The round after which the code has said that it has no further one. */
   #finishedAfter: number | undefined;
 
-  /** @param start the flat weights of `started` @throws CodeFailedError, CodeGoneError */
-  constructor(init: ModelInit, slot: TrainingSlot, call: CallCode, started: CodeStarted, start: Float32Array) {
+  /**
+   * @param start the flat weights of `started`
+   * @param settled the weights that the last round has left
+   * @throws CodeFailedError, CodeGoneError
+   */
+  constructor(
+    init: ModelInit,
+    slot: TrainingSlot,
+    call: CallCode,
+    started: CodeStarted,
+    start: Float32Array,
+    settled: () => Float32Array,
+  ) {
     const { tensors, rounds, frozen } = started;
     // Messages carry the uid, so those of a validator with other frozen tensors are refused.
     this.init =
@@ -53,6 +64,11 @@ export class CodeModel implements Trainable {
     this.validation = new BestWeights({ ...never, lossOf: (weights) => this.score(weights).loss });
     this.baseline = this.checked(start, 'the first weights');
     this.facts = { rounds, frozen, baselineLoss: this.baseline.loss };
+    const trainee = {
+      baselineLoss: this.baseline.loss,
+      referenceLoss: (weights: Float32Array) => this.score(weights).loss,
+    };
+    this.guard = new RoundGuard({ trainee, settled, clips: init.spec.learning.clip !== 'none' });
   }
 
   /** The number of rounds of the run, if it is known. */
@@ -65,16 +81,14 @@ export class CodeModel implements Trainable {
   }
 
   exchange(train: Trainee['train']): Exchange {
-    const { spec } = this.init;
     const trainee: Trainee = {
       layout: this.layout,
       baselineLoss: this.baseline.loss,
       train,
       referenceLoss: (weights) => this.score(weights).loss,
     };
-    const guard = new Guard(trainee, guardOptionsOf(spec));
     // The running average is replaced after each round, so it needs no evaluations to protect it from drift.
-    return { trainee, guard, outliers: outliersOf(spec, trainee), isDrifting: () => false };
+    return { trainee, guard: this.guard, isDrifting: () => false };
   }
 
   /** The code has only one set of rows to evaluate on. */

@@ -42,7 +42,7 @@ describe('a model of code in the training thread', () => {
       metrics: { loss: 2 },
       baseline: { metrics: { loss: 4 } },
     });
-    expect(evaluated).toEqual([4, 1, 3, 2]);
+    expect(evaluated).toEqual([4, 1, 2]);
   });
 
   it('discards a round with a negative loss', () => {
