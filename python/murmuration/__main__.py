@@ -6,6 +6,7 @@ import json
 import os
 import runpy
 import sys
+import time
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
@@ -13,9 +14,13 @@ from typing import Any
 from .connection import is_in_pod
 from .errors import CodeError, describe, log_error
 from .loop import Loop
-from .script import script_session
+from .script import known_settings, script_session
 from .seeding import seed_generators
 from .session import Session
+from .torchrun import run_ranks
+
+# When a rank fails, the others fail too, since they lose their connection to it. torchrun ends them within this time.
+_OTHER_RANK_SECONDS = 3
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -23,6 +28,7 @@ def main(arguments: Sequence[str]) -> int:
     parser = argparse.ArgumentParser(prog="python -m murmuration")
     commands = parser.add_subparsers(dest="command", required=True)
     run = commands.add_parser("run", help="train with a script or a Flower app")
+    run.add_argument("--processes", type=int, default=1, help="run a script as so many ranks of torchrun")
     run.add_argument("path", type=Path, help="a script, or the folder of a Flower app")
     run.add_argument("arguments", nargs=argparse.REMAINDER, help="arguments of the script")
     check = commands.add_parser("check", help="print as JSON whether the code can be trained")
@@ -32,14 +38,19 @@ def main(arguments: Sequence[str]) -> int:
     check.add_argument("--ignore-strategy", action="store_true", help="accept a strategy with its own aggregation")
     options = parser.parse_args(arguments)
     if options.command == "run":
-        return _run(options.path, options.arguments)
+        return _run(options.path, options.arguments, options.processes)
     return _check(options.path, options.config, options.loss, options.ignore_strategy)
 
 
-def _run(path: Path, arguments: Sequence[str]) -> int:
+def _run(path: Path, arguments: Sequence[str], processes: int) -> int:
     # Under torchrun, only the first rank speaks to the validator.
-    has_validator = is_in_pod() and os.environ.get("RANK", "0") == "0"
+    is_first_rank = os.environ.get("RANK", "0") == "0"
+    has_validator = is_in_pod() and is_first_rank
     try:
+        if processes != 1:
+            if processes < 1 or path.is_dir():
+                raise CodeError("--processes needs a number of at least 1, and a script instead of a Flower app.")
+            return run_ranks(path, arguments, processes)
         if not path.is_dir():
             _run_script(path, arguments, has_validator)
         elif arguments:
@@ -51,8 +62,10 @@ def _run(path: Path, arguments: Sequence[str]) -> int:
             Session.latest.is_closed = True
         return 130
     except Exception as error:
+        if not is_first_rank:
+            time.sleep(_OTHER_RANK_SECONDS)
         log_error(error)
-        if has_validator:
+        if is_in_pod():
             (Session.latest or Session()).fail(error)
         return 1
     return 0
@@ -61,8 +74,9 @@ def _run(path: Path, arguments: Sequence[str]) -> int:
 def _run_script(path: Path, arguments: Sequence[str], has_validator: bool) -> None:
     _compile(path)
     session = script_session() if has_validator else None
-    if session is not None:
-        seed_generators(session.start.seed)
+    start = known_settings() if session is None else session.start
+    if start is not None:
+        seed_generators(start.seed)
     sys.argv = [str(path), *arguments]
     sys.path.insert(0, str(path.resolve().parent))
     try:

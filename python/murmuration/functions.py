@@ -6,7 +6,7 @@ from typing import Any
 
 from .connection import is_in_pod
 from .errors import log
-from .metrics import evaluation_result
+from .metrics import evaluation_text
 from .protocol import Start, Trained, Trainer, serve_trainer
 from .script import ALONE, needs_restart, restart, script_session
 from .tensors import Weights, as_float32
@@ -61,10 +61,7 @@ def _train_alone(trainer: _Functions) -> Weights:
     for round in range(1, (trainer.rounds or 1) + 1):
         trained = trainer.train(_copy(weights), round)
         weights = as_float32(trained.weights)
-        result = evaluation_result(trainer.evaluate(_copy(weights), round), None)
-        numbers = {"loss": result["loss"], **result.get("metrics", {})}
-        shown = [f"{name} {'not finite' if value is None else f'{value:.4g}'}" for name, value in numbers.items()]
-        log("   ".join([f"round {round}", *shown]))
+        log(f"round {round}   {evaluation_text(trainer.evaluate(_copy(weights), round))}")
         if trained.finished:
             break
     return weights

@@ -1,13 +1,18 @@
 """A callback that joins the Trainer of Hugging Face to the training."""
 
+import statistics
+import warnings
+from collections import defaultdict
 from collections.abc import Callable, Mapping, Sized
 from typing import Any
 
+import torch
 import transformers
 
 from .errors import CodeError
 from .loop import Loop
 from .pytorch.model import TorchModel
+from .pytorch.optimizers import refuse_own_weights
 
 
 class Join(transformers.TrainerCallback):  # type: ignore[misc]
@@ -28,19 +33,47 @@ class Join(transformers.TrainerCallback):  # type: ignore[misc]
         self._rounds = rounds
 
     def on_train_begin(self, *arguments: Any, **objects: Any) -> None:
-        dataset = self._trainer.train_dataset
+        trainer = self._trainer
+        refuse_own_weights(trainer.optimizer)
+        dataset = trainer.train_dataset
         rows = len(dataset) if isinstance(dataset, Sized) else None
-        self._loop = Loop(TorchModel(self._trainer.model, self._evaluate), self._rounds, rows)
+        self._loop = Loop(TorchModel(trainer.model, self._evaluate), self._rounds, rows, trainer.state.max_steps)
+        self._catch_up()
 
     def on_step_end(self, *arguments: Any, **objects: Any) -> None:
         self._loop.step()
+        self._catch_up()
 
     def on_train_end(self, *arguments: Any, **objects: Any) -> None:
         self._loop.finish()
+
+    def _catch_up(self) -> None:
+        """Skips the steps of rounds that this process has missed, so that its learning rate is that of the others."""
+        state, scheduler = self._trainer.state, self._trainer.lr_scheduler
+        missed = min(self._loop.steps, state.max_steps) - state.global_step
+        if missed <= 0:
+            return
+        state.global_step += missed
+        if isinstance(scheduler, torch.optim.lr_scheduler.ReduceLROnPlateau):
+            return
+        with warnings.catch_warnings():
+            warnings.filterwarnings("ignore", "Detected call of `lr_scheduler.step")
+            for _ in range(missed):
+                scheduler.step()
 
     def _evaluate_dataset(self) -> Any:
         """`trainer.evaluate` would write to the Trainer's history, and count towards its early stopping."""
         trainer = self._trainer
         only_loss = True if trainer.compute_metrics is None else None
-        batches = trainer.get_eval_dataloader()
-        return trainer.evaluation_loop(batches, description="Evaluation", prediction_loss_only=only_loss).metrics
+        # The trainers of trl collect the metrics of each batch there, until they write their log.
+        collected = getattr(trainer, "_metrics", {})
+        of_batches: dict[str, list[float]] = defaultdict(list)
+        collected["eval"] = of_batches
+        try:
+            output = trainer.evaluation_loop(
+                trainer.get_eval_dataloader(), "Evaluation", prediction_loss_only=only_loss
+            )
+        finally:
+            collected["eval"] = defaultdict(list)
+        means = {name: statistics.fmean(values) for name, values in of_batches.items() if "loss" not in name}
+        return {**means, **output.metrics}

@@ -1,5 +1,6 @@
 """A callback that joins `model.fit` of Keras 3 to the training."""
 
+import os
 from collections.abc import Callable, Mapping
 from typing import Any
 
@@ -8,6 +9,7 @@ import numpy as np
 
 from .errors import CodeError
 from .loop import Loop
+from .pulled import frozen_digest_in, misfit, other_base
 from .tensors import Weights, digest_of, first_difference, load_weights, shapes_of
 
 
@@ -29,7 +31,9 @@ class Join(keras.callbacks.Callback):  # type: ignore[misc]
     def on_train_begin(self, logs: object = None) -> None:
         if self.model.steps_per_execution != 1:
             raise CodeError("Rounds are counted in single batches. Compile the model without steps_per_execution.")
-        self._loop = Loop(_KerasModel(lambda: self.model, self._evaluate), self._rounds, self._rows)
+        batches = self.params.get("steps")
+        max_steps = batches * self.params["epochs"] if batches else None
+        self._loop = Loop(_KerasModel(lambda: self.model, self._evaluate), self._rounds, self._rows, max_steps)
 
     def on_train_batch_end(self, batch: int, logs: object = None) -> None:
         self._loop.step()
@@ -38,15 +42,32 @@ class Join(keras.callbacks.Callback):  # type: ignore[misc]
         self._loop.finish()
 
 
-def load(model: Any, path: str) -> None:
-    """Loads what `murmur pull` has written into a Keras model. `path` is model.safetensors or its folder."""
-    weights = load_weights(path)
-    exchanged = _KerasModel(lambda: model, dict)
-    if difference := first_difference(exchanged.shapes, weights):
-        raise CodeError(
-            f"{path} does not fit the model: {difference}. Build the model and freeze its layers as in training."
-        )
-    exchanged.set_weights(weights)
+def load(model: Any, path: str | os.PathLike[str], *, check_frozen: bool = True) -> None:
+    """Loads what `murmur pull` has written into a Keras model. `path` is model.safetensors or its folder.
+
+    The weights that the file lacks must be those of the training, which is checked unless `check_frozen` is false.
+    """
+    weights, frozen = load_weights(path), frozen_digest_in(path)
+    named = _float_weights(model)
+    expected = {name: weight for name, weight in named.items() if name in weights or frozen is None}
+    if difference := first_difference(shapes_of(expected), weights):
+        raise misfit(path, difference)
+    if check_frozen and _digest({name: weight for name, weight in named.items() if name not in weights}) != frozen:
+        raise other_base(path)
+    for name, array in weights.items():
+        named[name].assign(array)
+
+
+def _float_weights(model: Any) -> dict[str, Any]:
+    """Layers are named by a counter of the process, so a position is the only name that is the same everywhere."""
+    if not model.built:
+        raise CodeError("The model has no weights yet. Begin it with keras.Input, or call model.build.")
+    return {f"{at}.{weight.name}": weight for at, weight in enumerate(model.weights) if "float" in weight.dtype}
+
+
+def _digest(weights: Mapping[str, Any]) -> str | None:
+    arrays = ((name, np.asarray(weight.numpy(), np.float32)) for name, weight in weights.items())
+    return digest_of(arrays) if weights else None
 
 
 class _KerasModel:
@@ -56,22 +77,19 @@ class _KerasModel:
         # With JAX, the variables are out of date during `fit` until a callback asks for the model.
         self._model = model
         self._evaluate = evaluate
-        if not model().built or not model().trainable_weights:
-            raise CodeError("The model has no trainable weights yet. Begin it with keras.Input, or call model.build.")
+        named = _float_weights(model())
+        if not model().trainable_weights:
+            raise CodeError("The model has no trainable weights. Set trainable on the layers that should learn.")
         # `_flatten_layers` is private, but nothing public lists nested layers.
         frozen = {id(weight) for layer in model()._flatten_layers() if not layer.trainable for weight in layer.weights}
         frozen -= {id(weight) for weight in model().trainable_weights}
-        # Layers are named by a counter of the process, so a position is the only name that is the same everywhere.
-        named = {f"{position}.{weight.name}": weight for position, weight in enumerate(model().weights)}
         self._frozen = {name: weight for name, weight in named.items() if id(weight) in frozen}
-        self._exchanged = {
-            name: weight for name, weight in named.items() if id(weight) not in frozen and "float" in weight.dtype
-        }
+        self._exchanged = {name: weight for name, weight in named.items() if id(weight) not in frozen}
         self.shapes = shapes_of(self._exchanged)
 
     def frozen_digest(self) -> str | None:
         self._model()
-        return digest_of((name, weight.numpy()) for name, weight in self._frozen.items()) if self._frozen else None
+        return _digest(self._frozen)
 
     def weights(self) -> Weights:
         self._model()

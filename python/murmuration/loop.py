@@ -1,11 +1,13 @@
 """Divides a training loop that the user's code drives into rounds, and answers the validator between them."""
 
+import multiprocessing
 from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Any, Protocol
 
 from .connection import is_in_pod
 from .errors import CodeError, describe, log, log_error
+from .metrics import evaluation_text
 from .ranks import Ranks, ranks_of_process
 from .script import ALONE, needs_restart, restart, script_session, settings
 from .session import Session, Start, Task
@@ -40,12 +42,23 @@ class Loop:
     joined: "Loop | None" = None
     """The loop of this process, if it has joined a validator."""
 
-    def __init__(self, model: LoopModel, rounds: int | None, rows: int | None = None) -> None:
+    def __init__(
+        self, model: LoopModel, rounds: int | None, rows: int | None = None, max_steps: int | None = None
+    ) -> None:
+        """`max_steps` is the length of the loop. If it is known, a restarted pod trains only the steps that remain."""
         if Loop.joined is not None:
             raise CodeError("The script has already joined the training. Join once, with the whole model.")
+        if is_in_pod() and multiprocessing.current_process().name != "MainProcess":
+            raise CodeError(
+                'A child process cannot join the training. Join under `if __name__ == "__main__":`. '
+                "For several GPUs, use murmur train --processes instead of starting processes yourself."
+            )
         self._model = model
+        self._rounds = rounds
+        self._max_steps = max_steps
         self._steps = 0
         self._has_validator = is_in_pod()
+        self._is_training_alone = not self._has_validator
         self._ranks = ranks_of_process() if self._has_validator else Ranks()
         self.start = settings()
         self.round = 1
@@ -60,23 +73,52 @@ class Loop:
             session.answer_start()
 
         self._wait_for_round(begin)
+        if self.round > 1:
+            log(f"The training goes on with round {self.round}. The loop begins again, with a new optimizer.")
+        self._finish_at_max_steps()
+
+    @property
+    def steps(self) -> int:
+        """The number of steps since the first round, including those that this process has missed."""
+        return (self.round - 1) * self.start.local_steps + self._steps
 
     def step(self) -> None:
         """Counts a step of the optimizer. After the last one of a round, it waits for the next round."""
         self._steps += 1
+        self._finish_at_max_steps()
         if self._steps < self.start.local_steps:
             return
         self._steps = 0
         if self._has_validator:
             self._wait_for_round(partial(self._send_trained, finished=False))
+            self._finish_at_max_steps()
+        elif self.round == self._rounds:
+            self.finish()
+            log(f"The script has asked for {self._rounds} rounds, so it ends here, as it would in a training pod.")
+            raise SystemExit(0)
         else:
             self.round += 1
 
     def finish(self) -> None:
         """Sends the steps since the last round, and then answers the validator until it says `stop`."""
+        if self._is_training_alone:
+            self._is_training_alone = False
+            self._show_evaluation()
         # A validator that has restarted may ask for a round again. It gets its weights back unchanged.
         while Loop.joined is self:
             self._wait_for_round(partial(self._send_trained, finished=True))
+
+    def _finish_at_max_steps(self) -> None:
+        if self._has_validator and self._max_steps is not None and self.steps >= self._max_steps:
+            log(f"All {self._max_steps} steps of the loop are trained.")
+            self.finish()
+
+    def _show_evaluation(self) -> None:
+        """An error is only logged, since the script may go on to save what it has trained."""
+        try:
+            log(evaluation_text(self._model.evaluate()))
+        except Exception as error:
+            log_error(error)
 
     def _send_trained(self, session: Session, finished: bool) -> None:
         session.answer_train(self._model.weights(), self.rows, finished=finished)

@@ -10,7 +10,7 @@ from .errors import CodeError
 
 # A result has at most 8 KiB, of which the other fields need less than one.
 _MAX_METRICS_BYTES = 7 * 1024
-_ACCURACY = re.compile(r"((eval|val|valid|validation|test)[_/ -])?(acc|accuracy)", re.IGNORECASE)
+_ACCURACY = re.compile(r"((eval|val|valid|validation|test)[_/ -])?(acc|accuracy|rewards/accuracies)", re.IGNORECASE)
 
 
 def loss_name(names: Collection[str], wanted: str | None) -> str:
@@ -52,6 +52,13 @@ def evaluation_result(reported: Any, wanted_loss: str | None) -> dict[str, Any]:
     if len(json.dumps(numbers)) > _MAX_METRICS_BYTES:
         raise CodeError(f"The {len(numbers)} metrics of the evaluation exceed 7 KiB as JSON. Report fewer.")
     return {"loss": loss, "metrics": numbers} if numbers else {"loss": loss}
+
+
+def evaluation_text(reported: Any) -> str:
+    """Describes what an evaluation has returned, such as `loss 0.3   accuracy 0.9`."""
+    result = evaluation_result(reported, None)
+    numbers = {"loss": result["loss"], **result.get("metrics", {})}
+    return "   ".join(f"{name} {'not finite' if value is None else f'{value:.4g}'}" for name, value in numbers.items())
 
 
 def _is_number(value: Any) -> bool:

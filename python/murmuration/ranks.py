@@ -40,7 +40,10 @@ class _TorchRanks(Ranks):
         import torch.distributed as distributed
 
         if not distributed.is_initialized():
-            raise CodeError("Under torchrun, call torch.distributed.init_process_group before you use murmuration.")
+            raise CodeError(
+                "The script runs as several processes. Call torch.distributed.init_process_group before you use "
+                "murmuration, and wrap the model in DistributedDataParallel."
+            )
         self.is_first = distributed.get_rank() == 0
         self._distributed = distributed
         # The wait for a task can outlast the timeout of the user's group, and should not keep GPUs busy.

@@ -1,8 +1,11 @@
 """What all scripts share: their settings, their restart when these change, and the report of their end."""
 
 import atexit
+import json
+import multiprocessing
 import os
 import sys
+from dataclasses import asdict
 from types import TracebackType
 from typing import NoReturn
 
@@ -13,6 +16,10 @@ from .session import Session, Start
 
 ALONE = "There is no validator, so this script trains alone. Use murmur train to run it on a fleet."
 
+# Child processes, such as the workers of a DataLoader, find the settings there. If one of them asked the validator,
+# its session would replace that of the script.
+_SETTINGS_VARIABLE = "MURMURATION_SETTINGS"
+
 # The script may change both, and a restart must begin as the first start did.
 _FIRST_FOLDER = os.getcwd()
 _FIRST_ENVIRONMENT = dict(os.environ)
@@ -22,12 +29,22 @@ def settings() -> Start:
     """Returns this validator's partition, the seed and the config. Call it before you load the rows.
 
     It waits for the validator. Outside a training pod, it returns partition 0 of 1, the seed 0 and no config.
-    Under torchrun, all ranks must call it, after `init_process_group`.
+    If you start torchrun yourself, all ranks must call it, after `init_process_group`.
     """
     if not is_in_pod():
         return Start()
-    ranks = ranks_of_process()
-    return ranks.share(script_session().start if ranks.is_first else Start())
+    start = known_settings()
+    if start is None:
+        ranks = ranks_of_process()
+        start = ranks.share(script_session().start if ranks.is_first else Start())
+        os.environ[_SETTINGS_VARIABLE] = json.dumps(asdict(start))
+    return start
+
+
+def known_settings() -> Start | None:
+    """Returns the settings if this process or its parent has asked for them."""
+    text = os.environ.get(_SETTINGS_VARIABLE)
+    return None if text is None else Start(**json.loads(text))
 
 
 def script_session() -> Session:
@@ -50,6 +67,9 @@ def needs_restart(old: Start, new: Start) -> bool:
 def restart() -> NoReturn:
     """Runs the script again in this process. The validator has the weights, so only the optimizer's state is lost."""
     log("The partition, the seed or the config has changed, so the script starts again.")
+    # The workers of a DataLoader would outlive it, since they end only when their parent's process ID is gone.
+    for child in multiprocessing.active_children():
+        child.terminate()
     sys.stdout.flush()
     os.chdir(_FIRST_FOLDER)
     os.execve(sys.executable, [sys.executable, *sys.orig_argv[1:]], _FIRST_ENVIRONMENT)

@@ -163,6 +163,16 @@ class ScriptedValidator:
         return Handler
 
 
+def write_pulled(folder: Path, weights: Weights, frozen: str | None = None) -> Path:
+    """Writes model.safetensors as `murmur pull` does, and returns its folder."""
+    data = b"".join(encode(weights))
+    end = 8 + int.from_bytes(data[:8], "little")
+    header = json.dumps({"__metadata__": {"frozen": frozen} if frozen else {}, **json.loads(data[8:end])}).encode()
+    header += b" " * (-len(header) % 8)
+    (folder / "model.safetensors").write_bytes(len(header).to_bytes(8, "little") + header + data[end:])
+    return folder
+
+
 def plain_environment() -> dict[str, str]:
     """The environment of a Python that finds the package, and has no validator."""
     inherited = {name: value for name, value in os.environ.items() if not name.startswith("MURMURATION_")}

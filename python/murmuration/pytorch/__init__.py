@@ -4,10 +4,9 @@ import os
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from ..errors import CodeError
 from ..loop import Loop
 from ..session import Start
-from ..tensors import load_weights
+from .optimizers import check_parameters, plain_optimizer
 
 
 class Run:
@@ -15,11 +14,17 @@ class Run:
 
     def __init__(self, loop: Loop) -> None:
         self._loop = loop
+        self._has_sharded = False
 
     @property
     def round(self) -> int:
-        """The present round, counted from 1. Schedules should follow it, since it survives restarts of the pod."""
+        """The present round, counted from 1. It survives restarts of the pod."""
         return self._loop.round
+
+    @property
+    def steps(self) -> int:
+        """The number of optimizer steps so far. Schedules should follow it, since it survives restarts of the pod."""
+        return self._loop.steps
 
     @property
     def settings(self) -> Start:
@@ -28,21 +33,14 @@ class Run:
 
     def shard(self, dataset: Any) -> Any:
         """Returns this validator's part of a dataset that all validators have: one of every `settings.of` rows."""
-        from torch.utils.data import IterableDataset, Subset
+        from .shards import shard_of
 
-        index, of = self.settings.index, self.settings.of
-        if isinstance(dataset, IterableDataset) or not hasattr(dataset, "__getitem__"):
-            raise CodeError(
-                f"run.shard needs a dataset with indices, and got {type(dataset).__name__}. "
-                "Pass the dataset of a DataLoader, or select rows with run.settings.index and run.settings.of."
-            )
-        rows = range(index, len(dataset), of)
-        if not rows:
-            raise CodeError(f"{len(dataset)} rows are too few for {of} validators. Use more rows or fewer validators.")
+        shard, rows = shard_of(dataset, self.settings.index, self.settings.of)
         # The first dataset is taken to be the one for training. A later one is usually held out.
-        if self._loop.rows is None:
-            self._loop.rows = len(rows)
-        return Subset(dataset, rows)
+        if not self._has_sharded:
+            self._loop.rows = rows
+        self._has_sharded = True
+        return shard
 
     def finish(self) -> None:
         """Says that the loop has ended. In a training pod, it answers evaluations and then ends the process."""
@@ -57,23 +55,26 @@ def join(
     `evaluate()` measures `model` on this validator's held-out rows, and returns a loss or metrics with a loss. It runs
     in eval mode and without gradients. The training ends with the loop, or after `rounds` rounds.
 
+    `optimizer` may be a list. Then the steps of the last one count, so put last the one that steps last.
+
     Outside a training pod, the loop trains alone.
     """
     from .model import TorchModel
 
-    if not hasattr(optimizer, "register_step_post_hook"):
-        raise CodeError(f"join needs an optimizer of PyTorch 2.0 or newer, and got {type(optimizer).__name__}.")
-    loop = Loop(TorchModel(model, evaluate), rounds)
-    # The wrapper of Accelerate has no hooks of its own.
-    getattr(optimizer, "optimizer", optimizer).register_step_post_hook(lambda *_: loop.step())
+    optimizers = [plain_optimizer(one) for one in (optimizer if isinstance(optimizer, list | tuple) else [optimizer])]
+    exchanged = TorchModel(model, evaluate)
+    check_parameters(model, optimizers)
+    loop = Loop(exchanged, rounds)
+    optimizers[-1].register_step_post_hook(lambda *_: loop.step())
     return Run(loop)
 
 
-def load(model: Any, path: str | os.PathLike[str]) -> None:
+def load(model: Any, path: str | os.PathLike[str], *, check_frozen: bool = True) -> None:
     """Loads what `murmur pull` has written into a PyTorch model. `path` is model.safetensors or its folder.
 
-    The file has only the tensors that were exchanged, so frozen parameters must already be those of the training.
+    The file has only the tensors that were exchanged. The other parameters must be those of the training, which is
+    checked unless `check_frozen` is false. If the file is refused, the model stays as it was.
     """
     from .model import load_into
 
-    load_into(model, load_weights(path), os.fspath(path))
+    load_into(model, path, check_frozen)

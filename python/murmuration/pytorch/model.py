@@ -1,8 +1,9 @@
 """Decides which tensors of a PyTorch model are exchanged, and moves them in and out."""
 
 import contextlib
+import os
 import random
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from typing import Any
 
 import numpy as np
@@ -10,7 +11,8 @@ import torch
 from numpy.typing import NDArray
 
 from ..errors import CodeError
-from ..tensors import Weights, digest_of, first_difference, shapes_of
+from ..pulled import frozen_digest_in, misfit, other_base
+from ..tensors import Weights, digest_of, first_difference, load_weights, shapes_of
 
 
 class TorchModel:
@@ -20,19 +22,20 @@ class TorchModel:
     """
 
     def __init__(self, model: Any, evaluate: Callable[[], Any]) -> None:
+        if not isinstance(model, torch.nn.Module):
+            found = type(model).__name__
+            raise CodeError(f"join needs a torch.nn.Module, and got {found}. Put several into a torch.nn.ModuleDict.")
         if _is_sharded(model):
             raise CodeError("FSDP is not supported, since no rank has all weights. Use DistributedDataParallel.")
         self._model = model
         self._evaluate = evaluate
         tensors = _tensors_of(model)
-        self._frozen = {name for name, tensor in tensors.items() if _is_frozen(tensor)}
         self.shapes = shapes_of({name: tensor for name, tensor in tensors.items() if _is_exchanged(name, tensor)})
         if not any(tensors[name].requires_grad for name in self.shapes):
             raise CodeError("The model has no trainable parameter. Set requires_grad on those that should learn.")
 
     def frozen_digest(self) -> str | None:
-        tensors = _tensors_of(self._model)
-        return digest_of((name, _to_numpy(tensors[name])) for name in sorted(self._frozen)) if self._frozen else None
+        return _digest(_base_of(self._model, self.shapes))
 
     def weights(self) -> Weights:
         # The tensors are looked up each time, since moving a model to a device replaces its buffers.
@@ -49,8 +52,9 @@ class TorchModel:
         _copy_into(_tensors_of(self._model), weights)
 
     def evaluate(self) -> Any:
-        with _keeping_modes(self._model), _keeping_generators(), self._keeping_local_buffers(), torch.no_grad():
-            self._model.eval()
+        model = self._model
+        with _keeping_modes(model), _keeping_generators(model), self._keeping_local_buffers(), torch.no_grad():
+            model.eval()
             return self._evaluate()
 
     @contextlib.contextmanager
@@ -65,32 +69,81 @@ class TorchModel:
                 tensor.copy_(copy)
 
 
-def load_into(model: Any, weights: Weights, source: str) -> None:
-    """Copies pulled weights into a model. It changes nothing unless they fit, and include all that it would train."""
-    tensors = _tensors_of(model)
-    expected = {name: tensor for name, tensor in tensors.items() if name in weights or _is_exchanged(name, tensor)}
+def load_into(model: Any, path: str | os.PathLike[str], check_frozen: bool) -> None:
+    """Copies pulled weights into a model. Which of its parameters are frozen now does not matter."""
+    weights, frozen = load_weights(path), frozen_digest_in(path)
+    # A Flower app may have sent tied weights under each of their names.
+    by_any_name = dict(_walk(model))
+    in_file = {id(by_any_name[name]) for name in weights if name in by_any_name}
+    covered = {name for name, tensor in _tensors_of(model).items() if id(tensor) in in_file}
+    base = _base_of(model, covered)
+    expected = {name: tensor for name, tensor in by_any_name.items() if name in weights}
+    for name, tensor in _tensors_of(model).items():
+        is_statistic = _is_buffer(tensor) and _is_exchanged(name, tensor)
+        # A file without a digest says that the training had no frozen parameters.
+        is_needed = name in base and frozen is None and (check_frozen or tensor.requires_grad)
+        if name not in covered and (is_statistic or is_needed):
+            expected[name] = tensor
     if difference := first_difference(shapes_of(expected), weights):
-        raise CodeError(
-            f"{source} does not fit the model: {difference}. Build the model and freeze its parameters as in training."
-        )
-    _copy_into(tensors, weights)
+        raise misfit(path, difference)
+    if check_frozen and _digest(base) != frozen:
+        raise other_base(path)
+    _copy_into(by_any_name, weights)
 
 
 def _tensors_of(model: Any) -> dict[str, Any]:
     """Returns each tensor once, under the first name that it has in the plain model."""
-    model = _unwrap(model)
-    saved = model.state_dict(keep_vars=True)
-    buffers = [(name, buffer) for name, buffer in model.named_buffers() if name in saved]
-    # torch.compile adds a level to the names of a module within the model.
-    return {name.replace("_orig_mod.", ""): tensor for name, tensor in [*model.named_parameters(), *buffers]}
+    first: dict[int, tuple[str, Any]] = {}
+    for name, tensor in _walk(model):
+        first.setdefault(id(tensor), (name, tensor))
+    return dict(first.values())
 
 
-def _unwrap(model: Any) -> Any:
-    if hasattr(model, "_orig_mod"):
-        return _unwrap(model._orig_mod)
-    if isinstance(model, torch.nn.parallel.DistributedDataParallel | torch.nn.DataParallel):
-        return _unwrap(model.module)
-    return model
+def _walk(module: Any, prefix: str = "") -> Iterator[tuple[str, Any]]:
+    """Yields parameters and persistent buffers, without the levels that DDP and torch.compile add to their names."""
+    if isinstance(module, torch.nn.parallel.DistributedDataParallel | torch.nn.DataParallel):
+        yield from _walk(module.module, prefix)
+        return
+    if "_orig_mod" in module._modules:
+        yield from _walk(module._orig_mod, prefix)
+        return
+    for name, tensor in [*module._parameters.items(), *module._buffers.items()]:
+        if tensor is not None and name not in module._non_persistent_buffers_set:
+            yield prefix + name, tensor
+    for name, child in module._modules.items():
+        if child is not None:
+            yield from _walk(child, f"{prefix}{name}.")
+
+
+def _base_of(model: Any, exchanged: Collection[str]) -> dict[str, Any]:
+    """Returns the parameters that are not exchanged, and that the outputs depend on.
+
+    Those of an inactive adapter of peft are left out. For example, trl adds one as its reference, which the model
+    that loads the result does not have.
+    """
+    adapted = [module for module in model.modules() if hasattr(module, "peft_config")][:1]
+    inactive = {name for module in adapted for name in module.peft_config if name not in _active_adapters(module)}
+    return {
+        name: tensor
+        for name, tensor in _tensors_of(model).items()
+        if name not in exchanged and not _is_buffer(tensor) and inactive.isdisjoint(name.split("."))
+    }
+
+
+def _active_adapters(module: Any) -> Any:
+    """This is a property in peft, and a method in transformers."""
+    active = module.active_adapters
+    return active() if callable(active) else active
+
+
+def _digest(tensors: dict[str, Any]) -> str | None:
+    """Floats are rounded to bfloat16, so that a model has the same digest in that type and in float32."""
+
+    def numbers(tensor: Any) -> Any:
+        on_cpu = tensor.detach().cpu()
+        return (on_cpu.bfloat16().view(torch.int16) if on_cpu.is_floating_point() else on_cpu).numpy()
+
+    return digest_of((name, numbers(tensors[name])) for name in sorted(tensors)) if tensors else None
 
 
 def _is_sharded(model: Any) -> bool:
@@ -100,10 +153,6 @@ def _is_sharded(model: Any) -> bool:
 
 def _is_buffer(tensor: Any) -> bool:
     return not isinstance(tensor, torch.nn.Parameter)
-
-
-def _is_frozen(tensor: Any) -> bool:
-    return not _is_buffer(tensor) and not tensor.requires_grad
 
 
 def _is_exchanged(name: str, tensor: Any) -> bool:
@@ -128,6 +177,8 @@ def _copy_into(tensors: dict[str, Any], weights: Weights) -> None:
     with torch.no_grad():
         for name, array in weights.items():
             tensors[name].copy_(torch.from_numpy(array))
+    # If the optimizer steps within `autocast`, that would go on using its copies of the earlier weights.
+    torch.clear_autocast_cache()
 
 
 @contextlib.contextmanager
@@ -142,10 +193,10 @@ def _keeping_modes(model: Any) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def _keeping_generators() -> Iterator[None]:
+def _keeping_generators(model: Any) -> Iterator[None]:
     """The number of evaluations depends on the peers, and must not change the batches or the dropout."""
     python_state, numpy_state = random.getstate(), np.random.get_state()
-    devices = [torch.cuda.current_device()] if torch.cuda.is_initialized() else []
+    devices = sorted({parameter.device.index for parameter in model.parameters() if parameter.is_cuda})
     try:
         with torch.random.fork_rng(devices=devices):
             yield

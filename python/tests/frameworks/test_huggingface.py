@@ -26,10 +26,25 @@ trainer.train()
 """
 
 
-def test_the_steps_of_a_trainer_are_divided_into_rounds(validator: ScriptedValidator) -> None:
+def run(validator: ScriptedValidator, script: str) -> None:
     validator.environment |= {"HF_HUB_OFFLINE": "1", "HF_HUB_DISABLE_TELEMETRY": "1"}
-    (validator.folder / "train.py").write_text(SCRIPT)
+    (validator.folder / "train.py").write_text(script)
     validator.run("train.py")
+
+
+def test_a_restarted_trainer_goes_on_with_its_schedule_and_ends_with_it(validator: ScriptedValidator) -> None:
+    run(validator, SCRIPT.replace('"constant"', '"linear"').replace("num_train_epochs=1", "max_steps=8"))
+    validator.start()
+    zero = {"weight": np.zeros((1, 1))}
+    # The learning rate falls by an eighth with each step, and two rounds have had four of them.
+    assert validator.train(zero, 3).weights["weight"].item() == (4 + 3) / 8
+    last = validator.train(zero, 4)
+    assert (last.fields, last.weights["weight"].item()) == ({"rows": 10, "finished": True}, (2 + 1) / 8)
+    assert validator.stop() == 0
+
+
+def test_the_steps_of_a_trainer_are_divided_into_rounds(validator: ScriptedValidator) -> None:
+    run(validator, SCRIPT)
     assert validator.start().fields == {}
     weights = {"weight": np.full((1, 1), -10.0)}
     assert validator.evaluate(weights).fields == {"loss": 10}

@@ -2,9 +2,7 @@ import os
 
 import numpy as np
 import pytest
-from scripted_validator import ScriptedValidator
-
-from murmuration.tensors import encode
+from scripted_validator import ScriptedValidator, write_pulled
 
 pytestmark = pytest.mark.skipif("KERAS_PYTHON" not in os.environ, reason="KERAS_PYTHON names no Python with Keras")
 
@@ -12,6 +10,7 @@ MODEL = """
 import keras, numpy as np
 import murmuration.keras
 
+keras.utils.set_random_seed(1)
 layers = [keras.layers.Dense(4, trainable=False), keras.layers.BatchNormalization(), keras.layers.Dense(1)]
 model = keras.Sequential([keras.Input((2,)), *layers])
 model.compile(keras.optimizers.SGD(0.1), "mse")
@@ -20,6 +19,15 @@ y = x.sum(axis=1)
 evaluate = lambda: model.evaluate(x, y, batch_size=40, verbose=0, return_dict=True)
 """
 FIT = "model.fit(x, y, batch_size=8, shuffle=False, verbose=0, callbacks=[murmuration.keras.Join(evaluate, rows=40)])"
+LOAD = """
+layers[1].trainable = False
+murmuration.keras.load(model, ".")
+assert layers[2].bias.numpy() == 100
+layers[0].bias.assign([1, 0, 0, 0])
+murmuration.keras.load(model, ".", check_frozen=False)
+print("loaded")
+murmuration.keras.load(model, ".")
+"""
 
 
 def test_fit_is_divided_into_rounds_and_its_weights_load(validator: ScriptedValidator) -> None:
@@ -39,6 +47,8 @@ def test_fit_is_divided_into_rounds_and_its_weights_load(validator: ScriptedVali
     assert (last.fields, last.weights["7.bias"].item()) == ({"rows": 40, "finished": True}, pytest.approx(80, abs=1))
     assert validator.stop() == 0
 
-    (validator.folder / "model.safetensors").write_bytes(b"".join(encode(far)))
-    validator.python("-c", MODEL + "murmuration.keras.load(model, '.')\nassert layers[2].bias.numpy() == 100")
-    assert validator.exit_code() == 0, validator.log
+    write_pulled(validator.folder, far, first.fields["frozen"])
+    validator.python("-c", MODEL + LOAD)
+    assert validator.exit_code() == 1
+    assert "loaded\n" in validator.log
+    assert "CodeError: . was trained with other frozen weights" in validator.log

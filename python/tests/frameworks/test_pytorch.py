@@ -1,11 +1,11 @@
+import re
 from pathlib import Path
 
 import numpy as np
 import pytest
-from scripted_validator import SAMPLES, ScriptedValidator
+from scripted_validator import SAMPLES, ScriptedValidator, write_pulled
 
 import murmuration
-from murmuration.tensors import encode
 
 torch = pytest.importorskip("torch")
 nn = torch.nn
@@ -98,7 +98,7 @@ def test_the_resnet_sample_learns_and_its_weights_load(validator: ScriptedValida
         weights = validator.train(weights, round).weights
     measured = validator.evaluate(weights).fields
     assert measured["metrics"]["accuracy"] > 0.7
-    (validator.folder / "model.safetensors").write_bytes(b"".join(encode(weights)))
+    write_pulled(validator.folder, weights)
     code = runpy.run_path(str(sample))
     model = code["resnet"]().eval()
     murmuration.load(model, validator.folder)
@@ -139,12 +139,6 @@ def test_a_parameter_that_is_unfrozen_later_is_refused() -> None:
         wrapped.weights()
 
 
-def test_a_file_of_another_model_is_refused(tmp_path: Path) -> None:
-    (tmp_path / "model.safetensors").write_bytes(b"".join(encode(weight(1))))
-    with pytest.raises(murmuration.CodeError, match="the tensor bias is missing"):
-        murmuration.load(nn.Linear(1, 1), tmp_path)
-
-
 def test_without_a_validator_a_loop_trains_alone(capsys: pytest.CaptureFixture[str]) -> None:
     model = nn.Linear(1, 1)
     optimizer = torch.optim.SGD(model.parameters(), lr=1)
@@ -153,4 +147,110 @@ def test_without_a_validator_a_loop_trains_alone(capsys: pytest.CaptureFixture[s
         optimizer.step()
     run.finish()
     assert (run.round, len(run.shard(range(5)))) == (2, 5)
-    assert "trains alone" in capsys.readouterr().err
+    assert re.search(r"trains alone.*murmuration: loss 0\n$", capsys.readouterr().err, re.DOTALL)
+
+
+def test_without_a_validator_an_endless_loop_ends_after_its_rounds() -> None:
+    model = nn.Linear(1, 1)
+    optimizer = torch.optim.SGD(model.parameters(), lr=1)
+    run = murmuration.join(model, optimizer, evaluate=lambda: 0, rounds=2)
+    with pytest.raises(SystemExit):
+        for _ in range(1000):
+            optimizer.step()
+    assert run.round == 2
+
+
+@pytest.mark.parametrize(("fused", "steps"), [(False, 1), (True, 2)])
+def test_a_step_that_the_scaler_skips_leaves_the_weights_finite(fused: bool, steps: int) -> None:
+    model = nn.Linear(1, 1)
+    optimizer = torch.optim.AdamW(model.parameters(), fused=fused)
+    run = murmuration.join(model, optimizer, evaluate=lambda: 0)
+    scaler = torch.amp.GradScaler("cpu")
+    for factor in (torch.inf, 1):
+        optimizer.zero_grad()
+        scaler.scale(factor * model(torch.ones(1))).backward()
+        scaler.step(optimizer)
+        scaler.update()
+    # A fused optimizer is called in any case, and skips the step itself.
+    assert run.steps == steps
+    assert model.weight.isfinite().all()
+
+
+def test_new_weights_are_used_within_autocast() -> None:
+    model = nn.Linear(1, 1, bias=False)
+    wrapped = wrap(model, lambda: model(torch.ones(1, 1)).item())
+    with torch.autocast("cpu"):
+        model(torch.ones(1, 1))
+        wrapped.set_weights(weight(3))
+        assert wrapped.evaluate() == model(torch.ones(1, 1)).item() == 3
+
+
+def test_the_last_of_several_optimizers_counts_the_steps(capsys: pytest.CaptureFixture[str]) -> None:
+    model = nn.ModuleDict({"critic": nn.Linear(1, 1), "generator": nn.Linear(1, 1)})
+    critic, generator = (torch.optim.SGD(part.parameters(), lr=1) for part in model.values())
+    run = murmuration.join(model, [critic, generator], evaluate=lambda: 0)
+    for optimizer in (critic, critic, generator):
+        optimizer.step()
+    assert run.steps == 1
+    assert "not exchanged" not in capsys.readouterr().err
+    murmuration.join(model["generator"], [critic, generator], evaluate=lambda: 0)
+    assert "lacks 2 of the optimizer's 4 tensors" in capsys.readouterr().err
+
+
+def test_an_optimizer_that_would_not_train_the_merged_weights_is_refused() -> None:
+    class ScheduleFree(torch.optim.SGD):
+        def eval(self) -> None:
+            """Would put its averaged weights into the model."""
+
+    model = nn.Linear(1, 1)
+    with pytest.raises(murmuration.CodeError, match="ScheduleFree keeps its own copy"):
+        murmuration.join(model, ScheduleFree(model.parameters()), evaluate=lambda: 0)
+    with pytest.raises(murmuration.CodeError, match="no parameter of the model"):
+        murmuration.join(model, torch.optim.SGD(nn.Linear(1, 1).parameters()), evaluate=lambda: 0)
+
+
+WITH_WORKERS = """
+import torch, murmuration
+
+settings = murmuration.settings()
+
+class Stream(torch.utils.data.IterableDataset):
+    def __iter__(self):
+        return iter(range(murmuration.settings().seed, 20))
+
+if __name__ == "__main__":
+    model = torch.nn.Linear(1, 1, bias=False)
+    optimizer = torch.optim.SGD(model.parameters(), lr=1)
+    run = murmuration.join(model, optimizer, evaluate=lambda: 0)
+    schedule = torch.optim.lr_scheduler.LambdaLR(optimizer, lambda _: 10**run.steps)
+    method = settings.config["by"]
+    rows = torch.utils.data.DataLoader(run.shard(Stream()), num_workers=1, multiprocessing_context=method)
+    for row in rows:
+        optimizer.zero_grad()
+        (-model(row.float())).backward()
+        optimizer.step()
+        schedule.step()
+"""
+
+
+@pytest.mark.parametrize("method", ["fork", "spawn"])
+def test_workers_get_the_settings_and_a_shard_of_a_stream(validator: ScriptedValidator, method: str) -> None:
+    (validator.folder / "train.py").write_text(WITH_WORKERS)
+    validator.run("train.py")
+    validator.start(seed=1, index=1, of=3, config={"by": method})
+    # The rows are 2 and 5, and the schedule is at the steps 2 and 3.
+    assert validator.train(weight(0), round=2).weights["weight"].item() == 5200
+    assert validator.stop() == 0
+    assert len(validator.sessions) == 1
+
+
+def test_the_error_of_a_later_rank_is_reported_and_ends_the_log(validator: ScriptedValidator) -> None:
+    failing = COUNTING.replace("    optimizer.zero_grad()", '    assert os.environ["RANK"] == "0", "out of memory"')
+    (validator.folder / "train.py").write_text(failing)
+    validator.python("-m", "murmuration", "run", "--processes", "2", "train.py")
+    # The launcher takes this task too, and leaves it to the first rank.
+    validator.start()
+    validator.offer({"do": "train", "round": 1, "index": 0, "of": 1}, weight(0))
+    assert validator.result().fields["error"].endswith("out of memory")
+    assert validator.exit_code() == 1
+    assert "ChildFailedError" not in validator.log

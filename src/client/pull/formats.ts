@@ -16,7 +16,7 @@ import {
 import { encodeSafetensors } from '../../ml/pretrained/index.ts';
 import { assemble } from '../../network/chunks/index.ts';
 import { failed, usageError } from '../errors.ts';
-import { type Described, isOfCode } from './describe-version.ts';
+import { type CodeDescription, type Described, isOfCode } from './describe-version.ts';
 import { type PulledFile, readChunk, Shards } from './folder.ts';
 import { classNamesOf, json, type PulledVersion } from './model-files.ts';
 
@@ -47,9 +47,12 @@ export type Format = keyof typeof FORMATS;
 
 const WEIGHTS_OF_CODE = {
   file: 'model.safetensors',
-  usage: (path: string) =>
-    `safetensors.numpy.load_file('${path}')   or safetensors.torch.load_file, for load_state_dict`,
+  usage: (path: string) => `murmuration.load(model, '${path}')   for PyTorch, or safetensors.numpy.load_file`,
 } as const;
+
+/** With this metadata, `murmuration.load` refuses a model whose frozen tensors are not those of the training. */
+const frozenOf = ({ code }: CodeDescription): Readonly<Record<string, string>> =>
+  'frozen' in code && typeof code.frozen === 'string' ? { frozen: code.frozen } : {};
 
 /** The file that a library opens, and how. */
 export const mainFileOf = (format: Format, isCode: boolean) => (isCode ? WEIGHTS_OF_CODE : FORMATS[format]);
@@ -110,7 +113,8 @@ export interface Exported extends Pick<PulledVersion, 'manifest' | 'description'
 export async function formatFiles(format: Format, pulled: Exported, folder: string): Promise<readonly PulledFile[]> {
   const { manifest, description, model, version, release } = pulled;
   const readTensors = () => assemble(manifest, (_, chunk) => readChunk(folder, manifest, chunk));
-  if (isOfCode(description)) return [{ name: WEIGHTS_OF_CODE.file, content: encodeSafetensors(await readTensors()) }];
+  if (isOfCode(description))
+    return [{ name: WEIGHTS_OF_CODE.file, content: encodeSafetensors(await readTensors(), frozenOf(description)) }];
   if (format === 'tfjs') return tfjsFiles(pulled, description);
   const tensors = await readTensors();
   const metadata = { version, task: description.task, classes: JSON.stringify(classNamesOf(description)) };

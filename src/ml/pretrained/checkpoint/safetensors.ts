@@ -82,13 +82,18 @@ export async function parseSafetensorsHeader(
 }
 
 /** The bytes of a file that PyTorch loads. */
-export function encodeSafetensors(tensors: readonly NamedTensor[]): Uint8Array {
+export function encodeSafetensors(
+  tensors: readonly NamedTensor[],
+  metadata: Readonly<Record<string, string>> = {},
+): Uint8Array {
   let end = 0;
   const entries = tensors.map(({ name, shape, data }) => {
     end += data.byteLength;
     return [name, { dtype: 'F32', shape, data_offsets: [end - data.byteLength, end] }] as const;
   });
-  const json = Buffer.from(JSON.stringify({ __metadata__: { format: 'pt' }, ...Object.fromEntries(entries) }));
+  const json = Buffer.from(
+    JSON.stringify({ __metadata__: { format: 'pt', ...metadata }, ...Object.fromEntries(entries) }),
+  );
   // Spaces align the tensors.
   const header = Buffer.alloc(LENGTH_BYTES + Math.ceil(json.length / 8) * 8, ' ');
   header.writeBigUInt64LE(BigInt(header.length - LENGTH_BYTES));

@@ -74,3 +74,10 @@ it('writes the weights of code as safetensors with their own names, and in no ot
   expect(await readFile(join(folder, 'model.safetensors'))).toEqual(encodeSafetensors(tensors));
   expect(await readdir(folder)).not.toContain('schema.json');
 });
+
+it('puts the digest of the frozen tensors of code into the metadata of the file', async () => {
+  const frozen = 'ab'.repeat(32);
+  stored.store({ age: 301, tensors, description: { code: { frozen } } });
+  const { folder } = await pull('of-adapter', 'safetensors');
+  expect(await readFile(join(folder, 'model.safetensors'), 'latin1')).toContain(`"frozen":"${frozen}"`);
+});

@@ -12,7 +12,11 @@ import {
 const ALL_PASSED = /^\d+ passed(, \d+ warnings?)? in /m;
 
 it('the Python package passes its tests with PyTorch and the Trainer of Hugging Face', async () => {
-  const files = ['tests/frameworks/test_pytorch.py', 'tests/frameworks/test_huggingface.py'];
+  const files = [
+    'tests/frameworks/test_pytorch.py',
+    'tests/frameworks/test_pytorch_load.py',
+    'tests/frameworks/test_huggingface.py',
+  ];
   const output = await runModule(await torchPython(), ['pytest', '-q', ...files]);
   expect(output).toMatch(ALL_PASSED);
 });

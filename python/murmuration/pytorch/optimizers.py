@@ -1,0 +1,38 @@
+"""Checks that the optimizers of a loop train the weights that are exchanged, and nothing in their place."""
+
+from collections.abc import Sequence
+from typing import Any
+
+from ..errors import CodeError, log
+
+
+def plain_optimizer(optimizer: Any) -> Any:
+    """Returns the optimizer without the wrapper of Accelerate, which has no hooks of its own."""
+    plain = getattr(optimizer, "optimizer", optimizer)
+    if not hasattr(plain, "register_step_post_hook"):
+        raise CodeError(f"join needs an optimizer of PyTorch 2.0 or newer, and got {type(optimizer).__name__}.")
+    refuse_own_weights(plain)
+    return plain
+
+
+def refuse_own_weights(optimizer: Any) -> None:
+    """A schedule-free optimizer has the methods `train` and `eval`, with which it switches between its weights."""
+    plain = getattr(optimizer, "optimizer", optimizer)
+    if callable(getattr(plain, "eval", None)):
+        raise CodeError(
+            f"{type(plain).__name__} keeps its own copy of the weights, which would undo each merge. "
+            "Use an optimizer such as AdamW."
+        )
+
+
+def check_parameters(model: Any, optimizers: Sequence[Any]) -> None:
+    """Parameters outside the model may be local on purpose, so they get only a line in the log."""
+    trained = {id(one) for optimizer in optimizers for group in optimizer.param_groups for one in group["params"]}
+    outside = trained - {id(parameter) for parameter in model.parameters()}
+    if outside == trained:
+        raise CodeError("The optimizer has no parameter of the model. Pass join the model that the optimizer trains.")
+    if outside:
+        log(
+            f"The model lacks {len(outside)} of the optimizer's {len(trained)} tensors, so these are not exchanged. "
+            "To exchange them, pass join a torch.nn.ModuleDict of all modules."
+        )
