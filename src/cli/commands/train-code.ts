@@ -14,7 +14,7 @@ import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { yamlText } from '../render/yaml.ts';
 import { type Cluster, confirmSending, findCluster, findModel, startCluster } from '../train/cluster.ts';
-import { commandOf, earlierArguments, earlierPython } from '../train/code/command.ts';
+import { commandOf, earlierArguments, earlierProcesses, earlierPython } from '../train/code/command.ts';
 import { followCode } from '../train/code/follow.ts';
 import {
   type CodeFlags,
@@ -91,10 +91,13 @@ async function prepareRun(source: CodeSource, flags: TrainCodeFlags, io: Io): Pr
   const chosen = needsPython ? await choosePython(flags.python, earlierPython(before), io) : undefined;
   const prepared = await prepareCode(source, chosen?.python, withEarlierFlags(before, flags), io);
   const scriptArguments = flags.scriptArguments ?? earlierArguments(source, before);
-  const command = commandOf(source, { localPython: isLocal ? chosen?.python : undefined, scriptArguments, before });
+  const localPython = isLocal ? chosen?.python : undefined;
+  const command = commandOf(source, { localPython, scriptArguments, processes: flags.processes, before });
+  const keptProcesses = flags.processes === undefined ? earlierProcesses(source, before) : 1;
   const keptArguments = flags.scriptArguments === undefined ? scriptArguments.map(quoted) : [];
   const kept = [
     ...(before === undefined ? [] : keptFlags(before, flags)),
+    ...(keptProcesses > 1 ? [`--processes ${keptProcesses}`] : []),
     ...(chosen?.isKept ? [`--python ${quoted(chosen.python)}`] : []),
     ...(keptArguments.length === 0 ? [] : ['--', ...keptArguments]),
   ];

@@ -15,6 +15,7 @@ export const withCode = (command: Command): Command =>
     .option('--rounds <count>', 'rounds to train (default: as many as the code asks for)', readCount)
     .option('--config <name=value>', "a setting for the code, or of a Flower app's run config; repeatable", readSetting)
     .option('--local-steps <count>', 'steps of the optimizer in one round of a script', readCount)
+    .option('--processes <count>', 'run a script with torchrun, as so many ranks for each validator', readCount)
     .option('--loss <metric>', 'which metric of the code is its loss, if that is not clear from the names')
     .option('--ignore-strategy', 'average the weights of a Flower app whose strategy aggregates in its own way')
     .option('--runtime <name>', 'runtime of the fleet (default: the only one with allowCode)')

@@ -13,16 +13,20 @@ export interface CommandOptions {
   /** The Python of this machine, on an embedded cluster. */
   readonly localPython: string | undefined;
   readonly scriptArguments: readonly string[];
+  /** How many ranks of torchrun run the script. Default: as many as before. */
+  readonly processes?: number | undefined;
   /** The code of the Model so far. */
   readonly before: ModelCode | undefined;
 }
 
-/** In an image, the command may have been edited, for example to use torchrun. It stays as long as the same file runs. */
+/** In an image, the command may have been edited, for example to use a launcher. It stays while the same file runs, unless `processes` is given. */
 export function commandOf(source: CodeSource, options: CommandOptions): readonly string[] {
-  const { localPython, scriptArguments, before } = options;
-  const run = ['-m', 'murmuration', 'run', source.entry];
+  const { localPython, scriptArguments, before, processes = earlierProcesses(source, before) } = options;
+  const ranks = processes > 1 ? ['--processes', String(processes)] : [];
+  const run = ['-m', 'murmuration', 'run', ...ranks, source.entry];
   if (localPython !== undefined) return [...RELAY, localPython, ...run, ...scriptArguments].map(escaped);
-  const start = splitCommand(source, before)?.start ?? ['python', ...run].map(escaped);
+  const edited = options.processes === undefined ? splitCommand(source, before)?.start : undefined;
+  const start = edited ?? ['python', ...run].map(escaped);
   return [...start, ...scriptArguments.map(escaped)];
 }
 
@@ -31,6 +35,12 @@ export function earlierPython(before: ModelCode | undefined): string | undefined
   const { command = [] } = before ?? {};
   const python = RELAY.every((word, at) => command[at] === word) ? command[RELAY.length] : undefined;
   return python && unescaped(python);
+}
+
+/** How many ranks have run the same script so far. */
+export function earlierProcesses(source: CodeSource, before: ModelCode | undefined): number {
+  const [flag, count] = splitCommand(source, before)?.start.slice(-3) ?? [];
+  return flag === '--processes' ? Number(count) : 1;
 }
 
 /** The arguments that the same script has got so far. */

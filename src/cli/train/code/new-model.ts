@@ -14,6 +14,7 @@ export interface CodeFlags {
   readonly config?: Readonly<Record<string, string>>;
   readonly runtime?: string;
   readonly localSteps?: number;
+  readonly processes?: number;
   readonly loss?: string;
   readonly ignoreStrategy?: boolean;
   readonly python?: string;
@@ -21,7 +22,7 @@ export interface CodeFlags {
   readonly scriptArguments?: readonly string[] | undefined;
 }
 
-export interface CodeModelOptions extends Omit<CodeFlags, 'runtime' | 'python' | 'scriptArguments'> {
+export interface CodeModelOptions extends Omit<CodeFlags, 'runtime' | 'python' | 'processes' | 'scriptArguments'> {
   readonly name: string;
   readonly namespace?: string | undefined;
   readonly network?: string | undefined;

@@ -18,7 +18,10 @@ export interface CodeSource {
 
 const FLOWER_TABLE = /^[ \t]*\[[ \t]*tool\.flwr[ \t]*[.\]]/m;
 
-const FLAGS_OF_CODE = ['--rounds', '--config', '--runtime', '--local-steps', '--loss', '--ignore-strategy', '--python'];
+const FLAGS_OF_CODE = [
+  ...['--rounds', '--config', '--runtime', '--local-steps', '--processes'],
+  ...['--loss', '--ignore-strategy', '--python'],
+];
 const COMMON_FLAGS = [
   ...['--name', '--dry-run', '--yes', '--no-gate', '--network', '--embedded', '--timeout'],
   ...['--output', '--namespace', '--kubeconfig', '--context', '--debug'],
@@ -67,6 +70,8 @@ export function checkFlagsFit(source: CodeSource | undefined, given: readonly st
     );
   if (source.kind === 'script' && given.includes('--ignore-strategy'))
     throw usageError('--ignore-strategy is for Flower apps, and a script has no strategy.', 'Leave it out.');
+  if (source.kind === 'flower' && given.includes('--processes'))
+    throw usageError('--processes is for scripts. A Flower app runs in one process.', 'Leave it out.');
   if (source.kind === 'flower' && given.includes('--local-steps'))
     throw usageError(
       '--local-steps is for scripts. A Flower app decides itself how long a round is.',

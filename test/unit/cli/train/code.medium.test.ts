@@ -150,6 +150,7 @@ describe('murmur train with code, before anything is sent', () => {
   it.each([
     [['spirals/train.py', '--label', 'x'], {}, '--label cannot be used with code'],
     [['app', '--epochs', '2'], {}, '--epochs cannot be used with code'],
+    [['app', '--processes', '2'], {}, '--processes is for scripts'],
     [['app', '--local-steps', '2'], {}, '--local-steps is for scripts'],
     [['spirals/train.py', '--ignore-strategy'], {}, '--ignore-strategy is for Flower apps'],
     [['rows.csv', '--rounds', '2'], {}, '--rounds is for a Python script'],
@@ -227,6 +228,21 @@ describe('murmur train with code, on a cluster with images', () => {
     expect((await run('--yes', '--config', 'new=2')).err).toContain('keeps --rounds 3 --config old=1');
     const changes = { command: ['torchrun', 'train.py'], config: { new: '2' } };
     expect(writes()[0].spec.code).toEqual({ ...changes, runtime: 'torch', upload: expect.anything() });
+  });
+
+  it.each([
+    [[], ['--processes', '4']],
+    [
+      ['--processes', '2'],
+      ['--processes', '2'],
+    ],
+    [['--processes', '1'], []],
+  ])('runs a script that had four processes, after the words %j, with %j', async (words, expected) => {
+    const commandWith = (flags: readonly string[]) => ['python', '-m', 'murmuration', 'run', ...flags, 'train.py'];
+    const { run, writes } = await clusterWith([modelWith({}, { command: commandWith(['--processes', '4']) })], [torch]);
+    const { err } = await run('--yes', '--rounds', '9', ...words);
+    expect(err.includes('keeps --processes 4')).toBe(words.length === 0);
+    expect(writes()[0].spec.code.command).toEqual(commandWith(expected));
   });
 
   it.each([
