@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
-# python.sh [numpy|flower|oldest-flower|torch]: installs a Python for the tests of python/ into
-# the cache folder, once, and prints the path of its python3. All have NumPy and pytest. The
+# python.sh [numpy|flower|oldest-flower|torch|trl]: installs a Python for the tests of python/
+# into the cache folder, once, and prints the path of its python3. All have NumPy and pytest. The
 # default, numpy, also has ruff and mypy.
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 kind=${1:-numpy}
 from_conda=''
+# Another Python, whose packages this one has too.
+base=''
 case $kind in
   numpy) packages=(numpy==2.4.6 pytest==9.2.0 safetensors==0.8.0 ruff==0.17.8 mypy==2.5.0) ;;
   flower) packages=(numpy==2.4.6 pytest==9.2.0 flwr==1.42.0 scikit-learn==1.9.1) ;;
@@ -15,9 +17,13 @@ case $kind in
     # The wheels of PyTorch on PyPI bring gigabytes of CUDA.
     from_conda='python=3.12 pip numpy==2.5.4 pytorch=2.13.0=cpu_generic*'
     ;;
-  *) die "There is no Python \"$kind\". Choose numpy, flower, oldest-flower or torch." ;;
+  trl)
+    packages=(trl==1.20.0 peft==0.22.0 datasets==5.2.0)
+    base=$("$TOOLS/python.sh" torch)
+    ;;
+  *) die "There is no Python \"$kind\". Choose numpy, flower, oldest-flower, torch or trl." ;;
 esac
-home=$CACHE/python-$kind-$(printf '%s' "${packages[*]}$from_conda" | "${sha256[@]}" | cut -c1-8)
+home=$CACHE/python-$kind-$(printf '%s' "${packages[*]}$from_conda$base" | "${sha256[@]}" | cut -c1-8)
 log=$CACHE/log/python-$kind.log
 
 has_venv() { python3 -c 'import venv, ensurepip' 2> /dev/null; }
@@ -40,7 +46,13 @@ create_with_micromamba() {
 install() {
   [[ -e $home/complete && -x $home/bin/python3 ]] && return
   sweep '' "python-$kind-*"
-  if [[ -n $from_conda ]]; then create_with_micromamba; else create_venv; fi
+  if [[ -n $from_conda ]]; then
+    create_with_micromamba
+  elif [[ -n $base ]]; then
+    "$base" -m venv --system-site-packages "$home"
+  else
+    create_venv
+  fi
   patiently "fetching ${packages[*]}" "$log" \
     "$home/bin/python3" -m pip install --quiet --disable-pip-version-check --no-compile --only-binary :all: "${packages[@]}" ||
     die "${packages[*]} could not be installed with pip: there are no wheels for $("$home/bin/python3" -V) on this machine, or the package index is not reachable." \

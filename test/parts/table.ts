@@ -59,7 +59,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   code: {
     about: 'training with your own code: the Python package, Flower apps, and training pods on kind',
-    tests: ['unit/**/code/*', 'e2e/code'],
+    tests: ['unit/**/code/*', 'scenario/code/*', 'e2e/code'],
     sources: [
       'python',
       'samples/code',

@@ -56,15 +56,20 @@ export class Home {
   #client: Client | undefined;
 
   /** @param program the `murmur` to run: that of the checkout, or an installed one */
-  constructor(folder: string, program = join(root, 'src', 'cli', 'main.ts')) {
+  constructor(
+    folder: string,
+    program = join(root, 'src', 'cli', 'main.ts'),
+    env: Readonly<Record<string, string>> = {},
+  ) {
     this.folder = folder;
     this.#program = program;
     const { PATH = '', NODE_EXTRA_CA_CERTS } = process.env;
     const certificates = NODE_EXTRA_CA_CERTS === undefined ? {} : { NODE_EXTRA_CA_CERTS };
-    this.env = { HOME: folder, MURMURATION_CACHE: join(folder, 'cache'), PATH, ...certificates };
+    this.env = { HOME: folder, MURMURATION_CACHE: join(folder, 'cache'), PATH, ...certificates, ...env };
   }
 
-  static async make(): Promise<Home> {
+  /** @param env more variables for `murmur`, and for the cluster that it starts */
+  static async make(env: Readonly<Record<string, string>> = {}): Promise<Home> {
     const folder = await mkdtemp(join(tmpdir(), 'murmur-scenario-'));
     // Use what other tests have compiled; see tools/suites.sh.
     const compiled = process.env.NODE_COMPILE_CACHE;
@@ -72,7 +77,7 @@ export class Home {
       await mkdir(join(folder, 'cache'), { mode: 0o700 });
       await symlink(compiled, join(folder, 'cache', 'compiled'));
     }
-    return new Home(folder);
+    return new Home(folder, undefined, env);
   }
 
   /** Runs `murmur` and returns its exit code and output. */
