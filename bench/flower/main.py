@@ -13,9 +13,10 @@ import statistics
 import subprocess
 import sys
 import tempfile
-import tomllib
 from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
+
+import tomllib
 
 HERE = Path(__file__).resolve().parent
 NAMES = ["pytorch", "tensorflow", "jax", "sklearn", "huggingface"]

@@ -39,6 +39,8 @@ class Project:
     client_app: str
     server_app: str
     run_config: Mapping[str, Setting]
+    # The number of nodes that its default federation simulates.
+    supernodes: Setting | None
 
     def load(self, reference: str) -> Any:
         """Imports a component of the app."""
@@ -65,7 +67,9 @@ def open_project(folder: Path, overrides: Mapping[str, str]) -> Project:
     os.environ["FLWR_DISABLE_UPDATE_CHECK"] = "1"
     _require_flower()
     document = _read_toml(folder / "pyproject.toml")
-    app = document.get("tool", {}).get("flwr", {}).get("app", {})
+    tables = document.get("tool", {}).get("flwr", {})
+    app = tables.get("app", {})
+    federations = _flattened(tables.get("federations", {}))
     components = app.get("components", {})
     for name in ("clientapp", "serverapp"):
         if not isinstance(components.get(name), str):
@@ -78,6 +82,7 @@ def open_project(folder: Path, overrides: Mapping[str, str]) -> Project:
         client_app=components["clientapp"],
         server_app=components["serverapp"],
         run_config=_overridden(_flattened(app.get("config", {})), overrides),
+        supernodes=federations.get(f"{federations.get('default')}.options.num-supernodes"),
     )
 
 
@@ -91,7 +96,8 @@ def explaining_missing_packages() -> Iterator[None]:
             raise
         package = PACKAGE_OF_MODULE.get(error.name, error.name)
         raise CodeError(
-            f"The app imports {error.name}, which is not installed. Install it with: pip install {package}"
+            f"The app imports {error.name}, which is not installed. Install all its dependencies with "
+            f"pip install -e . in its folder, or only this one with: pip install {package}"
         ) from error
 
 

@@ -32,6 +32,7 @@ from .strategies import (
     admit_aggregation,
     admit_strategy,
     layers_of,
+    minimums_of,
     overrides,
 )
 
@@ -158,13 +159,11 @@ class _Hooks:
         """Admits a strategy, lets it address all nodes, and counts its rounds."""
         self.ignored += admit_strategy(strategy, api, self._ignore_strategy)
         self._grid.has_strategy = True
+        # The strategy would wait for ever for nodes that the grid lacks.
+        self._grid.nodes = max([self._grid.nodes, *minimums_of(strategy).values()])
         for layer in layers_of(strategy):
-            for name, value in list(vars(layer).items()):
-                if name in (api.fraction, "fraction_evaluate"):
-                    self._replace(layer, name, 1.0)
-                elif name.startswith("min_") and name.endswith(("_nodes", "_clients")):
-                    # The strategy would wait for ever for nodes that the grid lacks.
-                    self._grid.nodes = max(self._grid.nodes, value)
+            for name in vars(layer).keys() & {api.fraction, "fraction_evaluate"}:
+                self._replace(layer, name, 1.0)
 
         def finish_round(*_: Any, **__: Any) -> object:
             self._grid.finished_rounds += 1

@@ -11,6 +11,9 @@ from flwr.serverapp.strategy import FedAvg
 
 from murmuration.errors import CodeError
 
+# Flower's strategies wait for this many nodes unless the app asks for more.
+DEFAULT_MINIMUM = 2
+
 NO_SECURE_AGGREGATION = (
     "but validators must see each other's weights to judge them, so secure aggregation is not possible: remove it."
 )
@@ -73,6 +76,9 @@ def admit_strategy(strategy: Any, api: Api, ignore_strategy: bool) -> list[str]:
     for fraction in (api.fraction, "fraction_evaluate"):
         if (value := getattr(strategy, fraction, 1)) < 1:
             ignored.append(f"{fraction}={value} has no effect: every validator takes part.")
+    for minimum, value in minimums_of(strategy).items():
+        if value > DEFAULT_MINIMUM:
+            ignored.append(f"{minimum}={value} has no effect: the validators train, however few they are.")
     for function in api.metric_functions:
         # The Message API fills in a function of Flower's where the app gives none.
         given = getattr(strategy, function, None)
@@ -95,6 +101,16 @@ def admit_aggregation(name: str, ignore_strategy: bool) -> str:
 def overrides(instance: Any, plain: Any, method: str) -> bool:
     """Whether a subclass or the instance has replaced a method of the class `plain`."""
     return getattr(getattr(instance, method), "__func__", None) is not getattr(plain, method)
+
+
+def minimums_of(strategy: Any) -> dict[str, int]:
+    """The numbers of nodes for which a strategy waits, such as `min_train_nodes`."""
+    return {
+        name: value
+        for layer in layers_of(strategy)
+        for name, value in vars(layer).items()
+        if name.startswith("min_") and name.endswith(("_nodes", "_clients")) and isinstance(value, int)
+    }
 
 
 def layers_of(strategy: Any) -> Iterator[Any]:

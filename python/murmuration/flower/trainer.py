@@ -18,7 +18,7 @@ from .project import Project, explaining_missing_packages, working_in
 from .records import Instruction, Tensors, content_of, numbers_of, tensors_of
 from .rehearsal import rehearse
 from .scratch import working_in_copy
-from .seeds import seed_frameworks, unseed_frameworks
+from .seeds import secret_seed, seed_frameworks, seeded, unseed_frameworks
 
 
 class FlowerTrainer:
@@ -38,6 +38,7 @@ class FlowerTrainer:
         with working_in_copy(project.folder):
             self._plan = rehearse(server_app, server_context, grid, start.ignore_strategy)
         unseed_frameworks()
+        self._evaluation_seed = secret_seed()
 
         # The last tensors of the app. They give the order, the types, and what is not exchanged.
         self._own = self._plan.first_weights
@@ -47,7 +48,7 @@ class FlowerTrainer:
                 "Trees, such as those of XGBoost, cannot be trained this way."
             )
         self.rounds: int | None = len(self._plan.train)
-        self.ignored = (*self._plan.ignored, *_describe_local_tensors(self._own))
+        self.ignored = (*self._plan.ignored, *_describe_federation(project), *_describe_local_tensors(self._own))
 
     def first_weights(self) -> Tensors:
         return _exchanged(self._plan.first_weights)
@@ -70,7 +71,9 @@ class FlowerTrainer:
     def evaluate(self, weights: Mapping[str, NDArray[Any]], round: int) -> Mapping[str, float]:
         # Judging the weights of others must not change the state of this node.
         context = copy.deepcopy(self._context)
-        numbers = numbers_of(self._send(self._plan.evaluate, weights, max(round, 1), context))
+        # Many apps split their rows at random in each call, but validators compare the losses of several calls.
+        with seeded(self._evaluation_seed):
+            numbers = numbers_of(self._send(self._plan.evaluate, weights, max(round, 1), context))
         return {name: value for name, value in numbers.items() if name != self._plan.rows_key}
 
     def _send(
@@ -125,6 +128,12 @@ def _is_exchanged(tensor: NDArray[Any]) -> bool:
 
 def _exchanged(tensors: Tensors) -> Tensors:
     return {name: tensor for name, tensor in tensors.items() if _is_exchanged(tensor)}
+
+
+def _describe_federation(project: Project) -> list[str]:
+    if project.supernodes is None:
+        return []
+    return [f"num-supernodes={project.supernodes} has no effect: there is one partition for each validator."]
 
 
 def _describe_local_tensors(tensors: Tensors) -> list[str]:

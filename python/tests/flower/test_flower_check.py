@@ -15,6 +15,13 @@ Edit = Callable[[str, str, str], None]
 
 STRATEGIES = "import flwr.serverapp.strategy as strategies\napp = ServerApp()"
 
+FEDERATIONS = """
+[tool.flwr.federations]
+default = "small"
+large.options.num-supernodes = 100
+small.options.num-supernodes = 10
+"""
+
 WORKFLOW = """
 from flwr.server import LegacyContext, workflow
 app = ServerApp()
@@ -56,7 +63,12 @@ def test_names_what_has_no_effect(app: Path, edit: Edit) -> None:
 
 def test_names_what_has_no_effect_with_a_numpy_client(legacy_app: Path, edit: Edit) -> None:
     edit("server", "FedAvg(", "FedAvg(fraction_fit=0.5, evaluate_fn=lambda *_: 1 / 0, ")
-    assert ignored(legacy_app) == ["fraction_fit=0.5", "evaluate_fn", "Tensors"]
+    assert ignored(legacy_app) == ["fraction_fit=0.5", "min_available_clients=9", "evaluate_fn", "Tensors"]
+
+
+def test_names_the_nodes_of_the_default_federation(app: Path, edit: Edit) -> None:
+    edit("pyproject", "[tool.flwr.app.config]", f"{FEDERATIONS}\n[tool.flwr.app.config]")
+    assert ignored(app) == ["What", "num-supernodes=10"]
 
 
 def test_an_own_aggregation_needs_consent(app: Path, edit: Edit) -> None:
@@ -94,7 +106,7 @@ def test_refuses_mods_that_need_a_server(app: Path, edit: Edit, mod: str, call: 
 
 def test_runs_the_default_workflow(legacy_app: Path, edit: Edit) -> None:
     edit("server", "app = ServerApp(server_fn=components)", WORKFLOW)
-    assert ignored(legacy_app) == ["What", "Tensors"]
+    assert ignored(legacy_app) == ["min_available_clients=9", "What", "Tensors"]
 
 
 def test_refuses_the_workflow_of_secure_aggregation(legacy_app: Path, edit: Edit) -> None:

@@ -1,8 +1,11 @@
 """What a Flower app receives and returns, with both of Flower's APIs."""
 
 import os
+import re
+import sys
 from collections.abc import Callable
 from pathlib import Path
+from types import SimpleNamespace
 
 import numpy as np
 import pytest
@@ -54,6 +57,36 @@ def test_the_seed_does_not_tell_the_noise_of_training(app: Path) -> None:
         return list(trainer.train(trainer.first_weights(), 1).weights["output.bias"])
 
     assert trained() != trained()
+
+
+def test_evaluations_draw_the_same_rows_but_training_does_not(legacy_app: Path, edit: Edit) -> None:
+    edit("client", "float(parameters[10][0])", "np.random.rand()")
+    edit("client", '"train_loss": 0.5', '"train_loss": np.random.rand()')
+    trainer = trainer_of(legacy_app)
+    weights = trainer.first_weights()
+    drawn = [(trainer.evaluate(weights, round)["loss"], trainer.train(weights, round).loss) for round in (1, 2)]
+    assert drawn[0][0] == drawn[1][0]
+    assert drawn[0][1] != drawn[1][1]
+
+
+def test_tensorflow_trains_without_a_global_seed(app: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    seeds: list[int | None] = []
+    monkeypatch.setitem(sys.modules, "tensorflow", SimpleNamespace(random=SimpleNamespace(set_seed=seeds.append)))
+    trainer = trainer_of(app, seed=5)
+    assert (seeds[0], seeds[-1]) == (5, None)
+    trainer.evaluate(trainer.first_weights(), 0)
+    assert seeds[-1] is None
+
+
+def test_the_guide_puts_pulled_tensors_in_their_places(legacy_app: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    pulled = trainer_of(legacy_app).first_weights()
+    monkeypatch.setitem(sys.modules, "safetensors.numpy", SimpleNamespace(load_file=lambda _: pulled))
+    guide = (Path(__file__).parents[3] / "docs/guides/flower.md").read_text()
+    names = {"model": SimpleNamespace(get_weights=lambda: ["own"] * 13)}
+    exec(re.findall(r"```python\n(from safetensors.numpy.*?)```", guide, re.DOTALL)[0], names)
+    *floats, counter = names["parameters"]
+    assert [one[0] for one in floats[:11]] == list(range(11))
+    assert counter == "own"
 
 
 def test_a_numpy_client_keeps_its_order_types_and_counter(legacy_app: Path) -> None:
